@@ -55,6 +55,7 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
   const { clock, commands, executedFor } = options;
   return new ProxyTarget({
     commands,
+    runs: member.runs,
     standing: () => proxyStandingOf(member),
     ...(executedFor === undefined ? {} : { executed: executedFor }),
     waitRefusal: () => (member.disposition === "serve" ? member.sharding.holdRefusal : member.waitRefusal),

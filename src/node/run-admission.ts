@@ -5,14 +5,12 @@ import type { ByteString } from "../base/byte-range.ts";
 import type { RunnableCommand } from "../engine/command.ts";
 import { slotOfKey } from "../sharding/state/pins.ts";
 import type { FollowerReads } from "./followers/follower-reads.ts";
+import type { ForwardableRun } from "./followers/forwarded-runs.ts";
 import type { MemberDisposition } from "./member-options.ts";
 import type { Replica } from "./replica/replica.ts";
 import type { Requester } from "./requests/request.ts";
-import type { Run } from "./requests/run.ts";
+import type { Run, RunIntake, RunScope } from "./requests/run.ts";
 import { loggedCallerOf } from "./requests/write-admission.ts";
-
-/** Which commands may be in a run. */
-export type RunScope = "none" | "reads" | "all";
 
 export interface RunTakingMember {
   readonly disposition: MemberDisposition;
@@ -25,7 +23,7 @@ export interface RunTakingMember {
   wake(): void;
 }
 
-export class RunAdmission {
+export class RunAdmission implements RunIntake {
   readonly #member: RunTakingMember;
 
   constructor(member: RunTakingMember) {
@@ -36,26 +34,36 @@ export class RunAdmission {
   scopeFor(requester: Requester): RunScope {
     const { disposition, followerReads, indexing, limits, replica, sharding } = this.#member;
     if (disposition === "proxy")
-      return requester.pendingWrites === 0 && followerReads.answersReadsOf(requester) ? "reads" : "none";
+      return requester.pendingWrites > 0 ? "none" : followerReads.runScopeFor(requester);
     if (disposition !== "serve" || requester.pendingProxied > 0 || sharding.holdsSomeKeys) return "none";
     return !indexing.isActive && !replica.refusesWrites && limits.admitsAllWrites() ? "all" : "reads";
   }
 
-  /** The cluster's feature level has the command, and this shard serves its key. */
   admits(command: RunnableCommand, dbIndex: number, key: ByteString): boolean {
     const { pins, shard } = this.#member.replica.stateMachine.keyspace;
     if (command.level !== undefined && command.level > this.#member.level) return false;
     return shard === null || shard.standingOf(slotOfKey(pins, dbIndex, key)) === "served";
   }
 
-  /** False if it has to wait for earlier reads of its requester. */
+  /** Whether this node answers all of it from its own data: then it goes to `submitReads`. */
+  isLocalRead({ isWrite, requester }: Run): boolean {
+    const { disposition, followerReads } = this.#member;
+    return !isWrite && (disposition === "serve" || followerReads.answersReadsOf(requester));
+  }
+
+  /** Takes any other run of a client, for the log or for the leader. False if it has to wait. */
+  submit(run: ForwardableRun): boolean {
+    if (this.#member.disposition === "serve") return this.submitWrites(run);
+    this.#member.wake();
+    return this.#member.followerReads.forward(run);
+  }
+
   submitWrites(run: Run): boolean {
     this.#member.wake();
     run.caller = loggedCallerOf(run.requester.user, this.#member.level);
     return this.#member.replica.submitWrite(run);
   }
 
-  /** `isAlone`: the requester has nothing else under way or waiting, so that they may be answered at once. */
   submitReads(run: Run, isAlone: boolean): void {
     const { disposition, followerReads, replica } = this.#member;
     this.#member.wake();

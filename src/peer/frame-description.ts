@@ -7,7 +7,7 @@ import { frameType } from "./frame.ts";
 import type { HeaderField } from "./header-codec.ts";
 import { decodeMessage } from "./message-codec.ts";
 import type { FramedMessage } from "./message-codec.ts";
-import { decodeRequests, decodeResponses } from "./proxy-codec.ts";
+import { decodeRequests, decodeResponses } from "./proxy-decoder.ts";
 import { decodeAnswer, decodeQuestion } from "./read-index-codec.ts";
 import { decodeChunk, decodeProgress } from "./snapshots/snapshot-codec.ts";
 

@@ -23,13 +23,8 @@ import {
 import type { ProxySession } from "./incoming-link.ts";
 import { Link, type LinkOwner } from "./link.ts";
 import { PeerTrace } from "./peer-trace.ts";
-import {
-  decodeRequests,
-  decodeResponses,
-  type ProxyRequest,
-  type ProxyRequestItem,
-  type ProxyResponse,
-} from "./proxy-codec.ts";
+import type { ProxyRequestItem, ProxyResponse, SentRequest } from "./proxy-codec.ts";
+import { decodeRequests, decodeResponses } from "./proxy-decoder.ts";
 import { ProxySender } from "./proxy-sender.ts";
 import type { LinkEnvironment } from "./transport-options.ts";
 
@@ -122,7 +117,7 @@ export class RemoteShardLinks {
   }
 
   /** False if the request was certainly not sent and will not be; the link is then opened if necessary. */
-  send(to: number, request: ProxyRequest): boolean {
+  send(to: number, request: SentRequest): boolean {
     return this.#byNumber.get(to)?.send(request) === true;
   }
 
@@ -231,7 +226,7 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
     return levelOfVersion(this.#version);
   }
 
-  send(request: ProxyRequest): boolean {
+  send(request: SentRequest): boolean {
     this.usedMs = this.#environment.clock.monotonicMs();
     if (this.sender === null) this.#connect();
     return this.sender?.request(request) === true;

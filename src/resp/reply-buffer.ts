@@ -15,6 +15,7 @@
 // latin1Write wins (32 chars: 18 ns against 48 ns).
 
 import { assert } from "../base/assert.ts";
+import { type ByteRange, writeBytes } from "../base/byte-range.ts";
 import { freeBytes } from "../base/free-bytes.ts";
 import { formatDouble } from "../base/numbers/format-double.ts";
 import type { Reply } from "./reply.ts";
@@ -221,6 +222,15 @@ export class ReplyBuffer implements Reply {
     this.#to += bytes.length;
   }
 
+  /** As `appendRaw`, for bytes that are always copied. */
+  appendCopy(encoded: ByteRange): void {
+    const { bytes, from, length } = encoded;
+    if (length >= chunkBytes) return this.appendRaw(new Uint8Array(bytes.subarray(from, from + length)));
+    this.#reserve(length);
+    writeBytes(this.#open, this.#to, encoded);
+    this.#to += length;
+  }
+
   /**
    * Offers the pending bytes to `write`, chunk by chunk, until it does not take a whole one. `write` returns how many bytes
    * it took (or copied): 0 or less is none. True when everything has gone out. The chunk is only lent for the call.
@@ -279,6 +289,21 @@ export class ReplyBuffer implements Reply {
       return chunk.length;
     });
     return all;
+  }
+
+  /** As `takeAll`, into a range that is valid until the next reply is written. A short reply is not copied. */
+  takeAllAs(range: ByteRange): void {
+    if (
+      this.#queuedBytes === 0 &&
+      !this.#isTooLarge &&
+      this.#open.length <= Math.min(keptBufferBytes, this.#bytesMax)
+    ) {
+      range.set(this.#open, this.#from, this.#to - this.#from);
+      this.#from = this.#to = 0;
+      return;
+    }
+    const all = this.takeAll();
+    range.set(all, 0, all.length);
   }
 
   /** A type byte, an integer and the line's end; `value` must be a safe integer. */

@@ -9,8 +9,9 @@
 import { ArgumentViews } from "../base/argument-views.ts";
 import type { CommandTable } from "../engine/table.ts";
 import { pendingCount } from "../node/requests/pending-work.ts";
-import { Run } from "../node/requests/run.ts";
-import type { RunAdmission, RunScope } from "../node/run-admission.ts";
+import { Run, type RunFormat, type RunScope } from "../node/requests/run.ts";
+import type { RunAdmission } from "../node/run-admission.ts";
+import { RequestScanner } from "../resp/request-scanner.ts";
 import type { Client } from "./client/client.ts";
 import type { RunInput } from "./client/run-input.ts";
 
@@ -28,9 +29,19 @@ const runBytesMax = 1024 * 1024;
 export class RunRouter {
   readonly #options: RunRouterOptions;
   readonly #views = new ArgumentViews();
+  readonly #format: RunFormat;
 
   constructor(options: RunRouterOptions) {
     this.#options = options;
+    const scanner = new RequestScanner();
+    this.#format = {
+      commands: options.commands,
+      read(bytes, offset, request) {
+        request.origin = null;
+        request.forwardedId = -1;
+        return scanner.scan(bytes, offset, request.views!, Infinity);
+      },
+    };
   }
 
   /** Takes the commands at the input's position. False if the first one cannot begin a run. */
@@ -40,19 +51,21 @@ export class RunRouter {
     if (admission === null || scope === "none") return false;
     const run = this.#gather(client, input, admission, scope);
     if (run === null) return false;
-    if (run.isWrite && !admission.submitWrites(run)) return false;
+    const isLocalRead = admission.isLocalRead(run);
+    if (!isLocalRead && !admission.submit(run)) return false;
     input.taken(run);
     client.pipelined.began(run);
-    if (!run.isWrite) admission.submitReads(run, pendingCount(client) === 0 && client.connection.hasSentAll);
+    if (isLocalRead) admission.submitReads(run, pendingCount(client) === 0 && client.connection.hasSentAll);
     return true;
   }
 
-  #gather(client: Client, input: RunInput, admission: RunAdmission, scope: RunScope): Run | null {
+  #gather(client: Client, input: RunInput, admission: RunAdmission, scope: RunScope): Run<Client> | null {
     const { commands, pendingMax } = this.#options;
     const views = this.#views;
     const { bytes, position } = input;
     const countMax = Math.min(input.countMax, pendingMax() - pendingCount(client));
-    let run: Run | null = null;
+    input.mustWait = countMax <= 0;
+    let run: Run<Client> | null = null;
     for (let at = position, count = 0; count < countMax && at - position < runBytesMax; count++) {
       const end = input.scan(at, views);
       const found = end === 0 ? null : commands.match(views.all);
@@ -62,8 +75,8 @@ export class RunRouter {
         if (scope === "reads" || (run !== null && client.pendingReads > 0)) break;
       }
       if (!admission.admits(found.command, client.dbIndex, views.all[1]!)) break;
-      run ??= new Run(client, bytes, position, commands);
-      run.add(end, found.isWrite);
+      run ??= new Run(client, client.dbIndex, bytes, this.#format);
+      run.add(at, end, found.isWrite);
       client.lastCommand = found.fullName;
       at = end;
     }

@@ -404,6 +404,7 @@ export class Server implements ServerPort, ClientHost {
     const { command, tookMs, longWait } = request;
     const { slowCommands } = this.statistics;
     const isSlow = tookMs >= slowCommands.thresholdMs;
+    if (!isSlow && longWait === null && command.runsOthers !== true) return;
     const sender = { address: isSlow || longWait !== null ? this.#addressOf(nodeId) : "", name: "" };
     if (command.runsOthers === true) this.innerCalls.outerEnded(sender);
     if (longWait !== null) slowCommands.recordWait(sender, request, longWait);

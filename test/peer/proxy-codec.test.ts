@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { decodeRequests, decodeResponses, ProxyBatch, requestSizeBytes } from "../../src/peer/proxy-codec.ts";
+import { ProxyBatch, requestSizeBytes } from "../../src/peer/proxy-codec.ts";
+import { decodeRequests, decodeResponses } from "../../src/peer/proxy-decoder.ts";
 import type { ProxyRequest, ProxyRequestItem, ProxyResponse } from "../../src/peer/proxy-codec.ts";
 
 const allBytes = Buffer.from(Array.from({ length: 256 }, (_, i) => i)).latin1Slice();

@@ -1,5 +1,6 @@
 // A node that writes down what its transport tells it.
 
+import { type RequestGroup, requestsOfGroup } from "../../src/peer/proxy-decoder.ts";
 import type { LogIndex, Message, NodeId } from "../../src/raft/types.ts";
 import type { Channel } from "../../src/peer/hello.ts";
 import type { ProxySession } from "../../src/peer/incoming-link.ts";
@@ -30,8 +31,9 @@ export class RecordingListener implements TransportListener {
     this.events.push(`disconnected ${id} ${channel} ${direction}`);
   }
 
-  proxyRequests(session: ProxySession, items: readonly ProxyRequestItem[]): void {
-    for (const item of items) this.requests.push({ session, item });
+  proxyRequests(session: ProxySession, items: readonly (ProxyRequestItem | RequestGroup)[]): void {
+    for (const item of items.flatMap((each) => (each.kind === "requests" ? requestsOfGroup(each) : [each])))
+      this.requests.push({ session, item });
   }
 
   proxySessionClosed(session: ProxySession): void {

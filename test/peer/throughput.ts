@@ -10,9 +10,10 @@
 
 import { SeededRandom } from "../../src/base/random.ts";
 import { featureLevel } from "../../src/base/version.ts";
+import { requestsOfGroup } from "../../src/peer/proxy-decoder.ts";
 import { systemClock } from "../../src/platform/system-clock.ts";
 import { BunNetwork } from "../../src/peer/sockets/bun-network.ts";
-import type { ProxyResponse } from "../../src/peer/proxy-codec.ts";
+import { responseHeadBytes } from "../../src/peer/proxy-codec.ts";
 import { noSnapshots } from "../../src/peer/snapshots/snapshot-file.ts";
 import { Transport } from "../../src/peer/transport.ts";
 import type { TransportListener } from "../../src/peer/transport.ts";
@@ -74,7 +75,9 @@ function answer(): void {
       ...ignoring,
       message: (message) => void transport.send(appendEntriesResponse(2, message.from)),
       proxyRequests: (session, items) => {
-        for (const item of items) {
+        for (const item of items.flatMap((each) =>
+          each.kind === "requests" ? requestsOfGroup(each) : [each],
+        )) {
           if (item.kind !== "request") continue;
           transport.sendProxyResponse(session, { kind: "reply", requestId: item.requestId, bytes: ok });
         }
@@ -143,7 +146,14 @@ async function ask(port: number): Promise<void> {
     {
       ...ignoring,
       message: () => ready.onAnswers(1),
-      proxyResponses: (_from, responses: readonly ProxyResponse[]) => ready.onAnswers(responses.length),
+      proxyResponses: (_from, responses) =>
+        ready.onAnswers(
+          responses.reduce(
+            (count, each) =>
+              count + (each.kind === "replies" ? each.bytes.length / (responseHeadBytes + ok.length) : 1),
+            0,
+          ),
+        ),
       peerConnected: () => {
         if (++opened === 3) connected.resolve();
       },

@@ -7,7 +7,6 @@ import { Run } from "../../src/node/requests/run.ts";
 import { encodeRequests } from "../../src/resp/request-encoder.ts";
 import { RequestParser } from "../../src/resp/request-parser.ts";
 import { RunInput } from "../../src/server/client/run-input.ts";
-import { commands } from "../node/recording-requester.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const limits = { maxBulkBytes: 200_000 };
@@ -28,10 +27,10 @@ function byTurns(chunks) {
   const steps = [];
   const step = () => {
     if (input.begin(1)) {
-      const run = new Run({ dbIndex: 0 }, input.bytes, input.position, commands);
+      const run = new Run(null, 0, input.bytes, null);
       const end = input.scan(input.position, views);
       if (end > 0) {
-        run.add(end, false);
+        run.add(input.position, end, false);
         input.taken(run);
         return (
           steps.push(

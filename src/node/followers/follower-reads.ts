@@ -16,7 +16,8 @@ import { type LogIndex, type NodeId, noNode } from "../../raft/types.ts";
 import type { Transport } from "../../peer/transport.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Replica } from "../replica/replica.ts";
-import { commandCountOf, requestsOf, someRequest, type Submission } from "../requests/run.ts";
+import { commandCountOf, requestsOf, type RunScope, someRequest, type Submission } from "../requests/run.ts";
+import type { ForwardableRun } from "./forwarded-runs.ts";
 import type { ProxyOrigin } from "./proxy-origin.ts";
 import { Request, type Requester } from "../requests/request.ts";
 import { readBegan, readEnded, readsLeft } from "../requests/pending-work.ts";
@@ -97,6 +98,20 @@ export class FollowerReads {
     // The leader holds commands whose slots are about to go.
     if ((keyspace.shard?.outgoingMigrations.size ?? 0) > 0) return false;
     return requester.pendingProxied === 0 && !this.#returned.has(requester);
+  }
+
+  /** Which of the requester's commands are taken as a run, to be answered here or by the leader. */
+  runScopeFor(requester: Requester): RunScope {
+    const { proxyOrigin, raft } = this.#member;
+    if (requester.pendingReads === 0 && proxyOrigin.takesRunsOf(requester, raft.leaderId)) return "all";
+    return this.answersReadsOf(requester) ? "reads" : "none";
+  }
+
+  /** Only with the scope "all". False when it cannot be sent now. */
+  forward(run: ForwardableRun): boolean {
+    if (!this.#member.proxyOrigin.submitRun(run, this.#member.raft.leaderId)) return false;
+    this.#returned.delete(run.requester);
+    return true;
   }
 
   /** Only if `answersReadsOf` their requester. */

@@ -35,6 +35,10 @@ export class ForwardedUnblocks {
     else done(false);
   }
 
+  has(requestId: number): boolean {
+    return this.#open.has(requestId);
+  }
+
   /** Ignores the response to any other request. */
   receive(response: ProxyResponse): void {
     const open = this.#open.get(response.requestId);

@@ -6,6 +6,7 @@ import { type NodeId, noNode, type Term } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import { proxiedBegan, proxiedEnded } from "../requests/pending-work.ts";
 import type { Request, Requester } from "../requests/request.ts";
+import type { SentRun } from "./forwarded-runs.ts";
 import type { ProxyOriginOptions } from "./proxy-origin.ts";
 
 export interface Outstanding {
@@ -35,7 +36,9 @@ export class OriginClient {
   broken = false;
   /** In the order of sending. */
   outstanding: Outstanding[] = [];
-  /** How many of them came back unexecuted. */
+  /** The same while they are runs; see forwarded-runs.ts. */
+  readonly runs: SentRun[] = [];
+  /** How many of the outstanding requests came back unexecuted. */
   returnedCount = 0;
   /** How many of the oldest have been looked at when a write behind them ran here. */
   seenCount = 0;
@@ -53,7 +56,7 @@ type Options = Pick<ProxyOriginOptions, "closeClient" | "waiting">;
 /** All clients of one `ProxyOrigin`. */
 export class OriginClients {
   readonly byRequester = new Map<Requester, OriginClient>();
-  /** Whose each outstanding request is; in the order of sending, since ids ascend. */
+  /** Whose each outstanding request is. */
   readonly byRequest = new Map<number, OriginClient>();
   /** Those whose leader is lost, with requests on their way. */
   readonly lost = new Set<OriginClient>();

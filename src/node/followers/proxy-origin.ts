@@ -9,10 +9,12 @@
 //   · where the log cannot tell, the outcome of a write is unknown, and the answer says so.
 
 import { assert } from "../../base/assert.ts";
+import { ByteRange } from "../../base/byte-range.ts";
 import type { Clock } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
-import type { ProxyRequest, ProxyResponse } from "../../peer/proxy-codec.ts";
+import type { ProxyRequest, ProxyResponse, SentRequest } from "../../peer/proxy-codec.ts";
+import { readGroupedReply, type ReplyGroup } from "../../peer/proxy-decoder.ts";
 import { noNode, type NodeId, type Term } from "../../raft/types.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
@@ -21,9 +23,11 @@ import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import type { SentWrite } from "../requests/kept-replies.ts";
 import { Request, type Requester } from "../requests/request.ts";
 import type { PassedWrites, StateMachine } from "../replica/state-machine.ts";
+import { someRequest } from "../requests/run.ts";
 import type { UnheardAnswers } from "../requests/unheard-answers.ts";
 import { AdoptedWait, readWaitingCall, type WaitingCall } from "../requests/waiting-call.ts";
 import { AbandonedPops } from "./abandoned-pops.ts";
+import { type ForwardableRun, ForwardedRuns } from "./forwarded-runs.ts";
 import { ForwardedUnblocks } from "./forwarded-unblocks.ts";
 import { type OriginClient, OriginClients, type Outstanding } from "./origin-clients.ts";
 import { decodeReport } from "./report-codec.ts";
@@ -40,7 +44,7 @@ export interface ProxyOriginOptions {
   /** For a request to another shard whose outcome can be asked for there: it replaces `term`. */
   readonly positionFor?: (request: Request, to: NodeId) => LogPosition | undefined;
   /** False when the request surely was not and will not be sent. */
-  readonly send: (to: NodeId, request: ProxyRequest) => boolean;
+  readonly send: (to: NodeId, request: SentRequest) => boolean;
   /** The feature level whose requests node `to` understands. */
   readonly levelOf: (to: NodeId) => number;
   /** Tells the leader that a client number is used no more. */
@@ -54,10 +58,14 @@ export interface ProxyOriginOptions {
   readonly unheard: Pick<UnheardAnswers, "add" | "isUnheard">;
 }
 
+type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
+
 export class ProxyOrigin implements PassedWrites {
   readonly node: NodeId;
   readonly #options: ProxyOriginOptions;
   readonly #clients: OriginClients;
+  readonly #runs: ForwardedRuns;
+  readonly #received = new ByteRange();
   readonly #abandoned: AbandonedPops;
   readonly #unblocks: ForwardedUnblocks;
   readonly #ownReply = new ReplyBuffer();
@@ -70,6 +78,7 @@ export class ProxyOrigin implements PassedWrites {
     this.#options = options;
     this.node = options.node;
     this.#clients = new OriginClients(options);
+    this.#runs = new ForwardedRuns(this.#clients);
     this.#abandoned = new AbandonedPops(options);
     this.#unblocks = new ForwardedUnblocks(options.send);
     this.#nextRequestId = options.firstId;
@@ -80,34 +89,23 @@ export class ProxyOrigin implements PassedWrites {
   }
 
   get outstandingCount(): number {
-    return this.#clients.byRequest.size;
+    return this.#clients.byRequest.size + this.#runs.commandCount;
   }
 
   /** Takes a request for `leader`; false when it may not go yet. */
   submit(request: Request, leader: NodeId): boolean {
     const requester = request.requester;
     const client = this.#clients.clientOf(requester);
+    this.#runs.split(client);
     if (client.outstanding.length > 0 && (client.broken || client.leader !== leader)) return false;
     if (client.leader !== leader && client.leader !== noNode) this.#clients.renumber(client);
     const requestId = this.#newRequestId();
     const position = this.#options.positionFor?.(request, leader);
     const term = position?.term ?? this.#options.term();
-    const sent = this.#options.send(leader, {
-      kind: "request",
-      requestId,
-      clientId: client.clientId,
-      term,
-      dbIndex: request.dbIndex,
-      protocol: requester.reply.protocol,
-      noTouch: requester.noTouch,
-      seesOneServer:
-        (request.caller.seesOneServer === true &&
-          rulesAt(this.#options.levelOf(leader)).logsStandaloneClients) ||
-        undefined,
-      report: this.#reportWanted(request, leader),
-      user: requester.user,
-      args: request.args,
-    });
+    const sent = this.#options.send(
+      leader,
+      this.#sentRequestOf(request, client, leader, { requestId, term }),
+    );
     if (!sent) {
       this.failedRequests++;
       return false;
@@ -143,14 +141,78 @@ export class ProxyOrigin implements PassedWrites {
     return true;
   }
 
+  /** Whether the requester's next commands can go to `leader` as a run. */
+  takesRunsOf(requester: Requester, leader: NodeId): boolean {
+    const client = this.#clients.byRequester.get(requester);
+    return (
+      client === undefined ||
+      (client.outstanding.length === 0 && (client.runs.length === 0 || client.leader === leader))
+    );
+  }
+
+  /** Only if `takesRunsOf` its requester. False when nothing could be sent. What cannot leave behind the first command counts as come back. */
+  submitRun(run: ForwardableRun, leader: NodeId): boolean {
+    const { clock, send } = this.#options;
+    const client = this.#clients.clientOf(run.requester);
+    if (client.leader !== leader && client.leader !== noNode) this.#clients.renumber(client);
+    const term = this.#options.term();
+    let sent: Mutable<SentRequest> | null = null;
+    let sentCount = 0;
+    const firstId = this.#newRequestId(run.count);
+    someRequest(run, (request) => {
+      sent ??= this.#sentRequestOf(request, client, leader, { requestId: firstId, term });
+      sent.requestId = firstId + sentCount;
+      sent.args = request.views!.all;
+      if (!send(leader, sent)) return true;
+      sentCount++;
+      return false;
+    });
+    this.requests += sentCount;
+    if (sentCount < run.count) this.failedRequests++;
+    if (sentCount === 0) return false;
+    client.leader = leader;
+    this.#runs.add({ run, client, endId: firstId + run.count, sentAtMs: clock.monotonicMs(), term });
+    if (sentCount === run.count) return true;
+    this.#runs.split(client);
+    for (const unsent of client.outstanding.slice(sentCount - run.count))
+      this.#clients.markReturned(client, unsent);
+    client.broken = true;
+    return true;
+  }
+
+  #sentRequestOf(
+    request: Request,
+    { clientId, requester }: OriginClient,
+    leader: NodeId,
+    { requestId, term }: Pick<ProxyRequest, "requestId" | "term">,
+  ): SentRequest {
+    const seesOneServer =
+      request.caller.seesOneServer === true && rulesAt(this.#options.levelOf(leader)).logsStandaloneClients;
+    return {
+      kind: "request",
+      requestId,
+      clientId,
+      term,
+      dbIndex: request.dbIndex,
+      protocol: requester.reply.protocol,
+      noTouch: requester.noTouch,
+      seesOneServer: seesOneServer || undefined,
+      report: this.#reportWanted(request, leader),
+      user: requester.user,
+      args: request.views?.all ?? request.args,
+    };
+  }
+
   #reportWanted({ report }: Request, leader: NodeId): ProxyRequest["report"] {
     if (!rulesAt(this.#options.levelOf(leader)).reportsCalls) return undefined;
     return report?.wantsReads === true ? "reads" : "denials";
   }
 
-  #newRequestId(): number {
-    assert(this.#nextRequestId < Number.MAX_SAFE_INTEGER, "a request id below 2^53");
-    return this.#nextRequestId++;
+  /** The first of `count`. */
+  #newRequestId(count = 1): number {
+    this.#nextRequestId += count;
+    assert(this.#nextRequestId <= Number.MAX_SAFE_INTEGER, "a request id below 2^53");
+    return this.#nextRequestId - count;
   }
 
   #keepReturned(request: Request): void {
@@ -179,27 +241,67 @@ export class ProxyOrigin implements PassedWrites {
 
   /** The client has gone: nobody waits for its answers. */
   forget(requester: Requester): void {
+    const client = this.#clients.byRequester.get(requester);
+    if (client !== undefined) this.#runs.take(client);
     this.#clients.remove(requester, this.#abandoned.add);
   }
 
   /** Answers from node `from`; replies' bytes are used during the call only. */
-  receive(from: NodeId, responses: readonly ProxyResponse[]): void {
+  receive(from: NodeId, responses: readonly (ProxyResponse | ReplyGroup)[]): void {
+    const reply = this.#received;
     for (const response of responses) {
-      const client = this.#clients.byRequest.get(response.requestId);
-      if (client === undefined) this.#unblocks.receive(response);
-      // Given up already: its client has been told that the outcome is unknown. Or never asked of that node.
-      if (client === undefined || client.leader !== from) continue;
-      if (response.kind === "notExecuted") this.#returned(client, response.requestId);
-      else if (response.kind === "waits")
-        this.#adopt(client, response.requestId, readWaitingCall(response.bytes));
-      else if (response.kind === "report") takeReport(client, response.requestId, response.bytes);
-      else this.#answer(client, response);
+      if (response.kind === "replies") this.#receiveGroup(from, response);
+      else if (
+        response.kind !== "reply" ||
+        !this.#answerRun(from, response.requestId, reply.set(response.bytes, 0, response.bytes.length))
+      )
+        this.#receiveOne(from, response);
     }
+    reply.clear();
+  }
+
+  #receiveGroup(from: NodeId, group: ReplyGroup): void {
+    const reply = this.#received;
+    for (let at = 0, { requestId } = group; at < group.bytes.length; requestId++) {
+      at = readGroupedReply(group, at, reply);
+      if (this.#answerRun(from, requestId, reply)) continue;
+      if (
+        this.#runs.has(requestId) ||
+        this.#clients.byRequest.has(requestId) ||
+        this.#unblocks.has(requestId)
+      )
+        this.#receiveOne(from, {
+          kind: "reply",
+          requestId,
+          bytes: group.bytes.subarray(at - reply.length, at),
+        });
+    }
+  }
+
+  #answerRun(from: NodeId, requestId: number, reply: ByteRange): boolean {
+    const sent = this.#runs.expecting(requestId);
+    if (sent?.client.leader !== from) return false;
+    this.#runs.answer(sent, reply);
+    return true;
+  }
+
+  #receiveOne(from: NodeId, response: ProxyResponse): void {
+    this.#runs.splitAt(response.requestId);
+    const client = this.#clients.byRequest.get(response.requestId);
+    if (client === undefined) this.#unblocks.receive(response);
+    // Given up already: its client has been told that the outcome is unknown. Or never asked of that node.
+    if (client === undefined || client.leader !== from) return;
+    if (response.kind === "notExecuted") this.#returned(client, response.requestId);
+    else if (response.kind === "waits")
+      this.#adopt(client, response.requestId, readWaitingCall(response.bytes));
+    else if (response.kind === "report") takeReport(client, response.requestId, response.bytes);
+    else this.#answer(client, response);
   }
 
   /** The link to `leader` is lost with all that was on its way. */
   linkLost(leader: NodeId): void {
     this.#unblocks.linkLost(leader);
+    this.#runs.splitAll();
     for (const client of [...this.#clients.byRequester.values()]) {
       if (client.leader !== leader || client.outstanding.length === 0) continue;
       client.broken = true;
@@ -212,6 +314,12 @@ export class ProxyOrigin implements PassedWrites {
   // ── What the log tells ──────────────────────────────────────────────────────────────────────────────────────────
 
   replyTo(requestId: number): Reply {
+    const sent = this.#runs.expecting(requestId);
+    if (sent !== null) {
+      this.#ownReply.protocol = sent.run.requester.reply.protocol;
+      return this.#ownReply;
+    }
+    this.#runs.splitAt(requestId);
     const client = this.#clients.byRequest.get(requestId);
     // The leader has answered: so it is nearly always.
     if (client === undefined) return this.#abandoned.has(requestId) ? this.#ownReply : noReply;
@@ -232,8 +340,19 @@ export class ProxyOrigin implements PassedWrites {
   }
 
   hasRun(requestId: number, waiterId: number): void {
+    const sent = this.#runs.expecting(requestId);
+    if (sent !== null) {
+      this.#ownReply.takeAllAs(this.#received);
+      this.#runs.answer(sent, this.#received);
+      return this.#received.clear();
+    }
     const client = this.#clients.byRequest.get(requestId);
-    if (client === undefined) return this.#abandoned.hasRun(requestId, waiterId, this.#ownReply);
+    if (client === undefined) {
+      this.#abandoned.hasRun(requestId, waiterId, this.#ownReply);
+      // The client may have gone while its command ran.
+      if (this.#ownReply.sizeBytes > 0) this.#ownReply.takeAll();
+      return;
+    }
     const reply = this.#ownReply.takeAll();
     const executed = client.outstanding[client.seenCount];
     if (executed?.requestId !== requestId) return;
@@ -251,6 +370,7 @@ export class ProxyOrigin implements PassedWrites {
 
   /** A snapshot has taken the place of entries: what was in them nobody here has seen. */
   restored(): void {
+    this.#runs.splitAll();
     for (const client of this.#clients.byRequester.values())
       for (const outstanding of client.outstanding) outstanding.term = 0;
     this.applied();
@@ -304,12 +424,9 @@ export class ProxyOrigin implements PassedWrites {
   checkTimeouts(responseMs: number, leaderWaitMs: number): void {
     const nowMs = this.#options.clock.monotonicMs();
     const dueMs = nowMs - responseMs;
-    for (const client of this.#clients.byRequest.values()) {
-      const oldest = client.outstanding[0];
-      if (oldest?.sentAtMs === Infinity) continue;
-      if (oldest === undefined || oldest.sentAtMs > dueMs) break;
-      this.#giveUp(client);
-    }
+    while ((this.#runs.oldest?.sentAtMs ?? Infinity) <= dueMs) this.#runs.split(this.#runs.oldest!.client);
+    for (const client of new Set(this.#clients.byRequest.values()))
+      if ((client.outstanding[0]?.sentAtMs ?? Infinity) <= dueMs) this.#giveUp(client);
     for (const client of this.#clients.lost)
       if (client.lostAtMs <= nowMs - leaderWaitMs) this.#giveUp(client);
     this.#abandoned.expire(dueMs);

@@ -4,15 +4,16 @@
 // this node leads but cannot serve for the moment, commands are held here as those of its own clients are: sent back, they
 // would return at once.
 
+import { ByteRange } from "../../base/byte-range.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
+import { type RequestGroup, requestsOfGroup } from "../../peer/proxy-decoder.ts";
 import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
 import { restrictedUser, type Users } from "../../engine/permissions/users.ts";
 import { CallReport, reportDenial } from "../../engine/call-report.ts";
-import type { CommandTable } from "../../engine/table.ts";
 import { isUnblocking, type Unblocking, unblockCommand } from "../../commands/waiting/unblock.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
-import type { ProxyRequest, ProxyRequestItem, ProxyResponse } from "../../peer/proxy-codec.ts";
+import type { ProxyRequest, ProxyRequestItem, ProxyResponse, SentResponse } from "../../peer/proxy-codec.ts";
 import type { ProxySession } from "../../peer/incoming-link.ts";
 import type { NodeId, Term } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -29,11 +30,11 @@ import { type WaitingCall, waitingCallBytes } from "../requests/waiting-call.ts"
 import type { PassedFrom } from "../requests/batch.ts";
 import { callerOf } from "../requests/write-admission.ts";
 import { pendingHere } from "../requests/pending-work.ts";
+import { type RunReceiver, submitGroup } from "./received-runs.ts";
 import { encodeReport } from "./report-codec.ts";
 
 /** What the stand-ins need of the node. */
-export interface ProxyTargetOptions extends AdmittingLeader {
-  readonly commands: CommandTable;
+export interface ProxyTargetOptions extends AdmittingLeader, RunReceiver {
   /** What becomes of commands now: `wait` while this node leads but cannot serve, `refuse` while it does not lead. */
   readonly standing: () => "serve" | "wait" | "refuse";
   /** The error reply to a command that was held too long. */
@@ -64,11 +65,13 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   /** Ends the waiting of its command; `done` is told whether it has waited. */
   readonly unblock: (requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void) => void;
   /** Queues an answer for the end of the turn; one that cannot be sent breaks the link, which tells the other side. */
-  readonly send: (session: ProxySession, response: ProxyResponse) => boolean;
+  readonly send: (session: ProxySession, response: SentResponse) => boolean;
 }
 
 /** Begins an encoded error. */
 const errorMark = 0x2d;
+
+const replyInRun = { kind: "reply" as const, requestId: 0, bytes: new ByteRange() };
 
 export class ProxyTarget {
   readonly #options: ProxyTargetOptions;
@@ -78,10 +81,11 @@ export class ProxyTarget {
     this.#options = options;
   }
 
-  receive(session: ProxySession, items: readonly ProxyRequestItem[]): void {
+  receive(session: ProxySession, items: readonly (ProxyRequestItem | RequestGroup)[]): void {
     const clients = this.#clientsOf(session);
     for (const item of items) {
       if (item.kind === "request") clients.clientOf(item.clientId).take(item);
+      else if (item.kind === "requests") clients.clientOf(item.clientId).takeGroup(item);
       else clients.close(item.clientId);
     }
   }
@@ -161,7 +165,6 @@ class ProxiedClient implements Requester {
   pendingProxied = 0;
   readonly #options: ProxyTargetOptions;
   readonly #session: ProxySession;
-  readonly #requestIds = new Map<Request, number>();
   #waiting: ProxyRequest[] = [];
   /** Since when the oldest of them has been that; Infinity while nothing waits. */
   #waitingSinceMs = Infinity;
@@ -185,6 +188,22 @@ class ProxiedClient implements Requester {
     this.pump();
   }
 
+  /** Only followers of this shard send groups. */
+  takeGroup(group: RequestGroup): void {
+    if (!this.#submitGroup(group)) for (const item of requestsOfGroup(group)) this.take(item);
+  }
+
+  #submitGroup(group: RequestGroup): boolean {
+    const { standing, term, users } = this.#options;
+    if (this.#waiting.length > 0 || this.#refusing || standing() !== "serve") return false;
+    if ((group.term !== 0 && group.term !== term()) || group.dbIndex >= databaseCount) return false;
+    if (group.report === "reads" || restrictedUser(group.user, users()) !== null) return false;
+    this.user = group.user;
+    this.reply.protocol = group.protocol;
+    this.noTouch = group.noTouch;
+    return submitGroup(this.#options, this, this.#session.from, group);
+  }
+
   get isClosed(): boolean {
     return this.#closed;
   }
@@ -197,15 +216,24 @@ class ProxiedClient implements Requester {
 
   answered(request: Request): void {
     this.#options.executed?.(this.#session.from, request);
-    const requestId = this.#requestIds.get(request);
-    this.#requestIds.delete(request);
-    const bytes = this.reply.takeAll();
-    this.#keep(request, bytes);
-    if (requestId !== undefined && !this.#closed) {
-      this.#sendReport(requestId, request);
-      this.#respond({ kind: "reply", requestId, bytes });
+    const requestId = request.forwardedId;
+    if (request.views !== null) this.#answerInRun(requestId);
+    else {
+      const bytes = this.reply.takeAll();
+      this.#keep(request, bytes);
+      if (!this.#closed) {
+        this.#sendReport(requestId, request);
+        this.#respond({ kind: "reply", requestId, bytes });
+      }
     }
     if (this.#waiting.length > 0) this.pump();
+  }
+
+  #answerInRun(requestId: number): void {
+    this.reply.takeAllAs(replyInRun.bytes);
+    replyInRun.requestId = requestId;
+    if (!this.#closed) this.#options.send(this.#session, replyInRun);
+    replyInRun.bytes.clear();
   }
 
   /** The other replicas keep the reply when they run the write from the log. Null while it has none. */
@@ -235,9 +263,8 @@ class ProxiedClient implements Requester {
   }
 
   #tellOfWait(request: Request, call: WaitingCall): void {
-    const requestId = this.#requestIds.get(request);
-    if (requestId === undefined || this.#closed) return;
-    this.#respond({ kind: "waits", requestId, bytes: waitingCallBytes(call) });
+    if (this.#closed) return;
+    this.#respond({ kind: "waits", requestId: request.forwardedId, bytes: waitingCallBytes(call) });
   }
 
   takeBack(request: Request): void {
@@ -245,9 +272,7 @@ class ProxiedClient implements Requester {
     // A node of another shard cannot see how much of its time is left.
     if (this.#isOfOtherShard && request.command.waits?.(request.args) === true)
       this.#tellOfWait(request, { waiterId: -1, args: request.args });
-    const requestId = this.#requestIds.get(request);
-    this.#requestIds.delete(request);
-    if (requestId !== undefined && !this.#closed) this.#respond({ kind: "notExecuted", requestId });
+    if (!this.#closed) this.#respond({ kind: "notExecuted", requestId: request.forwardedId });
   }
 
   /** Never called: a stand-in's requests are executed here or not at all. */
@@ -331,9 +356,8 @@ class ProxiedClient implements Requester {
         : this.#session.from;
       request.origin = { node, requestId: item.requestId };
     }
-    if (!submit(this.#options, request)) return false;
-    this.#requestIds.set(request, item.requestId);
-    return true;
+    request.forwardedId = item.requestId;
+    return submit(this.#options, request);
   }
 
   #redirectionOf(call: Pick<Request, "command" | "args" | "dbIndex">): string | null {

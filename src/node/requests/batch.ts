@@ -74,7 +74,7 @@ export class BatchBuilder {
     this.#count++;
     if (itemBytes < lateBytesMin && this.#late.length === 0) return this.#encode(call, args, itemBytes);
     const { caller, dbIndex, origin = null } = call;
-    this.#late.push({ args: call.args, caller, dbIndex, origin });
+    this.#late.push({ args: call.args, caller, dbIndex, origin: origin && { ...origin } });
     this.#lateBytes += itemBytes;
   }
 

@@ -36,14 +36,14 @@ export function writeEnded(requester: PendingCounts): void {
   requester.pendingWrites--;
 }
 
-/** A request is on its way to the leader. */
-export function proxiedBegan(requester: PendingCounts): void {
-  requester.pendingProxied++;
+/** So many requests are on their way to the leader. */
+export function proxiedBegan(requester: PendingCounts, count = 1): void {
+  requester.pendingProxied += count;
 }
 
-/** The leader has answered it, or it is taken back. */
-export function proxiedEnded(requester: PendingCounts): void {
-  requester.pendingProxied--;
+/** The leader has answered them, or they are taken back. */
+export function proxiedEnded(requester: PendingCounts, count = 1): void {
+  requester.pendingProxied -= count;
 }
 
 /** A read between writes waits for a key, and holds up none of them. */

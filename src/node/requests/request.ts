@@ -67,6 +67,8 @@ export class Request implements Call {
   caller: Caller = nobody;
   /** The follower that has passed on this write, and wants to find it in the log. */
   origin: PassedFrom | null = null;
+  /** The id under which another node has forwarded it; -1 for a request of this node. */
+  forwardedId = -1;
   slot: CallSlot | null = null;
   slots: readonly number[] | null = null;
   slotPins: Pins = noPins;
@@ -75,8 +77,8 @@ export class Request implements Call {
   tookMs = 0;
   /** What the write waited for before that, if it was for long. */
   longWait: LongWait | null = null;
-  /** A private name would make the object slower to create. */
-  private strings: readonly string[];
+  /** One that has waited and is taken back asks for the rest of its time. */
+  args: readonly string[];
 
   constructor(
     requester: Requester,
@@ -87,18 +89,9 @@ export class Request implements Call {
   ) {
     this.requester = requester;
     this.command = command;
-    this.strings = args;
+    this.args = args;
     this.dbIndex = dbIndex;
     this.isWrite = isWrite;
-  }
-
-  get args(): readonly string[] {
-    return this.views === null ? this.strings : this.views.strings;
-  }
-
-  /** One that has waited and is taken back asks for the rest of its time. */
-  set args(args: readonly string[]) {
-    this.strings = args;
   }
 
   /** As `Run.count`. */

@@ -3,28 +3,47 @@
 // an entry, and its reads are executed at their places in that.
 
 import { ArgumentViews } from "../../base/argument-views.ts";
+import type { ByteString } from "../../base/byte-range.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
 import { nobody } from "../../engine/call.ts";
-import type { DataCommand } from "../../engine/command.ts";
+import type { DataCommand, RunnableCommand } from "../../engine/command.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
-import { RequestScanner } from "../../resp/request-scanner.ts";
 import type { LongWait } from "./long-waits.ts";
 import { Request, type Requester } from "./request.ts";
 
 /** What a requester hands to the node. */
 export type Submission = Request | Run;
 
-const scanner = new RequestScanner();
+/** Which commands may be in a run. */
+export type RunScope = "none" | "reads" | "all";
+
+/** How a leader takes runs. */
+export interface RunIntake {
+  scopeFor(requester: Requester): RunScope;
+  /** The cluster's feature level has the command, and this shard serves its key. */
+  admits(command: RunnableCommand, dbIndex: number, key: ByteString): boolean;
+  /** False if it has to wait for earlier reads of its requester. */
+  submitWrites(run: Run): boolean;
+  /** `isAlone`: the requester has nothing else under way or waiting, so that they may be answered at once. */
+  submitReads(run: Run, isAlone: boolean): void;
+}
+
+/** How the commands of a run are encoded. */
+export interface RunFormat {
+  readonly commands: CommandTable;
+  /** Gives `request.views` the command at `offset` of `bytes`, and returns where that ends. It sets `origin` and `forwardedId` too. */
+  read(bytes: Buffer, offset: number, request: Request): number;
+}
 
 /** It has at least one command from its submission until it has been executed. */
-export class Run {
-  readonly requester: Requester;
+export class Run<Who extends Requester = Requester> {
+  readonly requester: Who;
   readonly dbIndex: number;
   /** Its commands are `[from, to)` of these. Executing one moves `from` and lowers `count`. */
-  readonly bytes: Uint8Array;
-  from: number;
-  to: number;
+  readonly bytes: Buffer;
+  from = 0;
+  to = 0;
   count = 0;
   /** Some command is a write. */
   isWrite = false;
@@ -32,25 +51,20 @@ export class Run {
   caller: Caller = nobody;
   /** As `Request.longWait`, for its first write. */
   longWait: LongWait | null = null;
-  readonly #commands: CommandTable;
+  readonly #format: RunFormat;
   #isAnswered = false;
   #ownsBytes = false;
 
-  constructor(
-    client: Requester & { readonly dbIndex: number },
-    bytes: Uint8Array,
-    from: number,
-    commands: CommandTable,
-  ) {
-    this.requester = client;
-    this.dbIndex = client.dbIndex;
-    this.from = this.to = from;
+  constructor(requester: Who, dbIndex: number, bytes: Buffer, format: RunFormat) {
+    this.requester = requester;
+    this.dbIndex = dbIndex;
     this.bytes = bytes;
-    this.#commands = commands;
+    this.#format = format;
   }
 
-  /** Adds the command that follows, up to `end`. */
-  add(end: number, isWrite: boolean): void {
+  /** Adds the command in `[from, end)`, which follows the last one. */
+  add(from: number, end: number, isWrite: boolean): void {
+    if (this.count === 0) this.from = from;
     this.to = end;
     this.count++;
     if (isWrite) this.isWrite = true;
@@ -59,13 +73,14 @@ export class Run {
   /** Makes a `reusableRequest` the command at `offset`, and returns where that ends. */
   read(offset: number, request: Request): number {
     const views = request.views!;
-    const end = scanner.scan(this.bytes, offset, views, Infinity);
-    const { command, isWrite } = this.#commands.match(views.all)!;
+    const end = this.#format.read(this.bytes, offset, request);
+    const { command, isWrite } = this.#format.commands.match(views.all)!;
     request.requester = this.requester;
     request.command = command as DataCommand;
     request.dbIndex = this.dbIndex;
     request.isWrite = isWrite;
     request.caller = isWrite ? this.caller : nobody;
+    if (!isWrite) request.origin = null;
     request.soleKey = views.all[1]!;
     request.endedRun = end === this.to ? this : null;
     request.slot = request.longWait = request.report = null;
@@ -89,8 +104,10 @@ export class Run {
 /** A request for `Run.read`. It has no requester and no command before that. */
 export function reusableRequest(): Request {
   const request = new Request(undefined as never, undefined as never, [], 0, false);
-  request.views = new ArgumentViews();
-  return request;
+  const views = new ArgumentViews();
+  request.views = views;
+  // Other requests have a plain field, which is copied when they are spread.
+  return Object.defineProperty(request, "args", { get: () => views.strings });
 }
 
 /** Makes a `reusableRequest` drop its client and run, which may hold much memory. */
@@ -124,9 +141,10 @@ export function requestsOf(submissions: readonly Submission[]): Request[] {
   return requests;
 }
 
-function copyOf({ requester, command, args, dbIndex, isWrite, endedRun }: Request): Request {
+function copyOf({ requester, command, args, dbIndex, isWrite, endedRun, forwardedId }: Request): Request {
   const request = new Request(requester, command, args, dbIndex, isWrite);
   request.endedRun = endedRun;
+  request.forwardedId = forwardedId;
   return request;
 }
 

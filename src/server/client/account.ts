@@ -57,7 +57,7 @@ export class Account {
 
   /** The leader has; how long it took only that one knows. */
   ranElsewhere(request: Request, failed: boolean): void {
-    const { command, args } = request;
+    const { command } = request;
     const queued = this.#client.pipelined.commandsOf(request);
     if (queued !== undefined) {
       this.#client.inbox.noteTransaction(queued);
@@ -67,7 +67,7 @@ export class Account {
     if (traffic.isOn) this.#measure(request, 0);
     const counters = commands.of(command);
     counters.calls++;
-    if (counters.mayNeedOneShard) commands.lookAtSlots(counters, { command, args });
+    if (counters.mayNeedOneShard) commands.lookAtSlots(counters, { command, args: request.args });
     this.#ended(request, failed);
   }
 

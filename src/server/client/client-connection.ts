@@ -219,7 +219,7 @@ export class ClientConnection {
       if (this.#out.isFull || allowed === 0) return false;
       const isNew = this.#waiting.length === 0;
       const run = isNew ? this.#dispatchRun(Math.min(left, allowed)) : "no";
-      if (run === "incomplete") return true;
+      if (run === "incomplete" || run === "waits") return run === "incomplete";
       if (run === "taken") left -= this.#runInput.takenCount - 1;
       if (run !== "no") continue;
       const args = isNew ? this.#parse() : (this.#waiting.shift() as readonly string[]);
@@ -238,10 +238,11 @@ export class ClientConnection {
   }
 
   /** Offers the next commands as a run. With "no", the next one is to be dispatched by itself. */
-  #dispatchRun(countMax: number): "taken" | "joined" | "incomplete" | "no" {
+  #dispatchRun(countMax: number): "taken" | "joined" | "incomplete" | "waits" | "no" {
     const input = this.#runInput;
     if (this.#refusal !== null || this.#out.skipsReplies || !input.begin(countMax)) return "no";
-    if (!this.#host.dispatcher.dispatchRun(this.client, input)) return input.joinCutCommand();
+    if (!this.#host.dispatcher.dispatchRun(this.client, input))
+      return input.mustWait ? "waits" : input.joinCutCommand();
     this.pace.read(this.#parser.usedBytes);
     return "taken";
   }

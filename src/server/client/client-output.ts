@@ -1,6 +1,7 @@
 // The outgoing half of a client: where its replies go (to the buffer, or nowhere, as CLIENT REPLY says), what of them
 // the socket has taken, and when too many are left unread.
 
+import { asString, byteAt, ByteRange } from "../../base/byte-range.ts";
 import type { BufferLimits, ClientClass } from "../../config/option.ts";
 import type { ReplyMode } from "../../engine/ports/client-port.ts";
 import { noReply } from "../../resp/no-reply.ts";
@@ -92,16 +93,16 @@ export class ClientOutput {
   }
 
   /** As `appendEncoded`, for a part of a reply: it has been counted where it was made. */
-  appendPart(encoded: Uint8Array): void {
-    // The buffer would keep a large one as it is, but the bytes are lent for this call only.
-    if (this.reply === this.#buffer) this.#buffer.appendRaw(new Uint8Array(encoded));
+  appendPart(encoded: Uint8Array | ByteRange): void {
+    if (this.reply === this.#buffer) this.#buffer.appendCopy(rangeOf(encoded));
   }
 
   /** Adds a reply that is encoded already; true when it is an error. */
-  appendEncoded(encoded: Uint8Array): boolean {
-    this.appendPart(encoded);
-    if (encoded[0] !== errorMark) return false;
-    this.#countError(textOf(encoded));
+  appendEncoded(encoded: Uint8Array | ByteRange): boolean {
+    const range = rangeOf(encoded);
+    this.appendPart(range);
+    if (range.length === 0 || byteAt(range, 0) !== errorMark) return false;
+    this.#countError(textOf(range));
     return true;
   }
 
@@ -167,6 +168,13 @@ const errorMark = 0x2d;
 const errorBytesMax = 200;
 
 /** The beginning of the text of an encoded error reply. */
-function textOf(encoded: Uint8Array): string {
-  return Buffer.from(encoded.subarray(1, errorBytesMax)).toString("latin1").split("\r", 1)[0]!;
+function textOf({ bytes, from, length }: ByteRange): string {
+  return asString(new ByteRange().set(bytes, from + 1, Math.min(length, errorBytesMax) - 1)).split(
+    "\r",
+    1,
+  )[0]!;
+}
+
+function rangeOf(encoded: Uint8Array | ByteRange): ByteRange {
+  return encoded instanceof ByteRange ? encoded : new ByteRange().set(encoded, 0, encoded.length);
 }

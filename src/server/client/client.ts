@@ -1,6 +1,7 @@
 // One client's session: what it has selected and set, its transaction, and its requests under way. Commands see it as a `ClientPort`,
 // the node as a `Requester`. Reading and writing its socket is the job of client-connection.ts.
 
+import type { ByteRange } from "../../base/byte-range.ts";
 import type { Forwarded, LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import type {
@@ -264,7 +265,7 @@ export class Client implements ClientPort, Requester {
     this.#finished(request);
   }
 
-  answeredByLeader(request: Request, encodedReply: Uint8Array): void {
+  answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void {
     // How long it took only the leader knows.
     this.connection.pace.answered(0);
     this.account.ranElsewhere(request, this.#out.appendEncoded(encodedReply));

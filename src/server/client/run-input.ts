@@ -15,6 +15,8 @@ export class RunInput {
   /** Set by `begin`: the chunk in which the next command begins, and how many commands a run may have. */
   bytes: Buffer = noBytes;
   countMax = 0;
+  /** Set by the dispatcher: the client has as many commands under way as it may. */
+  mustWait = false;
   /** How many commands the last run has taken. */
   takenCount = 0;
   readonly #limits: RequestLimits;
@@ -38,7 +40,7 @@ export class RunInput {
     if (chunk === null) return false;
     this.bytes = chunk;
     this.countMax = countMax;
-    this.#isFirstCut = false;
+    this.#isFirstCut = this.mustWait = false;
     return true;
   }
 

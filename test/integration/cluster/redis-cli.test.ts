@@ -29,6 +29,10 @@ scenario(
       ])
         expect(output).toContain(`[OK] ${finding}`);
     };
+    const agreement = (): Promise<boolean> =>
+      until("all nodes agree", async () =>
+        (await manage("check", third.address)).includes("[OK] All nodes agree about slots"),
+      );
 
     const created = await manage("create", ...addresses, "--cluster-replicas", "1");
     expect(created).toContain("[OK] All nodes agree about slots configuration.");
@@ -84,9 +88,7 @@ scenario(
       return views.filter((view) => view.includes(to)).length === 0;
     });
     // The replica of the deleted node is still joining another shard, and shows slots of its own until it has that shard's state.
-    await until("all nodes agree", async () =>
-      (await manage("check", first.address)).includes("[OK] All nodes agree about slots"),
-    );
+    await agreement();
     expect(
       await manage(
         "add-node",
@@ -97,6 +99,8 @@ scenario(
         from,
       ),
     ).toContain("[OK] New node added correctly.");
+    // The same holds for the new replica.
+    await agreement();
     await expectHealth(3);
     expect(await manage("fix", first.address)).toContain("[OK] All 16384 slots covered.");
     await reshard(from, await nameOf(third));

@@ -10,6 +10,6 @@ test("pipelined commands on small values allocate no object each, on three nodes
   expect(stderr.toString()).toBe("");
   const { TYPE: withStrings, ...perCommand } = JSON.parse(stdout.toString());
   expect(withStrings).toBeGreaterThan(1);
-  expect(Object.keys(perCommand)).toHaveLength(10);
+  expect(Object.keys(perCommand)).toHaveLength(11);
   expect(Object.entries(perCommand).filter(([, count]) => count >= 0.5)).toEqual([]);
 });

@@ -25,6 +25,7 @@ const loads = {
   SADD: (n, round) => [["SADD", `t:${n}`, n % 2 === 0 ? `m${round % 4}` : String((round % 4) * 1000)]],
   ZADD: (n, round) => [["ZADD", `z:${n}`, String((round * 7) % 5), `m${round % 4}`]],
   "GET on a follower": (n) => [["GET", `s:${n}`]],
+  "SET on a follower": (n) => [["SET", `s:${n}`, `value of ${n}`]],
   // It shows that the count sees one string for each command.
   TYPE: (n) => [["TYPE", `s:${n}`]],
 };

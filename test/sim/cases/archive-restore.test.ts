@@ -34,7 +34,9 @@ test("a deep verification fails if replaying the log does not give the next snap
   const { store } = worldWithSnapshots();
   expect(verifyAll(store)).toBe(1);
   const withoutSet = allCommands.map((command) =>
-    command.name === "set" ? Object.assign({}, command, { run: () => undefined }) : command,
+    command.name === "set"
+      ? Object.assign({}, command, { run: () => undefined, runOnBytes: undefined })
+      : command,
   );
   expect(() => verifyAll(store, new CommandTable(withoutSet))).toThrow(
     "but replaying the log up to it gives",

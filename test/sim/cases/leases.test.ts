@@ -54,15 +54,18 @@ describe("a leader with quorum-reads lease", () => {
     const leader = leaderOf(world);
     const node = leader.process?.node;
     assert(node !== undefined, "a process");
-    const submitRead = node.submitRead.bind(node);
+    const { reads } = node.member!.replica;
+    const answerAtOnce = reads.answerAtOnce.bind(reads);
     let submitted = 0;
-    node.submitRead = (request) => {
-      submitted++;
-      submitRead(request);
+    reads.answerAtOnce = (submission) => {
+      const isAnswered = answerAtOnce(submission);
+      if (isAnswered) submitted--;
+      return isAnswered;
     };
+    /** How many of the reads have waited for their turn, and all answers. */
     const submittedBy = (...commands: string[]): [number, string[]] => {
       const answers: string[] = [];
-      submitted = 0;
+      submitted = commands.filter((command) => command.startsWith("GET")).length;
       const client = world.connect(leader.name);
       for (const command of commands)
         client.send(command.split(" "), (reply) => answers.push(reply === null ? "lost" : textOf(reply)));

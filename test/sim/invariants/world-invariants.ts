@@ -21,7 +21,7 @@ import type { ClusterMember } from "../../../src/node/cluster-member.ts";
 import { StateMachine } from "../../../src/node/replica/state-machine.ts";
 import { FrameParser, frameType } from "../../../src/peer/frame.ts";
 import { decodeMessage } from "../../../src/peer/message-codec.ts";
-import { decodeRequests, decodeResponses } from "../../../src/peer/proxy-codec.ts";
+import { decodeRequests, decodeResponses } from "../../../src/peer/proxy-decoder.ts";
 import type { Message } from "../../../src/raft/types.ts";
 import type { ProcessEnd, StepObserver } from "../world/step-observer.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";

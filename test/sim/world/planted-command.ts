@@ -14,7 +14,7 @@ export function commandsWithPlantedSet(before) {
       before(args[1], context.keyspace);
       command.run(context, args);
     };
-    return Object.assign({}, command, { run });
+    return Object.assign({}, command, { run, runOnBytes: undefined });
   });
   return new CommandTable(planted);
 }

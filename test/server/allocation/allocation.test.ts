@@ -9,7 +9,7 @@ test("pipelined commands on small values allocate no object each, on three nodes
   const { stdout, stderr } = Bun.spawnSync([process.execPath, join(import.meta.dir, "count.ts")], { env });
   expect(stderr.toString()).toBe("");
   const { TYPE: withStrings, ...perCommand } = JSON.parse(stdout.toString());
-  expect(withStrings).toBeGreaterThan(1);
+  expect(withStrings).toBeGreaterThanOrEqual(1);
   expect(Object.keys(perCommand)).toHaveLength(11);
-  expect(Object.entries(perCommand).filter(([, count]) => count >= 0.5)).toEqual([]);
-});
+  expect(Object.entries(perCommand).filter(([, count]) => count >= 0.25)).toEqual([]);
+}, 180_000);

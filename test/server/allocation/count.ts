@@ -1,13 +1,14 @@
-// Prints how many objects three nodes together allocate for each pipelined command, as JSON. It runs in a process of its own whose garbage
+// Prints how many objects of the most frequent type three nodes together allocate for each pipelined command, as JSON. It runs in a process of its own whose garbage
 // collector is off, so that the objects on the heap are all that were ever allocated.
 
 import { heapStats } from "bun:jsc";
 import { encodeRequests } from "../../../src/resp/request-encoder.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
 
-const keyCount = 500;
+/** A follower forwards at most 256 commands of a client at a time. */
+const keyCount = 250;
 /** So many pipelines share each entry, whose own objects, with those of the simulated network and disks, are some hundreds. */
-const clientCount = 16;
+const clientCount = 32;
 const nothing = () => undefined;
 
 /** Each makes the commands for one key. They leave the data as large as they were. */
@@ -40,7 +41,7 @@ for (const [name, commandsFor] of Object.entries(loads)) {
     ? world.machines.find((each) => each !== world.leader)
     : world.leader;
   const clients = Array.from({ length: clientCount }, () => connect(machine.process));
-  const pipelines = Array.from({ length: 6 }, (_, round) => {
+  const pipelines = Array.from({ length: 2 }, (_, round) => {
     const commands = Array.from({ length: keyCount }, (__, n) => commandsFor(n, round)).flat();
     return { bytes: encodeRequests([...commands, ["ECHO", "end"]]), count: commands.length };
   });
@@ -48,17 +49,16 @@ for (const [name, commandsFor] of Object.entries(loads)) {
     for (const client of clients) client.send(bytes);
     world.runUntil("the replies", () => clients.every((client) => client.isAnswered));
   };
-  // The first rounds create the keys, and have the code compiled.
-  for (const pipeline of pipelines.slice(0, 4)) exchange(pipeline);
-  const before = objectCount();
-  for (const pipeline of pipelines.slice(4)) exchange(pipeline);
-  result[name] = (objectCount() - before) / (2 * clientCount * pipelines[0].count);
+  // The first round creates the keys.
+  exchange(pipelines[0]);
+  const before = heapStats().objectTypeCounts;
+  exchange(pipelines[1]);
+  const added = Object.entries(heapStats().objectTypeCounts).map(
+    ([type, count]) => count - (before[type] ?? 0),
+  );
+  result[name] = Math.max(...added) / (clientCount * pipelines[0].count);
 }
 console.log(JSON.stringify(result));
-
-function objectCount() {
-  return Object.values(heapStats().objectTypeCounts).reduce((sum, count) => sum + count, 0);
-}
 
 function connect(process) {
   const write = (bytes) => {

@@ -169,6 +169,7 @@ async function stateOf(target: Target, dbIndex: number): Promise<Map<string, Key
   let cursor = "0";
   do {
     const [reply = ""] = await target.exchange([["SCAN", cursor, "COUNT", "3"]]);
+    if (isError(reply)) throw new Error(`${target.name} has answered SCAN with ${reply}`);
     const [next = "", keys = ""] = elementsOf(reply) ?? [];
     for (const element of elementsOf(keys) ?? []) {
       const key = bulkOf(element) ?? "";

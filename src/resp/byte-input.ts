@@ -43,7 +43,7 @@ export class ByteInput {
   end = 0;
   /** Set when a line broke its rule; the input is of no further use then. */
   lineTooLong = false;
-  /** Is told of each chunk that will not be read again. */
+  /** Called with each chunk that will not be read again. */
   onLeft: (chunk: Buffer) => void = () => undefined;
 
   #queue: Uint8Array[] = [];

@@ -88,7 +88,7 @@ export class RequestParser {
   /** `completeAt` when a command was last joined. */
   #joinedAt = -1;
 
-  /** `onLeft` is told of each chunk that the parser will not read again. */
+  /** `onLeft` is called with each chunk that the parser will not read again. */
   constructor(limits: RequestLimits, authenticated: boolean, onLeft?: (chunk: Buffer) => void) {
     this.#limits = limits;
     this.authenticated = authenticated;

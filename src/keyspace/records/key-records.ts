@@ -191,7 +191,7 @@ export class KeyRecords implements CollectionStore {
     return this.#blocks.bytes[record >>> placeBits]!.latin1Slice(from, from + length);
   }
 
-  /** The value: a string anew each time, a collection the same until the command ends. */
+  /** The value. A string is created at each call; a collection is the same object until the command ends. */
   valueOf(row: number): Value {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;

@@ -35,6 +35,17 @@ export class ArgumentViews {
     else this.#strings.push(recent.stringOf(index, bytes, from, from + length));
   }
 
+  /** The command that is `count` of the arguments of another, from `from` on: as these views, or as strings if `outer` has strings. */
+  partOf(outer: Arguments, from: number, count: number): GivenArguments {
+    if (typeof outer[from] === "string") return outer.slice(from, from + count) as string[];
+    this.begin(count);
+    for (let index = 0; index < count; index++) {
+      const range = outer[from + index] as ByteRange;
+      this.#ranges[index]!.set(range.bytes, range.from, range.length).keyHash = range.keyHash;
+    }
+    return this;
+  }
+
   /** The same arguments, valid for good. */
   get strings(): readonly string[] {
     return this.#strings ?? this.#makeStrings();
@@ -63,6 +74,11 @@ export class ArgumentViews {
 
 /** A command as it is handed to the engine. */
 export type GivenArguments = ArgumentViews | readonly string[];
+
+/** Without making strings. */
+export function argumentsOf(args: GivenArguments): Arguments {
+  return args instanceof ArgumentViews ? args.all : args;
+}
 
 /** Valid for good. */
 export function stringsOf(args: GivenArguments): readonly string[] {

@@ -68,6 +68,12 @@ export function commonBytes(bytes: Uint8Array, offset: number, text: ByteString)
   return at;
 }
 
+/** Whether `text` has the bytes of `other`. */
+export function equalsString(text: ByteString, other: string): boolean {
+  if (typeof text === "string") return text === other;
+  return text.length === other.length && commonBytes(text.bytes, text.from, other) === text.length;
+}
+
 /** Negative if the `length` bytes at `offset` sort before `text`, 0 if they are equal, otherwise positive. */
 export function compareBytes(bytes: Uint8Array, offset: number, length: number, text: ByteString): number {
   const shorter = Math.min(length, text.length);

@@ -2,6 +2,7 @@
 // nothing else; a local command sees its client, its server and the cluster through the interfaces in `ports`, which the server
 // and the node implement. One context is reused for all commands: a handler keeps no reference to it.
 
+import type { GivenArguments } from "../base/argument-views.ts";
 import type { ClientPort } from "./ports/client-port.ts";
 import type { ServerPort } from "./ports/server-port.ts";
 import type { FoundCall } from "./slots/named-keys.ts";
@@ -52,7 +53,7 @@ export interface DataContext {
    * Runs another data command within this one, with its answer into `reply`; time, chance and caller stay. For
    * transactions and scripts, which ask for permissions themselves.
    */
-  execute(command: DataCommand, args: readonly string[], dbIndex: number, reply: Reply): void;
+  execute(command: DataCommand, args: GivenArguments, dbIndex: number, reply: Reply): void;
   /**
    * Runs a command of a pipeline's part like one of its own, at this shard's time: with its own limits, and blocked clients are served
    * after it. A message that it publishes is not relayed, because every shard has that command. It must not wait.

@@ -153,7 +153,7 @@ export class Execution implements DataContext {
 
   #run(call: Call, reply: Reply): number {
     this.#beginCommand(call, reply);
-    const refusal = this.#isBarred(call.command)
+    const refusal = this.#conflictsWithImport(call.command)
       ? errors.following
       : (slotRefusalOf(this, call) ?? lockRefusalOf(this, call) ?? refusalOfWork(this, call));
     if (refusal !== null) reply.error(refusal);
@@ -263,7 +263,7 @@ export class Execution implements DataContext {
     if (heard !== null) reportDenial(heard, call);
   }
 
-  execute(command: DataCommand, args: readonly string[], dbIndex: number, reply: Reply): void {
+  execute(command: DataCommand, args: GivenArguments, dbIndex: number, reply: Reply): void {
     const outerReply = this.reply;
     const outerDbIndex = this.dbIndex;
     const outerIsScript = this.#isScript;
@@ -273,15 +273,17 @@ export class Execution implements DataContext {
     this.keyspace.observer?.commandBegins(command, null);
     this.#events.progressed();
     this.innerCalls.began(command, args, dbIndex, outerIsScript);
-    if (this.#readsReport !== null) this.#trackKeys(command, args);
+    if (this.#readsReport !== null) this.#trackKeys(command, stringsOf(args));
     this.#depth++;
     this.#budgets.next();
     this.#isScript = command.group === "scripting";
     this.#isOfScript = outerIsScript;
     try {
       const refusal =
-        this.keyspace.shard === null ? null : innerRefusalOf(this, { command, args }, this.#isOfScript);
-      if (this.#isBarred(command)) reply.error(errors.following);
+        this.keyspace.shard === null
+          ? null
+          : innerRefusalOf(this, { command, args: stringsOf(args) }, this.#isOfScript);
+      if (this.#conflictsWithImport(command)) reply.error(errors.following);
       else if (refusal !== null) reply.error(refusal);
       else if (this.#isOfScript && this.#mayOverfill(command)) reply.error(errors.outOfMemory);
       else if (this.#isLimited && this.#memory.isAllowanceUsed) this.#performUnlessGrowing(command, args);
@@ -393,7 +395,7 @@ export class Execution implements DataContext {
     if (this.feedWriter.isOn) this.feedWriter.write(null);
   }
 
-  #performUnlessGrowing(command: DataCommand, args: readonly string[]): void {
+  #performUnlessGrowing(command: DataCommand, args: GivenArguments): void {
     const hasRun = this.#memory.runUnlessGrowing(command, () => this.#perform(command, args));
     if (!hasRun) this.reply.error(errors.outOfMemory);
   }
@@ -453,7 +455,7 @@ export class Execution implements DataContext {
   }
 
   /** Whether the data are another server's, and the command would change them for somebody else than that one. */
-  #isBarred({ flags, group }: DataCommand): boolean {
+  #conflictsWithImport({ flags, group }: DataCommand): boolean {
     if (this.keyspace.following === null || this.#isFollowing) return false;
     return flags.includes("write") && group !== "raft";
   }

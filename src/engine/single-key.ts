@@ -29,6 +29,7 @@ export function isSingleKey(command: RunnableCommand): boolean {
     command.scope === "data" &&
     command.keySpecs.length === 1 &&
     hasOneKeyAtMost(command) &&
+    !command.flags.includes("no_multi") &&
     Math.abs(command.arity) >= 2 &&
     Object.keys(command).every((fact) => neutralFacts.has(fact))
   );

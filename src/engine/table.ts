@@ -1,8 +1,9 @@
 // The way from an argument vector to the command that it names. all-commands.ts lists the commands; this
 // file checks what no single file can: that names are unique and facts fit together.
 
-import type { Arguments } from "../base/argument-views.ts";
+import { type Arguments, argumentsOf, type GivenArguments, stringsOf } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
+import type { ByteString } from "../base/byte-range.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import { effectsLevel, featureLevel, redis8Level } from "../base/version.ts";
 import { errorFor } from "../resp/errors.ts";
@@ -62,8 +63,8 @@ export class CommandTable {
   }
 
   /** The command that `args` name and whose arity they fit, or what to answer. `args` is not empty. */
-  lookup(args: readonly string[]): FoundCommand | LookupError {
-    return this.match(args) ?? this.#errorFor(args);
+  lookup(args: GivenArguments): FoundCommand | LookupError {
+    return this.match(argumentsOf(args)) ?? this.#errorFor(stringsOf(args));
   }
 
   /** As {@link lookup}, with null for an error. Reads only the first two of `count` arguments, and allocates nothing. */
@@ -76,6 +77,12 @@ export class CommandTable {
     return subcommand !== undefined && fitsArity(subcommand.command, count) ? subcommand : null;
   }
 
+  /** Whether `count` arguments, the first of which is `name`, call a single-key command. */
+  isSingleKeyCall(name: ByteString, count: number): boolean {
+    const found = this.#byName.get(name);
+    return found?.kind === "command" && found.isSingleKey && fitsArity(found.command, count);
+  }
+
   #errorFor(args: readonly string[]): LookupError {
     const found = this.#byName.get(args[0] ?? "");
     if (found === undefined) return { kind: "error", fullName: "", text: errorFor.unknownCommand(args) };
@@ -86,8 +93,9 @@ export class CommandTable {
   }
 
   /** As {@link lookup} for a call within a logged command: the commands of feature level 10, and of 13 and later, are unknown below their level. */
-  lookupAt(level: number, args: readonly string[]): FoundCommand | LookupError {
-    if (level >= featureLevel) return this.lookup(args);
+  lookupAt(level: number, given: GivenArguments): FoundCommand | LookupError {
+    if (level >= featureLevel) return this.lookup(given);
+    const args = stringsOf(given);
     const [name = "", subName = ""] = args;
     if (rulesAt(level).hasRedis8Commands && !this.isLaterThan(effectsLevel - 1, name))
       return this.lookup(args);

@@ -2,6 +2,7 @@
 // be held or refused for a reason of its own. Otherwise they come one by one (requests/leader-admission.ts).
 
 import type { ByteString } from "../base/byte-range.ts";
+import { rulesAt } from "../base/level-rules.ts";
 import type { RunnableCommand } from "../engine/command.ts";
 import { slotOfKey } from "../sharding/state/pins.ts";
 import type { FollowerReads } from "./followers/follower-reads.ts";
@@ -43,6 +44,20 @@ export class RunAdmission implements RunIntake {
     const { pins, shard } = this.#member.replica.stateMachine.keyspace;
     if (command.level !== undefined && command.level > this.#member.level) return false;
     return shard === null || shard.standingOf(slotOfKey(pins, dbIndex, key)) === "served";
+  }
+
+  /** This node leads an unsharded cluster, whose level logs the caller of a transaction as `submitTransaction` does. */
+  get admitsTransactions(): boolean {
+    const { disposition, level, replica } = this.#member;
+    const isSharded = replica.stateMachine.keyspace.shard !== null;
+    return disposition === "serve" && !isSharded && rulesAt(level).logsStandaloneClients;
+  }
+
+  /** As `submitWrites`, for a run that is one transaction. */
+  submitTransaction(run: Run, seesOneServer: boolean): boolean {
+    this.#member.wake();
+    run.caller = { user: run.requester.user, noMemory: false, mayRunLong: true, seesOneServer };
+    return this.#member.replica.submitWrite(run);
   }
 
   /** Whether this node answers all of it from its own data: then it goes to `submitReads`. */

@@ -16,6 +16,7 @@ import type { Client } from "./client/client.ts";
 import { ForwardedCall, type SentCommand } from "./client/forwarded-call.ts";
 import { Pause } from "./client/pause.ts";
 import { pendingCount } from "../node/requests/pending-work.ts";
+import { answerQueued } from "./client/pipelined-transactions.ts";
 import type { RunInput } from "./client/run-input.ts";
 import { DataRouter, proxiedPerClientMax } from "./data-router.ts";
 import { RunRouter } from "./run-router.ts";
@@ -50,6 +51,7 @@ export class Router {
       commands: options.commands,
       admissionFor: (client) => this.#data.runAdmissionFor(client),
       pendingMax: () => (options.node.disposition === "proxy" ? proxiedPerClientMax : pendingPerClientMax),
+      seesOneServer: (client) => this.#routing.seesOneServer(client),
     });
   }
 
@@ -134,7 +136,7 @@ export class Router {
         : null;
     if (isRefused !== null) return isRefused;
     client.transaction.queue(command, args, isWrite);
-    if (isIdle) client.reply.simple("QUEUED");
+    if (isIdle) answerQueued(client.reply, 1);
     else client.pipelined.defer(args);
     return true;
   }

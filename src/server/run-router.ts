@@ -4,16 +4,19 @@
 //   the node      serves or forwards, and holds or refuses nothing      once for a run
 //   the command   lies whole in the chunk, is a single-key command, and its key is this shard's
 //
-// A command at which a run cannot begin goes through router.ts, which has a stage for each special case.
+// After MULTI, the same commands up to EXEC become a run of one transaction. A command at which a run cannot begin goes through router.ts, which has a stage for each special case.
 
 import { ArgumentViews } from "../base/argument-views.ts";
+import { exec } from "../commands/transactions/session.ts";
 import type { CommandTable } from "../engine/table.ts";
 import { pendingCount } from "../node/requests/pending-work.ts";
 import { Run, type RunFormat, type RunScope } from "../node/requests/run.ts";
 import type { RunAdmission } from "../node/run-admission.ts";
 import { RequestScanner } from "../resp/request-scanner.ts";
 import type { Client } from "./client/client.ts";
+import { answerQueued } from "./client/pipelined-transactions.ts";
 import type { RunInput } from "./client/run-input.ts";
+import { SentTransaction } from "./client/sent-transaction.ts";
 
 export interface RunRouterOptions {
   readonly commands: CommandTable;
@@ -21,6 +24,7 @@ export interface RunRouterOptions {
   readonly admissionFor: (client: Client) => RunAdmission | null;
   /** How many commands the client may have under way. */
   readonly pendingMax: () => number;
+  readonly seesOneServer: (client: Client) => boolean;
 }
 
 /** So that one run holds up no other client for long. */
@@ -49,6 +53,7 @@ export class RunRouter {
     const admission = hasPlainSession(client) ? this.#options.admissionFor(client) : null;
     const scope = admission?.scopeFor(client) ?? "none";
     if (admission === null || scope === "none") return false;
+    if (client.transaction.isOpen) return scope === "all" && this.#takeTransaction(client, input, admission);
     const run = this.#gather(client, input, admission, scope);
     if (run === null) return false;
     const isLocalRead = admission.isLocalRead(run);
@@ -57,6 +62,38 @@ export class RunRouter {
     client.pipelined.began(run);
     if (isLocalRead) admission.submitReads(run, pendingCount(client) === 0 && client.connection.hasSentAll);
     return true;
+  }
+
+  #takeTransaction(client: Client, input: RunInput, admission: RunAdmission): boolean {
+    const pending = pendingCount(client);
+    if (pending > 0 && (!client.pipelined.canDefer || pending >= this.#options.pendingMax())) return false;
+    const sent = admission.admitsTransactions ? this.#gatherTransaction(client, input, admission) : null;
+    if (sent === null) return false;
+    const run = new Run(client, client.dbIndex, input.bytes, sent);
+    run.add(input.position, sent.end, true);
+    if (!admission.submitTransaction(run, this.#options.seesOneServer(client))) return false;
+    input.taken(run);
+    if (pending === 0) answerQueued(client.reply, sent.length);
+    else client.pipelined.defer(sent);
+    client.pipelined.began(run, sent);
+    client.lastCommand = exec.name;
+    return true;
+  }
+
+  /** Null unless single-key commands, of which at least one writes, are followed by EXEC. */
+  #gatherTransaction(client: Client, input: RunInput, admission: RunAdmission): SentTransaction | null {
+    const { commands } = this.#options;
+    const views = this.#views;
+    const sent = new SentTransaction(commands, input.bytes, client.dbIndex);
+    for (let at = input.position, isWrite = false; at - input.position < runBytesMax;) {
+      sent.end = at = input.scan(at, views);
+      const found = at === 0 ? null : commands.match(views.all);
+      if (found?.command === exec) return isWrite ? sent : null;
+      if (found === null || !found.isSingleKey || !sent.add(views)) return null;
+      if (!admission.admits(found.command, client.dbIndex, views.all[1]!)) return null;
+      isWrite ||= found.isWrite;
+    }
+    return null;
   }
 
   #gather(client: Client, input: RunInput, admission: RunAdmission, scope: RunScope): Run<Client> | null {
@@ -84,11 +121,11 @@ export class RunRouter {
   }
 }
 
-/** The client may run every command, and is in no transaction, subscription or wait. */
+/** The client may run every command, and is in no subscription or wait, and has queued nothing. */
 function hasPlainSession({ access, inbox, isHeldUp, transaction, connection }: Client): boolean {
   return (
     access.isUnrestricted &&
-    !transaction.isOpen &&
+    (!transaction.isOpen || transaction.isEmpty) &&
     !isHeldUp &&
     !inbox.isRestricted &&
     !inbox.awaitsReport &&

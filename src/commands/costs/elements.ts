@@ -31,7 +31,7 @@ function insertions(stride: number, terms: Partial<Work> = {}): Work {
     before(call) {
       const value = call.collectionAt(1);
       if (value !== undefined && isPacked(value)) call.saved = value.size;
-      const count = Math.ceil((call.args.length - 2) / stride);
+      const count = Math.ceil((call.views.length - 2) / stride);
       // Each also searches those that were added before it.
       const amongNew =
         count > packedElementsMax || (value !== undefined && !isPacked(value)) ? 0 : (count * count) / 2;
@@ -56,7 +56,7 @@ export const changesElements = plainWith({
   before(call) {
     const value = call.collectionAt(1);
     return (
-      searchSteps(call, value, 1) + (value?.type === "zset" ? (call.args.length - 2) * treeSteps(value) : 0)
+      searchSteps(call, value, 1) + (value?.type === "zset" ? (call.views.length - 2) * treeSteps(value) : 0)
     );
   },
 });
@@ -140,7 +140,7 @@ export function storedSteps(call: WorkMeter, { lastInteger: count }: ReplySize):
   return count * perElement + stored.dataBytes * (isSorted ? 2 * scannedByte : scannedByte);
 }
 
-function searchSteps({ args }: WorkMeter, value: Collection | undefined, stride: number): number {
+function searchSteps({ views: args }: WorkMeter, value: Collection | undefined, stride: number): number {
   if (value === undefined || !isPacked(value) || value.encoding === "intset" || args.length < 3) return 0;
   const given = args.length - 2;
   return Math.ceil(given / stride) * packedSearchSteps(value, bytesOfArguments(args, 2) / given);

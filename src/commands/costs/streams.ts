@@ -1,5 +1,6 @@
 // The work of commands on streams. A stream counts the entries that a command passes, deleted ones included.
 
+import { equalsString } from "../../base/byte-range.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { StreamGroup } from "../../values/stream/stream-group.ts";
 import { compareIds } from "../../values/stream/stream-id.ts";
@@ -130,8 +131,8 @@ function countStreamsVisits(call: WorkMeter, name: "xread" | "xreadgroup"): numb
 }
 
 /** For XADD with IDMPAUTO. */
-function hashingSteps({ args, context: { keyspace } }: WorkMeter): number {
-  if (!keyspace.rules.hasRedis8Commands || args[2] === "*") return 0;
+function hashingSteps({ views: args, context: { keyspace } }: WorkMeter): number {
+  if (!keyspace.rules.hasRedis8Commands || equalsString(args[2]!, "*")) return 0;
   const options = readTrimOptions(args, "xadd", { keyspace, isImported: false });
   if (typeof options === "string" || options.idempotency?.messageId !== null) return 0;
   return (

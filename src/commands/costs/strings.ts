@@ -34,13 +34,13 @@ const sparseLengthMax = 3000;
 /** The arguments after the key are only copied. */
 export const storesValue = plainWith({
   perArgumentByte: copiedByte,
-  before: ({ args }) => args[1]!.length * scannedByte,
+  before: ({ views }) => views[1]!.length * scannedByte,
 });
 
 /** SET, which may compare the old value's digest. A comparison of values is charged with the argument. */
 export const storesValueIf = plainWith({
   ...storesValue,
-  before: (call) => call.args[1]!.length * scannedByte + comparedDigestSteps(call, 3),
+  before: (call) => call.views[1]!.length * scannedByte + comparedDigestSteps(call, 3),
 });
 
 /** DELEX and DELIFEQ. */
@@ -193,9 +193,8 @@ function digestSteps(call: WorkMeter): number {
 
 /** For IFDEQ or IFDNE among the options from `args[from]` on. */
 function comparedDigestSteps(call: WorkMeter, from: number): number {
-  const { args } = call;
-  if (args.length < from + 2 || !call.context.keyspace.rules.hasRedis8Commands) return 0;
-  return args.some((arg, at) => at >= from && /^ifd(eq|ne)$/i.test(arg)) ? digestSteps(call) : 0;
+  if (call.views.length < from + 2 || !call.context.keyspace.rules.hasRedis8Commands) return 0;
+  return call.args.some((arg, at) => at >= from && /^ifd(eq|ne)$/i.test(arg)) ? digestSteps(call) : 0;
 }
 
 /** A short string is stored in its key's record, and is copied from there for each use. */

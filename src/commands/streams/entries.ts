@@ -1,11 +1,13 @@
 // Entries that come and go: XADD, XDEL, XTRIM, XSETID and XLEN.
 
+import type { Arguments } from "../../base/argument-views.ts";
+import { asString } from "../../base/byte-range.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { Uint64 } from "../../base/numbers/uint64.ts";
 import { compareIds, idAfter, idText, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
 import { entryBytesMax, StreamValue, textBytesOf } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, keepCollection, readCollection } from "../typed-entry.ts";
@@ -87,7 +89,7 @@ const xadd = {
     },
   ],
   tips: ["nondeterministic_output"],
-  run: addEntry,
+  ...onBytes(addEntry),
 } as const satisfies DataCommand;
 
 const xdel = {
@@ -194,7 +196,7 @@ const xlen = {
 
 export const streamEntryCommands: readonly Command[] = [xadd, xdel, xtrim, xsetid, xlen];
 
-function addEntry(context: DataContext, args: readonly string[]): void {
+function addEntry(context: DataContext, args: Arguments): void {
   const { reply } = context;
   const options = readTrimOptions(args, "xadd", context);
   if (typeof options === "string") return reply.error(options);
@@ -202,7 +204,7 @@ function addEntry(context: DataContext, args: readonly string[]): void {
   if (fieldsAt >= args.length || (args.length - fieldsAt) % 2 !== 0)
     return reply.error(errorFor.wrongArity("xadd"));
   if (given !== null && given.ms === 0 && given.seq === 0) return reply.error(errors.streamIdZero);
-  const keyName = args[1] ?? "";
+  const keyName = args[1]!;
   const entry = findCollection(context, keyName, StreamValue);
   if (entry === null) return;
   if (entry === undefined && !options.createsKey) return reply.nil();
@@ -229,19 +231,20 @@ function addEntry(context: DataContext, args: readonly string[]): void {
   const removals = needsRemovals(context, options.trim) ? new StreamRemovals() : null;
   const trimmed = options.trim === null ? 0 : stream.trim(options.trim, removals);
   keepCollection(context, keyName, entry, stream);
-  if (trimmed > 0) context.db.notice(keyName, "xtrim");
+  if (trimmed > 0) context.db.notice(asString(keyName), "xtrim");
   answerId(reply, id);
   if (!context.effects.isOn) return;
   const trim = trimmed > 0 && removals === null ? ["MAXLEN", "=", String(stream.size)] : [];
-  context.effects.add(context.dbIndex, ["XADD", keyName, ...trim, idText(id), ...args.slice(fieldsAt)]);
-  if (trimmed > 0 && removals !== null) addTrim(context, keyName, stream, removals);
+  const fields = args.slice(fieldsAt).map(asString);
+  context.effects.add(context.dbIndex, ["XADD", asString(keyName), ...trim, idText(id), ...fields]);
+  if (trimmed > 0 && removals !== null) addTrim(context, asString(keyName), stream, removals);
 }
 
-function messageOf({ idempotency, end }: TrimOptions, args: readonly string[]): Message | null {
+function messageOf({ idempotency, end }: TrimOptions, args: Arguments): Message | null {
   return (
     idempotency && {
       producer: idempotency.producer,
-      messageId: idempotency.messageId ?? contentIdOf(args.slice(end)),
+      messageId: idempotency.messageId ?? contentIdOf(args.slice(end).map(asString)),
     }
   );
 }

@@ -1,5 +1,7 @@
 // The options of XADD and XTRIM, which share how to trim.
 
+import type { Arguments } from "../../base/argument-views.ts";
+import { asString, byteAt, type ByteString, equalsString } from "../../base/byte-range.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
 import type { StreamTrim } from "../../values/stream/stream-value.ts";
@@ -60,7 +62,7 @@ type TrimContext = Pick<DataContext, "keyspace" | "isImported">;
 
 /** The options from `args[2]` on; or the text of the error to answer. */
 export function readTrimOptions(
-  args: readonly string[],
+  args: Arguments,
   command: "xadd" | "xtrim",
   context: TrimContext,
 ): TrimOptions | string {
@@ -75,14 +77,14 @@ export function readTrimOptions(
   let at = 2;
   for (; at < args.length; at++) {
     const word = args[at]!;
-    if (command === "xadd" && word === "*") break;
+    if (command === "xadd" && equalsString(word, "*")) break;
     const hasMore = at + 1 < args.length;
     const option = keywordOf(word);
     if ((option === "maxlen" || option === "minid") && hasMore) {
       if (threshold !== null) return errors.trimTwice;
-      const operator = at + 2 < args.length ? args[at + 1] : undefined;
-      isApproximate = operator === "~";
-      at += isApproximate || operator === "=" ? 2 : 1;
+      const operator = at + 2 < args.length ? args[at + 1]! : "";
+      isApproximate = equalsString(operator, "~");
+      at += isApproximate || equalsString(operator, "=") ? 2 : 1;
       const read = readThreshold(args[at]!, option);
       if (typeof read === "string") return read;
       threshold = read;
@@ -101,11 +103,14 @@ export function readTrimOptions(
       ((option === "idmpauto" && hasMore) || (option === "idmp" && at + 2 < args.length))
     ) {
       if (idempotency !== null) return streamErrors.idempotencyTwice;
-      idempotency = { producer: args[++at]!, messageId: option === "idmp" ? args[++at]! : null };
+      idempotency = {
+        producer: asString(args[++at]!),
+        messageId: option === "idmp" ? asString(args[++at]!) : null,
+      };
       if (idempotency.producer === "") return streamErrorFor.idempotencyProducerEmpty(option.toUpperCase());
       if (idempotency.messageId === "") return streamErrors.idempotencyMessageEmpty;
     } else {
-      id = parseOpenId(word);
+      id = parseOpenId(asString(word));
       if (id === null) return errors.streamIdInvalid;
       if (idempotency !== null && !context.isImported) return streamErrors.idempotencyWithId;
       break;
@@ -134,20 +139,20 @@ const keywords: readonly string[] = [
 ];
 
 /** The keyword that `word` spells in any case; "" for none. Unlike `toLowerCase`, it makes no string. */
-function keywordOf(word: string): string {
+function keywordOf(word: ByteString): string {
   for (let index = 0; index < keywords.length; index++) {
     const keyword = keywords[index]!;
     if (keyword.length !== word.length) continue;
     let at = 0;
-    while (at < keyword.length && (word.charCodeAt(at) | 0x20) === keyword.charCodeAt(at)) at++;
+    while (at < keyword.length && (byteAt(word, at) | 0x20) === keyword.charCodeAt(at)) at++;
     if (at === keyword.length) return keyword;
   }
   return "";
 }
 
 /** The threshold, or the text of the error to answer. */
-function readThreshold(text: string, kind: "maxlen" | "minid"): StreamTrim["threshold"] | string {
-  if (kind === "minid") return parseId(text) ?? errors.streamIdInvalid;
+function readThreshold(text: ByteString, kind: "maxlen" | "minid"): StreamTrim["threshold"] | string {
+  if (kind === "minid") return parseId(asString(text)) ?? errors.streamIdInvalid;
   const length = parseInteger(text);
   if (length === null) return errors.notAnInteger;
   return length < 0 ? errors.trimMaxLengthNegative : length;

@@ -4,13 +4,22 @@
 //
 // Only nodes send it; clients send EXEC.
 
-import { executeName, executeReadsName, transactionOf } from "../../engine/transactions/codec.ts";
+import { type Arguments, ArgumentViews, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
+import { equalsString } from "../../base/byte-range.ts";
+import {
+  callCountIn,
+  CallCursor,
+  executeName,
+  executeReadsName,
+  firstCallAt,
+  watchedKeysIn,
+} from "../../engine/transactions/codec.ts";
 import { hasChanged, isPinGuard } from "../../engine/transactions/watch-tokens.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
 import { restrictedCaller } from "../../engine/permissions/users.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, type DataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { TransactionBudget } from "../../engine/limits/limit.ts";
 
@@ -28,7 +37,7 @@ const facts = {
     { name: "watches", type: "integer" },
     { name: "content", type: "string", optional: true, multiple: true },
   ],
-  run: execute,
+  ...onBytes(execute),
 } as const satisfies Partial<DataCommand>;
 
 const executeCommand: DataCommand = {
@@ -46,33 +55,47 @@ const executeReadsCommand: DataCommand = {
   flags: ["readonly", "noscript", "no_multi", "skip_slowlog"],
 };
 
-function execute(context: DataContext, args: readonly string[]): void {
-  const { reply, commands, keyspace } = context;
-  const mayWrite = args[0] === executeCommand.name;
-  const transaction = transactionOf(args);
-  if (transaction === null) return reply.error(errors.syntax);
-  const changed = transaction.watched.find((watched) => hasChanged(keyspace, watched));
+/** Transactions do not nest. */
+const innerViews = new ArgumentViews();
+
+function execute(context: DataContext, args: Arguments): void {
+  const { reply, keyspace } = context;
+  const watched = watchedKeysIn(args);
+  const count = watched === null ? null : callCountIn(args, firstCallAt(watched.length));
+  if (watched === null || count === null) return reply.error(errors.syntax);
+  const changed = watched.find((key) => hasChanged(keyspace, key));
   if (changed !== undefined)
     return isPinGuard(changed) ? reply.error(crossShardErrors.pinsChanged) : reply.nilArray();
-  reply.array(transaction.calls.length);
+  reply.array(count);
+  const mayWrite = equalsString(args[0]!, executeName);
   const budget = new TransactionBudget(context);
-  for (const call of transaction.calls) {
-    const found = mayWrite ? commands.lookupAt(keyspace.level, call.args) : commands.lookup(call.args);
-    if (found.kind === "error") {
-      reply.error(found.text);
-      continue;
-    }
-    const { command, isWrite, isForNodes } = found;
-    // A command before this one may have changed what the caller may do.
-    const restricted = restrictedCaller(context);
-    const denial = restricted === null ? null : denialFor(restricted, found, call.args);
-    if (command.scope !== "data" || isForNodes || (isWrite && !mayWrite)) {
-      reply.error(errorFor.unknownCommand(call.args));
-    } else if (denial !== null) {
-      context.denied({ context: "multi", denial, found, args: call.args });
-      reply.error(errorFor.permissionLost(denial.reason));
-    } else budget.execute({ command, args: call.args }, call.dbIndex, reply);
+  for (const calls = new CallCursor(args, firstCallAt(watched.length)); calls.next();) {
+    const inner = innerViews.partOf(args, calls.from, calls.to - calls.from);
+    const command = permittedCommand(context, inner, mayWrite);
+    if (typeof command === "string") reply.error(command);
+    else budget.execute({ command, args: inner }, calls.dbIndex, reply);
   }
+  innerViews.clear();
+}
+
+/** The command of one call of a transaction, or the error reply to it. */
+function permittedCommand(
+  context: DataContext,
+  args: GivenArguments,
+  mayWrite: boolean,
+): DataCommand | string {
+  const { commands, keyspace } = context;
+  const found = mayWrite ? commands.lookupAt(keyspace.level, args) : commands.lookup(args);
+  if (found.kind === "error") return found.text;
+  const { command, isWrite, isForNodes } = found;
+  if (command.scope !== "data" || isForNodes || (isWrite && !mayWrite))
+    return errorFor.unknownCommand(stringsOf(args));
+  // A command before this one may have changed what the caller may do.
+  const restricted = restrictedCaller(context);
+  const denial = restricted === null ? null : denialFor(restricted, found, stringsOf(args));
+  if (denial === null) return command;
+  context.denied({ context: "multi", denial, found, args: stringsOf(args) });
+  return errorFor.permissionLost(denial.reason);
 }
 
 export const transactionExecutionCommands: readonly Command[] = [executeCommand, executeReadsCommand];

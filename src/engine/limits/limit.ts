@@ -3,11 +3,13 @@
 // hours, and again at each restart. They are refused when what is known of their work before the call exceeds the limit. A transaction
 // multiplies too, so its commands are charged like those of a script.
 
+import type { GivenArguments } from "../../base/argument-views.ts";
 import { defaultLimits } from "../../keyspace/limits.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { workErrors } from "../../resp/work-errors.ts";
 import type { Budget } from "../../script/script-engine.ts";
 import type { Invocation } from "../call-refusal.ts";
+import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { CountingReply } from "./counting-reply.ts";
 import { WorkMeter } from "./meter.ts";
@@ -46,12 +48,16 @@ export class TransactionBudget implements Budget {
   }
 
   /** Runs the call and charges it, or refuses it if it is known to need more than is left. A script has a limit of its own. */
-  execute({ command, args }: Invocation, dbIndex: number, reply: Reply): void {
+  execute(
+    { command, args }: { readonly command: DataCommand; readonly args: GivenArguments },
+    dbIndex: number,
+    reply: Reply,
+  ): void {
     const context = this.#context;
     const { work } = command;
     if (work === undefined || !isLimited(context)) return context.execute(command, args, dbIndex, reply);
     meter.begin(context, dbIndex, args, this);
-    const known = argumentSteps(work, args) + (work.before?.(meter) ?? 0);
+    const known = argumentSteps(work, meter.views) + (work.before?.(meter) ?? 0);
     if (known > this.stepsLeft) reply.error(workErrors.tooMuchWork);
     else {
       const counting = this.#counting;

@@ -1,5 +1,6 @@
 // One call as the formulas of a `Work` see it: its arguments, and the data, which are read without counting as an access.
 
+import { type Arguments, argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import type { Collection } from "../../values/collections/collection.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { isString } from "../../values/value.ts";
@@ -19,9 +20,11 @@ const noArguments: readonly string[] = [];
 export class WorkMeter {
   /** A formula that has to look up many keys samples one in every `stride`. */
   readonly stride: number;
-  args = noArguments;
+  /** The arguments, for a formula that needs no strings. */
+  views: Arguments = noArguments;
   /** A number that `Work.before` saves for `Work.after`; 0 at first. */
   saved = 0;
+  #given: GivenArguments = noArguments;
   #context: DataContext | null = null;
   #dbIndex = 0;
   #budget = noBudget;
@@ -33,8 +36,9 @@ export class WorkMeter {
   }
 
   /** To be called before each call. */
-  begin(context: DataContext, dbIndex: number, args: readonly string[], budget: Budget): void {
-    this.args = args;
+  begin(context: DataContext, dbIndex: number, args: GivenArguments, budget: Budget): void {
+    this.#given = args;
+    this.views = argumentsOf(args);
     this.saved = 0;
     this.#context = context;
     this.#dbIndex = dbIndex;
@@ -45,10 +49,14 @@ export class WorkMeter {
 
   /** Drops all references, after the last call. */
   end(): void {
-    this.args = noArguments;
+    this.views = this.#given = noArguments;
     this.#context = null;
     this.#budget = noBudget;
     while (this.#walked.length > 0) this.#walked.pop();
+  }
+
+  get args(): readonly string[] {
+    return stringsOf(this.#given);
   }
 
   get context(): Pick<DataContext, "budget" | "keyspace" | "nowMs" | "random"> {
@@ -66,13 +74,13 @@ export class WorkMeter {
 
   /** The collection in the key `args[at]`; undefined for a string, or without the key. */
   collectionAt(at: number): Collection | undefined {
-    const object = this.db.peek(this.args[at] ?? "")?.object ?? null;
+    const object = this.db.peek(this.views[at] ?? "")?.object ?? null;
     return object === null || isString(object) ? undefined : object;
   }
 
   /** The length of the string in the key `args[at]`; 0 for a collection, or without the key. */
   lengthAt(at: number): number {
-    const entry = this.db.peek(this.args[at] ?? "");
+    const entry = this.db.peek(this.views[at] ?? "");
     return entry !== undefined && entry.type === "string" ? entry.stringLength : 0;
   }
 

@@ -8,6 +8,7 @@
 //
 // The numbers are fitted to CPU time by test/commands/costs/every-command.test.ts. The engine counts its own share of a call itself.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import type { WorkMeter } from "./meter.ts";
 import { movedByte, scannedByte } from "../../base/step-costs.ts";
 
@@ -57,7 +58,7 @@ export function plainWith(terms: Partial<Work>): Work {
 }
 
 /** The charge for the call itself and its arguments. */
-export function argumentSteps(work: Work, args: readonly string[]): number {
+export function argumentSteps(work: Work, args: Arguments): number {
   return (
     work.perCall + (args.length - 1) * work.perArgument + bytesOfArguments(args, 0) * work.perArgumentByte
   );
@@ -71,7 +72,7 @@ export function replySteps(work: Work, { length, valueCount, lastInteger }: Repl
 }
 
 /** The length of all arguments from `args[from]` on. */
-export function bytesOfArguments(args: readonly string[], from: number): number {
+export function bytesOfArguments(args: Arguments, from: number): number {
   let bytes = 0;
   for (let at = from; at < args.length; at++) bytes += args[at]!.length;
   return bytes;

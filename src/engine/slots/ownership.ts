@@ -1,6 +1,7 @@
 // Whether a shard serves a call, by the slots of its keys. The client's own node decides whether the client may use several slots
 // in one call. The check runs when a write is applied or a read is answered, so its result holds for that index of the log.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import type { ByteString } from "../../base/byte-range.ts";
 import { keySlot } from "../../base/key-slot.ts";
 import { rulesAt } from "../../base/level-rules.ts";
@@ -9,12 +10,13 @@ import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressFor, announcedIn, type ClientLink } from "../../sharding/state/client-address.ts";
-import { isPinned, noPins, type Pins, slotOfKey } from "../../sharding/state/pins.ts";
+import { isPinned, type Pins, slotOfKey } from "../../sharding/state/pins.ts";
 import { addressParts } from "../../sharding/state/remote-shard.ts";
 import { isReplaced } from "../../sharding/state/takeover.ts";
 import type { Invocation } from "../call-refusal.ts";
+import type { Call } from "../call.ts";
 import type { DataCommand } from "../command.ts";
-import { transactionOf } from "../transactions/codec.ts";
+import { transactionOf, unwatchedCallsIn } from "../transactions/codec.ts";
 import { foundCalls, namedKeysOf, routingKeysOf } from "./named-keys.ts";
 import type { NamedKey } from "./text-lists.ts";
 import { keysOf } from "../keys-of.ts";
@@ -22,6 +24,9 @@ import type { CommandTable } from "../table.ts";
 
 /** The slot of all keys of a call; `none` without keys, `several` when they are in more than one. */
 export type CallSlot = number | "none" | "several";
+
+/** With `views`, reading `args` makes strings. */
+type ViewedInvocation = Invocation & Pick<Call, "views">;
 
 /** A command with its arguments. */
 export interface SlottedCall {
@@ -108,7 +113,11 @@ function slotsWithPins(commands: CommandTable, call: SlottedCall, pins: Pins): n
   return slots;
 }
 
-function findSlot(commands: CommandTable, { command, args }: SlottedCall): CallSlot {
+function findSlot(commands: CommandTable, call: ViewedInvocation): CallSlot {
+  const known =
+    call.command.isTransaction === true ? slotOfSingleKeyCalls(commands, call.views?.all ?? call.args) : null;
+  if (known !== null) return known;
+  const { command, args } = call;
   // Most commands have no keys but those that they name.
   if (command.internal !== true && command.group !== "pubsub" && command.routedBy === undefined) {
     const places = keysOf(command, args);
@@ -129,13 +138,26 @@ function findSlot(commands: CommandTable, { command, args }: SlottedCall): CallS
   return slot;
 }
 
+/** For a transaction of single-key commands that watches no key; null for any other. */
+function slotOfSingleKeyCalls(commands: CommandTable, args: Arguments): CallSlot | null {
+  const calls = unwatchedCallsIn(args);
+  let slot: CallSlot = "none";
+  while (calls?.next() === true) {
+    if (!commands.isSingleKeyCall(args[calls.from]!, calls.to - calls.from)) return null;
+    if (slot === "several") continue;
+    const next = keySlot(args[calls.from + 1]!);
+    slot = slot === "none" || slot === next ? next : "several";
+  }
+  return calls?.isAtEnd === true ? slot : null;
+}
+
 /** Whether a call that an unsharded cluster has executed would be refused by a sharded one, wherever its keys are. */
-export function needsOneShard(commands: CommandTable, call: Invocation): boolean {
-  const { command, args } = call;
+export function needsOneShard(commands: CommandTable, call: ViewedInvocation): boolean {
+  const { command } = call;
   return (
     command.isForOneShard === true ||
-    command.needsOneShard?.(args) === true ||
-    slotOfCall(commands, { command, args, dbIndex: 0 }, noPins) === "several"
+    command.needsOneShard?.(call.args) === true ||
+    findSlot(commands, call) === "several"
   );
 }
 

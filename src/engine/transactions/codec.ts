@@ -2,6 +2,8 @@
 //
 //   RAFT.EXEC watches { database token key } … { database count name argument … } …
 
+import type { Arguments } from "../../base/argument-views.ts";
+import { asString } from "../../base/byte-range.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { WatchedKey } from "./watch-tokens.ts";
@@ -44,37 +46,81 @@ export function appendCalls(args: string[], calls: readonly InnerCall[]): void {
 
 /** What `transactionArgs` has made these arguments of; null when they are others. */
 export function transactionOf(args: readonly string[]): DecodedTransaction | null {
+  const watched = watchedKeysIn(args);
+  const calls = watched === null ? null : callsIn(args, firstCallAt(watched.length));
+  return calls === null ? null : { watched: watched!, calls };
+}
+
+/** The watched keys among the arguments of a transaction; null when they are malformed. */
+export function watchedKeysIn(args: Arguments): WatchedKey[] | null {
   const watchCount = countAt(args, 1, args.length);
   if (watchCount === null) return null;
   const watched: WatchedKey[] = [];
-  let at = 2;
-  for (let count = 0; count < watchCount; count++) {
+  for (let at = firstCallAt(0); at < firstCallAt(watchCount); at += 3) {
     const dbIndex = countAt(args, at, databaseCount - 1);
-    const key = args[at + 2];
-    if (dbIndex === null || key === undefined) return null;
-    watched.push({ dbIndex, token: args[at + 1]!, key });
-    at += 3;
+    if (dbIndex === null || at + 2 >= args.length) return null;
+    watched.push({ dbIndex, token: asString(args[at + 1]!), key: asString(args[at + 2]!) });
   }
-  const calls = callsIn(args, at);
-  return calls === null ? null : { watched, calls };
+  return watched;
+}
+
+/** Where the calls begin in a transaction that watches so many keys. */
+export function firstCallAt(watchCount: number): number {
+  return 2 + 3 * watchCount;
+}
+
+/** A cursor over the calls of a transaction that watches no key; null for any other. */
+export function unwatchedCallsIn(args: Arguments): CallCursor | null {
+  return countAt(args, 1, 0) === 0 ? new CallCursor(args, firstCallAt(0)) : null;
 }
 
 /** What `appendCalls` has appended from position `from` on; null when it is something else. */
 export function callsIn(args: readonly string[], from: number): InnerCall[] | null {
   const calls: InnerCall[] = [];
-  let at = from;
-  while (at < args.length) {
-    const dbIndex = countAt(args, at, databaseCount - 1);
-    const length = countAt(args, at + 1, args.length - at - 2);
-    if (dbIndex === null || length === null || length === 0) return null;
-    at += 2;
-    calls.push({ dbIndex, args: args.slice(at, at + length) });
-    at += length;
-  }
-  return calls;
+  const cursor = new CallCursor(args, from);
+  while (cursor.next()) calls.push({ dbIndex: cursor.dbIndex, args: args.slice(cursor.from, cursor.to) });
+  return cursor.isAtEnd ? calls : null;
 }
 
-function countAt(args: readonly string[], at: number, max: number): number | null {
-  const count = parseSafeInteger(args[at] ?? "");
+/** How many calls `callsIn` would return. */
+export function callCountIn(args: Arguments, from: number): number | null {
+  const cursor = new CallCursor(args, from);
+  let count = 0;
+  while (cursor.next()) count++;
+  return cursor.isAtEnd ? count : null;
+}
+
+/** Walks over what `appendCalls` has appended, without copying it. */
+export class CallCursor {
+  /** Of the current call, whose name and arguments are at `[from, to)`. */
+  dbIndex = 0;
+  from = 0;
+  to: number;
+  readonly #args: Arguments;
+
+  constructor(args: Arguments, from: number) {
+    this.#args = args;
+    this.to = from;
+  }
+
+  get isAtEnd(): boolean {
+    return this.to >= this.#args.length;
+  }
+
+  /** False at the end, and at a malformed call. */
+  next(): boolean {
+    if (this.isAtEnd) return false;
+    const dbIndex = countAt(this.#args, this.to, databaseCount - 1);
+    const length = countAt(this.#args, this.to + 1, this.#args.length - this.to - 2);
+    if (dbIndex === null || length === null || length === 0) return false;
+    this.dbIndex = dbIndex;
+    this.from = this.to + 2;
+    this.to = this.from + length;
+    return true;
+  }
+}
+
+function countAt(args: Arguments, at: number, max: number): number | null {
+  const count = at < args.length ? parseSafeInteger(args[at]!) : null;
   return count !== null && count >= 0 && count <= max ? count : null;
 }

@@ -31,6 +31,11 @@ export class Transaction {
     return this.#watched.size > 0;
   }
 
+  /** It is open, and nothing has been watched, queued or refused. */
+  get isEmpty(): boolean {
+    return this.isOpen && this.queued.length === 0 && !this.isDoomed && !this.isWatching;
+  }
+
   /** Keys watched now. */
   get watchedCount(): number {
     return this.#watched.size;

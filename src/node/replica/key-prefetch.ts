@@ -1,8 +1,11 @@
 // Commands that are about to run, by the dozen: nearly all name a key first, and the database finds those faster when it hears of
 // them together. With 100,000 keys that takes two fifths off the time of a SET (test/bench/keyspace.ts).
 
+import type { Arguments } from "../../base/argument-views.ts";
 import type { ByteString } from "../../base/byte-range.ts";
 import type { Call } from "../../engine/call.ts";
+import { unwatchedCallsIn } from "../../engine/transactions/codec.ts";
+import type { Database } from "../../keyspace/database.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { lookAheadMax } from "../../keyspace/table/key-table.ts";
 
@@ -10,18 +13,34 @@ import { lookAheadMax } from "../../keyspace/table/key-table.ts";
 const keyLengthMax = 128;
 
 const keys = new Array<ByteString>(lookAheadMax).fill("");
+let keyCount = 0;
 
-/** Tells the keyspace of the first `count` of `calls`, at most `lookAheadMax`, up to the first one for another database. */
+/** Tells the keyspace of the first `count` of `calls`, up to the first one for another database. */
 export function prefetch(keyspace: Keyspace, calls: readonly Call[], count: number): void {
   if (count < 2) return;
   const { dbIndex } = calls[0]!;
-  let at = 0;
-  for (; at < count && calls[at]!.dbIndex === dbIndex; at++) {
+  const db = keyspace.db(dbIndex);
+  for (let at = 0; at < count && calls[at]!.dbIndex === dbIndex; at++) {
     const call = calls[at]!;
     const args = call.views?.all ?? call.args;
+    if (call.command.isTransaction === true) addKeysOfTransaction(db, args);
     // The keys of a script follow its name and their count.
-    const place = call.command.script === undefined ? 1 : 3;
-    keys[at] = place < args.length && args[place]!.length <= keyLengthMax ? args[place]! : "";
+    else addKey(db, args, call.command.script === undefined ? 1 : 3);
   }
-  keyspace.db(dbIndex).lookAhead(keys, at);
+  flush(db);
+}
+
+function addKeysOfTransaction(db: Database, args: Arguments): void {
+  const calls = unwatchedCallsIn(args);
+  for (let left = lookAheadMax; left > 0 && calls?.next() === true; left--) addKey(db, args, calls.from + 1);
+}
+
+function addKey(db: Database, args: Arguments, place: number): void {
+  if (keyCount === lookAheadMax) flush(db);
+  keys[keyCount++] = place < args.length && args[place]!.length <= keyLengthMax ? args[place]! : "";
+}
+
+function flush(db: Database): void {
+  db.lookAhead(keys, keyCount);
+  keyCount = 0;
 }

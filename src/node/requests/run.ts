@@ -1,6 +1,6 @@
 // A *run* is consecutive single-key commands of one connection, still in the bytes in which they arrived. It is admitted, ordered and
 // queued as one, and its commands become requests only for the moment in which each is logged or executed. A run with a write goes into
-// an entry, and its reads are executed at their places in that.
+// an entry, and its reads are executed at their places in that. A transaction of such commands is a run of one command.
 
 import { ArgumentViews } from "../../base/argument-views.ts";
 import type { ByteString } from "../../base/byte-range.ts";
@@ -74,14 +74,14 @@ export class Run<Who extends Requester = Requester> {
   read(offset: number, request: Request): number {
     const views = request.views!;
     const end = this.#format.read(this.bytes, offset, request);
-    const { command, isWrite } = this.#format.commands.match(views.all)!;
+    const { command, isSingleKey, isWrite } = this.#format.commands.match(views.all)!;
     request.requester = this.requester;
     request.command = command as DataCommand;
     request.dbIndex = this.dbIndex;
     request.isWrite = isWrite;
     request.caller = isWrite ? this.caller : nobody;
     if (!isWrite) request.origin = null;
-    request.soleKey = views.all[1]!;
+    request.soleKey = isSingleKey ? views.all[1]! : null;
     request.endedRun = end === this.to ? this : null;
     request.slot = request.longWait = request.report = null;
     request.tookMs = 0;

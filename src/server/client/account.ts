@@ -60,7 +60,7 @@ export class Account {
     const { command } = request;
     const queued = this.#client.pipelined.commandsOf(request);
     if (queued !== undefined) {
-      this.#client.inbox.noteTransaction(queued);
+      this.#client.inbox.recordTransaction(queued);
       return this.ranInstead(sentExec, request, { isFromHere: false, failed });
     }
     const { commands, traffic } = this.#host.statistics;

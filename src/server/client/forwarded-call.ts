@@ -85,7 +85,7 @@ export class ForwardedCall implements Requester {
     // With the answer the transaction is forgotten.
     const queued = [...transaction.queued];
     const failed = encoded[0] === errorMark;
-    if (!done.isFromHere) inbox.noteTransaction(queued);
+    if (!done.isFromHere) inbox.recordTransaction(queued);
     this.#later?.answer(() => this.#client.answerForwarded(this.#forwarded, encoded));
     this.#client.account.ranInstead(this.#sent, done.request, { isFromHere: done.isFromHere, failed });
     inbox.answered(done.request, done.isFromHere);

@@ -172,7 +172,7 @@ export class Inbox implements InboxPort, TrackingClient {
   }
 
   /** Another node has run the client's transaction: those who watch are to see of it what is known here. */
-  noteTransaction(queued: readonly QueuedCommand[]): void {
+  recordTransaction(queued: Iterable<QueuedCommand>): void {
     const { monitors } = this.#messaging;
     if (!monitors.isWatched) return;
     for (const { command, args, dbIndex } of queued)

@@ -1,6 +1,7 @@
 // Reports the inner commands of scripts and transactions to INFO and MONITOR. Redis counts each as if a client had sent it, and
 // shows it after the outer command. An error that an inner call raises, and that then ends the script, is counted once.
 
+import { type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { RunnableCommand } from "../../engine/command.ts";
 import type { InnerCalls } from "../../engine/inner-calls.ts";
@@ -12,7 +13,7 @@ import type { Statistics } from "./statistics.ts";
 const theScript: Sender = { address: "", name: "" };
 
 interface BegunCall {
-  args: readonly string[];
+  args: GivenArguments;
   isOfScript: boolean;
   /** On the monotonic clock. */
   sinceMs: number;
@@ -45,8 +46,9 @@ export class InnerCallLog implements InnerCalls {
     this.#monitors = monitors;
   }
 
-  began(command: RunnableCommand, args: readonly string[], dbIndex: number, isOfScript: boolean): void {
-    if (this.#monitors.isWatched) this.#monitors.recordInner({ command, args, dbIndex, isOfScript });
+  began(command: RunnableCommand, args: GivenArguments, dbIndex: number, isOfScript: boolean): void {
+    if (this.#monitors.isWatched)
+      this.#monitors.recordInner({ command, args: stringsOf(args), dbIndex, isOfScript });
     this.hasRun = true;
     const begun = (this.#begun[this.#depth++] ??= { args, isOfScript, sinceMs: 0 });
     begun.args = args;
@@ -66,8 +68,8 @@ export class InnerCallLog implements InnerCalls {
     const counters = commands.of(command);
     counters.called(tookMs, latencyTracked);
     if (tookMs >= slowCommands.thresholdMs) {
-      if (isOfScript) slowCommands.record(theScript, command, args, tookMs);
-      else this.#slow.push({ command, args, tookMs });
+      if (isOfScript) slowCommands.record(theScript, command, stringsOf(args), tookMs);
+      else this.#slow.push({ command, args: stringsOf(args), tookMs });
     }
     this.#statistics.commandsProcessed++;
     if (error === null) return;

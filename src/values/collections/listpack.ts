@@ -131,7 +131,7 @@ export function insertEntry(pack: Listpack, offset: number, element: ByteString 
 }
 
 /** Adds a byte string at the end, or an integer, which stands for its digits. The pack may have any number of entries. */
-export function appendEntry(pack: Listpack, element: string | number | bigint): Listpack {
+export function appendEntry(pack: Listpack, element: ByteString | number | bigint): Listpack {
   const isInteger = typeof element === "number" || typeof element === "bigint";
   const text = isInteger ? "" : element;
   const integer = isInteger ? element : parseInteger(element);

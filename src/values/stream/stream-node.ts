@@ -7,6 +7,7 @@
 // `entries` counts those that are not deleted. `ms` and `seq` are differences from the ID of the node, which is that of its
 // first entry. `length` counts what stands before it in the entry, to walk backwards. An entry is deleted by a flag.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { addToUint64, differenceOf, type Uint64 } from "../../base/numbers/uint64.ts";
 import { integerAt, isInteger, isText, isThisInteger, textAt } from "../collections/listpack-entry.ts";
@@ -68,7 +69,7 @@ export class StreamNode implements StreamId {
   }
 
   /** A node for a first entry, which is yet to be added; see `append` for `texts` and `from`. It expects to grow as large as `previous`. */
-  static for(id: StreamId, texts: readonly string[], from = 0, previous?: StreamNode): StreamNode {
+  static for(id: StreamId, texts: readonly ByteString[], from = 0, previous?: StreamNode): StreamNode {
     const expectedBytes =
       previous === undefined ? 0 : Math.min(bytesOfPack(previous.#pack), expectedBytesMax);
     let pack = appendEntry(appendEntry(emptyListpack(expectedBytes), 0), 0);
@@ -130,7 +131,7 @@ export class StreamNode implements StreamId {
   }
 
   /** Adds an entry behind all others. Its fields, each followed by its value, are `texts` from the index `from` on. */
-  append(id: StreamId, texts: readonly string[], from = 0): void {
+  append(id: StreamId, texts: readonly ByteString[], from = 0): void {
     const hasSameFields = this.#hasSameFields(texts, from);
     const fieldCount = (texts.length - from) / 2;
     let pack = appendEntry(this.#pack, hasSameFields ? hasSameFieldsFlag : 0);
@@ -275,7 +276,7 @@ export class StreamNode implements StreamId {
     };
   }
 
-  #hasSameFields(texts: readonly string[], from: number): boolean {
+  #hasSameFields(texts: readonly ByteString[], from: number): boolean {
     const pack = this.#pack;
     let at = fieldCountAt(pack);
     if (countAt(pack, at) * 2 !== texts.length - from) return false;

@@ -2,6 +2,7 @@
 // remains when it is empty.
 
 import { assert } from "../../base/assert.ts";
+import type { ByteString } from "../../base/byte-range.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { addToUint64, lowerHalfOf, type Uint64, upperHalfOf } from "../../base/numbers/uint64.ts";
 import type { Collection, PartWriter } from "../collections/collection.ts";
@@ -129,7 +130,7 @@ export class StreamValue implements Collection {
    */
   append(
     id: StreamId,
-    texts: readonly string[],
+    texts: readonly ByteString[],
     from = 0,
     settings: StreamSettings = defaultStreamSettings,
   ): void {
@@ -373,7 +374,7 @@ export class StreamValue implements Collection {
 }
 
 /** The length of the texts from the index `from` on. */
-export function textBytesOf(texts: readonly string[], from: number): number {
+export function textBytesOf(texts: readonly ByteString[], from: number): number {
   let total = 0;
   for (let index = from; index < texts.length; index++) total += texts[index]!.length;
   return total;

@@ -6,7 +6,9 @@
 //
 // It knows no Redis command: a host does what redis.call asks. Nothing is loaded before the first script.
 
+import type { GivenArguments } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
+import { byteAt } from "../base/byte-range.ts";
 import { lazily } from "../base/lazily.ts";
 import { recordGarbage, recordScriptStart } from "../base/command-garbage.ts";
 import { CallArguments } from "./call-arguments.ts";
@@ -28,7 +30,7 @@ export interface Budget {
 /** What a running script may do. */
 export interface ScriptHost {
   /** Runs a command and writes its reply; `args` may be empty. It may do neither if it charges more than is left of `budget`. */
-  call(args: readonly string[], reply: ValueWriter, budget: Budget): void;
+  call(args: GivenArguments, reply: ValueWriter, budget: Budget): void;
   /** The charge for the last `call` or `mayCall`. */
   readonly steps: number;
   /** An estimate of the garbage that the last `call` has left, beside its arguments and its reply. */
@@ -189,7 +191,9 @@ export class ScriptEngine {
 
   #rest(): void {
     this.#writer.shrink();
-    if (this.#machine?.shrink(keptHeapBytes) === false) this.#machine = null;
+    if (this.#machine?.shrink(keptHeapBytes) !== false) return;
+    this.#machine = null;
+    this.#arguments().clear();
   }
 
   #enter(machine: LuaMachine, program: Program, args: ScriptArguments, sink: ReplySink | null): Outcome {
@@ -271,8 +275,8 @@ export class ScriptEngine {
       writer.clear();
       const reader = this.#arguments();
       const args = reader.read(machine, address, length);
-      const first = args[0];
-      if (first !== undefined && first.charCodeAt(0) === 0) this.#answerBootstrap(first.slice(1), args);
+      const first = args.all[0] ?? "";
+      if (first.length > 0 && byteAt(first, 0) === 0) this.#answerBootstrap(args.strings);
       else if (this.#host === null)
         writer.error("ERR redis.call can only be called inside a script invocation");
       else {
@@ -313,7 +317,8 @@ export class ScriptEngine {
   }
 
   /** What bootstrap.lua asks for itself. */
-  #answerBootstrap(request: string, args: readonly string[]): void {
+  #answerBootstrap(args: readonly string[]): void {
+    const request = args[0]!.slice(1);
     const writer = this.#writer;
     if (request === "isLibrary") writer.integer(this.#isLibrary ? 1 : 0);
     else if (request === "version") writer.bulk(redisVersionIn(this.#variant));

@@ -1,5 +1,6 @@
 // Runs Lua on an engine with a few commands on a map of strings, and shows what it answers in one line.
 
+import { stringsOf } from "../../src/base/argument-views.ts";
 import { assert } from "../../src/base/assert.ts";
 import { engines } from "../../src/engine/scripts/programs.ts";
 import { type ScriptLimits, tightLimits } from "../../src/script/limits.ts";
@@ -20,7 +21,8 @@ export class ScriptHarness {
   readonly #host: ScriptHost = {
     steps: 0,
     garbageBytes: 0,
-    call: ([name = "", key = "", value = ""], reply, budget) => {
+    call: (args, reply, budget) => {
+      const [name = "", key = "", value = ""] = stringsOf(args);
       this.stepsLeft = budget.stepsLeft;
       const known = this.strings.get(key);
       if (name === "GET") {

@@ -1,6 +1,7 @@
 // What redis.call and its kin do: they run data commands in the place of the script's own, with the time, the chance and the caller
 // of that. Of the commands about a connection or a node only those can be asked whose answer is the same on every replica.
 
+import { argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import { logLevels } from "../../base/logger.ts";
 import { featureLevel } from "../../base/version.ts";
 import type { Budget, ScriptHost } from "../../script/script-engine.ts";
@@ -66,20 +67,21 @@ export class CommandHost implements ScriptHost {
     this.#meter.end();
   }
 
-  call(args: readonly string[], reply: ValueWriter, budget: Budget): void {
+  call(args: GivenArguments, reply: ValueWriter, budget: Budget): void {
     this.steps = 0;
     this.garbageBytes = 0;
     const context = this.#context;
     if (context === null) return reply.error(errors.scriptCallOutside);
-    if (args.length === 0) return reply.error(errors.scriptCallEmpty);
+    if (argumentsOf(args).length === 0) return reply.error(errors.scriptCallEmpty);
     const found = context.commands.lookupAt(this.#commandLevel, args);
     if (this.#restricted !== null && found.kind === "command") {
-      this.steps = this.#permissionSteps(this.#restricted, found, args);
+      this.steps = this.#permissionSteps(this.#restricted, found, stringsOf(args));
       if (this.#exceeds(budget)) return;
     }
-    const refusal = found.kind === "error" ? this.#lookupProblem(args) : this.#refusal(found, args);
+    const refusal =
+      found.kind === "error" ? this.#lookupProblem(stringsOf(args)) : this.#refusal(found, args);
     if (refusal !== null) {
-      context.innerCalls.refused(args, refusal);
+      context.innerCalls.refused(stringsOf(args), refusal);
       reply.error(refusal);
       return this.#chargePlainly(args, reply);
     }
@@ -87,7 +89,7 @@ export class CommandHost implements ScriptHost {
     const { command } = found;
     if (command.scope === "local") {
       const { errorCount } = reply;
-      this.#answerHere(command, args, reply);
+      this.#answerHere(command, stringsOf(args), reply);
       // After SELECT, which Redis shows in the database that it has chosen.
       context.innerCalls.began(command, args, this.#dbIndex, true);
       context.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
@@ -96,18 +98,18 @@ export class CommandHost implements ScriptHost {
     if (found.isWrite) this.#hasWritten = true;
     if (this.#chargesWork) return this.#executeMetered(command, args, reply, budget);
     if (takesEffort(found)) {
-      this.steps = effortOf(found, args, context.keyspace.db(this.#dbIndex)) * stepsPerMember;
+      this.steps = effortOf(found, stringsOf(args), context.keyspace.db(this.#dbIndex)) * stepsPerMember;
       this.garbageBytes = this.steps * garbageBytesPerStep;
     }
     this.#execute(command, args, reply);
   }
 
-  #executeMetered(command: DataCommand, args: readonly string[], reply: ValueWriter, budget: Budget): void {
+  #executeMetered(command: DataCommand, args: GivenArguments, reply: ValueWriter, budget: Budget): void {
     const work = command.work!;
     const meter = this.#meter;
     meter.begin(this.#context!, this.#dbIndex, args, budget);
     const before = work.before === null ? 0 : work.before(meter);
-    this.steps += argumentSteps(work, args) + before;
+    this.steps += argumentSteps(work, meter.views) + before;
     if (this.#exceeds(budget)) return;
     this.#execute(command, args, reply);
     const after = meter.visitSteps() + (work.after === null ? 0 : work.after(meter, reply));
@@ -115,7 +117,7 @@ export class CommandHost implements ScriptHost {
     this.garbageBytes = (work.perCall - plain.perCall + before + after) * garbageBytesPerStep;
   }
 
-  #execute(command: DataCommand, args: readonly string[], reply: ValueWriter): void {
+  #execute(command: DataCommand, args: GivenArguments, reply: ValueWriter): void {
     const context = this.#context!;
     if (command.group !== "pubsub" || context.keyspace.rules.countsSubscribers)
       return context.execute(command, args, this.#dbIndex, reply);
@@ -130,8 +132,8 @@ export class CommandHost implements ScriptHost {
   }
 
   /** For a call that has not reached the data. */
-  #chargePlainly(args: readonly string[], reply: ValueWriter): void {
-    if (this.#chargesWork) this.steps += argumentSteps(plain, args) + replySteps(plain, reply);
+  #chargePlainly(args: GivenArguments, reply: ValueWriter): void {
+    if (this.#chargesWork) this.steps += argumentSteps(plain, argumentsOf(args)) + replySteps(plain, reply);
   }
 
   #permissionSteps(user: User, found: FoundCommand, args: readonly string[]): number {
@@ -167,11 +169,11 @@ export class CommandHost implements ScriptHost {
     return this.#context?.isLogged === true ? this.#context.keyspace.level : featureLevel;
   }
 
-  #refusal(found: FoundCommand, args: readonly string[]): string | null {
+  #refusal(found: FoundCommand, args: GivenArguments): string | null {
     if (!this.#allowed.has(found) && this.#isNeverAllowed(found)) return errors.scriptCommandRefused;
-    const denial = this.#restricted === null ? null : denialFor(this.#restricted, found, args);
+    const denial = this.#restricted === null ? null : denialFor(this.#restricted, found, stringsOf(args));
     if (denial !== null) {
-      this.#context?.denied({ context: "lua", denial, found, args });
+      this.#context?.denied({ context: "lua", denial, found, args: stringsOf(args) });
       return errorFor.scriptNotPermitted(denial.text);
     }
     if (this.#rights.isReadOnly && found.isWrite) return errors.scriptReadOnly;

@@ -139,7 +139,7 @@ export class ServingNode {
     }
     if (member !== null) member.replica.stateMachine.keyspace.observer = this.#observer;
     this.server.messaging.leaderChanged(member?.leader !== undefined);
-    this.server.messaging.tellOfNodes();
+    this.server.messaging.publishNodeChanges();
     for (const client of this.server.clients) client.access.confirmLogin();
     this.#compareUsers();
   }

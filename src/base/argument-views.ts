@@ -1,7 +1,7 @@
 // The arguments of one command as ranges of the bytes in which it came. One object serves command after command, and allocates nothing
 // until somebody asks for strings.
 
-import { ByteRange, type ByteString } from "./byte-range.ts";
+import { ByteRange, type ByteString, uint32At } from "./byte-range.ts";
 import { RecentArguments } from "./recent-arguments.ts";
 
 /** The name of a command and its arguments, for a handler that can take them as bytes. */
@@ -33,6 +33,18 @@ export class ArgumentViews {
   set(index: number, bytes: Uint8Array, from: number, length: number): void {
     if (this.#strings === null) this.#ranges[index]!.set(bytes, from, length);
     else this.#strings.push(recent.stringOf(index, bytes, from, from + length));
+  }
+
+  /** Takes `count` arguments at `offset`, each a 32-bit length and its bytes, as the log and the proxy encode them. Returns their end. */
+  readList(bytes: Uint8Array, offset: number, count: number): number {
+    this.begin(count);
+    let at = offset;
+    for (let index = 0; index < count; index++) {
+      const length = uint32At(bytes, at);
+      this.set(index, bytes, at + 4, length);
+      at += 4 + length;
+    }
+    return at;
   }
 
   /** The command that is `count` of the arguments of another, from `from` on: as these views, or as strings if `outer` has strings. */

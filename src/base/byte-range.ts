@@ -38,6 +38,11 @@ export function byteAt(text: ByteString, index: number): number {
   return typeof text === "string" ? text.charCodeAt(index) : text.bytes[text.from + index]!;
 }
 
+/** Little endian. */
+export function uint32At(bytes: Uint8Array, at: number): number {
+  return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
+}
+
 /** A string that stays valid. O(n) for a range. */
 export function asString(text: ByteString): string {
   return typeof text === "string" ? text : latin1Slice.call(text.bytes, text.from, text.from + text.length);

@@ -243,6 +243,10 @@ const select: LocalCommand = {
   keySpecs: [],
   arguments: [{ name: "index", type: "integer" }],
   scope: "local",
+  selectedDatabase([, text = ""]) {
+    const index = readDatabaseIndex(text);
+    return typeof index === "string" ? null : index;
+  },
   runInScript(context, [, index = ""]) {
     const { keyspace, reply } = context;
     const dbIndex = parseSafeInteger(index);

@@ -217,6 +217,8 @@ export interface DataCommand extends CommandFacts, ShardFacts {
   readonly runsOthers?: true;
   /** It runs Lua, which its first argument names by the text, by its SHA-1, or by the name of a function. */
   readonly script?: "text" | "sha" | "function";
+  /** It loads, lists or removes the scripts that EVALSHA finds, which each shard keeps for itself. */
+  readonly managesScripts?: true;
   /** It is MULTI ... EXEC as one command. */
   readonly isTransaction?: true;
   /** What it does has changed with feature level 5: it has a caller in the log, who tells what it is to do (`Caller.mayRunLong`). */
@@ -256,6 +258,10 @@ export interface LocalCommand extends CommandFacts {
   readonly scope: "local";
   /** It runs at once between MULTI and EXEC, and is not queued. */
   readonly controlsTransaction?: true;
+  /** The database that the call selects; null if it will fail. */
+  selectedDatabase?(args: readonly string[]): number | null;
+  /** A Redis replica sends it to report its progress, so CLIENT PAUSE does not hold it for a replica. */
+  readonly isSentByReplicas?: true;
   /** It subscribes or unsubscribes. */
   readonly changesSubscriptions?: true;
   /** A subscriber in RESP2 may send it besides those that change subscriptions. */

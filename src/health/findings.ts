@@ -41,7 +41,7 @@ type ClusterRule = (nodes: readonly NodeView[]) => readonly Finding[];
 const clusterRules: readonly ClusterRule[] = [
   haltedNodes,
   leaderMissing,
-  (nodes) => nodesAway(nodes, (node) => busyNote([node])),
+  (nodes) => nodesAway(nodes, (node) => busyHint([node])),
   nodesRefusing,
   mixedVersions,
   levelHeld,
@@ -81,14 +81,14 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
     {
       severity: "down",
       text: `There is no majority: ${members.length - away.length} of ${members.length} ${counted} answer, and ${majority} are needed. Reads and writes fail.`,
-      advice: `Start ${away.map(({ address }) => address).join(", ")}, or restore network connectivity. No data is lost. ${recoverAdvice}${busyNote(away)}`,
+      advice: `Start ${away.map(({ address }) => address).join(", ")}, or restore network connectivity. No data is lost. ${recoverAdvice}${busyHint(away)}`,
       command: "systemctl start vlot",
     },
   ];
 }
 
 /** A node that applies a long command accepts connections and answers nothing. */
-function busyNote(away: readonly NodeView[]): string {
+function busyHint(away: readonly NodeView[]): string {
   return away.some(({ problem }) => problem === "timed out")
     ? " A node that runs and times out may be busy with a long script: if it uses a whole core, wait until the script is stopped at script-max-steps."
     : "";

@@ -5,10 +5,10 @@ import type { Finding } from "./finding.ts";
 import type { NodeAnswer, NodeView } from "./node-view.ts";
 import { cliAddress } from "./phrases.ts";
 
-/** Voters whose answers are missing. `busyNote` adds to the advice about one of them. */
+/** Voters whose answers are missing. `busyHint` adds to the advice about one of them. */
 export function nodesAway(
   nodes: readonly NodeView[],
-  busyNote: (node: NodeView) => string,
+  busyHint: (node: NodeView) => string,
 ): readonly Finding[] {
   const leader = nodes.find(({ role }) => role === "leader");
   if (leader === undefined) return [];
@@ -22,7 +22,7 @@ export function nodesAway(
       severity: "risk",
       text: `${node.address} does not answer (${node.problem}). ${spare < 0 ? "Fewer than a majority of the nodes answer." : outlook}`,
       advice:
-        `Restart the node; it catches up automatically. If its disk is lost, replace it with a new node.${busyNote(node)}` +
+        `Restart the node; it catches up automatically. If its disk is lost, replace it with a new node.${busyHint(node)}` +
         (node.id === null
           ? ""
           : " If the node is permanently gone, remove it, because it still counts as a member:"),

@@ -15,7 +15,7 @@ export class KeyspaceCounters {
   shortSinceMs = 0;
 
   /** There has to be room, or there is at `nowMs`. */
-  noteShortage(isShort: boolean, nowMs: number): void {
+  recordShortage(isShort: boolean, nowMs: number): void {
     if (isShort === this.shortSinceMs > 0) return;
     if (!isShort) this.shortMs += Math.max(0, nowMs - this.shortSinceMs);
     this.shortSinceMs = isShort ? nowMs : 0;

@@ -159,7 +159,7 @@ export class ClusterMember {
     this.lending = new SnapshotLending({ ...options, worker: options.snapshotWorker, member: this });
     this.administration = new Administration({ member: this, config, clock, logger, random, log, clusterId });
     this.proxyOrigin = newProxyOrigin(this, options);
-    this.replica.stateMachine.passed = this.proxyOrigin;
+    this.replica.stateMachine.passed = this.proxyOrigin.outcomes;
     this.proxyTarget = newProxyTarget(this, options);
     this.#followerMode = config.watch("follower-mode");
     config.onChange("follower-mode", () => this.#changed());

@@ -59,7 +59,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   /**
    * Bootstraps a cluster without slots, for commands that must work before it has any; false when this node has a cluster or is to join one.
    */
-  foundWithoutSlots(): boolean {
+  bootstrapWithoutSlots(): boolean {
     const { config } = this.#options;
     const isToJoin = config.get("join").length > 0 || config.get("bootstrap-expect") > 0;
     return !isToJoin && !("error" in this.life.init(undefined, []));

@@ -48,7 +48,7 @@ export class Eviction {
     const { keyspace } = member.replica.stateMachine;
     const excess = member.disposition === "serve" ? excessBytes(keyspace, limits) : 0;
     const nowMs = clock.wallMs();
-    keyspace.counters.noteShortage(excess > 0, nowMs);
+    keyspace.counters.recordShortage(excess > 0, nowMs);
     if (excess === 0 || !hasEvictableKeys(keyspace, limits)) return;
     const limitBytes = limits.memoryBytes;
     const wanted = {
@@ -74,7 +74,7 @@ export class Eviction {
   #followPolicy(): void {
     const { clock, config, member } = this.#options;
     const { keyspace } = member.replica.stateMachine;
-    keyspace.counters.noteShortage(false, clock.wallMs());
+    keyspace.counters.recordShortage(false, clock.wallMs());
     if (!this.#policy().endsWith("lfu")) keyspace.frequency = null;
     else
       keyspace.frequency ??= new AccessFrequency({

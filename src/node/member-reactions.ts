@@ -89,7 +89,7 @@ export class MemberReactions {
     member.compactor.applied(tookMs);
     if (member.trace.isOn) member.trace.mark("applied", index);
     member.administration.applied(index);
-    member.proxyOrigin.applied();
+    member.proxyOrigin.outcomes.applied();
     member.wake();
     dataLoading.applied();
     member.ticks.forWaiters();
@@ -112,7 +112,7 @@ export class MemberReactions {
     this.#undecodable = null;
     member.administration.restored();
     this.#followUsers();
-    member.proxyOrigin.restored();
+    member.proxyOrigin.outcomes.restored();
     member.blocked.restored(member.replica.stateMachine);
   }
 

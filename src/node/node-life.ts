@@ -303,7 +303,7 @@ export class NodeLife implements LifePort {
     slots: readonly SlotRange[] | null = null,
   ): { readonly clusterId: string } | { readonly error: string } {
     if (this.#state !== "uninitialized") return { error: errors.clusterAlreadyMember };
-    if (!this.#options.config.get("voting")) return { error: errors.nonVotingFounder };
+    if (!this.#options.config.get("voting")) return { error: errors.nonVotingBootstrap };
     const misplaced = placeProblem(this.#options);
     if (misplaced !== null) return { error: errorFor.dataNearby(misplaced.message) };
     return { clusterId: this.#bootstrapCluster(clusterId, slots) };

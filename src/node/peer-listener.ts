@@ -51,7 +51,7 @@ export function peerListenerOf(options: PeerListenerOptions): TransportListener 
     },
     proxySessionClosed: (session) => member.proxyTarget.sessionClosed(session),
     proxyResponses: (from, responses) => {
-      member.proxyOrigin.receive(from, responses);
+      member.proxyOrigin.responses.receive(from, responses);
       events.repliesWritten();
     },
     readIndexAsked: (session, question) => {
@@ -66,7 +66,7 @@ export function peerListenerOf(options: PeerListenerOptions): TransportListener 
     proxyLinkDown: (id) => {
       member.followerReads.linkLost(id);
       member.catchUp.linkLost(id);
-      member.proxyOrigin.linkLost(id);
+      member.proxyOrigin.outcomes.linkLost(id);
       events.repliesWritten();
     },
     removedFromCluster: (by, index) => {

@@ -1,7 +1,7 @@
 // Reads the frames of the proxy channel, whose format is in proxy-codec.ts. The items of a pipeline can be left undecoded, as a *group*.
 
 import { type ArgumentViews, viewedArgumentsMax } from "../base/argument-views.ts";
-import type { ByteRange } from "../base/byte-range.ts";
+import { type ByteRange, uint32At } from "../base/byte-range.ts";
 import type { Term } from "../raft/types.ts";
 import { FieldReader, type HeaderField } from "./header-codec.ts";
 import {
@@ -130,10 +130,6 @@ function areEqual(body: Buffer, one: number, other: number, length: number): boo
   return true;
 }
 
-function uint32At(bytes: Uint8Array, at: number): number {
-  return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
-}
-
 /** Gives `views` the command of the item at `offset` of a group's bytes, and returns where the item ends. */
 export function readGroupedRequest(
   bytes: Uint8Array,
@@ -141,15 +137,7 @@ export function readGroupedRequest(
   headBytes: number,
   views: ArgumentViews,
 ): number {
-  const count = uint32At(bytes, offset + headBytes);
-  views.begin(count);
-  let at = offset + headBytes + 4;
-  for (let index = 0; index < count; index++) {
-    const length = uint32At(bytes, at);
-    views.set(index, bytes, at + 4, length);
-    at += 4 + length;
-  }
-  return at;
+  return views.readList(bytes, offset + headBytes + 4, uint32At(bytes, offset + headBytes));
 }
 
 /** The id in the item at `offset` of a group's bytes. */

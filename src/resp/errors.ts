@@ -211,7 +211,7 @@ export const errors = {
   // ---- data that follow another server's
   following: "READONLY The data follow those of another server: writes go there until vlot import --promote",
   followingNobody: "NOFOLLOW No live import is running, or another import process has taken over",
-  followingNeedsRoom: "NOTEMPTY A live import needs an empty cluster",
+  importNeedsEmptyCluster: "NOTEMPTY A live import needs an empty cluster",
   followingNotPermitted: "NOPERM A live import needs a user with all permissions",
 
   // ---- scripts and functions
@@ -334,7 +334,7 @@ export const errors = {
   nodeIdRemoved: "ERR node id has been removed from this cluster",
   founderRefused: "ERR this node gave its bootstrap vote to another node, or is already in a cluster",
   lastVoter: "ERR the last voting node cannot be removed or demoted while the cluster has other members",
-  nonVotingFounder: "ERR this node has voting no, so it can only join a cluster",
+  nonVotingBootstrap: "ERR this node has voting no, so it can only join a cluster",
   linkNotEncrypted:
     "ERR tls-cluster: this node accepts peer connections only over TLS, with a certificate from a trusted CA",
   nodeSupports: "ERR RAFT.NODE supports ADD / REMOVE / REPLACE / MOVE / PROMOTE / DEMOTE only",

@@ -40,7 +40,7 @@ export const shardErrors = {
   shardGroupSupports: "ERR RAFT.SHARDGROUP supports GET and LINK only",
   slotsFromOutside:
     "ERR slot ownership cannot be set directly: migrate slots with CLUSTER MIGRATESLOTS, SETSLOT or MIGRATION",
-  notTheFounder: "ERR this shard has become part of another cluster",
+  notTheBootstrapShard: "ERR this shard has become part of another cluster",
   slotWaits: "TRYAGAIN the slot is migrating to another shard, which does not answer",
   slotNotServed: "CLUSTERDOWN Hash slot not served",
   shardReplaced:
@@ -81,7 +81,7 @@ export const shardErrors = {
     `ERR Start slot number ${first} is greater than end slot number ${last}.`,
   slotAlreadyMoving: (slot: number): string => `ERR I am already migrating slot ${slot}.`,
   /** The slot is on its way to another shard. */
-  slotOnTheWay: (slot: number): string => `TRYAGAIN slot ${slot} is on its way to another shard`,
+  slotMigrating: (slot: number): string => `TRYAGAIN slot ${slot} is on its way to another shard`,
   /** The slot is another shard's; `address` is that of its leader, `host:port`. */
   slotMoved: (slot: number, address: string): string => `MOVED ${slot} ${address}`,
 } as const;

@@ -11,13 +11,15 @@ import type { ClusterNode, Disposition } from "../node/cluster-node.ts";
 import { standaloneErrors } from "../resp/standalone-errors.ts";
 import type { Client } from "./client/client.ts";
 
+type RoutedNode = Pick<ClusterNode, "crossShard" | "disposition" | "remoteShards">;
+
 /** One for all clients of a node. */
 export class ClientRouting {
-  readonly #node: ClusterNode;
+  readonly #node: RoutedNode;
   readonly #mode: () => OptionValue<"follower-mode">;
   readonly #isClusterEnabled: boolean;
 
-  constructor(node: ClusterNode, config: Config) {
+  constructor(node: RoutedNode, config: Config) {
     this.#node = node;
     this.#mode = config.watch("follower-mode");
     this.#isClusterEnabled = config.get("cluster-enabled");
@@ -28,7 +30,7 @@ export class ClientRouting {
   }
 
   /** The client has sent a command of the group `cluster`. */
-  noteClusterCommand(client: Client, command: LocalCommand): void {
+  recordClusterCommand(client: Client, command: LocalCommand): void {
     if (this.#isClusterEnabled && (!this.isStandalone || command.marksClusterClient === true))
       client.followsRedirects = true;
   }

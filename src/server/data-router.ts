@@ -84,7 +84,7 @@ export class DataRouter {
       client.reply.array(0);
       return this.#answered(client, requester, request);
     }
-    if (disposition === "refuse" && command.withoutCluster === "founds" && node.foundWithoutSlots())
+    if (disposition === "refuse" && command.withoutCluster === "founds" && node.bootstrapWithoutSlots())
       return this.route(client, requester, request);
     return this.#sendAway(client, sentArgs(requester, request), node.refusal(request, client.link));
   }
@@ -195,7 +195,7 @@ export class DataRouter {
   #isForOtherShards(client: Client, request: Request): boolean {
     if (this.#routing.isCoordinated(client, request)) return true;
     if (!this.#routing.forwards(client) || this.#isCrossSlot(client, request)) return false;
-    return this.#node.remoteShards?.wayFor(request) != null;
+    return this.#node.remoteShards?.routeFor(request) != null;
   }
 
   /** Whether a follower that redirects has this command executed all the same. */

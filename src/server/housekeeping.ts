@@ -73,7 +73,7 @@ export class Housekeeping {
     statistics.sample(nowMs);
     history.poll(clock.wallMs());
     statistics.noteMemory(usedMemory(cluster.keyspace), used);
-    messaging.tellOfNodes();
+    messaging.publishNodeChanges();
     statistics.slowCommands.latency.note("event-loop", nowMs - dueMs);
     statistics.slowCommands.latency.note("aof-fsync-always", status.takeLongestSyncMs());
     this.#closeLateClients(nowMs);

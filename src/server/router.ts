@@ -5,7 +5,7 @@ import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Forwarded, LocalCommand } from "../engine/command.ts";
 import type { CommandTable, FoundCommand, LookupError } from "../engine/table.ts";
-import { exec, multi } from "../commands/transactions/session.ts";
+import { exec, multi, namesExec } from "../commands/transactions/session.ts";
 import type { Config } from "../config/config.ts";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import { Request } from "../node/requests/request.ts";
@@ -89,7 +89,7 @@ export class Router {
     if (found.command.scope === "local") {
       if (pending > 0) return found.command === multi && openBehindRequests(client, args);
       if (this.#catchUp.holds(client, found.command, args)) return false;
-      if (found.command.group === "cluster") this.#routing.noteClusterCommand(client, found.command);
+      if (found.command.group === "cluster") this.#routing.recordClusterCommand(client, found.command);
       const forwarded = found.command.forward?.(client.context, args) ?? null;
       if (forwarded !== null) return this.#forward(client, { command: found.command, args }, forwarded);
       client.runLocal(found.command, args);
@@ -179,11 +179,10 @@ export class Router {
 
   /** Refuses what is no proper call, or not for this client now. If that is EXEC, its transaction is over. */
   #reject(client: Client, args: readonly string[], error: string): true {
-    const isExec = (args[0] as string).toLowerCase() === "exec";
     return this.#data.refuse(
       client,
       args,
-      isExec ? errorFor.transactionDiscarded(error.replace(/^ERR /, "")) : error,
+      namesExec(args) ? errorFor.transactionDiscarded(error.replace(/^ERR /, "")) : error,
     );
   }
 }

@@ -24,8 +24,8 @@ export function nearbyData(disk: Disk, path: string): StorageError | null {
     around === null
       ? `${here} holds no data itself, but a subdirectory does: ${below.join(", ")}`
       : `${here} is inside the data directory ${around}`;
-  const wayOut = `Start with --dir ${around ?? below[0]}, or set new-beside-data yes to start an empty node here`;
-  return new StorageError("DATA_NEARBY", here, `${finding}. ${wayOut}`);
+  const advice = `Start with --dir ${around ?? below[0]}, or set new-beside-data yes to start an empty node here`;
+  return new StorageError("DATA_NEARBY", here, `${finding}. ${advice}`);
 }
 
 /** The data directory in which `here` is the folder of a node, also of one that was put aside, or a folder in that. */

@@ -35,7 +35,7 @@ class World {
         this.answers.push(`${request.args[1]} ${textOf(encoded)}`),
     } as Client;
     const remoteShards = {
-      wayFor: (call: { args: readonly string[]; slot?: unknown }) => {
+      routeFor: (call: { args: readonly string[]; slot?: unknown }) => {
         call.slot ??= call.args[1]?.charCodeAt(0);
         return { shardId: call.args[1]?.[0] };
       },

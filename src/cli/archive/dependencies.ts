@@ -10,7 +10,7 @@ import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import { readCommit } from "../../sharding/entries/cross-shard/messages.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
 import { forEachCommand } from "../../node/requests/batch-reader.ts";
-import { heirOf } from "../../sharding/state/lost-shard.ts";
+import { finalSuccessorOf } from "../../sharding/state/lost-shard.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import type { ShardId } from "../../sharding/state/slot-table.ts";
 import { startMsOf, transactionAgeMsMax } from "../../sharding/state/transactions.ts";
@@ -79,7 +79,7 @@ function transactionDependencies(name: string, args: readonly string[], shard: S
         Array.from(decisions.get(id)?.keys() ?? [], (participant) => ({
           kind: "finish",
           id,
-          shardId: heirOf(shard.lost, participant),
+          shardId: finalSuccessorOf(shard.lost, participant),
           latestMs,
         })),
       );

@@ -1,6 +1,7 @@
 // The commands in a log entry as `vlot log` shows them: transactions unpacked, without passwords, and safe to print.
 
 import { matchesGlob } from "../../base/glob.ts";
+import { settingsCommand } from "../../commands/server/settings.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import { callsIn, type InnerCall, transactionOf } from "../../engine/transactions/codec.ts";
 import { readOpening } from "../../sharding/entries/cross-shard/messages.ts";
@@ -9,6 +10,7 @@ import { keysOf } from "../../engine/keys-of.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { forEachCommand } from "../../node/requests/batch-reader.ts";
 import { shownArguments } from "../../server/messaging/shown-arguments.ts";
+import { prepareCommand } from "../../sharding/entries/cross-shard/prepare.ts";
 
 export interface LoggedCommand {
   /** In its entry, from 1; the commands of a transaction share one. */
@@ -32,10 +34,11 @@ export function commandsIn(body: Uint8Array, commands: CommandTable): LoggedComm
   let position = 0;
   forEachCommand(body, (dbIndex, args, caller) => {
     position++;
-    const { fullName } = commands.lookup(args);
-    const transaction = fullName === "raft.exec" ? transactionOf(args) : null;
-    const imported = fullName === "raft.follow" && args[1] === "RUN" ? callsIn(args, 5) : null;
-    const prepared = fullName === "raft.prepare" ? preparedCalls(args) : null;
+    const outer = commands.match(args)?.command;
+    const facts = outer?.scope === "data" ? outer : null;
+    const transaction = facts?.isTransaction === true ? transactionOf(args) : null;
+    const imported = facts?.bringsData === true && args[1] === "RUN" ? callsIn(args, 5) : null;
+    const prepared = outer === prepareCommand ? preparedCalls(args) : null;
     for (const call of transaction?.calls ?? imported ?? prepared ?? [{ dbIndex, args }]) {
       const command = commands.lookup(call.args);
       const isOfNodes = command.fullName.startsWith("raft.");
@@ -65,7 +68,8 @@ function preparedCalls(args: readonly string[]): readonly InnerCall[] | null {
 /** Their arguments are encoded, and may contain users with their password hashes, so only the operation is shown. */
 function shownOfNodes(fullName: string, args: readonly string[]): readonly string[] {
   const [name = "", word = ""] = args;
-  if (fullName === "raft.settings") return [name, ...shownArguments(["config", ...args.slice(1)]).slice(1)];
+  if (fullName === settingsCommand.name)
+    return [name, ...shownArguments(["config", ...args.slice(1)]).slice(1)];
   const shown = /^[a-z]{1,12}$/i.test(word) ? [name, word] : [name];
   return args.length > shown.length ? [...shown, "..."] : shown;
 }

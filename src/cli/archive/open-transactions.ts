@@ -7,7 +7,7 @@ import { assert } from "../../base/assert.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
 import { levelOf } from "../../raft/types.ts";
 import { noReply } from "../../resp/no-reply.ts";
-import { heirOf } from "../../sharding/state/lost-shard.ts";
+import { finalSuccessorOf } from "../../sharding/state/lost-shard.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import type { ShardId } from "../../sharding/state/slot-table.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
@@ -57,7 +57,7 @@ function endingFor(shard: Shard, id: string, cuts: readonly ShardCut[]): readonl
   const decision = cuts.flatMap((cut) => [
     ...(cut.shard.transactions.decisions.get(id) ?? cut.forgotten.get(id) ?? []),
   ]);
-  return decision.find(([participant]) => heirOf(shard.lost, participant) === shard.id)?.[1];
+  return decision.find(([participant]) => finalSuccessorOf(shard.lost, participant) === shard.id)?.[1];
 }
 
 function runParts(context: ReplayContext, file: string, at: number, endings: Endings): void {

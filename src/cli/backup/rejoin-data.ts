@@ -3,7 +3,7 @@
 import { keepSlots } from "../../sharding/entries/shard-entries.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
 import { inheritTransactions } from "../../sharding/state/in-doubt.ts";
-import { heirOf } from "../../sharding/state/lost-shard.ts";
+import { finalSuccessorOf } from "../../sharding/state/lost-shard.ts";
 import { Shard } from "../../sharding/state/shard.ts";
 import type { ShardId } from "../../sharding/state/slot-table.ts";
 import { rangesOf } from "../../sharding/state/slots.ts";
@@ -33,7 +33,7 @@ export function rejoinData(files: readonly string[], takeover: Takeover, progres
   const kept = new Shard(replaced, shardedClusterId);
   for (const range of rangesOf((slot) => isFrom(base, slot)))
     kept.table.setRun({ ...range, owner: replaced, epoch: 1, settledEpoch: 0 });
-  if (keyspace.shard !== null && heirOf(lost, keyspace.shard.id) === replaced)
+  if (keyspace.shard !== null && finalSuccessorOf(lost, keyspace.shard.id) === replaced)
     inheritTransactions(kept.transactions, keyspace.shard.transactions);
   keepSlots(keyspace, kept);
   keyspace.editions = editions;
@@ -50,7 +50,7 @@ export function newestOwnSource({
   replaced,
   sources,
 }: Pick<Takeover, "lost" | "replaced" | "sources">): number {
-  const own = sources.filter(({ id }) => heirOf(lost, id) === replaced);
+  const own = sources.filter(({ id }) => finalSuccessorOf(lost, id) === replaced);
   const newest = own.find(({ id }) => own.every((other) => other.id === id || !other.lost.has(id)));
   return newest === undefined ? 0 : sources.indexOf(newest);
 }

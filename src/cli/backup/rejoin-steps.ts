@@ -7,7 +7,7 @@ import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { type OpenTransaction, openTransactionsIn } from "../../sharding/state/in-doubt.ts";
-import { heirOf, type LostShard } from "../../sharding/state/lost-shard.ts";
+import { finalSuccessorOf, type LostShard } from "../../sharding/state/lost-shard.ts";
 import type { ShardGossip, ShardNode } from "../../sharding/state/remote-shard.ts";
 import { Shard } from "../../sharding/state/shard.ts";
 import type { ShardId } from "../../sharding/state/slot-table.ts";
@@ -72,7 +72,7 @@ export async function prepareTakeover({ ask, address, sources, named }: RejoinOp
     );
   for (const [id, nodes] of silent) lost.set(id, { successor: "", nodes });
   const candidates = [...chosen, ...silent.map(([id]) => id), ...waiting];
-  const saved = candidates.find((id) => sources.some((source) => heirOf(lost, source.id) === id));
+  const saved = candidates.find((id) => sources.some((source) => finalSuccessorOf(lost, source.id) === id));
   const replaced = chosen[0] ?? saved ?? candidates[0];
   if (replaced === undefined)
     throw new RejoinError("every shard of the cluster has a leader, so none is lost");
@@ -119,7 +119,7 @@ function shardNamed(
     ([id, nodes]) =>
       id.startsWith(name) || name.startsWith(id) || nodes.some(({ address }) => address === name),
   );
-  const [id, ...others] = new Set(matching.map(([one]) => heirOf(lost, one)));
+  const [id, ...others] = new Set(matching.map(([one]) => finalSuccessorOf(lost, one)));
   if (id === undefined || others.length > 0)
     throw new RejoinError(`--lost ${name} does not name exactly one shard`);
   if (survivors.has(id))
@@ -154,7 +154,7 @@ export async function openTransactions(
   ]);
   return answers
     .flatMap((answer) => openTransactionsIn(textsIn(answer)))
-    .filter(({ other }) => heirOf(lost, other) === replaced);
+    .filter(({ other }) => finalSuccessorOf(lost, other) === replaced);
 }
 
 /** Has all survivors record the takeover by the new shard `id`, and returns the state with which that begins. Throws RejoinError. */
@@ -171,10 +171,10 @@ export async function takeOver(
   const answers = await tellAll(ask, takeover, [takeoverCommand.name, "survey", shardedClusterId]);
   const surveys = answers.map((answer) => surveyFrom(answer));
   const fates = planTakeover({ ...takeover, surveys });
-  const isStranger = (other: ShardGossip): boolean => !survivors.has(other.id) && !lost.has(other.id);
+  const isUnknownShard = (other: ShardGossip): boolean => !survivors.has(other.id) && !lost.has(other.id);
   const differs = ({ owner }: SlotFate, slot: number): boolean =>
     (owner === replaced) !== (takeover.fates[slot]?.owner === replaced);
-  if (fates.some(differs) || surveys.some(({ shards }) => shards.some(isStranger)))
+  if (fates.some(differs) || surveys.some(({ shards }) => shards.some(isUnknownShard)))
     throw new RejoinError(`the cluster's shards or slots have changed meanwhile. ${rerun}`);
   const nodesOfAll = [...survivors, ...[...lost].map(([other, { nodes }]) => [other, nodes] as const)];
   const owners = nodesOfAll

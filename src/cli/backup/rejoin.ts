@@ -9,7 +9,7 @@ import { linkEncryptionOf } from "../../config/link-encryption.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { credentialsOf } from "../../node/configured.ts";
 import { type Fate, fatesOf, inheritTransactions } from "../../sharding/state/in-doubt.ts";
-import { heirOf } from "../../sharding/state/lost-shard.ts";
+import { finalSuccessorOf } from "../../sharding/state/lost-shard.ts";
 import { formatSlots, rangesOf } from "../../sharding/state/slots.ts";
 import type { SlotFate } from "../../sharding/state/takeover-plan.ts";
 import type { DataDirectory } from "../../storage/data-directory.ts";
@@ -156,7 +156,7 @@ function consequences(
 ): readonly string[] {
   const slotsWhere = (is: (fate: SlotFate, slot: number) => boolean): string =>
     formatSlots(rangesOf((slot) => fates[slot] !== undefined && is(fates[slot], slot)));
-  const isOwn = (at: number): boolean => heirOf(lost, sources[at]?.id ?? "") === replaced;
+  const isOwn = (at: number): boolean => finalSuccessorOf(lost, sources[at]?.id ?? "") === replaced;
   const ownFiles = sources.filter((_, at) => isOwn(at));
   const others = [...lost].filter(([id, { successor }]) => id !== replaced && successor === "");
   return [

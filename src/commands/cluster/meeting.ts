@@ -57,7 +57,7 @@ export function meetUntilDone(
   const again = (error: string | null, mayBeOld = false): void => {
     // The bootstrap shard may have joined another sharded cluster meanwhile, which this shard will then join too.
     const isTransient =
-      error === shardErrors.notTheFounder ||
+      error === shardErrors.notTheBootstrapShard ||
       // One of the two clusters has changed since the introduction: it may have joined already, and got more slots.
       error === shardErrors.otherShard ||
       /^(TRYAGAIN|LOADING|CLUSTERDOWN)/.test(error ?? "") ||

@@ -43,7 +43,7 @@ export function mergeClusters({ asked, other, askNode }: Merge, done: Merged): v
   const isPending = [asked, other].some(({ bootstrapNodes }) => bootstrapNodes.length === 0);
   if (asked.gossip.id === other.gossip.id || (isOne && !isPending)) return done(null);
   const [joiner, target] = joinerFirst(asked, other);
-  if (waitsInVain(joiner, target))
+  if (awaitsFormerBootstrapShard(joiner, target))
     return joiner.write(["withdraw", joiner.gossip.id], () => done(shardErrors.shardedClusterForming));
   if (joiner.isFree) return joinWithNothing(joiner, target, done);
   if (!joiner.isAlone && !isOne)
@@ -67,7 +67,7 @@ function joinerFirst(asked: Party, other: Party): readonly [Party, Party] {
 }
 
 /** The joiner waits for a grant from a bootstrap shard that has itself joined another sharded cluster, and grants nothing any more. */
-function waitsInVain(joiner: Party, target: Party): boolean {
+function awaitsFormerBootstrapShard(joiner: Party, target: Party): boolean {
   const isWaiting = joiner.bootstrapNodes.length === 0 && joiner.shardedClusterId === target.gossip.id;
   return isWaiting && target.bootstrapNodes.length > 0 && shardedClusterOf(target) !== target.gossip.id;
 }

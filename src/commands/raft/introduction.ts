@@ -78,9 +78,12 @@ const introduce: LocalCommand = {
   forward({ client, cluster, config }, [, ...call]) {
     const shard = cluster.keyspace?.shard ?? null;
     // A request for slots names the bootstrap shard by the id of the sharded cluster, even after that shard was replaced.
-    const isForHeir =
+    const isForSuccessor =
       call[0] === "grant" && shard !== null && shard.shardedClusterId === call[1] && isBootstrapShard(shard);
-    const args = introductionEntry(shard?.id ?? cluster.clusterId, isForHeir ? call.with(1, shard.id) : call);
+    const args = introductionEntry(
+      shard?.id ?? cluster.clusterId,
+      isForSuccessor ? call.with(1, shard.id) : call,
+    );
     if (args === null || cluster.clusterId === "" || !mayBeNode(client, config)) return null;
     return { args, answer: (context, encoded) => context.client.pass(encoded) };
   },

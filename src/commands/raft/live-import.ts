@@ -110,7 +110,7 @@ function begin(context: DataContext, name: string): void {
   if (keyspace.pins.mask !== 0 && (shard?.remoteShards.size ?? 0) > 0)
     return reply.error(crossShardErrors.importIntoPins);
   if (keyspace.following === null && keyspace.databases.some(({ size }) => size > 0))
-    return reply.error(errors.followingNeedsRoom);
+    return reply.error(errors.importNeedsEmptyCluster);
   // They would take what the other server has given to its own clients.
   for (const { id } of [...keyspace.waiters.shared()])
     context.end(id, (waiting) => waiting.error(errors.following));

@@ -35,13 +35,8 @@ export function isFlush(args: readonly string[]): boolean {
   return args.length === 2 || (args.length === 3 && /^(a?sync)$/i.test(args[2] ?? ""));
 }
 
-const facts = {
-  scope: "data",
-  since: "2.6.0",
-  group: "scripting",
-  keySpecs: [],
-  arguments: [],
-} as const satisfies Partial<DataCommand>;
+const sharedFacts = { since: "2.6.0", group: "scripting", keySpecs: [], arguments: [] } as const;
+const facts = { ...sharedFacts, scope: "data", managesScripts: true } as const satisfies Partial<DataCommand>;
 
 const load: DataCommand = {
   ...facts,
@@ -123,7 +118,7 @@ const flush: DataCommand = {
   },
 };
 
-const localFacts = { ...facts, scope: "local" } as const satisfies Partial<LocalCommand>;
+const localFacts = { ...sharedFacts, scope: "local" } as const satisfies Partial<LocalCommand>;
 
 /** No command runs while a script does, so that whoever asks finds none. */
 const kill: LocalCommand = {

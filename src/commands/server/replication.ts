@@ -23,6 +23,7 @@ const facts = { group: "server", keySpecs: [], scope: "local" } as const;
 const replicationConfiguration: LocalCommand = {
   ...facts,
   name: "replconf",
+  isSentByReplicas: true,
   summary: "An internal command for configuring the replication stream.",
   since: "3.0.0",
   internal: true,

@@ -61,6 +61,11 @@ export const exec: LocalCommand = {
   },
 };
 
+/** Whether `args` name EXEC, also if they are no valid call of it. */
+export function namesExec(args: readonly string[]): boolean {
+  return args[0]?.toLowerCase() === exec.name;
+}
+
 function answerExec({ client }: LocalContext, encoded: Uint8Array): void {
   const { transaction } = client;
   const locals = transaction.localCommands();

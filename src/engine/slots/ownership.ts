@@ -200,7 +200,7 @@ function refusalOfSlots(
 export function refusalOfSlot(keyspace: SlotOwners, slot: number, view: ClientView): string | null {
   const standing = keyspace.shard?.standingOf(slot) ?? "served";
   if (standing === "served") return null;
-  return standing === "fenced" ? shardErrors.slotOnTheWay(slot) : redirectionTo(keyspace, slot, view);
+  return standing === "fenced" ? shardErrors.slotMigrating(slot) : redirectionTo(keyspace, slot, view);
 }
 
 /** Sends a client to the owner of a slot that is another shard's. */

@@ -1,8 +1,6 @@
 // What a connection remembers of its transaction: the keys it watches, and the commands that wait for EXEC. Of one connection
 // and in memory only; what decides is in the log (commands/transactions/execute.ts).
 
-import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { databaseCount } from "../../keyspace/database-count.ts";
 import type { RunnableCommand } from "../command.ts";
 import type { PlacedCommand } from "../ports/client-port.ts";
 import { type InnerCall, transactionArgs } from "./codec.ts";
@@ -56,9 +54,7 @@ export class Transaction {
     if (this.isDoomed) return;
     this.queued.push({ command, args, isWrite, dbIndex: this.#dbIndex });
     for (const arg of args) this.#queuedBytes += arg.length;
-    if (command.scope !== "local" || command.name !== "select") return;
-    const dbIndex = parseSafeInteger(args[1] ?? "");
-    if (dbIndex !== null && dbIndex >= 0 && dbIndex < databaseCount) this.#dbIndex = dbIndex;
+    if (command.scope === "local") this.#dbIndex = command.selectedDatabase?.(args) ?? this.#dbIndex;
   }
 
   /** Opens the transaction again with `queued`, which has no SELECT: its EXEC was not executed. */
@@ -87,8 +83,8 @@ export class Transaction {
   }
 
   /** A command of the client was refused: no other may be done without it, and EXEC has no second try. */
-  refused(args: readonly string[]): void {
-    if (args[0]?.toLowerCase() === "exec") this.end();
+  refused(isExec: boolean): void {
+    if (isExec) this.end();
     else if (this.isOpen) this.isDoomed = true;
   }
 

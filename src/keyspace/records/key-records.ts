@@ -1,34 +1,45 @@
-// The names and values of a database's keys, side by side in blocks:
-//
-//   0 row: 4   4 kind: 4 bits, raw: 1, length of the name: 11, of the text: 16   8 name, text
-//   0 row: 4   4 as above                                                        8 number: 8   16 name
+// The names and values of a database's keys, side by side in blocks. record-layout.ts describes a record.
 //
 // A small collection is stored packed, as bytes. It is an object only while a command uses it (open-collections.ts).
 //
 // A text that is too long for a block is packed too, in `packed-texts.ts`, by the command that stores it. GET reads it there. A command that needs
 // it as a string unpacks it for good, so that GETRANGE or RENAME copy it at most once for each time it was stored.
-//
-// An integer is a double. The first half of it may be the number of an object or of a long text. A long name is kept apart as well,
-// and its length given as 2047. Kind 0 marks a free place. The record at reference 0 belongs to nobody.
 
 import { asString, ByteRange, type ByteString, commonBytes, writeBytes } from "../../base/byte-range.ts";
 import { LargeMap } from "../../base/large-map.ts";
 import { Blocks, placeBits, placeMask, type Residents } from "./blocks.ts";
-import {
-  classOfForm,
-  isPacked,
-  type Packable,
-  packedFormMax,
-  typeOfPackedForm,
-} from "../../values/collections/packed-collection.ts";
-import { integerBytes, keyBytes } from "../../values/collections/data-size.ts";
+import { classOfForm, type Packable, typeOfPackedForm } from "../../values/collections/packed-collection.ts";
+import { keyBytes } from "../../values/collections/data-size.ts";
 import { type TextOutput, writeDigits } from "../../values/collections/listpack-entry.ts";
 import { KeyRows } from "./key-rows.ts";
 import { leaveValue } from "../left-behind.ts";
 import { PackedTexts } from "./packed-texts.ts";
 import { Objects } from "./objects.ts";
 import type { CollectionStore, OpenCollections } from "./open-collections.ts";
-import { classFor, placeBytesMax } from "./size-classes.ts";
+import {
+  fitsPacked,
+  headBytes,
+  integerKind,
+  isApart,
+  isNewText,
+  isPackedKind,
+  kindMask,
+  longTextBytesMin,
+  longTextKind,
+  nameBytesMax,
+  nameLengthOf,
+  nameMask,
+  nameShift,
+  numberBytes,
+  objectKind,
+  packedKinds,
+  rawFlag,
+  staysInPlace,
+  textKind,
+  textLengthOf,
+  textShift,
+  valueBytesIn,
+} from "./record-layout.ts";
 import {
   copiedBytesMax,
   lengthOf,
@@ -47,27 +58,6 @@ import {
 
 /** A value that is no text or number. */
 export type ObjectValue = Exclude<Value, string | number>;
-
-/** Kinds up to `packedKinds` are packed collections, by their form. */
-const packedKinds = packedFormMax;
-const textKind = packedKinds + 1;
-const integerKind = packedKinds + 2;
-const objectKind = packedKinds + 3;
-const longTextKind = packedKinds + 4;
-const kindMask = 15;
-const rawFlag = 16;
-const nameShift = 5;
-const nameMask = 0x7ff;
-const textShift = 16;
-
-const headBytes = 8;
-const numberBytes = 8;
-/** A longer name is kept apart. */
-const nameBytesMax = 1024;
-/** A shorter text fits into a block with any name. */
-const longTextBytesMin = placeBytesMax - headBytes - nameBytesMax;
-/** Stands for the length of such a name. */
-const isApart = nameMask;
 
 export class KeyRecords implements CollectionStore {
   readonly rows = new KeyRows();
@@ -520,40 +510,4 @@ export class KeyRecords implements CollectionStore {
     const from = ((record & placeMask) << 4) + headBytes + nameLengthOf(head);
     return this.#blocks.bytes[record >>> placeBits]!.copy(target, 0, from, from + (head >>> textShift));
   }
-}
-
-function isPackedKind(kind: number): boolean {
-  return kind > 0 && kind <= packedKinds;
-}
-
-/** How many bytes of the name lie in the record. */
-function nameLengthOf(head: number): number {
-  const length = (head >>> nameShift) & nameMask;
-  return length === isApart ? 0 : length;
-}
-
-/** `dataBytesOf` a value that is in its record; 0 for an object. */
-function valueBytesIn(head: number): number {
-  return (head & kindMask) === integerKind ? integerBytes : head >>> textShift;
-}
-
-/** Whether the value is a collection that can be packed into a record. */
-function fitsPacked(nameLength: number, value: Value): value is Packable & { readonly packed: Buffer } {
-  return isPacked(value) && headBytes + nameLength + value.dataBytes <= placeBytesMax;
-}
-
-/** Whether the place of a record has space for a value of `length` bytes, and no other place would do better. */
-function staysInPlace(head: number, length: number): boolean {
-  const others = headBytes + nameLengthOf(head);
-  const bytes = others + length;
-  return bytes <= placeBytesMax && classFor(bytes) === classFor(others + (head >>> textShift));
-}
-
-/** How long a text is that has room in a record; -1 for any other value. */
-function textLengthOf(nameLength: number, value: NewValue): number {
-  return isNewText(value) && headBytes + nameLength + value.length <= placeBytesMax ? value.length : -1;
-}
-
-function isNewText(value: NewValue): value is ByteString {
-  return typeof value === "string" || value instanceof ByteRange;
 }

@@ -183,7 +183,7 @@ class ProxiedClient implements Requester {
   take(item: ProxyRequest): void {
     // Behind the command that waits it would never get its turn.
     if (item.args[0] === unblockCommand.name) return this.#unblock(item);
-    if (item.args[0] === outcomesWord && this.#isOfOtherShard) return this.#tellOutcomes(item);
+    if (item.args[0] === outcomesWord && this.#isOfOtherShard) return this.#reportOutcomes(item);
     this.#waiting.push(item);
     this.pump();
   }
@@ -243,7 +243,7 @@ class ProxiedClient implements Requester {
     this.#options.keep(origin, isOpen ? null : encoded);
   }
 
-  #tellOutcomes({ requestId, args }: ProxyRequest): void {
+  #reportOutcomes({ requestId, args }: ProxyRequest): void {
     const writes: SentWrite[] = [];
     for (let at = 1; at + 2 < args.length; at += 3)
       writes.push({ requestId: Number(args[at]), term: Number(args[at + 1]), index: Number(args[at + 2]) });
@@ -259,10 +259,10 @@ class ProxiedClient implements Requester {
   /** Tells the follower what it takes to answer its client itself, should this node not be there to do it. */
   waits(request: Request, waiterId: number): void {
     this.#keep(request, null);
-    this.#tellOfWait(request, { waiterId, args: this.#options.argsOfWaiter(waiterId) });
+    this.#reportWait(request, { waiterId, args: this.#options.argsOfWaiter(waiterId) });
   }
 
-  #tellOfWait(request: Request, call: WaitingCall): void {
+  #reportWait(request: Request, call: WaitingCall): void {
     if (this.#closed) return;
     this.#respond({ kind: "waits", requestId: request.forwardedId, bytes: waitingCallBytes(call) });
   }
@@ -271,7 +271,7 @@ class ProxiedClient implements Requester {
     this.#refusing = true;
     // A node of another shard cannot see how much of its time is left.
     if (this.#isOfOtherShard && request.command.waits?.(request.args) === true)
-      this.#tellOfWait(request, { waiterId: -1, args: request.args });
+      this.#reportWait(request, { waiterId: -1, args: request.args });
     if (!this.#closed) this.#respond({ kind: "notExecuted", requestId: request.forwardedId });
   }
 
@@ -367,9 +367,9 @@ class ProxiedClient implements Requester {
   /** In order: answers to what went before leave first, and what comes behind is sent back as well. The first tells where to go. */
   #sendBack(item: ProxyRequest): boolean {
     if (pendingHere(this) > 0) return false;
-    const isToldWhere = this.#isOfOtherShard && !this.#refusing;
+    const getsRedirect = this.#isOfOtherShard && !this.#refusing;
     this.#refusing = true;
-    const found = isToldWhere ? this.#options.commands.lookup(item.args) : null;
+    const found = getsRedirect ? this.#options.commands.lookup(item.args) : null;
     const isKnown = found?.kind === "command" && found.command.scope === "data";
     const moved = isKnown ? this.#redirectionOf({ ...item, command: found.command }) : null;
     if (moved !== null) return this.#answerError(item, moved);

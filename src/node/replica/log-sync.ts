@@ -90,7 +90,7 @@ export class LogSync {
   /** Term and vote were saved in `tookMs`, on the same disk. */
   noteHardStateSync(tookMs: number): void {
     this.#lastMs = tookMs;
-    this.statistics.noteRecent(tookMs, this.#options.clock.monotonicMs());
+    this.statistics.recordRecent(tookMs, this.#options.clock.monotonicMs());
     if (tookMs > slowSyncMs)
       this.#options.logger.warning(
         `Slow sync of term and vote: ${Math.round(tookMs)} ms. Is the disk overloaded?`,
@@ -192,7 +192,7 @@ export class LogSync {
     const tookMs = this.#options.clock.monotonicMs() - startedMs;
     this.#lastMs = tookMs;
     this.statistics.note(tookMs);
-    this.statistics.noteRecent(tookMs, startedMs + tookMs);
+    this.statistics.recordRecent(tookMs, startedMs + tookMs);
     if (tookMs > slowSyncMs)
       this.#options.logger.warning(`Slow log sync: ${Math.round(tookMs)} ms. Is the disk overloaded?`);
     return tookMs;

@@ -42,7 +42,7 @@ export class SyncStatistics {
   }
 
   /** Counts a sync, which has ended at `nowMs`, for `slowSyncs`. */
-  noteRecent(tookMs: number, nowMs: number): void {
+  recordRecent(tookMs: number, nowMs: number): void {
     this.#recentAtMs = nowMs;
     this.#recentMs = tookMs;
     this.#slowInARow = tookMs > slowSyncMs ? this.#slowInARow + 1 : 0;

@@ -2,7 +2,7 @@
 
 import { ArgumentViews } from "../../base/argument-views.ts";
 import { assert } from "../../base/assert.ts";
-import { asString, ByteRange, commonBytes } from "../../base/byte-range.ts";
+import { asString, ByteRange, commonBytes, uint32At } from "../../base/byte-range.ts";
 import { nobody } from "../../engine/call.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
@@ -55,24 +55,18 @@ export class BatchItem implements LoggedCall {
     const parts = body[offset]! - commandItem;
     assert(isKnownItem(parts), "an item of a known kind in a batch");
     this.dbIndex = body[offset + 1]!;
-    const count = readUint32(body, offset + 2);
+    const count = uint32At(body, offset + 2);
     let at = offset + itemHeaderBytes;
     this.caller = (parts & withCaller) === 0 ? nobody : this.#callerAt(body, at);
     if ((parts & withCaller) !== 0) at += callerHeaderBytes + userLengthAt(body, at);
     this.hasOrigin = (parts & withOrigin) !== 0;
     if (this.hasOrigin) {
-      this.originNode = readUint32(body, at);
-      this.requestId = readUint32(body, at + 4) * 2 ** 32 + readUint32(body, at + 8);
+      this.originNode = uint32At(body, at);
+      this.requestId = uint32At(body, at + 4) * 2 ** 32 + uint32At(body, at + 8);
       at += originBytes;
     }
-    this.views.begin(count);
-    for (let index = 0; index < count; index++) {
-      const length = readUint32(body, at);
-      this.views.set(index, body, at + 4, length);
-      at += 4 + length;
-    }
-    assert(at <= body.length, "a batch that ends with its last argument");
-    this.end = at;
+    this.end = this.views.readList(body, at, count);
+    assert(this.end <= body.length, "a batch that ends with its last argument");
   }
 
   #callerAt(body: Uint8Array, at: number): Caller {
@@ -141,12 +135,12 @@ function problemOfItems(body: Uint8Array, commands: CommandTable): string | null
     const parts = body[at]! - commandItem;
     if (!isKnownItem(parts) || at + itemHeaderBytes > body.length) return "an item of unknown kind";
     const dbIndex = body[at + 1]!;
-    const count = readUint32(body, at + 2);
+    const count = uint32At(body, at + 2);
     at += itemHeaderBytes;
     if ((parts & withCaller) !== 0) at += callerHeaderBytes + userLengthAt(body, at);
     if ((parts & withOrigin) !== 0) at += originBytes;
     for (let index = 0; index < count; index++) {
-      const end = at + 4 <= body.length ? at + 4 + readUint32(body, at) : Infinity;
+      const end = at + 4 <= body.length ? at + 4 + uint32At(body, at) : Infinity;
       if (end > body.length) return "a truncated argument";
       if (index < head.length) head[index]!.set(body, at + 4, end - at - 4);
       at = end;
@@ -164,8 +158,4 @@ function isKnownItem(parts: number): boolean {
 /** Length of the name in the caller at `at`; whatever is not there counts as 0. */
 function userLengthAt(bytes: Uint8Array, at: number): number {
   return (bytes[at + 1] ?? 0) | ((bytes[at + 2] ?? 0) << 8);
-}
-
-function readUint32(bytes: Uint8Array, at: number): number {
-  return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
 }

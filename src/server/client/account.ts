@@ -67,7 +67,7 @@ export class Account {
     if (traffic.isOn) this.#measure(request, 0);
     const counters = commands.of(command);
     counters.calls++;
-    if (counters.mayNeedOneShard) commands.lookAtSlots(counters, { command, args: request.args });
+    if (counters.mayNeedOneShard) commands.countIfOneShard(counters, { command, args: request.args });
     this.#ended(request, failed);
   }
 
@@ -96,7 +96,7 @@ export class Account {
     // A transaction counts with all that it has queued.
     if (statistics.traffic.isOn) this.#measure(request, request.tookMs, sent);
     // A transaction, or what is to be watched for one.
-    statistics.commands.lookAtSlots(counters, request);
+    statistics.commands.countIfOneShard(counters, request);
     statistics.commandsProcessed++;
     messaging.monitors.showInner(this.#client);
     messaging.monitors.show(this.#client, command, args);

@@ -116,7 +116,7 @@ export class ClientAccess implements ClientAccessPort {
   }
 
   /** Notes for ACL LOG what was denied where a command of this client ran. */
-  noteReported(denials: readonly ReportedDenial[]): void {
+  recordReported(denials: readonly ReportedDenial[]): void {
     for (const denial of denials) this.#access.noteDenial(this.#client, { ...denial, user: this.user });
   }
 

@@ -190,7 +190,7 @@ export class ClientConnection {
     else if (this.client.wait.isForKeys) this.#host.flushLater(this);
     // Nobody knows how long an answer from elsewhere takes, and a client that has gone altogether looks the same.
     else if (this.client.wait.isForOthers) this.#socket.end();
-    else if (this.client.wait.isInVain) this.close();
+    else if (this.client.wait.popsForGoneClient) this.close();
     else this.process();
   }
 

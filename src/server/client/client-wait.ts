@@ -43,7 +43,7 @@ export class ClientWait {
   }
 
   /** The client has gone, and its request takes something away: that must not be for nobody. */
-  get isInVain(): boolean {
+  get popsForGoneClient(): boolean {
     return this.#hasGone && this.#request?.command.requeue !== undefined;
   }
 

@@ -2,6 +2,7 @@
 // the node as a `Requester`. Reading and writing its socket is the job of client-connection.ts.
 
 import type { ByteRange } from "../../base/byte-range.ts";
+import { namesExec } from "../../commands/transactions/session.ts";
 import type { Forwarded, LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import type {
@@ -211,7 +212,7 @@ export class Client implements ClientPort, Requester {
   /** Answers `args` with an error instead of running them. */
   refuse(args: readonly string[], text: string): void {
     if (beginsHttpLine(args[0] as string)) return repel(this, this.#host.logger);
-    this.transaction.refused(args);
+    this.transaction.refused(namesExec(args));
     this.#out.reply.error(text);
     this.account.refused(args);
   }
@@ -236,7 +237,7 @@ export class Client implements ClientPort, Requester {
     this.inbox.began(request);
     this.pipelined.began(request);
     this.wait.began(request);
-    if (this.wait.isInVain) this.connection.close();
+    if (this.wait.popsForGoneClient) this.connection.close();
   }
 
   waits(request: Request): void {

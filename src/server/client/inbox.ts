@@ -159,7 +159,7 @@ export class Inbox implements InboxPort, TrackingClient {
   }
 
   #takeReport(report: CallReport): void {
-    this.#client.access.noteReported(report.denials);
+    this.#client.access.recordReported(report.denials);
     const { context } = this.#client;
     for (const [shardId, index] of report.published)
       if (shardsFor(context) !== null)

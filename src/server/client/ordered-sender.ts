@@ -18,7 +18,7 @@ import type { Place } from "./shard-place.ts";
 
 export interface OrderedSenderOptions {
   readonly client: Client;
-  readonly node: ClusterNode;
+  readonly node: Pick<ClusterNode, "clusterId" | "crossShard" | "remoteShards">;
   readonly clock: Pick<Clock, "monotonicMs">;
   /** Whether any command is under way to a shard. */
   readonly isBusy: () => boolean;

@@ -54,7 +54,9 @@ export class Pause {
 
   /** Whether the client's next command has to wait; it is told when it may go on. */
   holds(client: Client, call: SentCall, keyspace: Keyspace | null): boolean {
-    if (this.#which === null || (client.replica !== null && call.command.name === "replconf")) return false;
+    const isOfReplica =
+      client.replica !== null && call.command.scope === "local" && call.command.isSentByReplicas === true;
+    if (this.#which === null || isOfReplica) return false;
     const calls = call.command === exec ? client.transaction.queued : [call];
     if (this.#which === "write" && !calls.some((each) => countsAsWrite(each, keyspace))) return false;
     this.#clients.add(client);

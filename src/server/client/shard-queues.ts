@@ -18,7 +18,7 @@ import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { shaOf } from "../../sharding/coordination/cross-shard/scripts.ts";
-import { obstacleTo, mustWait, submit } from "../../node/requests/leader-admission.ts";
+import { type AdmittingLeader, mustWait, obstacleTo, submit } from "../../node/requests/leader-admission.ts";
 import { proxiedBegan, proxiedEnded } from "../../node/requests/pending-work.ts";
 import { Request, type Requester } from "../../node/requests/request.ts";
 import { isNoScript } from "../../sharding/coordination/remote-shard-proxy.ts";
@@ -34,7 +34,20 @@ import { OrderedSender } from "./ordered-sender.ts";
 import { type Asker, type Place, placeOf } from "./shard-place.ts";
 
 export interface ShardQueuesOptions {
-  readonly node: ClusterNode;
+  readonly node: AdmittingLeader &
+    Pick<
+      ClusterNode,
+      | "clusterId"
+      | "disposition"
+      | "catchUp"
+      | "crossShard"
+      | "forget"
+      | "keyspace"
+      | "pins"
+      | "remoteShards"
+      | "submitProxied"
+      | "unblock"
+    >;
   readonly clock: Pick<Clock, "endOfTurn" | "monotonicMs">;
   /** How long a command may wait for a shard that takes it: leader-wait-timeout. */
   readonly timeoutMs: () => number;
@@ -57,7 +70,7 @@ const detoursMax = 5;
 const placesMax = 256;
 /** Unsent commands have no replies yet, and the replies of a transaction are limited. */
 const orderedPlacesMax = 2048;
-const migratingMark = `-${shardErrors.slotOnTheWay(0).split("0")[0]}`;
+const migratingMark = `-${shardErrors.slotMigrating(0).split("0")[0]}`;
 const notForwarded = Buffer.from(`-${standaloneErrors.notForwarded}\r\n`);
 const notServed = Buffer.from(`-${shardErrors.slotNotServed}\r\n`);
 const earlierCommandFailed = Buffer.from(`-${crossShardErrors.earlierCommandFailed}\r\n`);
@@ -378,8 +391,8 @@ export class ShardQueues {
     const { dbIndex, isWrite, caller } = place.request;
     const coordinator = this.#options.isCoordinated(place.call) ? node.crossShard : null;
     if (this.#placeOf.size > 0 && (coordinator !== null || this.#isCoordinated)) return false;
-    const way = coordinator === null ? (remoteShards?.wayFor(place.call) ?? null) : null;
-    const queue = this.#queueTo(coordinator === null ? (way?.shardId ?? "") : allShards);
+    const route = coordinator === null ? (remoteShards?.routeFor(place.call) ?? null) : null;
+    const queue = this.#queueTo(coordinator === null ? (route?.shardId ?? "") : allShards);
     if (
       this.#isOrdered &&
       this.#placeOf.size > 0 &&
@@ -401,11 +414,11 @@ export class ShardQueues {
       coordinator.submit(sent);
       return true;
     }
-    if (way !== null && isWrite && !queue.hasWritten) {
+    if (route !== null && isWrite && !queue.hasWritten) {
       queue.hasWritten = true;
-      remoteShards?.writesTo(this.client, way.shardId);
+      remoteShards?.writesTo(this.client, route.shardId);
     }
-    if (way === null ? this.#sendHere(sent) : remoteShards?.submit(sent, way) === true) return true;
+    if (route === null ? this.#sendHere(sent) : remoteShards?.submit(sent, route) === true) return true;
     this.#placeOf.delete(sent);
     place.sent = null;
     return false;

@@ -146,7 +146,7 @@ export class Messaging {
   }
 
   /** Sends Sentinel events about changes of the nodes; to be called between replies. */
-  tellOfNodes(): void {
+  publishNodeChanges(): void {
     this.#sentinelEvents.poll();
     this.#outbox.send();
   }

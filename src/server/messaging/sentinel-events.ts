@@ -62,10 +62,10 @@ export class SentinelEvents {
     this.#told = seen;
     const hasMoved = before === null || addressesOf(before.master) !== addressesOf(seen.master);
     // The first poll also publishes a switch, because clients may still know a leader from before this process started.
-    if (hasMoved) this.#tellOfSwitch(before?.master ?? seen.master, seen);
+    if (hasMoved) this.#publishSwitch(before?.master ?? seen.master, seen);
     const isLostNow = seen.isLost || isDown(seen.master);
     const wasLost = before !== null && !hasMoved && (before.isLost || isDown(before.master));
-    if (isLostNow !== wasLost) this.#tellOfMaster(isLostNow ? "+sdown" : "-sdown", seen.master);
+    if (isLostNow !== wasLost) this.#publishMaster(isLostNow ? "+sdown" : "-sdown", seen.master);
     this.#compare("slave", hasMoved ? [] : before.replicas, seen.replicas);
     this.#compare("sentinel", before?.sentinels ?? [], seen.sentinels);
   }
@@ -73,13 +73,13 @@ export class SentinelEvents {
   #compare(role: Role, before: readonly ClusterNodeView[], now: readonly ClusterNodeView[]): void {
     for (const node of now) {
       const known = before.find(({ id }) => id === node.id);
-      if (known === undefined) this.#tellOfNode(`+${role}`, role, node);
+      if (known === undefined) this.#publishNode(`+${role}`, role, node);
       const wasDown = known !== undefined && isDown(known);
-      if (wasDown !== isDown(node)) this.#tellOfNode(wasDown ? "-sdown" : "+sdown", role, node);
+      if (wasDown !== isDown(node)) this.#publishNode(wasDown ? "-sdown" : "+sdown", role, node);
     }
   }
 
-  #tellOfSwitch(from: ClusterNodeView, { master }: WatchedMaster): void {
+  #publishSwitch(from: ClusterNodeView, { master }: WatchedMaster): void {
     for (const name of this.#names)
       this.#options.publish(
         "+switch-master",
@@ -87,12 +87,12 @@ export class SentinelEvents {
       );
   }
 
-  #tellOfMaster(channel: string, master: ClusterNodeView): void {
+  #publishMaster(channel: string, master: ClusterNodeView): void {
     for (const name of this.#names)
       this.#options.publish(channel, (link) => `master ${name} ${shown(link, master)}`);
   }
 
-  #tellOfNode(channel: string, role: Role, node: ClusterNodeView): void {
+  #publishNode(channel: string, role: Role, node: ClusterNodeView): void {
     const master = this.#told?.master ?? node;
     const ownName = (link: ClientLink): string =>
       role === "slave" ? formatAddress(viewFor(link, node)) : nodeName(this.#options.cluster, node.id);

@@ -82,7 +82,7 @@ export class CommandLedger {
   }
 
   /** A call was answered with a result: notes whether it would have been with several shards. `counted` is what the client has called. */
-  lookAtSlots(counted: CommandStatistics, call: Invocation): void {
+  countIfOneShard(counted: CommandStatistics, call: Invocation): void {
     if (needsOneShard(this.#table, call)) counted.oneShardCalls++;
   }
 

@@ -86,7 +86,7 @@ export class Statistics {
     const counters = this.commands.of(command);
     counters.called(tookMs, this.latencyTracked);
     if (counters.mayNeedOneShard && command.scope === "data")
-      this.commands.lookAtSlots(counters, { command, args: call.args });
+      this.commands.countIfOneShard(counters, { command, args: call.args });
     if (tookMs >= this.slowCommands.thresholdMs) this.slowCommands.record(caller, command, call.args, tookMs);
   }
 

@@ -91,8 +91,8 @@ export class ForwardedCalls {
     const { member } = this.#options;
     const { disposition, replica, sharding } = member;
     if (open.call.shardId !== replica.stateMachine.keyspace.shard?.id) {
-      const way = sharding.proxy.wayToShard(open.call.shardId, open.skipped);
-      return way !== null && sharding.proxy.submit(request, way);
+      const route = sharding.proxy.routeToShard(open.call.shardId, open.skipped);
+      return route !== null && sharding.proxy.submit(request, route);
     }
     if (disposition !== "serve") return disposition !== "wait" && member.followerReads.submit(request);
     if (sharding.holds(request)) return false;

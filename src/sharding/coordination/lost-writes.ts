@@ -100,7 +100,7 @@ export class LostWrites {
     const { clock, linksBeside, origin } = this.#options;
     this.#timer ??= clock.after(askEveryMs, () => {
       this.#timer = null;
-      const lost = origin.openWrites();
+      const lost = origin.outcomes.openWrites();
       for (const [link, writes] of lost)
         for (const other of linksBeside(link)) this.#ask(other, writes.slice(0, writesPerQuestionMax));
       if (lost.size > 0) this.#askLater();
@@ -135,12 +135,12 @@ export class LostWrites {
     for (const [at, outcome] of outcomes.entries()) {
       const requestId = writes[at]?.requestId ?? -1;
       const rest = bytesOf(outcome.slice(1));
-      if (outcome[0] === outcomeMarks.executed) origin.wasExecuted(requestId, rest);
-      else if (outcome[0] === outcomeMarks.notExecuted) origin.wasNotExecuted(requestId, null);
+      if (outcome[0] === outcomeMarks.executed) origin.outcomes.wasExecuted(requestId, rest);
+      else if (outcome[0] === outcomeMarks.notExecuted) origin.outcomes.wasNotExecuted(requestId, null);
       else if (outcome[0] === outcomeMarks.dropped)
-        origin.wasNotExecuted(requestId, readWaitingCall(rest)?.args ?? null);
+        origin.outcomes.wasNotExecuted(requestId, readWaitingCall(rest)?.args ?? null);
     }
-    origin.applied();
+    origin.outcomes.applied();
     if (!wasKnown || writes.length > 0) clock.endOfTurn(changed);
   }
 }

@@ -45,7 +45,7 @@ export interface RemoteShardProxyOptions extends Pick<ShardEnvironment, "clock" 
 const noScriptAnswer = Buffer.from(`-${errors.noScript}\r\n`);
 
 /** The route to another shard, through its presumed leader. */
-export interface ShardWay {
+export interface ShardRoute {
   readonly shardId: ShardId;
   readonly node: ShardNode;
   /** Number of the link to that node. */
@@ -72,9 +72,9 @@ export class RemoteShardProxy {
   readonly #lost: LostWrites;
   readonly #shardOfLink = new Map<number, ShardId>();
   /** Hints from MOVED replies: for single slots, and for the leaders of whole shards. */
-  readonly #slotHints = new Map<number, ShardWay>();
+  readonly #slotHints = new Map<number, ShardRoute>();
   readonly #leaderHints = new Map<ShardId, ShardNode>();
-  readonly #ways = new WeakMap<ShardNode, ShardWay>();
+  readonly #routes = new WeakMap<ShardNode, ShardRoute>();
   readonly #writtenTo = new WeakMap<object, Set<ShardId>>();
   #hintCount = 0;
   /** The revision of the slot table when the hints arrived. */
@@ -87,11 +87,11 @@ export class RemoteShardProxy {
       changed: options.changed,
       responses: (from, responses) => {
         this.#lost.receive(from, responses);
-        this.#origin.receive(from, responses);
+        this.#origin.responses.receive(from, responses);
         options.repliesWritten();
       },
       linkDown: (from) => {
-        this.#origin.linkLost(from);
+        this.#origin.outcomes.linkLost(from);
         this.#lost.linkDown(from);
         options.repliesWritten();
       },
@@ -116,7 +116,7 @@ export class RemoteShardProxy {
       linksBeside: (link) => {
         const shardId = this.#shardOfLink.get(link) ?? "";
         const nodes = options.shard()?.remoteShards.get(shardId)?.nodes ?? [];
-        return nodes.map((node) => this.#wayBy(shardId, node).link);
+        return nodes.map((node) => this.#routeThrough(shardId, node).link);
       },
     });
   }
@@ -149,14 +149,14 @@ export class RemoteShardProxy {
   }
 
   /** The route to the shard that owns the slot of a call's first key; null when that is this shard, or no usable node is known. */
-  wayFor(call: SlottedCall): ShardWay | null {
+  routeFor(call: SlottedCall): ShardRoute | null {
     const shard = this.#options.shard();
     if (shard === null) return null;
     const slot = slotOfCall(this.#options.commands, call, this.pins);
     const first = slot === "several" ? slotsOfCall(this.#options.commands, call, this.pins)[0]! : slot;
     if (first === "none" || shard.table.isOwn(first)) return null;
-    const way = this.#wayTo(shard, first);
-    return way === null || this.links.isTooOld(way.link) ? null : way;
+    const route = this.#routeToSlot(shard, first);
+    return route === null || this.links.isTooOld(route.link) ? null : route;
   }
 
   /** The owner of a slot by the table and the hints; "" for none. */
@@ -169,26 +169,26 @@ export class RemoteShardProxy {
   }
 
   /** The route to another shard through its presumed leader, or the `skipped`th node after it; null when no usable node is known. */
-  wayToShard(shardId: ShardId, skipped: number): ShardWay | null {
+  routeToShard(shardId: ShardId, skipped: number): ShardRoute | null {
     const shard = this.#options.shard();
     if (shard === null) return null;
     this.#dropOldHints(shard);
     const hinted =
       this.#slotHints.size === 0
         ? undefined
-        : [...this.#slotHints.values()].findLast((way) => way.shardId === shardId);
+        : [...this.#slotHints.values()].findLast((route) => route.shardId === shardId);
     const nodes = shard.remoteShards.get(shardId)?.nodes ?? [];
     const leader = this.#leaderHints.get(shardId) ?? hinted?.node ?? nodes[0];
     const node =
       skipped === 0
         ? leader
         : nodes[(nodes.findIndex(({ id }) => id === leader?.id) + skipped) % nodes.length];
-    const way = node === undefined ? null : this.#wayBy(shardId, node);
-    return way === null || this.links.isTooOld(way.link) ? null : way;
+    const route = node === undefined ? null : this.#routeThrough(shardId, node);
+    return route === null || this.links.isTooOld(route.link) ? null : route;
   }
 
   /** Forwards a request; false when it cannot be sent now. */
-  submit(request: Request, { link }: ShardWay): boolean {
+  submit(request: Request, { link }: ShardRoute): boolean {
     return this.#lost.mayGo(request, link) && this.#origin.submit(request, link);
   }
 
@@ -204,11 +204,11 @@ export class RemoteShardProxy {
         return port === told.port && host === told.host;
       });
       if (node === undefined) continue;
-      if (this.#wayTo(shard, slot)?.node === node) return false;
+      if (this.#routeToSlot(shard, slot)?.node === node) return false;
       // The slot may have come back to the owner that the log knows.
       this.#slotHints.delete(slot);
       if (shard.table.ownerOf(slot) === shardId) this.#leaderHints.set(shardId, node);
-      else this.#slotHints.set(slot, this.#wayBy(shardId, node));
+      else this.#slotHints.set(slot, this.#routeThrough(shardId, node));
       this.#hintCount++;
       return true;
     }
@@ -262,28 +262,28 @@ export class RemoteShardProxy {
     this.#options.unheard.add(request, encoded);
   }
 
-  #wayTo(shard: Shard, slot: number): ShardWay | null {
+  #routeToSlot(shard: Shard, slot: number): ShardRoute | null {
     this.#dropOldHints(shard);
     const hint = this.#slotHints.get(slot);
-    if (hint !== undefined) return this.#wayBy(hint.shardId, hint.node);
+    if (hint !== undefined) return this.#routeThrough(hint.shardId, hint.node);
     const shardId = shard.table.ownerOf(slot);
     const node = this.#leaderHints.get(shardId) ?? shard.remoteShards.get(shardId)?.nodes[0];
-    return node === undefined ? null : this.#wayBy(shardId, node);
+    return node === undefined ? null : this.#routeThrough(shardId, node);
   }
 
-  #wayBy(shardId: ShardId, node: ShardNode): ShardWay {
-    const known = this.#ways.get(node);
+  #routeThrough(shardId: ShardId, node: ShardNode): ShardRoute {
+    const known = this.#routes.get(node);
     if (known !== undefined && this.links.has(known.link)) return known;
     const link = this.links.numberOf({ clusterId: shardId, id: node.id, ...addressParts(node.address) });
-    const way = { shardId, node, link };
-    this.#ways.set(node, way);
+    const route = { shardId, node, link };
+    this.#routes.set(node, route);
     for (const old of this.#shardOfLink.keys()) {
       if (this.links.has(old)) continue;
       this.#shardOfLink.delete(old);
       this.#lost.linkDown(old);
     }
     this.#shardOfLink.set(link, shardId);
-    return way;
+    return route;
   }
 
   #dropOldHints(shard: Shard): void {

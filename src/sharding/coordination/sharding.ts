@@ -223,7 +223,7 @@ export class Sharding {
     if (command === prepareCommand && this.#options.clock.monotonicMs() < this.#quietUntilMs)
       return crossShardErrors.backupBegins;
     const heldSlot = command === prepareCommand ? this.#migrations.heldSlotOf(request) : undefined;
-    return heldSlot === undefined ? this.refusalOf(request) : shardErrors.slotOnTheWay(heldSlot);
+    return heldSlot === undefined ? this.refusalOf(request) : shardErrors.slotMigrating(heldSlot);
   }
 
   /** Some key of a call is another shard's. */

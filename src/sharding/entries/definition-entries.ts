@@ -27,7 +27,7 @@ import { shardEntryFacts } from "./facts.ts";
 import { addAllLibraries } from "../../engine/effects/rewrites.ts";
 
 /** A definition, or its deletion, as one shard sends it to another. */
-interface ToldDefinition extends DefinitionVersion {
+interface GossipedDefinition extends DefinitionVersion {
   readonly kind: SharedKind;
   readonly name: string;
   /** Null for a deleted definition. */
@@ -55,7 +55,7 @@ export const defineCommand: DataCommand = {
     if (word === "begin") keyspace.editions ??= firstVersions(keyspace);
     else {
       const { pins, rows } = keyspace.rules.pinsDatabases ? splitPins(rest) : { pins: noPins, rows: rest };
-      const told = word === "hear" ? toldIn(rows) : null;
+      const told = word === "hear" ? gossipedIn(rows) : null;
       const { editions } = keyspace;
       const isUnknown = told?.some(({ kind }) => keyspace.level < definitionLevels[kind]) === true;
       if (told === null || isUnknown) return reply.error(errors.syntax);
@@ -63,7 +63,7 @@ export const defineCommand: DataCommand = {
       if (told.some((each) => isUnreadable(each, keyspace.level)))
         return reply.error(shardErrors.libraryTooNew);
       // The lock may be that of the transaction which made the change, and whose part has yet to run here.
-      const mayBePrepared = (each: ToldDefinition): boolean =>
+      const mayBePrepared = (each: GossipedDefinition): boolean =>
         (isSearchKind(each.kind) || (keyspace.rules.locksDefinitions && each.kind !== "feed")) &&
         editions.isNewer(each.kind, each.name, each);
       if (keyspace.shard.transactions.locks.isWhole && told.some(mayBePrepared))
@@ -99,7 +99,7 @@ function firstVersions({ clockMs, definitions, pins, shard }: Keyspace): Definit
   return editions;
 }
 
-function hear({ definitions }: Keyspace, editions: DefinitionVersions, told: ToldDefinition): void {
+function hear({ definitions }: Keyspace, editions: DefinitionVersions, told: GossipedDefinition): void {
   const { kind, name, text } = told;
   if (!editions.isNewer(kind, name, told)) return;
   if (text === null) definitions.delete(kind, name);
@@ -108,7 +108,7 @@ function hear({ definitions }: Keyspace, editions: DefinitionVersions, told: Tol
 }
 
 /** Whether the definition is a library that needs a newer build. */
-function isUnreadable({ kind, text }: ToldDefinition, level: number): boolean {
+function isUnreadable({ kind, text }: GossipedDefinition, level: number): boolean {
   return kind === "library" && text !== null && typeof compiledLibrary(text, level) === "string";
 }
 
@@ -161,7 +161,7 @@ export function allDefinitionWords(keyspace: Keyspace): readonly string[] {
 export function adoptDefinitions(keyspace: Keyspace, words: readonly string[]): void {
   const editions = (keyspace.editions ??= firstVersions(keyspace));
   const { pins, rows } = splitPins(words);
-  for (const definition of toldIn(rows) ?? []) hear(keyspace, editions, definition);
+  for (const definition of gossipedIn(rows) ?? []) hear(keyspace, editions, definition);
   adoptPins(keyspace, pins);
 }
 
@@ -169,7 +169,7 @@ export function adoptDefinitions(keyspace: Keyspace, words: readonly string[]): 
 export function hasNewDefinitions(keyspace: Keyspace, [, , ...rest]: readonly string[]): boolean {
   const { editions } = keyspace;
   const { pins, rows } = splitPins(rest);
-  const told = toldIn(rows);
+  const told = gossipedIn(rows);
   return (
     pins.epoch > keyspace.pins.epoch ||
     editions === null ||
@@ -189,8 +189,8 @@ function splitPins(words: readonly string[]): { readonly pins: Pins; readonly ro
 }
 
 /** Parses the definitions of a `hear`; null if they are malformed. */
-function toldIn(words: readonly string[]): readonly ToldDefinition[] | null {
-  const told: ToldDefinition[] = [];
+function gossipedIn(words: readonly string[]): readonly GossipedDefinition[] | null {
+  const told: GossipedDefinition[] = [];
   for (let at = 0; at < words.length; at += wordsEach) {
     const [kind = "", name = "", time = "", shardId = "", isPresent = "", text] = words.slice(
       at,

@@ -54,7 +54,7 @@ const entries: Readonly<Record<ShardedClusterWord, ShardedClusterEntry>> = {
     const gossip = gossipOf(rest);
     if (slots === null || gossip === null) return false;
     if (!isBootstrapShard(shard)) {
-      reply.error(isPledged(shard) ? shardErrors.shardedClusterForming : shardErrors.notTheFounder);
+      reply.error(isPledged(shard) ? shardErrors.shardedClusterForming : shardErrors.notTheBootstrapShard);
       return true;
     }
     const busy = grant(shard, gossip.id, slots);

@@ -15,8 +15,8 @@ export interface LostShard {
 }
 
 /** The shard that now stands for `id`: the last in its chain of successors, or `id` itself if it has none. */
-export function heirOf(lost: ReadonlyMap<ShardId, LostShard>, id: ShardId): ShardId {
-  let heir = id;
-  for (let steps = 0; steps < lost.size; steps++) heir = lost.get(heir)?.successor || heir;
-  return heir;
+export function finalSuccessorOf(lost: ReadonlyMap<ShardId, LostShard>, id: ShardId): ShardId {
+  let successor = id;
+  for (let steps = 0; steps < lost.size; steps++) successor = lost.get(successor)?.successor || successor;
+  return successor;
 }

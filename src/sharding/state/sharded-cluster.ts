@@ -17,7 +17,7 @@ import type { ShardGossip } from "./remote-shard.ts";
 import type { Shard } from "./shard.ts";
 import type { ShardId } from "./slot-table.ts";
 import { type SlotRange, slotsOf } from "./slots.ts";
-import { heirOf } from "./lost-shard.ts";
+import { finalSuccessorOf } from "./lost-shard.ts";
 
 /** The epoch of a slot's first owner. */
 const firstEpoch = 1;
@@ -28,7 +28,7 @@ const departedMax = 1000;
 
 /** The shard that has bootstrapped the sharded cluster, or its successor. */
 export function bootstrapShardOf({ lost, shardedClusterId }: Shard): ShardId {
-  return heirOf(lost, shardedClusterId);
+  return finalSuccessorOf(lost, shardedClusterId);
 }
 
 /** Whether the shard is the bootstrap shard of its sharded cluster. */

@@ -5,7 +5,7 @@ import type { ShardGossip } from "./remote-shard.ts";
 import type { Shard } from "./shard.ts";
 import type { ShardId } from "./slot-table.ts";
 import { slotCount, slotsOf } from "./slots.ts";
-import { heirOf, type LostShard, unknownNode } from "./lost-shard.ts";
+import { finalSuccessorOf, type LostShard, unknownNode } from "./lost-shard.ts";
 
 type Runs = ShardGossip["slots"];
 
@@ -75,7 +75,7 @@ const epochMargin = 2 ** 20;
 /** The fate of each slot. */
 export function planTakeover(facts: TakeoverFacts): readonly SlotFate[] {
   const { surveys, sources, lost, replaced } = facts;
-  const isReplaced = (id: ShardId): boolean => heirOf(lost, id) === replaced;
+  const isReplaced = (id: ShardId): boolean => finalSuccessorOf(lost, id) === replaced;
   const newest = new Claims();
   const holders = new Claims();
   for (const survey of surveys) {

@@ -6,7 +6,7 @@
 // The new shard starts only after all survivors have applied both. A shard that receives a BAR for itself stops serving.
 // docs/safety.md has the argument.
 
-import { heirOf, type LostShard, unknownNode } from "./lost-shard.ts";
+import { finalSuccessorOf, type LostShard, unknownNode } from "./lost-shard.ts";
 import type { OutgoingMigration } from "./migration.ts";
 import type { ShardGossip } from "./remote-shard.ts";
 import type { Shard } from "./shard.ts";
@@ -52,7 +52,7 @@ export function replace(
   if (lost.successor !== "" && lost.successor !== successor.id) return false;
   shard.lost.set(id, { ...lost, successor: successor.id });
   for (const outgoing of [...shard.outgoingMigrations.values()])
-    if (outgoing.stage === "fenced" && heirOf(shard.lost, outgoing.target) === successor.id)
+    if (outgoing.stage === "fenced" && finalSuccessorOf(shard.lost, outgoing.target) === successor.id)
       decideFence(shard, outgoing, [successor, ...owners]);
   shard.meet(successor);
   shard.revision++;

@@ -16,7 +16,7 @@ import { HashIndex } from "./hash-index.ts";
 import type { TextOutput } from "./listpack-entry.ts";
 import { hashOf } from "./string-hash.ts";
 import { TextBlocks } from "./text-blocks.ts";
-import { noteLarge } from "./text-limits.ts";
+import { recordLarge } from "./text-limits.ts";
 
 /** A page has 2^this rows, but the first one begins small. */
 const pageBits = 12;
@@ -92,7 +92,7 @@ export class StringTable {
   }
 
   setValue(position: number, value: ByteString): void {
-    if (this.#texts.isLarge) noteLarge(true);
+    if (this.#texts.isLarge) recordLarge(true);
     if (this.#frozen !== null) this.#frozen.save(position);
     const page = this.#pages[position >>> pageBits]!;
     const row = (position & pageMask) * this.#rowLength;
@@ -150,7 +150,7 @@ export class StringTable {
     const hash = hashOf(text);
     const found = this.#find(text, hash);
     if (found >= 0) return found;
-    if (this.#texts.isLarge) noteLarge(this.#texts.hasRoomForOne(this.#size + 1));
+    if (this.#texts.isLarge) recordLarge(this.#texts.acceptsOneMore(this.#size + 1));
     const position = this.#size;
     const page = this.#pageFor(position);
     const row = (position & pageMask) * this.#rowLength;

@@ -93,7 +93,7 @@ export class TextBlocks {
   }
 
   /** Whether there may be `count` texts, one more than there are, though nobody has asked before. */
-  hasRoomForOne(count: number): boolean {
+  acceptsOneMore(count: number): boolean {
     return this.hasRoomFor(count, -this.#limits.excessBytes);
   }
 

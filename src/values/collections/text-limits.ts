@@ -44,7 +44,7 @@ export function someCollectionsAreLarge(): boolean {
 }
 
 /** Told of a collection that is large when one more text is to come. Throws a {@link CollectionFullError} when there is no room. */
-export function noteLarge(hasRoom: boolean): void {
+export function recordLarge(hasRoom: boolean): void {
   someAreLarge = true;
   if (!hasRoom) throw new CollectionFullError("a collection has no room for more texts");
 }

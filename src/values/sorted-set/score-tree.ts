@@ -188,7 +188,7 @@ export class ScoreTree {
   }
 
   /** The text of a member that is inside with this score has moved to `address`; the old bytes are still there. */
-  noteMove(score: number, member: ByteString, address: number): void {
+  recordMove(score: number, member: ByteString, address: number): void {
     const leaf = this.#leafFor(score, member);
     leaf.addresses[this.#placeIn(leaf, score, member)] = address;
   }

@@ -323,7 +323,7 @@ function emptyTable(): MemberTable {
 
 function tableWith(members: StringTable, order: ScoreTree): MemberTable {
   members.onMove = (position, address) =>
-    order.noteMove(members.scoreAt(position), members.at(position), address);
+    order.recordMove(members.scoreAt(position), members.at(position), address);
   return { members, order };
 }
 

@@ -89,7 +89,7 @@ class Origin {
   }
 
   #respond(response: ProxyResponse): void {
-    this.proxy.receive(this.#sentTo.get(response.requestId) ?? leader, [response]);
+    this.proxy.responses.receive(this.#sentTo.get(response.requestId) ?? leader, [response]);
   }
 }
 
@@ -175,7 +175,7 @@ describe("ProxyOrigin", () => {
 
   test("knows no outcome of writes when the link is lost, and asks the reads behind them again", () => {
     const origin = originWith("GET a", "SET a 1", "GET a", "INCR b", "GET b");
-    origin.proxy.linkLost(leader);
+    origin.proxy.outcomes.linkLost(leader);
     expect(origin.client.events).toEqual([
       `GET a: ${unknown}`,
       `SET a 1: ${unknown}`,
@@ -191,14 +191,14 @@ describe("ProxyOrigin", () => {
 
   test("asks again for everything when only reads were on the lost link", () => {
     const origin = originWith("GET a", "GET b");
-    origin.proxy.linkLost(leader);
+    origin.proxy.outcomes.linkLost(leader);
     expect(origin.client.events).toEqual(["GET a taken back", "GET b taken back"]);
   });
 
   test("asks again for a write that the leader had sent back before the link was lost", () => {
     const origin = originWith("GET a", "SET a 1");
     origin.notExecuted(1);
-    origin.proxy.linkLost(leader);
+    origin.proxy.outcomes.linkLost(leader);
     expect(origin.client.events).toEqual(["GET a taken back", "SET a 1 taken back"]);
   });
 
@@ -213,7 +213,7 @@ describe("ProxyOrigin", () => {
     const origin = originWith("SET a 1");
     const requestId = origin.sent[0]?.requestId ?? -1;
     const forged = { kind: "reply", requestId, bytes: Buffer.from("+forged\r\n") } as const;
-    origin.proxy.receive(8, [forged, { kind: "notExecuted", requestId }]);
+    origin.proxy.responses.receive(8, [forged, { kind: "notExecuted", requestId }]);
     expect(origin.client.events).toEqual([]);
     origin.reply(0, "+OK");
     expect(origin.client.events).toEqual(["SET a 1: +OK"]);
@@ -221,7 +221,7 @@ describe("ProxyOrigin", () => {
 
   test("leaves the clients of other leaders alone when a link is lost", () => {
     const origin = originWith("SET a 1");
-    origin.proxy.linkLost(8);
+    origin.proxy.outcomes.linkLost(8);
     expect(origin.client.events).toEqual([]);
   });
 
@@ -283,13 +283,13 @@ function tracingOriginWith(...lines: readonly string[]): Origin {
 /** This node applies the `number`th request sent, with that reply. */
 function runsHere(origin: Origin, number: number, text: string): void {
   const requestId = origin.sent[number]?.requestId ?? -1;
-  origin.proxy.replyTo(requestId).simple(text);
-  origin.proxy.hasRun(requestId, 0);
+  origin.proxy.outcomes.replyTo(requestId).simple(text);
+  origin.proxy.outcomes.hasRun(requestId, 0);
 }
 
 function nextTerm(origin: Origin): void {
   origin.state.appliedTerm = 6;
-  origin.proxy.applied();
+  origin.proxy.outcomes.applied();
 }
 
 describe("ProxyOrigin with a command whose client looks at this node", () => {
@@ -310,9 +310,9 @@ describe("ProxyOrigin with a command whose client looks at this node", () => {
   test("keeps a copy of the leader's answer, whose buffer the link uses again", () => {
     const origin = tracingOriginWith(line);
     const bytes = Buffer.from("+OK\r\n");
-    origin.proxy.receive(leader, [{ kind: "reply", requestId: origin.sent[0].requestId, bytes }]);
+    origin.proxy.responses.receive(leader, [{ kind: "reply", requestId: origin.sent[0].requestId, bytes }]);
     bytes.fill(0);
-    origin.proxy.linkLost(leader);
+    origin.proxy.outcomes.linkLost(leader);
     expect(origin.client.events).toEqual([`${line}: +OK`]);
   });
 
@@ -331,9 +331,9 @@ describe("ProxyOrigin after the death of a leader", () => {
   test("answers what the log shows to be done, and asks the rest again once the term has ended", () => {
     const origin = tracingOriginWith("INCR a", "INCR b", "INCR c");
     runsHere(origin, 0, "1");
-    origin.proxy.linkLost(leader);
+    origin.proxy.outcomes.linkLost(leader);
     runsHere(origin, 1, "2");
-    origin.proxy.applied();
+    origin.proxy.outcomes.applied();
     // The last may still come.
     expect(origin.client.events).toEqual([]);
     expect(origin.submit("GET a", 8)).toBe(false);
@@ -346,7 +346,7 @@ describe("ProxyOrigin after the death of a leader", () => {
   test("answers reads from the state before the write that follows them", () => {
     const origin = tracingOriginWith("GET a", "INCR a", "GET a", "GET b");
     runsHere(origin, 1, "1");
-    origin.proxy.linkLost(leader);
+    origin.proxy.outcomes.linkLost(leader);
     expect(origin.client.events).toEqual([
       "GET a: $10 GET a here",
       "INCR a: +1",
@@ -361,21 +361,21 @@ describe("ProxyOrigin after the death of a leader", () => {
     origin.reply(0, ":1");
     origin.reply(1, ":2");
     runsHere(origin, 1, "2");
-    origin.proxy.linkLost(leader);
+    origin.proxy.outcomes.linkLost(leader);
     expect(origin.client.events).toEqual(["INCR a: :1", "INCR a: :2"]);
   });
 
   test("takes nothing for undone that a snapshot may have in it", () => {
     const origin = tracingOriginWith("INCR a", "GET a");
-    origin.proxy.restored();
+    origin.proxy.outcomes.restored();
     expect(origin.client.events).toEqual([]);
-    origin.proxy.linkLost(leader);
+    origin.proxy.outcomes.linkLost(leader);
     expect(origin.client.events).toEqual([`INCR a: ${unknown}`, "GET a taken back"]);
   });
 
   test("says that it does not know when the log has been silent for too long", () => {
     const origin = tracingOriginWith("INCR a");
-    origin.proxy.linkLost(leader);
+    origin.proxy.outcomes.linkLost(leader);
     origin.nowMs = 300;
     origin.proxy.checkTimeouts(1000, 300);
     expect(origin.client.events).toEqual([`INCR a: ${unknown}`]);
@@ -386,8 +386,8 @@ describe("ProxyOrigin after the death of a leader", () => {
     const byLeader = tracingOriginWith("BLPOP k 5");
     for (const origin of [byLog, byLeader]) {
       const requestId = origin.sent[0]?.requestId ?? -1;
-      origin.proxy.replyTo(requestId);
-      origin.proxy.hasRun(requestId, 77);
+      origin.proxy.outcomes.replyTo(requestId);
+      origin.proxy.outcomes.hasRun(requestId, 77);
       origin.restOfTime = "2";
     }
     byLog.blocked.dropped(77, ["BLPOP", "k", "2"]);
@@ -401,10 +401,10 @@ describe("ProxyOrigin after the death of a leader", () => {
   test("adopts a command that waits for a key, though the leader did not come to say so", () => {
     const origin = tracingOriginWith("BLPOP k 5");
     const requestId = origin.sent[0]?.requestId ?? -1;
-    origin.proxy.replyTo(requestId);
-    origin.proxy.hasRun(requestId, 77);
+    origin.proxy.outcomes.replyTo(requestId);
+    origin.proxy.outcomes.hasRun(requestId, 77);
     origin.state.waits = true;
-    origin.proxy.linkLost(leader);
+    origin.proxy.outcomes.linkLost(leader);
     expect(origin.client.events).toEqual([]);
     origin.blocked.replyTo(77).bulk("popped");
     origin.blocked.resolved(77);
@@ -416,9 +416,9 @@ describe("ProxyOrigin and clients that have gone", () => {
   /** The entry with the request runs on this node; it waits under the number, 0 if it does not. */
   const ran = (origin: Origin, waiterId: number, answer = ""): void => {
     const requestId = origin.sent[0]?.requestId ?? -1;
-    const reply = origin.proxy.replyTo(requestId);
+    const reply = origin.proxy.outcomes.replyTo(requestId);
     if (answer !== "") reply.bulk(answer);
-    origin.proxy.hasRun(requestId, waiterId);
+    origin.proxy.outcomes.hasRun(requestId, waiterId);
   };
 
   test("sees in the log what was taken for one that waited", () => {
@@ -464,27 +464,27 @@ describe("ProxyOrigin and clients that have gone", () => {
 
   test("gives an answer back, and does not also hand it over, when an earlier answer ends the client", () => {
     const origin = tracingOriginWith("INCR a", "BLPOP k 5");
-    origin.proxy.linkLost(leader);
-    origin.proxy.wasExecuted(1000, Buffer.from(":1\r\n"));
-    origin.proxy.wasExecuted(1001, Buffer.from("$1\r\na\r\n"));
+    origin.proxy.outcomes.linkLost(leader);
+    origin.proxy.outcomes.wasExecuted(1000, Buffer.from(":1\r\n"));
+    origin.proxy.outcomes.wasExecuted(1001, Buffer.from("$1\r\na\r\n"));
     let answers = 0;
     origin.client.answeredByLeader = () => {
       answers++;
       origin.proxy.forget(origin.client);
     };
-    origin.proxy.applied();
+    origin.proxy.outcomes.applied();
     expect([answers, origin.unheard]).toEqual([1, ["BLPOP k 5: $1\r\na"]]);
   });
 
   test("does not hand back a write that the answer of a lost leader has caused to be sent", () => {
     const origin = tracingOriginWith("INCR a");
-    origin.proxy.linkLost(leader);
-    origin.proxy.wasExecuted(1000, Buffer.from(":1\r\n"));
+    origin.proxy.outcomes.linkLost(leader);
+    origin.proxy.outcomes.wasExecuted(1000, Buffer.from(":1\r\n"));
     let answers = 0;
     origin.client.answeredByLeader = () => {
       if (++answers === 1) expect(origin.submit("INCR b")).toBe(true);
     };
-    origin.proxy.applied();
+    origin.proxy.outcomes.applied();
     expect([origin.client.events, origin.client.pendingProxied]).toEqual([[], 1]);
     origin.reply(1, ":1");
     expect([answers, origin.client.pendingProxied]).toEqual([2, 0]);

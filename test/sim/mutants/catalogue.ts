@@ -282,10 +282,10 @@ const answers: readonly Mutant[] = [
     summary: "a follower sends a write again when its link to the leader broke",
     edits: [
       {
-        file: "node/followers/proxy-origin.ts",
+        file: "node/followers/logged-outcomes.ts",
         find: "      this.#clients.lost.add(client);\n      this.#resolve(client);\n",
         replace:
-          "      for (const { requestId } of [...client.outstanding]) this.#returned(client, requestId);",
+          "      for (const { requestId } of [...client.outstanding]) this.#responses.receive(leader, [{ kind: 'notExecuted', requestId }]);",
       },
     ],
   },

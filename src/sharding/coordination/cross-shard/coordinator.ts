@@ -108,7 +108,11 @@ export class Coordinator {
     if (usesAllShards(call.command) || sortsByPatterns(call, pins)) return true;
     if (call.command.usesAllKeys === true) return clusterWideSplitterOf(call) !== undefined;
     if (call.command.group === "scripting") {
-      if (call.command.changesDefinitions === true || isScriptCommand(call) || this.#lacksScript(call))
+      if (
+        call.command.changesDefinitions === true ||
+        call.command.managesScripts === true ||
+        this.#lacksScript(call)
+      )
         return true;
     }
     const calls = isTransaction(call) ? foundCalls(commands, transactionOf(call.args)?.calls ?? []) : [];
@@ -229,10 +233,6 @@ function sortsByPatterns({ command, args, dbIndex }: SlottedCall, pins: Pins): b
   return command.needsOneShard?.(args) === true && hasHiddenKeys(command) && !isPinned(pins, dbIndex);
 }
 
-function isScriptCommand({ args }: SlottedCall): boolean {
-  return args[0]!.length === 6 && args[0]!.toLowerCase() === "script";
-}
-
 function* knowsOwnersFor(session: Session, calls: readonly FoundCall[]): Task<boolean> {
   const needsAll = calls.some(({ command }) => command.usesAllKeys === true || usesAllShards(command));
   return !needsAll || (yield* awaitSlotOwners(session));
@@ -241,7 +241,7 @@ function* knowsOwnersFor(session: Session, calls: readonly FoundCall[]): Task<bo
 function* runOne(session: Session, request: Request, blocking: Blocking): Task<string> {
   const { args, command } = request;
   if (!(yield* knowsOwnersFor(session, [request]))) return errorReply(crossShardErrors.notExecuted);
-  if (isScriptCommand(request)) return yield* runScriptCommand(session, command.name, args);
+  if (command.managesScripts === true) return yield* runScriptCommand(session, command.name, args);
   if (sortsByPatterns(request, session.layout().pins)) return yield* runSort(session, request);
   if (shardReads.has(command.name)) return yield* readIndex(session, request);
   const reader = command.readsEachSlot && allKeysReaders[command.readsEachSlot];

@@ -10,7 +10,7 @@ import {
   readOutcome,
   resolveArgs,
 } from "../../entries/cross-shard/messages.ts";
-import { heirOf } from "../../state/lost-shard.ts";
+import { finalSuccessorOf } from "../../state/lost-shard.ts";
 import type { Shard } from "../../state/shard.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import type { Decision, PreparedPart } from "../../state/transactions.ts";
@@ -89,7 +89,7 @@ export class Resolver {
     // A shard cannot leave while a participant may need its decision.
     const decided = shard.departed.has(home)
       ? null
-      : yield* this.#ask(heirOf(shard.lost, home), resolveArgs(this.#clockMs, id, shard.id));
+      : yield* this.#ask(finalSuccessorOf(shard.lost, home), resolveArgs(this.#clockMs, id, shard.id));
     if (decided === null && !shard.departed.has(home)) return;
     const ending = decided?.endings.get(shard.id) ?? null;
     const finished = yield* this.#ask(
@@ -106,7 +106,10 @@ export class Resolver {
     let clockMs = this.#clockMs;
     for (const [participant, ending] of decision) {
       if (shard.departed.has(participant)) continue;
-      const finished = yield* this.#ask(heirOf(shard.lost, participant), finishArgs(clockMs, id, ending));
+      const finished = yield* this.#ask(
+        finalSuccessorOf(shard.lost, participant),
+        finishArgs(clockMs, id, ending),
+      );
       if (finished === null) return;
       clockMs = Math.max(clockMs, finished.clockMs);
     }

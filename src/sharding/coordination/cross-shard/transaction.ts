@@ -106,15 +106,15 @@ export function* runScriptOnOneShard(session: Session, call: FoundCall): Task<st
     if (others.length > 0 || shardId === "") return null;
     const isProvided = yield* provideScripts(session, [{ shardId, args, dbIndex }]);
     const reply = isProvided ? yield* ask(session, { shardId, args, dbIndex, untilMs, protocol }) : null;
-    if (reply !== null && !isSlotOnTheWay(reply)) return reply;
+    if (reply !== null && !isSlotMigrating(reply)) return reply;
     yield* pause(session, pauseMsMax);
   }
   return errorReply(crossShardErrors.notExecuted);
 }
 
 /** Other errors that begin with TRYAGAIN may be the reply of a script that has run. */
-function isSlotOnTheWay(reply: string): boolean {
-  return reply.startsWith(`-${shardErrors.slotOnTheWay(0).split("0")[0]}`);
+function isSlotMigrating(reply: string): boolean {
+  return reply.startsWith(`-${shardErrors.slotMigrating(0).split("0")[0]}`);
 }
 
 function isPlainRead({ gathering, probes, shares }: Plan): boolean {

@@ -6,7 +6,7 @@ import type { Caller } from "../../../keyspace/waiters.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errors } from "../../../resp/errors.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
-import { heirOf } from "../../state/lost-shard.ts";
+import { finalSuccessorOf } from "../../state/lost-shard.ts";
 import type { Shard } from "../../state/shard.ts";
 import type { Decision, PreparedPart } from "../../state/transactions.ts";
 import type { DataCommand } from "../../../engine/command.ts";
@@ -117,7 +117,7 @@ const resolve = entry(
     if (!reader.isValid) return errors.syntax;
     const decision = transactions.decisions.get(id);
     if (decision === undefined) transactions.end(id, false, keyspace.clockMs);
-    const own = [...(decision ?? [])].find(([shardId]) => heirOf(lost, shardId) === participant);
+    const own = [...(decision ?? [])].find(([shardId]) => finalSuccessorOf(lost, shardId) === participant);
     return { id, replies: [], endings: new Map(own === undefined ? [] : [[participant, own[1]]]) };
   },
 );

@@ -50,7 +50,7 @@ function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string
   const { keyspace, caller } = context;
   if (keyspace.following !== null) return errors.following;
   const fenced = prepare.isWhole ? fencedSlotOf(shard) : null;
-  if (fenced !== null) return shardErrors.slotOnTheWay(fenced);
+  if (fenced !== null) return shardErrors.slotMigrating(fenced);
   const mayGetDocuments = prepare.home === shard.id || takesDocuments(keyspace.settings, prepare.home);
   if (!mayGetDocuments && hasDocument(keyspace, prepare.sent)) return crossShardErrors.documentsRefused;
   const isFull = caller.noMemory || isOutOfMemory(keyspace, keyspace.limits);

@@ -1,0 +1,170 @@
+// The leader's responses to forwarded commands: replies, refusals, reports, and word that a command waits. The rules are in proxy-origin.ts.
+
+import { assert } from "../../base/assert.ts";
+import { ByteRange } from "../../base/byte-range.ts";
+import type { ProxyResponse } from "../../peer/proxy-codec.ts";
+import { readGroupedReply, type ReplyGroup } from "../../peer/proxy-decoder.ts";
+import type { NodeId } from "../../raft/types.ts";
+import { Request } from "../requests/request.ts";
+import { AdoptedWait, readWaitingCall, type WaitingCall } from "../requests/waiting-call.ts";
+import type { ForwardedRuns } from "./forwarded-runs.ts";
+import type { ForwardedUnblocks } from "./forwarded-unblocks.ts";
+import type { OriginClient, OriginClients, Outstanding } from "./origin-clients.ts";
+import { decodeReport } from "./report-codec.ts";
+import type { ForwardedWork, ProxyOriginOptions } from "./proxy-origin.ts";
+
+type Options = Pick<ProxyOriginOptions, "state" | "unheard" | "waiting">;
+
+export class LeaderResponses {
+  /** Requests that have come back unexecuted. */
+  returnedCount = 0;
+  readonly #options: Options;
+  readonly #clients: OriginClients;
+  readonly #runs: ForwardedRuns;
+  readonly #unblocks: ForwardedUnblocks;
+  readonly #received = new ByteRange();
+
+  constructor(options: Options, { clients, runs, unblocks }: ForwardedWork) {
+    this.#options = options;
+    this.#clients = clients;
+    this.#runs = runs;
+    this.#unblocks = unblocks;
+  }
+
+  /** Answers from node `from`; replies' bytes are used during the call only. */
+  receive(from: NodeId, responses: readonly (ProxyResponse | ReplyGroup)[]): void {
+    const reply = this.#received;
+    for (const response of responses) {
+      if (response.kind === "replies") this.#receiveGroup(from, response);
+      else if (
+        response.kind !== "reply" ||
+        !this.#answerRun(from, response.requestId, reply.set(response.bytes, 0, response.bytes.length))
+      )
+        this.#receiveOne(from, response);
+    }
+    reply.clear();
+  }
+
+  #receiveGroup(from: NodeId, group: ReplyGroup): void {
+    const reply = this.#received;
+    for (let at = 0, { requestId } = group; at < group.bytes.length; requestId++) {
+      at = readGroupedReply(group, at, reply);
+      if (this.#answerRun(from, requestId, reply)) continue;
+      if (
+        this.#runs.has(requestId) ||
+        this.#clients.byRequest.has(requestId) ||
+        this.#unblocks.has(requestId)
+      )
+        this.#receiveOne(from, {
+          kind: "reply",
+          requestId,
+          bytes: group.bytes.subarray(at - reply.length, at),
+        });
+    }
+  }
+
+  #answerRun(from: NodeId, requestId: number, reply: ByteRange): boolean {
+    const sent = this.#runs.expecting(requestId);
+    if (sent?.client.leader !== from) return false;
+    this.#runs.answer(sent, reply);
+    return true;
+  }
+
+  #receiveOne(from: NodeId, response: ProxyResponse): void {
+    this.#runs.splitAt(response.requestId);
+    const client = this.#clients.byRequest.get(response.requestId);
+    if (client === undefined) this.#unblocks.receive(response);
+    // Given up already: its client has been told that the outcome is unknown. Or never asked of that node.
+    if (client === undefined || client.leader !== from) return;
+    if (response.kind === "notExecuted") this.#returned(client, response.requestId);
+    else if (response.kind === "waits")
+      this.adopt(client, response.requestId, readWaitingCall(response.bytes));
+    else if (response.kind === "report") takeReport(client, response.requestId, response.bytes);
+    else this.answer(client, response);
+  }
+
+  /** Passes on the response to the oldest request of the client. */
+  answer(client: OriginClient, response: ProxyResponse): void {
+    const { requester } = client;
+    const oldest = client.outstanding[0];
+    assert(oldest !== undefined, "a client with a request under way");
+    if (oldest.requestId !== response.requestId) {
+      // A leader answers in order; one that does not is not to be trusted with the order of the rest.
+      return this.giveUp(client);
+    }
+    if (response.kind === "reply" && oldest.reply === null && isAwaited(oldest, response.bytes)) {
+      // Should this node be long in coming as far, its client gets that all the same.
+      oldest.reply = new Uint8Array(response.bytes);
+      return;
+    }
+    this.#clients.takeOldest(client);
+    const { unheard } = this.#options;
+    if (response.kind === "reply" && oldest.waiterId !== 0 && unheard.isUnheard(oldest.request))
+      return unheard.add(oldest.request, response.bytes);
+    if (response.kind === "reply") requester.answeredByLeader(oldest.request, response.bytes);
+    else this.#clients.answerUnknown(client, oldest.request);
+    this.#clients.settle(client);
+  }
+
+  /** The command waits: this node's own state will say what becomes of it as well, and does so when the leader cannot. */
+  adopt(client: OriginClient, requestId: number, call: WaitingCall | null): void {
+    const waiting = client.outstanding.find((outstanding) => outstanding.requestId === requestId);
+    if (waiting === undefined || call === null) return;
+    const { request } = waiting;
+    // A negative number comes also when another shard is about to send it back: with the rest of its time.
+    if (waiting.waiterId === 0 || call.waiterId < 0) request.args = call.args;
+    if (waiting.waiterId !== 0) return;
+    client.requester.waits?.(request, call.waiterId);
+    if (call.waiterId < 0) return;
+    waiting.waiterId = call.waiterId;
+    const answered = (encoded: Uint8Array): void => {
+      if (this.#clients.byRequest.get(requestId) !== client) return;
+      request.report ??= adopted.report;
+      if (client.outstanding[0] === waiting)
+        this.answer(client, { kind: "reply", requestId, bytes: encoded });
+      else waiting.reply = encoded;
+    };
+    const dropped = (rest: readonly string[]): void => {
+      request.args = rest;
+      if (this.#clients.byRequest.get(requestId) === client) this.#returned(client, requestId);
+    };
+    const stand = new AdoptedWait(client.requester.reply.protocol, answered, dropped);
+    const { command, args, dbIndex, isWrite } = request;
+    const adopted = new Request(stand, command, args, dbIndex, isWrite);
+    this.#options.waiting.add(call.waiterId, adopted);
+  }
+
+  #returned(client: OriginClient, requestId: number): void {
+    this.returnedCount++;
+    client.broken = true;
+    const returned = client.outstanding.find((outstanding) => outstanding.requestId === requestId);
+    if (returned !== undefined) {
+      // The leader may say so before this node has come as far.
+      const rest = this.#options.state.argsOfWaiter(returned.waiterId);
+      if (rest.length > 0) returned.request.args = rest;
+      this.#clients.markReturned(client, returned);
+    }
+    this.#clients.settle(client);
+  }
+
+  /** Stops waiting for the client's responses, unless its oldest command is blocked on a key. */
+  giveUp(client: OriginClient): void {
+    if (!this.isFirstWaiting(client)) this.#clients.conclude(client, () => true);
+  }
+
+  /** Whether the client's oldest command is blocked on a key. */
+  isFirstWaiting({ outstanding }: OriginClient): boolean {
+    const waiterId = outstanding[0]?.waiterId ?? 0;
+    return waiterId !== 0 && this.#options.state.isWaiting(waiterId);
+  }
+}
+
+function takeReport({ outstanding }: OriginClient, requestId: number, bytes: Uint8Array): void {
+  const reported = outstanding.find((each) => each.requestId === requestId);
+  if (reported !== undefined) reported.request.report = decodeReport(bytes);
+}
+
+/** Whether this node has to run the command before it passes on the leader's answer. An error means that nobody runs it. */
+function isAwaited({ request, term }: Outstanding, encodedReply: Uint8Array): boolean {
+  return request.command.isAwaitedHere === true && term !== 0 && encodedReply[0] !== 0x2d;
+}

@@ -1,0 +1,160 @@
+// What the log tells of forwarded writes: their replies when this node applies them, and after the loss of a leader which of them were
+// never executed. The rules are in proxy-origin.ts.
+
+import { ByteRange } from "../../base/byte-range.ts";
+import type { NodeId } from "../../raft/types.ts";
+import { noReply } from "../../resp/no-reply.ts";
+import { ReplyBuffer } from "../../resp/reply-buffer.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { SentWrite } from "../requests/kept-replies.ts";
+import type { PassedWrites } from "../replica/state-machine.ts";
+import type { AbandonedPops } from "./abandoned-pops.ts";
+import type { ForwardedRuns } from "./forwarded-runs.ts";
+import type { ForwardedUnblocks } from "./forwarded-unblocks.ts";
+import type { LeaderResponses } from "./leader-responses.ts";
+import type { OriginClient, OriginClients, Outstanding } from "./origin-clients.ts";
+import type { ForwardedWork, ProxyOriginOptions } from "./proxy-origin.ts";
+
+type Options = Pick<ProxyOriginOptions, "clock" | "node" | "state">;
+
+export class LoggedOutcomes implements PassedWrites {
+  readonly node: NodeId;
+  readonly #options: Options;
+  readonly #clients: OriginClients;
+  readonly #runs: ForwardedRuns;
+  readonly #unblocks: ForwardedUnblocks;
+  readonly #abandoned: AbandonedPops;
+  readonly #responses: LeaderResponses;
+  readonly #ownReply = new ReplyBuffer();
+  readonly #received = new ByteRange();
+
+  constructor(
+    options: Options,
+    { abandoned, clients, runs, unblocks }: ForwardedWork,
+    responses: LeaderResponses,
+  ) {
+    this.node = options.node;
+    this.#options = options;
+    this.#clients = clients;
+    this.#runs = runs;
+    this.#unblocks = unblocks;
+    this.#abandoned = abandoned;
+    this.#responses = responses;
+  }
+
+  /** The link to `leader` is lost with all that was on its way. */
+  linkLost(leader: NodeId): void {
+    this.#unblocks.linkLost(leader);
+    this.#runs.splitAll();
+    for (const client of [...this.#clients.byRequester.values()]) {
+      if (client.leader !== leader || client.outstanding.length === 0) continue;
+      client.broken = true;
+      client.lostAtMs = this.#options.clock.monotonicMs();
+      this.#clients.lost.add(client);
+      this.#resolve(client);
+    }
+  }
+
+  replyTo(requestId: number): Reply {
+    const sent = this.#runs.expecting(requestId);
+    if (sent !== null) {
+      this.#ownReply.protocol = sent.run.requester.reply.protocol;
+      return this.#ownReply;
+    }
+    this.#runs.splitAt(requestId);
+    const client = this.#clients.byRequest.get(requestId);
+    // The leader has answered: so it is nearly always.
+    if (client === undefined) return this.#abandoned.has(requestId) ? this.#ownReply : noReply;
+    this.#ownReply.protocol = client.requester.reply.protocol;
+    const { state, clock } = this.#options;
+    const nowMs = clock.wallMs();
+    for (; client.seenCount < client.outstanding.length; client.seenCount++) {
+      const earlier = client.outstanding[client.seenCount] as Outstanding;
+      if (earlier.requestId === requestId) break;
+      // It was sent before the write and must not see it: what is there now is what it may be answered with.
+      if (earlier.request.isWrite || earlier.returned || earlier.waiterId !== 0) continue;
+      if (state.isLocked(earlier.request)) continue;
+      const waiterId = state.read(earlier.request, this.#ownReply, { nowMs, noTouch: true });
+      const reply = this.#ownReply.takeAll();
+      if (waiterId === 0) earlier.reply = reply;
+    }
+    return this.#ownReply;
+  }
+
+  hasRun(requestId: number, waiterId: number): void {
+    const sent = this.#runs.expecting(requestId);
+    if (sent !== null) {
+      this.#ownReply.takeAllAs(this.#received);
+      this.#runs.answer(sent, this.#received);
+      return this.#received.clear();
+    }
+    const client = this.#clients.byRequest.get(requestId);
+    if (client === undefined) {
+      this.#abandoned.hasRun(requestId, waiterId, this.#ownReply);
+      // The client may have gone while its command ran.
+      if (this.#ownReply.sizeBytes > 0) this.#ownReply.takeAll();
+      return;
+    }
+    const reply = this.#ownReply.takeAll();
+    const executed = client.outstanding[client.seenCount];
+    if (executed?.requestId !== requestId) return;
+    if (waiterId === 0) {
+      executed.reply = reply;
+      if (client.outstanding[0] === executed && executed.request.command.isAwaitedHere === true)
+        this.#responses.answer(client, { kind: "reply", requestId, bytes: reply });
+    } else
+      this.#responses.adopt(client, requestId, {
+        waiterId,
+        args: this.#options.state.argsOfWaiter(waiterId),
+      });
+  }
+
+  /** Entries have been applied: they may tell what became of requests whose leader is lost. */
+  applied(): void {
+    if (this.#clients.lost.size > 0) for (const client of [...this.#clients.lost]) this.#resolve(client);
+  }
+
+  /** A snapshot has taken the place of entries: what was in them nobody here has seen. */
+  restored(): void {
+    this.#runs.splitAll();
+    for (const client of this.#clients.byRequester.values())
+      for (const outstanding of client.outstanding) outstanding.term = 0;
+    this.applied();
+  }
+
+  /** Answers, or asks again, what a lost leader was asked, once it is certain what became of all of it. */
+  #resolve(client: OriginClient): void {
+    if (this.#responses.isFirstWaiting(client)) return;
+    if (!client.outstanding.some(this.#isOpen)) this.#clients.conclude(client, ({ term }) => term === 0);
+  }
+
+  readonly #isOpen = ({ request, returned, reply, term }: Outstanding): boolean =>
+    request.isWrite && !returned && reply === null && term !== 0 && term >= this.#options.state.appliedTerm;
+
+  /** By lost leader, the writes whose outcome is yet to be found out. */
+  openWrites(): Map<NodeId, SentWrite[]> {
+    const writes = new Map<NodeId, SentWrite[]>();
+    for (const { leader, outstanding } of this.#clients.lost) {
+      if (!writes.has(leader)) writes.set(leader, []);
+      writes.get(leader)!.push(...outstanding.filter(this.#isOpen));
+    }
+    return writes;
+  }
+
+  /** Another shard tells the reply to one of `openWrites`. `applied` is to follow. */
+  wasExecuted(requestId: number, reply: Uint8Array): void {
+    const outstanding = this.#clients.byRequest
+      .get(requestId)
+      ?.outstanding.find((each) => each.requestId === requestId);
+    if (outstanding !== undefined && this.#isOpen(outstanding)) outstanding.reply = reply;
+  }
+
+  /** The same for one that never will be executed; `rest` are its arguments if it has waited. */
+  wasNotExecuted(requestId: number, rest: readonly string[] | null): void {
+    const client = this.#clients.byRequest.get(requestId);
+    const outstanding = client?.outstanding.find((each) => each.requestId === requestId);
+    if (outstanding === undefined || !this.#isOpen(outstanding)) return;
+    if (rest !== null) outstanding.request.args = rest;
+    this.#clients.markReturned(client!, outstanding);
+  }
+}

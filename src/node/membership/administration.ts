@@ -15,6 +15,7 @@ import type { CommandPosition, LogIndex, Member, Newcomer, NodeId } from "../../
 import { levelOf, nodeIdMax, noNode } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Log } from "../../storage/log/log.ts";
+import { ConfirmedAnswers } from "./confirmed-answers.ts";
 import { needOf, type Onlooker } from "./majority.ts";
 import type { Done } from "../requests/request.ts";
 import { preferredSuccessor, type ReplicaState } from "./leader-priority.ts";
@@ -53,6 +54,7 @@ const campaignRefusals: Readonly<Record<CampaignRefusal, string>> = {
 export class Administration {
   readonly #options: AdministrationOptions;
   readonly #changes = new PendingChanges();
+  readonly #answers = new ConfirmedAnswers();
   #transfer: LeadershipTransfer | null = null;
 
   constructor(options: AdministrationOptions) {
@@ -76,7 +78,7 @@ export class Administration {
     if (sameAddress?.id === nodeId) {
       // One that has taken part already and asks to be added has lost what it vouched for: it must not come back as it was.
       if (this.#hasTakenPart(sameAddress)) return added(errors.nodeIdUsed);
-      return added(raft.membershipIndex <= raft.commitIndex ? null : errors.votingChangeInProgress);
+      return this.#answerUnchanged(added);
     }
     if (usedIds.includes(nodeId)) return added(errors.nodeIdUsed);
     if (sameAddress === undefined)
@@ -111,7 +113,9 @@ export class Administration {
       const successor = members.find((known) => known.id === nodeId);
       // It may have been started at another address since it asked first.
       if (successor !== undefined && !this.#hasTakenPart(successor)) return this.moveNode(nodeId, by, done);
-      return placed(usedIds.includes(id) ? errors.nodeIdRemoved : errors.nodeIdUnknown);
+      return usedIds.includes(id)
+        ? placed(errors.nodeIdRemoved)
+        : this.#answerConfirmed(errors.nodeIdUnknown, placed);
     }
     if (sameAddress !== undefined && sameAddress.id !== id)
       return placed(errorFor.addressInUse(sameAddress.id));
@@ -134,10 +138,11 @@ export class Administration {
     const { members, usedIds } = raft.membership;
     const placed = this.#placed(id, done);
     if (!members.some((member) => member.id === id))
-      return placed(usedIds.includes(id) ? errors.nodeIdRemoved : errors.nodeIdUnknown);
+      return usedIds.includes(id)
+        ? placed(errors.nodeIdRemoved)
+        : this.#answerConfirmed(errors.nodeIdUnknown, placed);
     const listedThere = members.find((member) => member.host === host && member.port === port);
-    if (listedThere?.id === id)
-      return placed(raft.membershipIndex <= raft.commitIndex ? null : errors.votingChangeInProgress);
+    if (listedThere?.id === id) return this.#answerUnchanged(placed);
     if (listedThere !== undefined && this.#isAtItsAddress(listedThere))
       return placed(errorFor.addressTaken(listedThere.id));
     this.#change({ kind: "update-address", id, host, port }, placed);
@@ -174,9 +179,8 @@ export class Administration {
   setVoting(id: NodeId, mayVote: boolean, done: Done): void {
     const { raft } = this.#options.member;
     const member = raft.membership.members.find((each) => each.id === id);
-    if (member === undefined) return done(errors.nodeIdUnknown);
-    if ((member.staysLearner === true) !== mayVote)
-      return done(raft.membershipIndex <= raft.commitIndex ? null : errors.votingChangeInProgress);
+    if (member === undefined) return this.#answerConfirmed(errors.nodeIdUnknown, done);
+    if ((member.staysLearner === true) !== mayVote) return this.#answerUnchanged(done);
     this.#change({ kind: mayVote ? "allow-promotion" : "demote", id }, done);
   }
 
@@ -233,6 +237,7 @@ export class Administration {
     const { member, clock } = this.#options;
     if (this.#transfer?.check(member.raft.leaderId, clock.monotonicMs()) === true) this.#transfer = null;
     if (member.raft.role !== "leader") this.#changes.orphan(clock.monotonicMs());
+    this.#answers.settle(member.raft);
   }
 
   tick(): void {
@@ -258,8 +263,22 @@ export class Administration {
       if (need !== null) return done(need);
     }
     const result = member.raft.proposeMembership(change, clock.wallMs());
+    if (result === "unknown-id") return this.#answerConfirmed(errors.nodeIdUnknown, done);
     if (typeof result === "string") return done(changeRefusals[result]);
     this.#changes.add(result.index, result.term, done);
+    member.settle();
+  }
+
+  /** What was asked for is so already. */
+  #answerUnchanged(done: Done): void {
+    const { raft } = this.#options.member;
+    if (raft.membershipIndex > raft.commitIndex) done(errors.votingChangeInProgress);
+    else this.#answerConfirmed(null, done);
+  }
+
+  #answerConfirmed(error: string | null, done: Done): void {
+    const { member, clock } = this.#options;
+    this.#answers.add(member.raft, clock.monotonicMs(), error, done);
     member.settle();
   }
 
@@ -282,7 +301,6 @@ const changeRefusals = {
   transferring: errors.transferInProgress,
   "no-room": errorFor.logUnwritable("ENOSPC"),
   "id-used": errors.nodeIdUsed,
-  "unknown-id": errors.nodeIdUnknown,
   "already-voter": errors.nodeIdUsed,
   "bad-member": errors.nodeAddressInvalid,
   "last-voter": errors.lastVoter,

@@ -1,5 +1,6 @@
 // Non-voting replicas, promotion and demotion, and `leader-priority`.
 
+import { textOf } from "../world/virtual-client.ts";
 import { expect, test } from "bun:test";
 import { memberRolesLevel } from "../../../src/base/version.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
@@ -150,4 +151,30 @@ test("the preferred node takes over although its last sync took 20 ms", () => {
   world.expectCall("n2", ["CONFIG", "SET", "leader-priority", "10"], /^OK$/);
   world.run(12_000);
   expect(world.leader.name).toBe("n2");
+});
+
+test.each([
+  ["PROMOTE", "a demotion"],
+  ["DEMOTE", "a promotion"],
+  ["REMOVE", "a new node"],
+])("a leader that was replaced unawares does not answer %s from before %s", (change) => {
+  const patient = { "election-timeout": "20000" };
+  const world = worldWith(5, { n1: patient, n5: { voting: "no" } });
+  const id = { PROMOTE: idOf(world, "n4"), DEMOTE: idOf(world, "n5"), REMOVE: "12345" }[change];
+  for (const other of ["n2", "n3", "n4", "n5"]) {
+    world.network.cut("n1", other);
+    world.network.cut(other, "n1");
+  }
+  const successor = () => ["n2", "n3", "n4"].find((name) => statusOf(world, name).role === "leader");
+  world.runUntil("another leader", () => successor() !== undefined);
+  world.run(500);
+  const missed = { PROMOTE: ["DEMOTE", id], DEMOTE: ["PROMOTE", id], REMOVE: ["ADD", id, "n9:6379"] }[change];
+  world.expectCall(successor(), ["RAFT.NODE", ...missed], /^[^-]/);
+  expect(statusOf(world, "n1").role).toBe("leader");
+  const replies = [];
+  world.connect("n1").send(["RAFT.NODE", change, id], (reply) => replies.push(textOf(reply)));
+  world.run(500);
+  world.network.heal();
+  world.runUntil("the reply", () => replies.length > 0);
+  expect(replies).toEqual(["-CLUSTERDOWN No raft leader"]);
 });

@@ -40,6 +40,8 @@ export class LoggedOutcomes implements PassedWrites {
     this.#unblocks = unblocks;
     this.#abandoned = abandoned;
     this.#responses = responses;
+    // The leader counts, shows and logs the calls within a command.
+    this.#ownReply.isUnheard = true;
   }
 
   /** The link to `leader` is lost with all that was on its way. */

@@ -156,3 +156,26 @@ testHistories(
     return { whole: submitted.mock.calls.length };
   },
 );
+
+test("MONITOR on a follower shows a forwarded transaction once, also if the follower applies it before the reply comes", () => {
+  const world = clusterOf(4);
+  const follower = world.machines.find((machine) => machine !== world.leader);
+  const [client, monitor] = [connect(follower), connect(follower)];
+  const { responses } = follower.process.node.member.proxyOrigin;
+  const delayed = [];
+  const receiving = spyOn(responses, "receive").mockImplementation((from, items) => {
+    delayed.push([from, items.map((item) => ({ ...item, bytes: item.bytes && Buffer.from(item.bytes) }))]);
+  });
+  monitor.send(["MONITOR"]);
+  client.send(["MULTI", "INCR n", "EXEC"]);
+  world.run(300);
+  receiving.mockRestore();
+  follower.process.run(() => delayed.forEach((response) => responses.receive(...response)));
+  world.runUntil("the reply", () => client.replies.length === 3);
+  world.settle();
+  expect(monitor.replies.slice(1).map((line) => line.replace(/^.*\] /, ""))).toEqual([
+    '"MULTI"',
+    '"INCR" "n"',
+    '"EXEC"',
+  ]);
+});

@@ -41,10 +41,12 @@ export function executableOf(commit: string): string {
     run(["tar", "x"], folder, archive);
     symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
     run([process.execPath, "build.ts"], folder);
-    // Into place at once: whoever is interrupted leaves none, or a whole one.
+    // The rename is atomic, so an interrupted build leaves no partial executable. Test files run in parallel and may
+    // build the same commit, so each process has its own temporary name.
+    const temporary = `${built}.${process.pid}.new`;
     mkdirSync(join(root, "dist"), { recursive: true });
-    copyFileSync(join(folder, "dist", "vlot"), `${built}.new`);
-    renameSync(`${built}.new`, built);
+    copyFileSync(join(folder, "dist", "vlot"), temporary);
+    renameSync(temporary, built);
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -250,7 +250,7 @@ export const raftOptions = [
     default: "no",
     when: "runtime",
     raft: true,
-    help: "RedisRaft's name for follower-mode: no is redirect, yes is proxy.",
+    help: "RedisRaft's name for follower-mode: no is redirect, yes is proxy; auto and standalone are the same in both.",
   },
   {
     name: "quorum-reads",

@@ -4,7 +4,8 @@
 //   the node      serves or forwards, and holds or refuses nothing      once for a run
 //   the command   lies whole in the chunk, is a single-key command, and its key is this shard's
 //
-// After MULTI, the same commands up to EXEC become a run of one transaction. A command at which a run cannot begin goes through router.ts, which has a stage for each special case.
+// After MULTI, the same commands up to EXEC become a run of one transaction. A command at which a run cannot begin goes through
+// router.ts, which has a stage for each special case.
 
 import { ArgumentViews } from "../base/argument-views.ts";
 import { exec } from "../commands/transactions/session.ts";

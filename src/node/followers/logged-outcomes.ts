@@ -1,5 +1,5 @@
-// What the log tells of forwarded writes: their replies when this node applies them, and after the loss of a leader which of them were
-// never executed. The rules are in proxy-origin.ts.
+// Finds the outcomes of forwarded writes in this node's log. Applying a write gives its reply. After a leader is lost, a write that is not
+// in the log was never executed. The rules are in proxy-origin.ts.
 
 import { ByteRange } from "../../base/byte-range.ts";
 import type { NodeId } from "../../raft/types.ts";

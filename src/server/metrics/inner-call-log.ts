@@ -25,6 +25,7 @@ interface SlowCall {
   readonly command: RunnableCommand;
   readonly args: readonly string[];
   readonly tookMs: number;
+  readonly isOfScript: boolean;
 }
 
 export class InnerCallLog implements InnerCalls {
@@ -35,7 +36,7 @@ export class InnerCallLog implements InnerCalls {
   #depth = 0;
   /** The unfinished calls. The objects are reused, because a script may make millions of calls. */
   readonly #begun: BegunCall[] = [];
-  /** The slow commands of a transaction: who sent it is known when it has ended. */
+  /** The slow calls from a transaction's first slow command on. Its sender is known only when it has ended. */
   #slow: SlowCall[] = [];
   /** The command that is being answered has run others: any errors in its reply are theirs. */
   hasRun = false;
@@ -68,8 +69,10 @@ export class InnerCallLog implements InnerCalls {
     const counters = commands.of(command);
     counters.called(tookMs, latencyTracked);
     if (tookMs >= slowCommands.thresholdMs) {
-      if (isOfScript) slowCommands.record(theScript, command, stringsOf(args), tookMs);
-      else this.#slow.push({ command, args: stringsOf(args), tookMs });
+      const call = { command, args: stringsOf(args), tookMs, isOfScript };
+      if (isOfScript && this.#slow.length === 0) slowCommands.record(theScript, command, call.args, tookMs);
+      else this.#slow.push(call);
+      if (this.#slow.length > 2 * slowCommands.log.lengthMax) this.#dropOldest(slowCommands.log.lengthMax);
     }
     this.#statistics.commandsProcessed++;
     if (error === null) return;
@@ -87,12 +90,17 @@ export class InnerCallLog implements InnerCalls {
   outerEnded(sender: Sender): void {
     const { slowCommands } = this.#statistics;
     if (this.#slow.length > 0) {
-      for (const { command, args, tookMs } of this.#slow.splice(0))
-        slowCommands.record(sender, command, args, tookMs);
+      for (const { command, args, tookMs, isOfScript } of this.#slow.splice(0))
+        slowCommands.record(isOfScript ? theScript : sender, command, args, tookMs);
     }
     this.#depth = 0;
     this.hasRun = false;
     this.#statistics.commands.forgetErrorsBelow(0);
     this.#monitors.forgetInner();
+  }
+
+  /** SLOWLOG would drop them too. */
+  #dropOldest(keptCount: number): void {
+    this.#slow.splice(0, this.#slow.length - keptCount);
   }
 }

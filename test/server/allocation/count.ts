@@ -1,6 +1,7 @@
 // Prints how many objects of the most frequent type three nodes together allocate for each pipelined command, as JSON. It runs in a process of its own whose garbage
 // collector is off, so that the objects on the heap are all that were ever allocated.
 
+import { connectDirectly } from "../../sim/world/direct-connection.ts";
 import { heapStats } from "bun:jsc";
 import { encodeRequests } from "../../../src/resp/request-encoder.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
@@ -9,7 +10,6 @@ import { VirtualWorld } from "../../sim/world/virtual-world.ts";
 const keyCount = 250;
 /** So many pipelines share each entry, whose own objects, with those of the simulated network and disks, are some hundreds. */
 const clientCount = 32;
-const nothing = () => undefined;
 
 /** Each makes the commands for one key. They leave the data as large as they were. */
 const loads = {
@@ -61,28 +61,16 @@ for (const [name, commandsFor] of Object.entries(loads)) {
 console.log(JSON.stringify(result));
 
 function connect(process) {
-  const write = (bytes) => {
+  const sendChunk = connectDirectly(process, (bytes) => {
     const text = Buffer.from(bytes).latin1Slice();
     if (/^-/m.test(text)) throw new Error(text.slice(text.search(/^-/m), 200));
     client.isAnswered = text.endsWith("end\r\n");
-    return bytes.length;
-  };
-  const socket = { remoteAddress: "127.0.0.1", remotePort: 1, localAddress: "n1", localPort: 6379 };
-  let connection;
-  process.run(() => {
-    ({ connection } = process.server.adopt({
-      ...socket,
-      write,
-      end: nothing,
-      pause: nothing,
-      resume: nothing,
-    }));
   });
   const client = {
     isAnswered: false,
     send(bytes) {
       client.isAnswered = false;
-      process.run(() => connection.received(Buffer.from(bytes)));
+      sendChunk(Buffer.from(bytes));
     },
   };
   return client;

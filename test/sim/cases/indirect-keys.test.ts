@@ -55,6 +55,16 @@ test("a client empties its cache when the keys that were read are unknown", () =
   expect(told(world, "n1", "MULTI", "RPUSH q a", "LLEN q", "EXEC")).toEqual([all, ""]);
 });
 
+test("SLOWLOG has the calls of a transaction and of its scripts in the order in which they ended", () => {
+  const talk = new Talk(worldOf(redis8Level), "n1", "CONFIG SET slowlog-log-slower-than 0");
+  talk.ask("MULTI", "INCR a", `EVAL "return redis.call('INCR', 'b')" 0`, "INCR c", "EXEC");
+  expect(talk.ask("SLOWLOG GET -1")[0].match(/\[INCR, .\]/g)).toEqual([
+    "[INCR, c]",
+    "[INCR, b]",
+    "[INCR, a]",
+  ]);
+});
+
 test("what nodes send each other is not in the statistics or the slow log", () => {
   const world = worldOf(redis8Level);
   new Talk(world, "n1").ask("CONFIG SET slowlog-log-slower-than 0");

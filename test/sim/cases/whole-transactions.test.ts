@@ -1,5 +1,6 @@
 // A transaction that arrives in one chunk stays bytes. Nobody can tell it from one that is queued command by command.
 
+import { connectDirectly } from "../world/direct-connection.ts";
 import { afterEach, expect, spyOn, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { forEachCommand } from "../../../src/node/requests/batch-reader.ts";
@@ -11,7 +12,6 @@ import { testHistories } from "../histories.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 
-const nothing = () => undefined;
 let submitted = null;
 afterEach(() => submitted?.mockRestore());
 
@@ -27,26 +27,12 @@ function clusterOf(seed) {
 function connect({ process }) {
   const parser = new ReplyParser();
   const replies = [];
-  const write = (bytes) => {
+  const sendChunk = connectDirectly(process, (bytes) => {
     parser.push(new Uint8Array(bytes));
     for (let reply = parser.next(); reply !== null; reply = parser.next()) replies.push(textOf(reply));
-    return bytes.length;
-  };
-  const socket = { remoteAddress: "127.0.0.1", remotePort: 1, localAddress: "n1", localPort: 6379 };
-  let connection;
-  process.run(() => {
-    ({ connection } = process.server.adopt({
-      ...socket,
-      write,
-      end: nothing,
-      pause: nothing,
-      resume: nothing,
-    }));
   });
-  const send = (lines) => {
-    const chunk = Buffer.from(new Uint8Array(encodeRequests(lines.map((line) => line.split(" ")))).buffer);
-    process.run(() => connection.received(chunk));
-  };
+  const send = (lines) =>
+    sendChunk(Buffer.from(new Uint8Array(encodeRequests(lines.map((line) => line.split(" ")))).buffer));
   return { replies, send };
 }
 

@@ -136,6 +136,14 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     this.#attempt();
   }
 
+  /** The other node is running. If earlier failures have made the pause before the next attempt long, it becomes the shortest. */
+  shortenPause(): void {
+    if (this.#retry === null || this.#link !== null || this.#failures <= 1) return;
+    this.#retry.cancel();
+    this.#failures = 0;
+    this.#pause();
+  }
+
   /** Opens the link anew if it has told another level than it would now, without a word to the owner about the end of the old one. */
   renewOffer(): void {
     if (this.#link === null || this.#lastOffer === this.#offeredLevel) return;

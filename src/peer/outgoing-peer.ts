@@ -72,6 +72,11 @@ export class OutgoingPeer implements OutgoingOwner {
     if (known.host !== address.host || known.port !== address.port) this.#whereaboutsChanged();
   }
 
+  /** The node has opened its control link to this one. A leader without a control link to it would soon step down. */
+  heardFrom(): void {
+    for (const link of [this.control, this.bulk, this.#proxy]) link.shortenPause();
+  }
+
   /** Sends clients' commands; null while the proxy link is not open. */
   get proxySender(): ProxySender | null {
     return this.#proxySender;

@@ -440,6 +440,7 @@ export class Transport {
     const { link } = this.#incoming.add(connection, hello);
     if (hello.channel === "control") {
       this.#tlsPorts.set(hello.from, claimedTlsPort(hello));
+      this.#members.get(hello.from)?.heardFrom();
       this.#prepareForBusyTimes(hello.from);
     }
     return link;

@@ -226,6 +226,18 @@ describe("a link that breaks", () => {
 });
 
 describe("a link that works again", () => {
+  test("does not wait out a long pause once the other node has connected", () => {
+    for (let round = 0; round < 10; round++) {
+      world = new TestWorld();
+      const a = world.node({ id: 1 });
+      a.transport.setMembers([{ id: 2, host: "10.0.0.1", port: 2, voting: true }]);
+      world.clock.advance(10_000 + 97 * round);
+      world.node({ id: 2 }).transport.setMembers([a.member]);
+      world.clock.advance(110);
+      expect(a.transport.statistics(2)!.state).toBe("connected");
+    }
+  });
+
   test("starts with the shortest pause when it breaks once more", () => {
     const { a } = world.pair();
     for (const end of world.network.openConnections) end.cut();

@@ -11,6 +11,7 @@ import { doctor } from "./cli/doctor.ts";
 import { tellUnexpectedErrors } from "./cli/failures.ts";
 import { importData } from "./cli/import/import.ts";
 import { isInBackground, releaseStarter, runInBackground, StarterFiles } from "./cli/background.ts";
+import { shard } from "./cli/shard/shard-command.ts";
 import { makeSnapshotCommand, runSnapshotProcess, snapshotProcesses } from "./cli/snapshot-process.ts";
 import { escapeOutputOf } from "./cli/printable.ts";
 import { recover } from "./cli/recover.ts";
@@ -62,6 +63,11 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
     usage: "wait [NODE] --leader",
     summary: "wait until a leader is ready (--timeout 30)",
     run: wait,
+  },
+  shard: {
+    usage: "shard add|remove NODE ADDRESS...",
+    summary: "add or remove a shard while clients keep running",
+    run: shard,
   },
   feed: {
     usage: "feed NODE NAME",

@@ -49,6 +49,10 @@ export interface ServingNodeEvents {
   ended(): void;
 }
 
+/** How long a removed node waits for a tool that is removing it. */
+const toolWaitMsMax = 10_000;
+const toolPollMs = 100;
+
 export class ServingNode {
   readonly node: ClusterNode;
   readonly server: Server;
@@ -83,10 +87,7 @@ export class ServingNode {
           this.server.access.follow(definitions);
           this.#compareUsers();
         },
-        left: () => {
-          this.server.close();
-          events.left();
-        },
+        left: () => this.#exitAfterTools(clock.monotonicMs() + toolWaitMsMax),
         failed: (error) => events.failed(error),
       },
     });
@@ -166,6 +167,16 @@ export class ServingNode {
   get #appliesPastEntries(): boolean {
     const appliedIndex = this.#member?.replica.stateMachine.appliedIndex ?? 0;
     return this.#past === null || this.#past.has(appliedIndex);
+  }
+
+  /** `redis-cli --cluster del-node` reads CLUSTER NODES here, has all other nodes forget this one, and fails unless it can then reset it. */
+  #exitAfterTools(untilMs: number): void {
+    const { clock, events } = this.#options;
+    const isAwaited = [...this.server.clients].some(({ lastCommand }) => lastCommand === "cluster|nodes");
+    if (isAwaited && clock.monotonicMs() < untilMs)
+      return void clock.after(toolPollMs, () => this.#exitAfterTools(untilMs));
+    this.server.close();
+    events.left();
   }
 
   #makeShutdown({ config, clock, logger, events }: ServingNodeOptions): Shutdown {

@@ -143,6 +143,22 @@ export const ruleLevels = {
   completesFeedEntries: 15,
   /** Feeds are trimmed to their share of `maxmemory` by the size of their entries. */
   boundsFeedMemory: 15,
+  /** The coordinator of a slow transaction renews its locks. */
+  renewsLocks: 15,
+  /** A script begins although other keys of its shard are locked, and fails if it reaches one. */
+  checksLocksInScripts: 15,
+  /** A script that reaches a key of another shard before its first write ends there, so that it can be run again with that key. */
+  restartsScripts: 15,
+  /** There are pinned prefixes, and errors name the prefix to pin. */
+  pinsPrefixes: 15,
+  /** PUBLISH counts the subscribers of other shards too. */
+  countsRemoteSubscribers: 15,
+  /** A shard without slots inherits the cluster-wide options of the others. */
+  inheritsOptions: 15,
+  /** A shard that is the only one again runs SWAPDB, and SORT with any pattern. */
+  liftsShardLimits: 15,
+  /** A feed's stream gets a last entry when its slot migrates. */
+  marksMovedFeeds: 15,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

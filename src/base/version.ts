@@ -32,7 +32,8 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *   13   a replication stream for Redis replicas, change feeds, members that are never promoted, leader priorities
  *   14   JSON documents and search indexes
  *   15   a record of removed keys for WATCH, pipelines that commit on several shards, corrected results of scripts, feeds and permissions,
- *        a budget for each command, the overhead of JSON trees in the size of the data
+ *        a budget for each command, the overhead of JSON trees in the size of the data, pinned prefixes, scripts that run again
+ *        with an undeclared key, subscriber counts of other shards
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
  * entries, their results or frames gets a rule in level-rules.ts.

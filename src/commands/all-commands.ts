@@ -1,6 +1,7 @@
 // The list of all commands. Each family's file exports its own.
 
 import { pinCheckCommand } from "./cluster/pinning.ts";
+import { prefixCheckCommand } from "./cluster/prefix-pinning.ts";
 import { crossShardCommands } from "./raft/cross-shard.ts";
 import type { Command } from "../engine/command.ts";
 import { aclCommands } from "./acl/container.ts";
@@ -234,6 +235,7 @@ export const allCommands: readonly Command[] = [
   ...relayCommands,
   ...crossShardCommands,
   pinCheckCommand,
+  prefixCheckCommand,
   ...feedCommands,
   ...shardGroupCommands,
   ...spreadingCommands,

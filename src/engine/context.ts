@@ -5,6 +5,7 @@
 import type { GivenArguments } from "../base/argument-views.ts";
 import type { ClientPort } from "./ports/client-port.ts";
 import type { ServerPort } from "./ports/server-port.ts";
+import type { MissingKey } from "./slots/missing-keys.ts";
 import type { FoundCall } from "./slots/named-keys.ts";
 import type { PartScope } from "./slots/part-scope.ts";
 import type { Budget } from "../base/budget.ts";
@@ -51,9 +52,9 @@ export interface DataContext {
   readonly feedWriter: FeedWriter;
   /**
    * Runs another data command within this one, with its answer into `reply`; time, chance and caller stay. For
-   * transactions and scripts, which ask for permissions themselves.
+   * transactions and scripts, which ask for permissions themselves. Returns the key for whose lack it was refused, if any.
    */
-  execute(command: DataCommand, args: GivenArguments, dbIndex: number, reply: Reply): void;
+  execute(command: DataCommand, args: GivenArguments, dbIndex: number, reply: Reply): MissingKey | null;
   /**
    * Runs a command of a pipeline's part like one of its own, at this shard's time: with its own limits, and blocked clients are served
    * after it. A message that it publishes is not relayed, because every shard has that command. It must not wait.

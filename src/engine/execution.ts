@@ -30,6 +30,8 @@ import { fitsSizeLimit } from "./limits/collection-size.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
 import { CommandBudgets, refusalFor } from "./limits/command-budget.ts";
+import { refuseForKey, type MissingKey } from "./slots/missing-keys.ts";
+import { keysTouched } from "./slots/ownership.ts";
 import type { PartScope } from "./slots/part-scope.ts";
 import { EffectRecorder } from "./effects/recorder.ts";
 import { type ExecutionEvents, noEvents, type ScriptStops } from "./execution-events.ts";
@@ -263,7 +265,7 @@ export class Execution implements DataContext {
     if (heard !== null) reportDenial(heard, call);
   }
 
-  execute(command: DataCommand, args: GivenArguments, dbIndex: number, reply: Reply): void {
+  execute(command: DataCommand, args: GivenArguments, dbIndex: number, reply: Reply): MissingKey | null {
     const outerReply = this.reply;
     const outerDbIndex = this.dbIndex;
     const outerIsScript = this.#isScript;
@@ -278,14 +280,24 @@ export class Execution implements DataContext {
     this.#budgets.next();
     this.#isScript = command.group === "scripting";
     this.#isOfScript = outerIsScript;
+    let missing: MissingKey | null = null;
     try {
       const refusal =
         this.keyspace.shard === null
           ? null
           : innerRefusalOf(this, { command, args: stringsOf(args) }, this.#isOfScript);
       if (this.#conflictsWithImport(command)) reply.error(errors.following);
-      else if (refusal !== null) reply.error(refusal);
-      else if (this.#isOfScript && this.#mayOverfill(command)) reply.error(errors.outOfMemory);
+      else if (typeof refusal === "string") reply.error(refusal);
+      else if (refusal !== null) {
+        missing = refusal;
+        reply.error(
+          refuseForKey(
+            this.keyspace,
+            missing,
+            keysTouched(this.commands, this.#call!.command, this.#call!.args),
+          ),
+        );
+      } else if (this.#isOfScript && this.#mayOverfill(command)) reply.error(errors.outOfMemory);
       else if (this.#isLimited && this.#memory.isAllowanceUsed) this.#performUnlessGrowing(command, args);
       else this.#perform(command, args);
     } finally {
@@ -295,6 +307,7 @@ export class Execution implements DataContext {
       this.#select(outerDbIndex, outerReply);
     }
     this.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
+    return missing;
   }
 
   executeSeparately(call: Call, reply: Reply): void {

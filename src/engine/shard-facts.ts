@@ -2,6 +2,7 @@
 // A command with one key, or whose keys' values may simply travel to one shard, declares nothing.
 
 import type { Footprint } from "../sharding/state/lock-set.ts";
+import type { Pins } from "../sharding/state/pins.ts";
 import type { Value } from "../values/value.ts";
 import type { Invocation } from "./call-refusal.ts";
 import type { DataCommand } from "./command.ts";
@@ -28,7 +29,7 @@ export interface ShardFacts {
   /** Refused as soon as the cluster has several shards. */
   readonly isForOneShard?: boolean;
   /** The same for calls with certain arguments. */
-  needsOneShard?(args: readonly string[]): boolean;
+  needsOneShard?(args: readonly string[], pins?: Pins): boolean;
   /** For a command whose keys may be in another database than the selected one: all its keys, in the order of the arguments. */
   keysInDatabases?(args: readonly string[], dbIndex: number): NamedKey[];
   /** It publishes a message, which the subscribers of all shards get. */

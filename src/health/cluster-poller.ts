@@ -32,7 +32,16 @@ export interface ClusterPollerOptions {
 export const question: readonly string[] = [
   "INFO",
   ...["server", "clients", "memory", "persistence", "stats", "replication", "commandstats", "keyspace"],
-  ...["raft_machine", "raft_general", "raft_leaders", "raft_log", "archive", "crossshard", "search"],
+  ...[
+    "raft_machine",
+    "raft_general",
+    "raft_leaders",
+    "raft_log",
+    "archive",
+    "crossshard",
+    "search",
+    "cluster",
+  ],
 ];
 
 export interface ClusterView {

@@ -43,7 +43,7 @@ export function unresolvedTransactions(nodes: readonly ReportingNode[]): readonl
     return [
       {
         severity: "down",
-        text: `Cross-shard transaction ${id} has been unresolved on ${address} for ${durationText(ageSeconds)}${others}. Commands on the locked keys, and scripts on this shard, fail with TRYAGAIN.`,
+        text: `Cross-shard transaction ${id} has been unresolved on ${address} for ${durationText(ageSeconds)}${others}. Commands and scripts on the locked keys fail with TRYAGAIN.`,
         advice: `Only shard ${home} can decide it. Give that shard a leader that ${address} can reach, and the locks are released. If it is lost for good, replace it (vlot restore --rejoin).`,
         command: "",
       },

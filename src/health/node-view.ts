@@ -7,6 +7,8 @@ import { archiveIn, type ArchiveView } from "./archive-view.ts";
 import { unresolvedIn, type UnresolvedView } from "./cross-shard-rules.ts";
 import { haltIn, type HaltView } from "./halted-nodes.ts";
 import { InfoSections, partsOf } from "./info-fields.ts";
+import { type OptionValues, sharedOptionsIn } from "./option-rules.ts";
+import { prefixesIn, type PrefixView } from "./prefix-rules.ts";
 import { workloadIn } from "./workload.ts";
 
 /** What a node has answered, or why it has not. */
@@ -97,6 +99,10 @@ export interface NodeView {
   readonly archiveUrl: string | null;
   /** Null while no cross-shard transaction holds locks. */
   readonly unresolved: UnresolvedView | null;
+  /** The prefixes that should be pinned. */
+  readonly prefixes: readonly PrefixView[];
+  /** Null when its options are not known. */
+  readonly sharedOptions: OptionValues | null;
 }
 
 /** `before` is the last answer of the same node, if there is one; `leaderIndex` the leader's last entry. */
@@ -142,6 +148,8 @@ export function nodeView(
     uptimeSeconds: number("uptime_in_seconds"),
     consolePort: numberOf(answer.settings?.get("metrics-port") ?? "") || null,
     unresolved: unresolvedIn((field) => info.get(field)),
+    prefixes: prefixesIn(info),
+    sharedOptions: answer.settings === null ? null : sharedOptionsIn(answer.settings),
     archive: archiveIn((field) => info.get(field)),
     archiveUrl: bytesOf(answer.settings?.get("archive-url") ?? "").toString("utf8") || null,
   };

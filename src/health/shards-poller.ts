@@ -16,6 +16,8 @@ import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cl
 import type { Finding } from "./finding.ts";
 import { severityOrder } from "./findings.ts";
 import { withRejoinAdvice } from "./lost-shard-advice.ts";
+import { differentShardOptions } from "./option-rules.ts";
+import { unpinnedPrefixes } from "./prefix-rules.ts";
 import {
   contestedSlots,
   missingShards,
@@ -96,6 +98,8 @@ export class ShardsPoller {
       ...(await this.#contested(ordered, migrations.flat())),
       ...missingShards(nodes, shards.length),
       ...differentArchives(nodes),
+      ...differentShardOptions(nodes),
+      ...unpinnedPrefixes(nodes, shards.filter(({ slots }) => slots !== "").length),
       ...idle.flatMap((shard) => shard.nodes.slice(0, 1).map(shardWithoutSlots)),
       ...shards.flatMap((shard) => findingsOf(shard, withRejoinAdvice(shard.findings, shard.nodes, nodes))),
     ]);

@@ -67,7 +67,7 @@ export function shardWithoutSlots(node: NodeView): Finding {
   return {
     severity: "hint",
     text: `The shard of ${node.address} owns no slots, so it holds no data.`,
-    advice: "Migrate slots to the shard, or remove its nodes.",
+    advice: "Migrate slots to the shard, or remove it with vlot shard remove.",
     command: `redis-cli --cluster rebalance ${node.address} --cluster-use-empty-masters`,
   };
 }

@@ -279,6 +279,11 @@ export class Database {
     return new KeyListing(this.#keys, this.#timeline, this.index);
   }
 
+  /** To be called when the keyspace's pinned prefixes have changed. */
+  adoptPrefixes(): void {
+    this.#keys.table.pin(this.#timeline.pins.prefixes);
+  }
+
   /** The keys by their slots in Redis Cluster, with the keyspace's pins or others. */
   bySlot(pins: Pins = this.#timeline.pins): SlotIndex {
     return new SlotIndex(this.#keys, pins, this.index, this.#timeline.dueMs);
@@ -315,6 +320,7 @@ export class Database {
     else this.#frozen.leaveAlone();
     this.#frozen = null;
     this.#keys = new KeyStore(this.#timeline.openCollections);
+    this.adoptPrefixes();
     this.#timeline.revision += 1;
     this.#timeline.announceDatabase(this.index);
   }

@@ -1,6 +1,8 @@
 // What a node's keyspace counts for INFO. Each node counts for itself: none of this is replicated state, none of it is
 // in the digest.
 
+import { PrefixUse } from "./prefix-use.ts";
+
 export class KeyspaceCounters {
   /** Lookups by reading commands that found their key. */
   hits = 0;
@@ -13,6 +15,7 @@ export class KeyspaceCounters {
   /** How long keys had to be removed for that, milliseconds, and since when they have to now; 0 while they need not. */
   shortMs = 0;
   shortSinceMs = 0;
+  readonly prefixes = new PrefixUse();
 
   /** There has to be room, or there is at `nowMs`. */
   recordShortage(isShort: boolean, nowMs: number): void {
@@ -36,5 +39,6 @@ export class KeyspaceCounters {
     this.expired = 0;
     this.evicted = 0;
     this.shortMs = 0;
+    this.prefixes.clear();
   }
 }

@@ -22,6 +22,7 @@ import { Database } from "./database.ts";
 import { Definitions } from "./definitions.ts";
 import { type DefinitionVersions, isShared } from "./definition-versions.ts";
 import { Feeds } from "./feeds/feeds.ts";
+import { RemoteSubscribers } from "./remote-subscribers.ts";
 import { type FrozenKeys, Moment } from "./snapshots/frozen-keys.ts";
 import { KeyspaceCounters } from "./keyspace-counters.ts";
 import type { KeyspaceObserver } from "./keyspace-observer.ts";
@@ -74,6 +75,7 @@ export class Keyspace {
   readonly refusedScripts = new Map<string, number>();
   /** Replicated. */
   readonly subscribers = new SubscriberCounts();
+  readonly remoteSubscribers = new RemoteSubscribers();
   /** Replicated; what Redis replicas read. Null while none has asked for it lately. */
   replicationStream: ReplicationStream | null = null;
   readonly #timeline = new Timeline();
@@ -131,13 +133,14 @@ export class Keyspace {
     this.feeds.forgetStreamKeys();
   }
 
-  /** Replicated; which databases are pinned. */
+  /** Replicated; which databases and prefixes are pinned. */
   get pins(): Pins {
     return this.#timeline.pins;
   }
 
   set pins(pins: Pins) {
     this.#timeline.pins = pins;
+    for (const database of this.databases) database.adoptPrefixes();
     // Other shards are told of the pins together with the definitions.
     if (this.editions !== null) this.editions.revision++;
   }

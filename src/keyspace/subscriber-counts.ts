@@ -16,6 +16,9 @@ export class SubscriberCounts {
   /** Not replicated: how many reports about each node this object has applied. */
   readonly #reportCounts = new Map<number, number>();
 
+  /** Not replicated: the channels and patterns whose totals have changed. Null while nobody asks. */
+  changed: Readonly<Record<Kind, Set<string>>> | null = null;
+
   get nodeIds(): Iterable<number> {
     return this.#byNode.keys();
   }
@@ -65,6 +68,7 @@ export class SubscriberCounts {
     const change = count - (counts[kind].get(name) ?? 0);
     setOrDelete(counts[kind], name, count);
     setOrDelete(this.#totals[kind], name, this.listenerCount(kind, name) + change);
+    if (change !== 0 && kind !== "shard") this.changed?.[kind].add(name);
     if (subscriptionKinds.some((each) => counts[each].size > 0)) this.#byNode.set(nodeId, counts);
     else this.#byNode.delete(nodeId);
   }
@@ -91,8 +95,8 @@ export class SubscriberCounts {
     }
   }
 
-  /** Reads what `write` wrote into empty counts. */
-  *read(first: PartReader): PartSteps<void> {
+  /** Reads what `write` wrote into empty counts. Returns the reader of what follows. */
+  *read(first: PartReader): PartSteps<PartReader> {
     let reader = first;
     for (let nodes = reader.integer("count of nodes", 0, Number.MAX_SAFE_INTEGER); nodes > 0; nodes--) {
       reader = yield* more(reader);
@@ -106,6 +110,7 @@ export class SubscriberCounts {
         }
       }
     }
+    return reader;
   }
 }
 

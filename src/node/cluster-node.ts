@@ -289,8 +289,13 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return this.#member?.sharding.pushUsers(names, done) === true;
   }
 
-  afterRelay(shardId: string, index: number, done: () => void): boolean {
-    this.crossShard?.messages.afterRelay(shardId, index, done);
+  afterRelay(shardId: string, index: number | null, done: () => void): boolean {
+    if (index === null && this.keyspace?.rules.countsRemoteSubscribers !== true) return false;
+    this.crossShard?.messages.afterRelay(
+      shardId,
+      index ?? this.#member!.replica.stateMachine.appliedIndex,
+      done,
+    );
     return this.crossShard !== null;
   }
 

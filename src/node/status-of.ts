@@ -190,6 +190,10 @@ export function keyspaceStatusOf(keyspace: Keyspace | null, nowMs: number): Keys
     hits: keyspace?.counters.hits ?? 0,
     misses: keyspace?.counters.misses ?? 0,
     scripts: scriptStatusOf(keyspace?.definitions ?? null),
+    prefixes: (keyspace?.counters.prefixes.unpinned(keyspace.pins) ?? []).map(({ lastMs, ...counts }) => ({
+      ...counts,
+      agoMs: Math.max(0, nowMs - lastMs),
+    })),
     search: keyspace === null ? null : searchStatusOf(keyspace),
   };
 }

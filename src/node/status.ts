@@ -1,6 +1,7 @@
 // The numbers of a node that INFO shows: a picture of the moment, made on demand. The node fills it; who prints it knows
 // only these records.
 
+import type { PrefixCounts } from "../keyspace/prefix-use.ts";
 import type { ArchiveStatus } from "./archiving/archive-progress.ts";
 import type { CrossShardStatus } from "../sharding/coordination/cross-shard/status.ts";
 import type { LeaderHistory } from "./leader-history.ts";
@@ -178,6 +179,8 @@ export interface KeyspaceStatus {
   readonly hits: number;
   readonly misses: number;
   readonly scripts: ScriptStatus;
+  /** Prefixes that should be pinned, each with the time since it was last counted. */
+  readonly prefixes: readonly (Omit<PrefixCounts, "lastMs"> & { readonly agoMs: number })[];
   /** Null without an index. */
   readonly search: SearchStatus | null;
 }

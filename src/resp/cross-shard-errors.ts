@@ -1,10 +1,17 @@
 // The error replies of commands that use the keys of several shards.
 
-const waysOut = "give the keys one hash tag, or use a pinned database";
+import { quoted } from "../base/quoting.ts";
+
 const shownKeyBytesMax = 200;
+
+/** Begins `scriptNeedsKey`. */
+export const scriptNeedsKeyMark =
+  "ERR Script attempted to access a non local key in a cluster node, and was not executed: ";
 
 export const crossShardErrors = {
   keysLocked: "TRYAGAIN The command was not executed: its keys are locked by a cross-shard transaction",
+  tooManyWaiting:
+    "TRYAGAIN The command was not executed: too many cross-shard transactions wait for its keys",
   notExecuted: "TRYAGAIN The command was not executed: a shard with some of its keys did not answer in time",
   sortedKeyChanges:
     "TRYAGAIN The command was not executed: the key kept changing while the keys of its patterns were looked up",
@@ -27,25 +34,42 @@ export const crossShardErrors = {
   backupBegins: "TRYAGAIN The command was not executed: a backup is about to begin",
   pinOfDatabaseZero: "ERR database 0 cannot be pinned: cluster clients compute the slots of its keys",
   pinsWhileShardsChange:
-    "TRYAGAIN Databases cannot be pinned or unpinned while slots migrate or a shard joins",
-  pinsWithUnownedSlots: "ERR databases cannot be pinned or unpinned while a slot has no owner",
+    "TRYAGAIN Databases and prefixes cannot be pinned or unpinned while slots migrate or a shard joins",
+  pinsWithUnownedSlots: "ERR databases and prefixes cannot be pinned or unpinned while a slot has no owner",
+  cursorOutdated: "ERR a prefix was pinned or unpinned during the scan: start it again with the cursor 0",
   pinsChanged: "TRYAGAIN The command was not executed: its database is no longer pinned",
   importIntoPins:
-    "ERR a live import into several shards needs a cluster without pinned databases: see CLUSTER UNPINDB",
+    "ERR a live import into several shards needs a cluster without pinned databases and prefixes: see CLUSTER UNPINDB and UNPINPREFIX",
   pinOfUsedDatabase: (dbIndex: number): string =>
     `ERR database ${dbIndex} has keys: with several shards only an empty database can be pinned or unpinned`,
   tooManyKeys: (countMax: number): string =>
     `ERR a command on several shards may have ${countMax} keys at most`,
   argumentsTooLarge: (megabytes: number): string =>
     `ERR a command on several shards may have ${megabytes} MB of arguments at most`,
-  valuesTooLarge: (megabytes: number): string =>
-    `ERR the command would send more than ${megabytes} MB of values between shards: ${waysOut}`,
+  /** `prefix`, here and below, is one that the keys have in common and that can be pinned; null if there is none. */
+  valuesTooLarge: (megabytes: number, prefix: string | null): string =>
+    `ERR the command would send more than ${megabytes} MB of values between shards: ${waysOut(prefix)}`,
   /** Scripts can store the rest, so they are the same on every node. The first two begin as in Redis Cluster. */
-  keyOfOtherShard: (key: string): string =>
-    `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is on another shard. Declare it as a key of the script, ${waysOut}`,
-  keyNotDeclared: (key: string): string =>
-    `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is not declared in this database, and the declared keys are on several shards. Declare it as a key of the script, ${waysOut}`,
+  keyOfOtherShard: (key: string, prefix: string | null): string =>
+    `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is on another shard. ${waysToDeclare(prefix)}`,
+  keyNotDeclared: (key: string, prefix: string | null): string =>
+    `ERR Script attempted to access a non local key in a cluster node: '${key.slice(0, shownKeyBytesMax)}' is not declared in this database, and the declared keys are on several shards. ${waysToDeclare(prefix)}`,
+  /** The node of a client that sees one server runs the script again with that key. It reads the key and the database from this text. */
+  scriptNeedsKey: (key: string, dbIndex: number, prefix: string | null): string =>
+    `${scriptNeedsKeyMark}${quoted(key)} in database ${dbIndex} is not declared. ${waysToDeclare(prefix)}`,
+  keyLocked: (key: string): string =>
+    `ERR Script attempted to access a locked key: '${key.slice(0, shownKeyBytesMax)}' is used by a cross-shard transaction. Declare it as a key of the script`,
   scriptUsesAllKeys: (name: string, canBePinned: boolean): string =>
     `ERR Script attempted to use all keys with '${name}', but they are on several shards. Send that command outside the script${canBePinned ? ", or use a pinned database" : ""}`,
   reservedScriptError: (error: string): string => `ERR Script was executed and returned: ${error}`,
 } as const;
+
+function waysOut(prefix: string | null): string {
+  return prefix === null
+    ? "give the keys one hash tag, or use a pinned database"
+    : `run CLUSTER PINPREFIX ${quoted(prefix)} to keep these keys on one shard.`;
+}
+
+function waysToDeclare(prefix: string | null): string {
+  return `Declare it as a key of the script, ${prefix === null ? "" : "or "}${waysOut(prefix)}`;
+}

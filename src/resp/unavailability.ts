@@ -1,7 +1,7 @@
 // Recognizes the errors by which the cluster says that it could not execute a command, or does not know whether it has. Applications use
 // codes such as THROTTLED and TIMEOUT for the errors of their scripts too, so the whole text has to match.
 
-import { crossShardErrors } from "./cross-shard-errors.ts";
+import { crossShardErrors, scriptNeedsKeyMark } from "./cross-shard-errors.ts";
 import { errors } from "./errors.ts";
 import { feedErrors } from "./feed-errors.ts";
 import { searchErrors } from "./search-errors.ts";
@@ -20,7 +20,11 @@ const withVariableText =
 
 /** Whether a node sends a command again that another shard has answered with this error. */
 export function asksForResend(error: string): boolean {
-  return error === errors.noScript || /^(MOVED \d|TRYAGAIN slot )/.test(error);
+  return (
+    error === errors.noScript ||
+    error.startsWith(scriptNeedsKeyMark) ||
+    /^(MOVED \d|TRYAGAIN slot )/.test(error)
+  );
 }
 
 /** `error` is the text of an error reply, without its mark and line end. */

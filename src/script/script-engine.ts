@@ -37,6 +37,8 @@ export interface ScriptHost {
   readonly garbageBytes: number;
   /** Whether redis.call would be allowed to; null when there is no such command. */
   mayCall(args: readonly string[], budget: Budget): boolean | null;
+  /** The host has given up the run, which then ends without a reply. */
+  readonly isAbandoned?: boolean;
   /** The reply for a script that ends with this error. */
   errorReply(error: string): string;
   /** `level` is 0 for debugging to 3 for warnings. */
@@ -215,7 +217,7 @@ export class ScriptEngine {
       return outcome;
     }
     if (replyAt === 0) return "overflowed";
-    if (sink === null) return "replied";
+    if (sink === null || this.#host?.isAbandoned === true) return "replied";
     const error = errorAt(machine.bytes, replyAt);
     if (error === null) readValue(machine.bytes, replyAt, this.#writer.protocol, sink);
     else sink.error(this.#host?.errorReply(error) ?? error);

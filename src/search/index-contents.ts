@@ -1,8 +1,8 @@
 // The documents of one index and the indexes of their fields, as of the keys that were last given to `update`.
 
 import { Budget, BudgetError } from "../base/budget.ts";
-import { keySlot } from "../base/key-slot.ts";
 import type { KeyEntry } from "../keyspace/key-entry.ts";
+import { noPins, type Pins, slotOfName } from "../sharding/state/pins.ts";
 import { type Json, JsonError } from "../values/json/json.ts";
 import { sizeOf } from "../values/json/sizes.ts";
 import { Document } from "./document.ts";
@@ -39,7 +39,9 @@ export class IndexContents {
   readonly keys = new Dictionary();
   /** By document; 0 for a key without a TTL. */
   readonly expiryTimesMs = new FloatColumn();
-  readonly slots = new IntColumn();
+  readonly #slots = new IntColumn();
+  /** The pinned prefixes by which `#slots` were computed. */
+  #slotPins: Pick<Pins, "prefixes"> = noPins;
   /** By document: the words in its TEXT fields. */
   readonly lengths = new IntColumn();
   totalLength = 0;
@@ -63,6 +65,17 @@ export class IndexContents {
     );
   }
 
+  /** The slot of each document. O(documents) after the pinned prefixes have changed. */
+  slotsBy(pins: Pins): IntColumn {
+    const { keys } = this;
+    const [old, { prefixes }] = [this.#slotPins.prefixes, pins];
+    if (old !== prefixes && old.length + prefixes.length > 0)
+      for (let document = 1; document < keys.idLimit; document++)
+        if (keys.has(document)) this.#slots.set(document, slotOfName(pins, keys.texts.get(document)));
+    this.#slotPins = pins;
+    return this.#slots;
+  }
+
   /** Changes that HNSW graphs have yet to get. Queries are complete without them, but slower. */
   get graphBacklog(): number {
     return this.#vectorIndexes.reduce((sum, { backlog }) => sum + backlog, 0);
@@ -75,7 +88,7 @@ export class IndexContents {
 
   /** The memory of what is kept for each document beside its key and its fields. */
   get tableBytes(): number {
-    return this.expiryTimesMs.bytes + this.slots.bytes + this.lengths.bytes + this.#scores.bytes;
+    return this.expiryTimesMs.bytes + this.#slots.bytes + this.lengths.bytes + this.#scores.bytes;
   }
 
   get bytes(): number {
@@ -98,7 +111,7 @@ export class IndexContents {
     if (entry === undefined || source === null) return document === 0 ? undefined : this.#remove(document);
     if (document === 0) {
       document = this.keys.add(key);
-      this.slots.set(document, keySlot(key));
+      this.#slots.set(document, slotOfName(this.#slotPins, key));
     }
     this.expiryTimesMs.set(document, entry.expireAtMs);
     try {

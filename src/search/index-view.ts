@@ -2,7 +2,6 @@
 
 import type { Budget } from "../base/budget.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import { isPinned, slotOfKey } from "../sharding/state/pins.ts";
 import { shown } from "./arguments.ts";
 import { Document } from "./document.ts";
 import { elementsOf } from "./fields/field-index.ts";
@@ -92,11 +91,11 @@ export function visibilityOf(
 ): IndexView["isVisible"] {
   const { dueMs, pins, shard } = keyspace;
   if (shard === null && keyspace.db(0).nextDeadlineMs > dueMs) return null;
-  const pinnedSlot = isPinned(pins, 0) ? slotOfKey(pins, 0, "") : null;
+  const documentSlots = contents.slotsBy(pins);
   return (document) => {
     const expiryMs = contents.expiryTimesMs.get(document);
     if (expiryMs !== 0 && expiryMs <= dueMs) return false;
-    const slot = pinnedSlot ?? contents.slots.get(document);
+    const slot = documentSlots.get(document);
     return slots === null ? shard === null || shard.table.isOwn(slot) : slots[slot] === 1;
   };
 }

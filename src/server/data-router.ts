@@ -227,8 +227,12 @@ export class DataRouter {
   #takeIntoQueues(client: Client, requester: Client | ForwardedCall, request: Request): boolean | null {
     const known = this.#queues.size === 0 ? undefined : this.#queues.get(client);
     if (known?.isActive !== true) {
-      const isRelayed = request.command === publishCommand && this.#routing.spansShards(client);
-      if (!isRelayed && known?.wantsCommand !== true && !this.#isForOtherShards(client, request)) return null;
+      // A message is relayed, and a script may have to run again elsewhere.
+      const mayInvolveOthers =
+        (request.command === publishCommand || this.#node.crossShard?.mayRunAgain(request) === true) &&
+        this.#routing.spansShards(client);
+      if (!mayInvolveOthers && known?.wantsCommand !== true && !this.#isForOtherShards(client, request))
+        return null;
       if (pendingCount(client) > 0) return false;
     } else if (this.#isCrossSlot(client, request)) return false;
     const queues = known ?? this.#newQueues(client);

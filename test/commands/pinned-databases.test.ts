@@ -52,8 +52,11 @@ test("the pins are in snapshots and digests", () => {
   const loader = snapshotLoader(copy);
   for (const chunk of keyspaceChunks(keyspace)) loader.load(chunk);
   loader.finish();
-  expect([copy.pins, stateDigest(copy)]).toEqual([{ epoch: 1, mask: 1 << 15 }, stateDigest(keyspace)]);
-  copy.pins = { epoch: 1, mask: 2 };
+  expect([copy.pins, stateDigest(copy)]).toEqual([
+    { epoch: 1, mask: 1 << 15, prefixes: [] },
+    stateDigest(keyspace),
+  ]);
+  copy.pins = { epoch: 1, mask: 2, prefixes: [] };
   expect(stateDigest(copy)).not.toBe(stateDigest(keyspace));
 });
 

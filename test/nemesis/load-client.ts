@@ -26,6 +26,7 @@ export interface LoadClientOptions {
 interface Sent {
   readonly step: Step;
   readonly open: OpenStep;
+  readonly sentMs: number;
   verdict: Verdict | "open";
   reply: ReplyValue | null;
   /** Resolves with the reply, or when it can come no more. */
@@ -105,6 +106,7 @@ export class LoadClient {
       const each: Sent = {
         step,
         open: step.sent(this.#options.number, nowMs),
+        sentMs: nowMs,
         verdict: "open",
         reply: null,
         ended: connection.next().then(
@@ -153,7 +155,7 @@ export class LoadClient {
     sent.verdict = "answered";
     sent.reply = reply;
     const nowMs = performance.now();
-    statistics.ended("answered");
+    statistics.ended("answered", { fromMs: sent.sentMs, toMs: nowMs });
     if (sent.open.answered(reply, nowMs)) {
       if (sent.step.isWrite) statistics.acknowledgedWrite(nowMs);
       return;
@@ -172,7 +174,8 @@ export class LoadClient {
     sent.verdict = verdict;
     if (verdict === "refused") sent.open.refused();
     else sent.open.unknown();
-    this.#options.statistics.ended(verdict === "refused" ? (this.#refusal.split(" ")[0] ?? "") : "unknown");
+    const outcome = verdict === "refused" ? (this.#refusal.split(" ")[0] ?? "") : "unknown";
+    this.#options.statistics.ended(outcome, { fromMs: sent.sentMs, toMs: performance.now() });
   }
 
   #leave(): void {

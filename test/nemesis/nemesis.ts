@@ -138,12 +138,17 @@ function report(
   const perSecond = Math.round((operations * 1000) / tookMs);
   console.log(`\n${operations} operations, ${perSecond}/s, in ${chapters} chapters`);
   for (const [outcome, count] of byCount(outcomes)) console.log(`  ${String(count).padStart(9)}  ${outcome}`);
+  const { count: calmCount, unansweredCount } = statistics.outside(faults);
+  console.log(
+    `${calmCount} of them outside all faults, of which ${unansweredCount} got an error or no reply`,
+  );
   if (moves > 0) console.log(`${moves} moves of slots`);
   console.log(`${faults.length} faults`);
   for (const [name, count] of byCount(countsOf(faults)))
     console.log(`  ${String(count).padStart(9)}  ${name}`);
   console.log(`longest time without an acknowledged write: ${described(longestGap, faults)}`);
   console.log(`  with a majority up and connected: ${described(longestHealthyGap, faults)}`);
+  for (const gap of statistics.longGaps) console.log(`  a long gap: ${described(gap, faults)}`);
   console.log(
     `logged by nodes (pauses count too): slowest sync ${slowestSyncMs} ms, longest stall ${longestStallMs} ms`,
   );

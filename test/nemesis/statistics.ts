@@ -6,6 +6,13 @@ export interface Gap {
   readonly lengthMs: number;
 }
 
+/** From when an operation was sent until it ended, or from when a fault began until it was over. */
+interface Period {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+const longGapMs = 5000;
 const noGap: Gap = { fromMs: 0, lengthMs: 0 };
 
 export class Statistics {
@@ -15,6 +22,9 @@ export class Statistics {
   longestGap = noGap;
   /** The same, counted only from when a majority of the nodes ran and could talk to each other. */
   longestHealthyGap = noGap;
+  /** All gaps of more than five seconds. */
+  readonly longGaps: Gap[] = [];
+  readonly #operations: (Period & { readonly isAnswered: boolean })[] = [];
   #isRunning = false;
   #lastWriteMs = 0;
   #healthySinceMs = Number.POSITIVE_INFINITY;
@@ -25,7 +35,16 @@ export class Statistics {
     return sum;
   }
 
-  ended(outcome: string): void {
+  /** How many operations were under way while no fault was, and how many of them got an error or no reply. */
+  outside(faults: readonly Period[]): { readonly count: number; readonly unansweredCount: number } {
+    const calm = this.#operations.filter(({ fromMs, toMs }) =>
+      faults.every((fault) => fault.toMs <= fromMs || fault.fromMs >= toMs),
+    );
+    return { count: calm.length, unansweredCount: calm.filter(({ isAnswered }) => !isAnswered).length };
+  }
+
+  ended(outcome: string, { fromMs, toMs }: Period): void {
+    this.#operations.push({ fromMs, toMs, isAnswered: outcome === "answered" });
     this.outcomes.set(outcome, (this.outcomes.get(outcome) ?? 0) + 1);
   }
 
@@ -44,6 +63,7 @@ export class Statistics {
   acknowledgedWrite(nowMs: number): void {
     if (!this.#isRunning) return;
     this.longestGap = longer(this.longestGap, this.#lastWriteMs, nowMs);
+    if (nowMs - this.#lastWriteMs > longGapMs) this.longGaps.push(longer(noGap, this.#lastWriteMs, nowMs));
     const fromMs = Math.max(this.#lastWriteMs, this.#healthySinceMs);
     this.longestHealthyGap = longer(this.longestHealthyGap, fromMs, nowMs);
     this.#lastWriteMs = nowMs;

@@ -25,6 +25,7 @@ import { freePorts } from "../support/free-ports.ts";
 import { Place } from "../support/scenario.ts";
 import { until } from "../support/until.ts";
 import { VlotProcess } from "../support/vlot-process.ts";
+import { prefixHistory } from "./prefix-history.ts";
 import { isRecorded, writeRecording } from "./recording.ts";
 import { replay } from "./replay.ts";
 import { workload } from "./workload.ts";
@@ -45,6 +46,7 @@ for (const level of [7, 8, 12, 14, 15])
 await record("shards-15", () => logsOfHistory((ended) => runShardedSeed(1, { ended })));
 await record("cross-shard-15", () => logsOfHistory((ended) => runCrossShardSeed(1, { ended })));
 await record("takeover-15", () => logsOfHistory((ended) => runTakeoverSeed(1, ended)));
+await record("prefixes-15", () => logsOfHistory(prefixHistory));
 
 /** `logs` gives the entries of one or more shards. */
 async function record(name, logs) {

@@ -250,6 +250,7 @@ export class FakeCluster implements ClusterPort, StatusSource {
         { index: 5, keys: 1, expires: 0, averageTtlMs: 0 },
       ],
       expiredKeys: 4,
+      prefixes: [],
       hits: 9,
       misses: 2,
       search: null,

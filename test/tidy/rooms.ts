@@ -154,6 +154,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     rooms: [
       "base",
       "config/option.ts",
+      "config/options.ts",
       "config/parse-value.ts",
       "resp/reply-parser.ts",
       "sharding/state/slots.ts",

@@ -13,7 +13,7 @@ import { chunksOf, pinsOfFile, withFormatFaults } from "./shard-of-file.ts";
 export function addKeys(
   keyspace: Keyspace,
   path: string,
-  isWanted: (slot: number) => boolean,
+  isWanted: (slot: number, dbIndex: number, key: string) => boolean,
   progress: Progress,
 ): { readonly rest: Keyspace; readonly stampMs: number } {
   const pins = pinsOfFile(path);
@@ -22,7 +22,7 @@ export function addKeys(
     lastSequence: 0,
     restore({ key, value, rawEncoded, expireAtMs, sequence }) {
       this.lastSequence = sequence;
-      if (!isWanted(slotOfKey(pins, database.index, key))) return true;
+      if (!isWanted(slotOfKey(pins, database.index, key), database.index, key)) return true;
       const entry = database.set(key, value);
       if (rawEncoded) entry.rawEncoded = true;
       if (expireAtMs !== 0) database.setExpiry(entry, expireAtMs);

@@ -1,9 +1,11 @@
 // The data with which the successor of a lost shard begins: of each of its slots, the keys in the newest snapshot that owns the slot.
 
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { keepSlots } from "../../sharding/entries/shard-entries.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
 import { inheritTransactions } from "../../sharding/state/in-doubt.ts";
 import { finalSuccessorOf } from "../../sharding/state/lost-shard.ts";
+import { isPinned, slotOfName } from "../../sharding/state/pins.ts";
 import { Shard } from "../../sharding/state/shard.ts";
 import type { ShardId } from "../../sharding/state/slot-table.ts";
 import { rangesOf } from "../../sharding/state/slots.ts";
@@ -13,6 +15,7 @@ import type { FoundingData } from "../founding.ts";
 import type { Progress } from "../progress.ts";
 import { addKeys } from "./add-keys.ts";
 import type { Takeover } from "./rejoin-steps.ts";
+import { pinsOfFile } from "./shard-of-file.ts";
 
 export interface RejoinData extends Omit<FoundingData, "slots"> {
   /** Whose state it continues. */
@@ -42,6 +45,32 @@ export function rejoinData(files: readonly string[], takeover: Takeover, progres
       addKeys(keyspace, path, (slot) => isFrom(at, slot), progress);
   progress.clear();
   return { keyspace, point: head.point, shardId: sources[base]!.id };
+}
+
+/**
+ * Adds the keys that a change of the pinned prefixes has put into the lost shard's slots since its backup. `keyspace` has the current pins.
+ * Like the keys of a slot that has come since, they are taken from the file of their previous owner. Throws StorageError.
+ */
+export function addRepinnedKeys(
+  keyspace: Keyspace,
+  files: readonly string[],
+  { fates, replaced }: Takeover,
+  progress: Progress,
+): void {
+  const { pins } = keyspace;
+  const pinsOfFiles = files.map(pinsOfFile);
+  for (const [at, path] of files.entries()) {
+    const isRepinned = (oldSlot: number, dbIndex: number, key: string): boolean => {
+      const slot = slotOfName(pins, key);
+      if (isPinned(pins, dbIndex) || isPinned(pinsOfFiles[at]!, dbIndex) || slot === oldSlot) return false;
+      const { owner, source } = fates[slot]!;
+      // The file of the new slot has the key already if it is from after the change.
+      const isMissing = source < 0 || slotOfName(pinsOfFiles[source]!, key) !== slot;
+      return owner === replaced && fates[oldSlot]!.source === at && isMissing;
+    };
+    if (pinsOfFiles[at]!.epoch < pins.epoch) addKeys(keyspace, path, isRepinned, progress);
+  }
+  progress.clear();
 }
 
 /** The position of the lost shard's newest state; 0 if there is none. An archive may also give its predecessors, and then its states before a release. */

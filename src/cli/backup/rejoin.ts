@@ -22,7 +22,7 @@ import { founderAddress, founderAt, sizeOf, stateOf } from "../founding.ts";
 import { checkedBootstrapLevel, holdAtLevel } from "../bootstrap-level.ts";
 import { printable } from "../printable.ts";
 import { Progress } from "../progress.ts";
-import { rejoinData } from "./rejoin-data.ts";
+import { addRepinnedKeys, rejoinData } from "./rejoin-data.ts";
 import {
   type AskNode,
   currentDefinitions,
@@ -95,6 +95,7 @@ export async function rejoin(
     if (!flags.has("yes") && !isConfirmed("restore", "Replace the lost shard?")) return startExitStatus;
     const { pins } = keyspace;
     for (const words of await currentDefinitions(ask, takeover)) adoptDefinitions(keyspace, words);
+    addRepinnedKeys(keyspace, files, takeover, new Progress(flags.has("quiet")));
     // Again with the other shards' definitions, before anything changes.
     holdAtLevel(keyspace, level);
     const node = {
@@ -104,7 +105,7 @@ export async function rejoin(
     };
     keyspace.shard = await takeOver(ask, takeover, identity.clusterId, node);
     inheritTransactions(keyspace.shard.transactions, transactions);
-    // A database was pinned or unpinned after the backup, which may have put some of its keys into other shards' slots.
+    // A database or prefix was pinned or unpinned after the backup, which may have put some of its keys into other shards' slots.
     if (keyspace.pins !== pins) keepSlots(keyspace, keyspace.shard);
     directory.create(identity, level, stateOf(keyspace, point, level));
     console.log(`Shard ${identity.clusterId} has taken over, with node ${node.id} at ${node.address}.`);

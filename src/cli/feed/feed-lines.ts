@@ -21,7 +21,7 @@ function objectOf(item: FeedItem): object {
 }
 
 function jsonValue(name: string, text: string): unknown {
-  if (name === "effect") return parsedEffect(text);
+  if (name === "effect" || name === "prefixes") return parsedEffect(text);
   return ["key", "event", "slots", "order"].includes(name) ? jsonText(text) : Number(text);
 }
 

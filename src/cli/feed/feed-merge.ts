@@ -5,7 +5,7 @@
 // streams reach: every entry that precedes it was appended before that later listing began. If a client has raised the IDs of a stream,
 // the field `order` has the ID that counts.
 
-import { droppedEvent, joinedEvent } from "../../keyspace/feeds/feed.ts";
+import { droppedEvent, joinedEvent, movedEvent } from "../../keyspace/feeds/feed.ts";
 import type { FeedSource, ListedStream, Listing, SourceEntry } from "./feed-source.ts";
 
 /** The last entry of one stream that was handed out. */
@@ -153,7 +153,8 @@ export class FeedMerge {
     const event = entry.fields.get("event");
     if (event === droppedEvent || event === joinedEvent)
       items.push({ kind: "gap", stream, afterSeq: seq - 1, missed: null });
-    else items.push({ kind: "entry", stream, entry });
+    // The merge finds new streams by itself.
+    else if (event !== movedEvent) items.push({ kind: "entry", stream, entry });
   }
 }
 

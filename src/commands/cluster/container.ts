@@ -8,6 +8,7 @@ import { clusterAdministrationCommands } from "./administration.ts";
 import { leavingCommands } from "./leaving.ts";
 import { meetingCommands } from "./meeting.ts";
 import { pinningCommands } from "./pinning.ts";
+import { prefixPinningCommands } from "./prefix-pinning.ts";
 import { slotClaimCommands } from "./slot-claims.ts";
 import { slotMigrationCommands } from "./slot-migrations.ts";
 import { slotStatsCommands } from "./slot-stats.ts";
@@ -65,6 +66,10 @@ const help = helpSubcommand({
     "    Put all keys of a database into one slot, and so on one shard.",
     "PINNEDDBS",
     "    Return the number and the slot of each pinned database.",
+    "PINNEDPREFIXES",
+    "    Return each pinned prefix with its slot.",
+    "PINPREFIX <prefix>",
+    "    Put all keys that begin with a prefix into one slot, and so on one shard.",
     "REPLICAS <node-id>",
     "    Return the replicas of the master <node-id>.",
     "REPLICATE <node-id>",
@@ -86,6 +91,8 @@ const help = helpSubcommand({
     "    Return information about slot range mappings and the nodes associated with them.",
     "UNPINDB <index>",
     "    Let the keys of a pinned database spread over all slots again.",
+    "UNPINPREFIX <prefix>",
+    "    Let the keys of a pinned prefix spread over all slots again.",
     "BUMPEPOCH, DELSLOTS, DELSLOTSRANGE, FLUSHSLOTS",
     "    Not supported: slots change owner only by migration.",
   ],
@@ -131,6 +138,7 @@ export const clusterCommands: readonly Command[] = [
         ...topologyCommands,
       ].map(whereEnabled),
       ...pinningCommands,
+      ...prefixPinningCommands,
     ],
   },
   ...connectionModeCommands.map(whereEnabled),

@@ -13,6 +13,7 @@ import type { DataContext } from "../../engine/context.ts";
 import { type Conditional, unlessOneObjects } from "../../engine/slots/conditions.ts";
 import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import type { Layout } from "../../engine/slots/splits.ts";
+import type { Shard } from "../../sharding/state/shard.ts";
 import { clusterFacts } from "./members.ts";
 import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 
@@ -119,9 +120,16 @@ function pinnableIndex(text: string): number | string {
 function refusalOf(keyspace: Keyspace, dbIndex: number, isWanted: boolean): string | null {
   const { pins, shard } = keyspace;
   if (shard === null || isPinned(pins, dbIndex) === isWanted || isOnlyShard(keyspace.shard)) return null;
-  // A cluster that owns the other slots could be merged with this one, and bring keys of the database.
+  return (
+    refusalBySlots(shard) ??
+    (keyspace.db(dbIndex).size > 0 ? crossShardErrors.pinOfUsedDatabase(dbIndex) : null)
+  );
+}
+
+/** Why no pin can change now, for one of several shards; null if one can. */
+export function refusalBySlots(shard: Shard): string | null {
+  // A cluster that owns the other slots could be merged with this one, and bring keys of the pin.
   if (shard.table.runs().some(({ owner }) => owner === "")) return crossShardErrors.pinsWithUnownedSlots;
   // A migration has chosen its keys by the slots that they had when it began.
-  if (shard.outgoingMigrations.size > 0) return crossShardErrors.pinsWhileShardsChange;
-  return keyspace.db(dbIndex).size > 0 ? crossShardErrors.pinOfUsedDatabase(dbIndex) : null;
+  return shard.outgoingMigrations.size > 0 ? crossShardErrors.pinsWhileShardsChange : null;
 }

@@ -4,11 +4,13 @@
 //
 // The tag is in the slot at which the step begins, so that clients and nodes route the cursor like a key. A step walks a run of slots that
 // one shard owns, with the position of SCAN. The fingerprint names the shard, the run and the epochs of its slots: when one of them has
-// moved since the last step, the position means nothing and the run starts over.
+// moved since the last step, the position means nothing and the run starts over. While prefixes are pinned, it ends with the version of
+// the pins: a change may move keys into slots that the scan has passed, so the whole scan starts over.
 
 import { keySlot } from "../../base/key-slot.ts";
 import { lazily } from "../../base/lazily.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import { type Pins, prefixOfKeysFrom, slotOfName } from "../../sharding/state/pins.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import { slotCount, type SlotRange } from "../../sharding/state/slots.ts";
 import { parseCursor } from "../scan-arguments.ts";
@@ -53,6 +55,21 @@ export function cursorText(slot: number, fingerprint = "0", position = 0): strin
   return slot === slotCount ? "0" : `${fingerprint}-{${tags()[slot]}}-${position}`;
 }
 
+/** The end of every fingerprint under these pins. */
+export function versionOf({ epoch, prefixes }: Pins): string {
+  return prefixes.length === 0 ? "" : `.${epoch}`;
+}
+
+/** What `versionOf` has given when the cursor was made. */
+export function versionIn({ fingerprint }: ClusterCursor): string {
+  return /\.\d+$/.exec(fingerprint)?.[0] ?? "";
+}
+
+/** The cursor for the beginning of a slot, as `cursorText`. */
+export function cursorAtSlot(pins: Pins, slot: number): string {
+  return cursorText(slot, `0${versionOf(pins)}`);
+}
+
 /** The slots from `first` on that one walk covers; `first` is the shard's own. */
 export function runFrom(shard: Shard | null, first: number): SlotRange {
   let last = shard === null ? slotCount - 1 : first;
@@ -68,9 +85,11 @@ export function fingerprintOf(shard: Shard | null, { first, last }: SlotRange): 
 }
 
 /** The slot of all keys that a glob pattern can match; null when they may be in several. */
-export function slotOfPattern(pattern: string): number | null {
+export function slotOfPattern(pins: Pins, pattern: string): number | null {
   const wildcardAt = pattern.search(/[*?[\\]/);
-  if (wildcardAt < 0) return keySlot(pattern);
+  if (wildcardAt < 0) return slotOfName(pins, pattern);
+  const pin = prefixOfKeysFrom(pins, pattern.slice(0, wildcardAt));
+  if (pin !== undefined) return pin === "some" ? null : pin.slot;
   const open = pattern.indexOf("{");
   const close = pattern.indexOf("}", open);
   return open >= 0 && close > open + 1 && close < wildcardAt ? keySlot(pattern) : null;

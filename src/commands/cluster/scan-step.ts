@@ -1,22 +1,24 @@
 // One step of CLUSTERSCAN: what its arguments ask for, and the keys that it passes.
 
-import { keySlot } from "../../base/key-slot.ts";
 import { redis8Level } from "../../base/version.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { ScanStep } from "../../keyspace/key-entry.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { valkeyErrorFor, valkeyErrors } from "../../resp/valkey-errors.ts";
-import type { Shard } from "../../sharding/state/shard.ts";
+import { slotOfKey } from "../../sharding/state/pins.ts";
 import { slotCount, type SlotRange } from "../../sharding/state/slots.ts";
 import { valueTypeNames } from "../../values/table.ts";
 import { readScanOptions, type ScanOptions } from "../scan-arguments.ts";
 import {
-  cursorText,
+  cursorAtSlot,
   fingerprintOf,
   parseClusterCursor,
   parseSlot,
   runFrom,
   slotOfPattern,
+  versionIn,
+  versionOf,
 } from "./scan-cursor.ts";
 
 const typeNames: ReadonlySet<string> = new Set(valueTypeNames);
@@ -31,7 +33,7 @@ export interface ScanWalk {
   readonly kind: "walk";
   readonly options: ScanOptions;
   readonly run: SlotRange;
-  readonly pinnedAt: number | null;
+  readonly slotOf: (key: string) => number;
   readonly fingerprint: string;
   readonly position: number;
   /** Where the scan continues behind the run; `slotCount` when it ends there. */
@@ -41,32 +43,34 @@ export interface ScanWalk {
 /** An error to answer, a cursor to answer without any keys, or keys to walk. */
 export type ScanPlan = { readonly kind: "error" | "cursor"; readonly text: string } | ScanWalk;
 
-/** What a call with these arguments does on a shard. `pinnedAt` is the slot of a pinned database. */
-export function planScan(args: readonly string[], shard: Shard | null, pinnedAt: number | null): ScanPlan {
+/** What a call with these arguments does on a shard. */
+export function planScan(args: readonly string[], { pins, shard }: Keyspace, db: Database): ScanPlan {
   const options = readOptions(args);
   if (typeof options === "string") return { kind: "error", text: options };
-  const matchedSlot = pinnedAt ?? (options.pattern === null ? null : slotOfPattern(options.pattern));
+  const matchedSlot =
+    db.bySlot().pinnedSlot ?? (options.pattern === null ? null : slotOfPattern(pins, options.pattern));
   const onlySlot = options.slot ?? matchedSlot;
   const cursor = parseClusterCursor(args[1]!);
   if (cursor === null && args[1] !== "0") return { kind: "error", text: valkeyErrors.clusterCursorInvalid };
   if (cursor !== null && options.slot !== null && cursor.slot !== options.slot)
     return { kind: "error", text: valkeyErrors.clusterCursorOfOtherSlot };
   if (matchedSlot !== null && matchedSlot !== onlySlot) return { kind: "cursor", text: "0" };
-  if (cursor === null) return { kind: "cursor", text: cursorText(onlySlot ?? 0) };
+  if (cursor === null || versionIn(cursor) !== versionOf(pins))
+    return { kind: "cursor", text: cursorAtSlot(pins, onlySlot ?? 0) };
   const { slot } = cursor;
   if (onlySlot !== null && onlySlot !== slot)
-    return { kind: "cursor", text: cursorText(onlySlot > slot ? onlySlot : slotCount) };
+    return { kind: "cursor", text: cursorAtSlot(pins, onlySlot > slot ? onlySlot : slotCount) };
   // Only a script gets here with a slot of another shard.
   if (shard !== null && shard.standingOf(slot) !== "served")
     return { kind: "error", text: shardErrors.keyOfOtherShard };
   const run = onlySlot === null ? runFrom(shard, slot) : { first: slot, last: slot };
-  const fingerprint = fingerprintOf(shard, run);
+  const fingerprint = fingerprintOf(shard, run) + versionOf(pins);
   const position = fingerprint === cursor.fingerprint ? cursor.position : 0;
   return {
     kind: "walk",
     options,
     run,
-    pinnedAt,
+    slotOf: (key) => slotOfKey(pins, db.index, key),
     fingerprint,
     position,
     nextSlot: onlySlot === null ? run.last + 1 : slotCount,
@@ -103,12 +107,12 @@ export function listedCount(db: Database, { run }: ScanWalk): number | null {
 
 /** The next keys of the run, newest first, and the position behind them: 0 at the end. */
 export function stepOf(db: Database, walk: ScanWalk): ScanStep {
-  const { run, pinnedAt, position, options } = walk;
+  const { run, slotOf, position, options } = walk;
   const listed = listedCount(db, walk);
   if (listed === null) {
     const { cursor, entries } = db.listing.scan(position, options.count);
     const isInRun = (slot: number): boolean => slot >= run.first && slot <= run.last;
-    return { cursor, entries: entries.filter(({ key }) => isInRun(pinnedAt ?? keySlot(key))) };
+    return { cursor, entries: entries.filter(({ key }) => isInRun(slotOf(key))) };
   }
   const left = [...db.bySlot().entriesIn(run)].filter(
     ({ sequence }) => position === 0 || sequence <= position,

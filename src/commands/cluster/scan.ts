@@ -6,7 +6,7 @@ import type { Reply } from "../../resp/reply.ts";
 import type { Command, DataCommand } from "../../engine/command.ts";
 import { scansSlots } from "../costs/scans.ts";
 import { oneKey } from "../../engine/key-specs.ts";
-import { cursorText } from "./scan-cursor.ts";
+import { cursorAtSlot, cursorText } from "./scan-cursor.ts";
 import { planScan, stepOf } from "./scan-step.ts";
 
 const clusterScan = {
@@ -34,7 +34,7 @@ const clusterScan = {
   tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
   routedBy: (args) => (args[1] === "0" ? undefined : args[1]),
   run({ budget, reply, keyspace, db }, args) {
-    const plan = planScan(args, keyspace.shard, db.bySlot().pinnedSlot);
+    const plan = planScan(args, keyspace, db);
     if (plan.kind !== "walk")
       return plan.kind === "error" ? reply.error(plan.text) : answerStep(reply, plan.text, []);
     const { pattern, type } = plan.options;
@@ -48,7 +48,7 @@ const clusterScan = {
       .map(({ key }) => key);
     const cursor =
       step.cursor === 0
-        ? cursorText(plan.nextSlot)
+        ? cursorAtSlot(keyspace.pins, plan.nextSlot)
         : cursorText(plan.run.first, plan.fingerprint, step.cursor);
     answerStep(reply, cursor, names);
   },

@@ -1,9 +1,9 @@
 // Which slot a key is in, and which keys are in a slot, as this node has them itself.
 
-import { keySlot } from "../../base/key-slot.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
 import type { LocalCommand } from "../../engine/command.ts";
+import { noPins, slotOfName } from "../../sharding/state/pins.ts";
 import { clusterFacts } from "./members.ts";
 import { slotCount } from "../../sharding/state/slots.ts";
 
@@ -14,8 +14,8 @@ const slotOfKey: LocalCommand = {
   complexity: "O(N) where N is the number of bytes in the key",
   arity: 3,
   arguments: [{ name: "key", type: "string" }],
-  run({ reply }, args) {
-    reply.integer(keySlot(args[2] as string));
+  run({ cluster, reply }, args) {
+    reply.integer(slotOfName(cluster.keyspace?.pins ?? noPins, args[2] as string));
   },
 };
 

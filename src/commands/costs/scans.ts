@@ -77,14 +77,13 @@ function scanSteps({ args, db, context }: WorkMeter): number {
 }
 
 function slotScanSteps({ args, db, context }: WorkMeter): number {
-  const { shard } = context.keyspace;
-  const plan = planScan(args, shard, db.bySlot().pinnedSlot);
+  const plan = planScan(args, context.keyspace, db);
   if (plan.kind !== "walk") return 0;
   const { run, position, options } = plan;
   const { perName, perByte } = options.pattern === null ? noPattern : globCost(options.pattern);
   // The slot of each name is computed.
   const cost = { perName, perByte: perByte + scannedByte };
-  const searchSteps = shard === null && run.first < run.last ? 0 : stepsPerSlotSearch;
+  const searchSteps = context.keyspace.shard === null && run.first < run.last ? 0 : stepsPerSlotSearch;
   const listed = listedCount(db, plan);
   if (listed !== null) return searchSteps + keySteps(2 * listed, cost, () => db.bySlot().entriesIn(run));
   const visited = Math.min(options.count, db.size, position || Infinity);

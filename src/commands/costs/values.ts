@@ -26,6 +26,9 @@ export const publishesMessage = plainWith({
     let steps = 0;
     for (const pattern of context.keyspace.subscribers.names("pattern"))
       steps += globSteps(globCost(pattern), channel.length);
+    if (context.keyspace.shard === null) return steps;
+    for (const pattern of context.keyspace.remoteSubscribers.patterns())
+      steps += globSteps(globCost(pattern), channel.length);
     return steps;
   },
   multiplies: true,

@@ -6,13 +6,14 @@ import { rulesAt } from "../../base/level-rules.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { effectsLevel } from "../../base/version.ts";
 import { definitionText, type FeedDefinition } from "../../keyspace/feeds/feed.ts";
-import { hasNumberTag } from "../../keyspace/feeds/stream-names.ts";
+import { capturesStreams, hasNumberTag } from "../../keyspace/feeds/stream-names.ts";
 import { isOutOfMemory } from "../../keyspace/memory-limit.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { feedErrors } from "../../resp/feed-errors.ts";
 import { indirectDenial } from "../../engine/call-report.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
+import { pinErrors } from "../../resp/pin-errors.ts";
 import { globCost } from "../costs/glob.ts";
 import { type Conditional, unlessOneObjects } from "../../engine/slots/conditions.ts";
 import type { FoundCall } from "../../engine/slots/named-keys.ts";
@@ -151,6 +152,8 @@ function refusalOf(context: DataContext, args: readonly string[]): string | null
     return existing.pattern === wanted.pattern && existing.hasValues === wanted.hasValues
       ? null
       : feedErrors.exists;
+  const pin = keyspace.pins.prefixes.find(({ prefix }) => capturesStreams(prefix, wanted.name));
+  if (pin !== undefined) return pinErrors.feedInPrefix(wanted.name, pin.prefix);
   if (keyspace.feeds.all.length >= feedCountMax) return feedErrors.tooMany(feedCountMax);
   if ((keyspace.db(0).peek(wanted.name)?.type ?? "stream") !== "stream") return errors.wrongType;
   return isOutOfMemory(keyspace, keyspace.limits) ? errors.outOfMemory : null;

@@ -2,6 +2,7 @@
 // with ASYNC and without.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { hasOtherShards } from "../../engine/slots/ownership.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -122,7 +123,7 @@ const swapdb = {
       return context.reply.error(errors.databaseOutOfRange);
     }
     // A live import sends it to every shard.
-    if (context.keyspace.shard !== null && !context.isImported)
+    if (hasOtherShards(context.keyspace) && !context.isImported)
       return context.reply.error(shardErrors.swapBetweenShards);
     context.keyspace.swap(first, second);
     context.reply.ok();

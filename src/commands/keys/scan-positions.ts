@@ -1,18 +1,21 @@
 // The cursor of SCAN over all shards. It depends on the names of keys alone, so it means the same on every node, wherever slots migrate:
 //
+//   cursor = version of the pinned prefixes: 6 bits | 0 | position
 //   position = slot: 14 bits | hash of the name: 32 bits
 //
 // A step returns the keys in `[from, to)`, and `to` is the next cursor. So a scan returns no key twice. The slot is that of the
-// name also in a pinned database, whose steps then list no more keys than those of any other.
+// name also in a pinned database, whose steps then list no more keys than those of any other. Pinning a prefix gives its keys other
+// positions, so a scan of an older version starts over.
 
-import { keySlot } from "../../base/key-slot.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
-import { noPins } from "../../sharding/state/pins.ts";
+import { noPins, type Pins, slotOfName } from "../../sharding/state/pins.ts";
 import { slotCount } from "../../sharding/state/slots.ts";
 
 export const positionsPerSlot = 2 ** 32;
 export const endPosition = slotCount * positionsPerSlot;
+const positionsPerVersion = 2 * endPosition;
+const versionCount = 63;
 
 /** A step within a slot lists all of its keys, so a slot is returned in about so many steps at most, whatever COUNT is. */
 const stepsPerSlotMax = 32;
@@ -29,6 +32,16 @@ export interface PositionStep {
 }
 
 const counts = new Float64Array(slotCount);
+
+/** The part of a cursor that names the version of the pinned prefixes; 0 while there are none. */
+export function cursorBaseOf({ epoch, prefixes }: Pins): number {
+  return prefixes.length === 0 ? 0 : (1 + (epoch % versionCount)) * positionsPerVersion;
+}
+
+/** The position in a cursor. From `endPosition` on, the scan is over. */
+export function positionIn(cursor: number): number {
+  return Number.isSafeInteger(cursor) ? Math.min(cursor % positionsPerVersion, endPosition) : endPosition;
+}
 
 /** The slot of the keys at a position. */
 export function slotAt(position: number): number {
@@ -69,11 +82,12 @@ export function stepAtPosition(
 /** The live keys of a step, in an order of this process. */
 export function* entriesOfStep(
   db: Database,
+  pins: Pins,
   { from, to }: PositionStep,
 ): Generator<KeyEntry, void, undefined> {
   if (to === from) return;
   for (const entry of db.bySlot(noPins).entriesIn({ first: slotAt(from), last: slotAt(to - 1) })) {
-    const position = keySlot(entry.key) * positionsPerSlot + Bun.hash.xxHash32(entry.key);
+    const position = slotOfName(pins, entry.key) * positionsPerSlot + Bun.hash.xxHash32(entry.key);
     if (position >= from && position < to) yield entry;
   }
 }

@@ -3,8 +3,9 @@
 import { matchesGlob } from "../../base/glob.ts";
 import { crossShardLevel } from "../../base/version.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
-import { cursorText } from "../cluster/scan-cursor.ts";
+import { keyInSlot } from "../../sharding/state/slot-tags.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { globCost } from "../costs/glob.ts";
@@ -14,15 +15,26 @@ import { plainWith } from "../../engine/limits/work.ts";
 import { parseCursor, readScanOptions, type ScanOptions } from "../scan-arguments.ts";
 import { arrayReply, bulkReply, isErrorReply, textsIn } from "../../engine/slots/encoded-replies.ts";
 import { answerTexts, denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
-import { endPosition, entriesOfStep, type PositionStep, slotAt, stepAtPosition } from "./scan-positions.ts";
+import {
+  cursorBaseOf,
+  endPosition,
+  entriesOfStep,
+  positionIn,
+  type PositionStep,
+  slotAt,
+  stepAtPosition,
+} from "./scan-positions.ts";
 import type { NamedKey } from "../../engine/slots/text-lists.ts";
 import { scannedByte } from "../../base/step-costs.ts";
 
 export interface ScanRequest extends ScanOptions {
   readonly from: number;
+  /** As `cursorBaseOf`; null where any version will do, at the beginning and the end of a scan. */
+  readonly base: number | null;
 }
 
 export interface ScanResult {
+  /** A cursor. */
   readonly to: number;
   readonly passedCount: number;
   readonly names: readonly string[];
@@ -36,12 +48,14 @@ export function readScan(args: readonly string[]): ScanRequest | string {
   const cursor = parseCursor(args[1] ?? "");
   if (cursor === null) return errors.invalidCursor;
   const options = readScanOptions(args, 2, "keys", crossShardLevel);
-  return typeof options === "string" ? options : { ...options, from: Math.min(cursor, endPosition) };
+  const from = positionIn(cursor);
+  const base = cursor === 0 || from === endPosition ? null : cursor - from;
+  return typeof options === "string" ? options : { ...options, from, base };
 }
 
 /** A key by which a step is routed to the owner of its first slot. */
 export function keyAtPosition(dbIndex: number, position: number): NamedKey {
-  return { dbIndex, key: cursorText(slotAt(position)) };
+  return { dbIndex, key: keyInSlot(slotAt(position)) };
 }
 
 /** The request for a shard that stands for a client's SCAN. */
@@ -55,9 +69,12 @@ export function scanResultOf(reply: string): ScanResult {
   return { to: Number(texts[0]), passedCount: Number(texts[1]), names: texts.slice(2) };
 }
 
-/** The encoded reply of a SCAN that has come to position `to`. */
+/** The encoded reply of a SCAN that has come to the cursor `to`. */
 export function scanReply(to: number, names: readonly string[]): string {
-  return arrayReply([bulkReply(String(to % endPosition)), arrayReply(names.map(bulkReply))]);
+  return arrayReply([
+    bulkReply(String(positionIn(to) === endPosition ? 0 : to)),
+    arrayReply(names.map(bulkReply)),
+  ]);
 }
 
 /** The reply of SCAN when all shards have run the same step. Only the owner of the cursor's slot has advanced. */
@@ -77,18 +94,20 @@ export const scanStepCommand: DataCommand = {
   usesAllKeys: true,
   work: plainWith({ perCall: 5000, before: scanSteps, multiplies: true }),
   usedKeys(args) {
-    const from = Math.min(parseCursor(args[callAt + 1] ?? "") ?? 0, endPosition - 1);
+    const from = Math.min(positionIn(parseCursor(args[callAt + 1] ?? "") ?? 0), endPosition - 1);
     return { keys: [keyAtPosition(Number(args[2]), from)], isWhole: true };
   },
   run(context, args) {
-    const { db, dbIndex, reply } = context;
+    const { db, dbIndex, keyspace, reply } = context;
     const call = { args: args.slice(callAt), dbIndex };
     const request = denialOf(context, [call]) ?? readScan(call.args);
     if (typeof request === "string") return reply.error(request);
     const { pattern, type } = request;
+    const base = cursorBaseOf(keyspace.pins);
+    if ((request.base ?? base) !== base) return reply.error(crossShardErrors.cursorOutdated);
     const step = stepOf(context, request);
-    const texts = [String(step.to), String(step.passedCount)];
-    for (const entry of entriesOfStep(db, step))
+    const texts = [String(base + step.to), String(step.passedCount)];
+    for (const entry of entriesOfStep(db, keyspace.pins, step))
       if (
         (pattern === null || matchesGlob(pattern, entry.key, false, context.budget)) &&
         (type === null || entry.type === type)
@@ -118,6 +137,6 @@ function scanSteps({ args, context, db }: WorkMeter): number {
   const step = stepOf({ db, keyspace: context.keyspace }, request);
   const { perName, perByte } = globCost(request.pattern ?? "*");
   return keySteps(step.listedCount, { perName, perByte: perByte + scannedByte }, () =>
-    entriesOfStep(db, step),
+    entriesOfStep(db, context.keyspace.pins, step),
   );
 }

@@ -8,6 +8,7 @@
 //   anything else    nothing: it names no element
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import type { Pins } from "../../sharding/state/pins.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { stringOf } from "../../values/string/string-value.ts";
@@ -44,13 +45,14 @@ export interface SortOptions {
   destination: string | null;
 }
 
-/** The options from `args[2]` on; or the text of the error to answer. With `isSharded`, patterns must stay in the key's slot. */
+/** The options from `args[2]` on; or the text of the error to answer. With `slotPins`, patterns must stay in the key's slot by those pins. */
 export function readSortOptions(
   args: readonly string[],
   takesStore: boolean,
-  isSharded = false,
+  slotPins: Pins | null = null,
 ): SortOptions | string {
-  const leavesSlot = (at: number): boolean => isSharded && !staysInSlotOf(args[1] ?? "", args[at] ?? "");
+  const leavesSlot = (at: number): boolean =>
+    slotPins !== null && !staysInSlotOf(slotPins, args[1] ?? "", args[at] ?? "");
   const options: SortOptions = {
     by: null,
     keepsOrder: false,

@@ -1,6 +1,7 @@
 // SORT and SORT_RO: the elements of a list, a set or a sorted set in order, or what other keys hold for them.
 
-import { isPinned } from "../../sharding/state/pins.ts";
+import { hasOtherShards } from "../../engine/slots/ownership.ts";
+import { isPinned, noPins, type Pins } from "../../sharding/state/pins.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
@@ -91,7 +92,7 @@ const sort = {
   needsOneShard,
   stores: "copy",
   run(context, args) {
-    runSort(context, args, readSortOptions(args, true, isSharded(context)), context.db);
+    runSort(context, args, readSortOptions(args, true, slotPinsOf(context)), context.db);
   },
 } as const satisfies DataCommand;
 
@@ -111,20 +112,20 @@ const sortRo = {
   needsOneShard,
   run(context, args) {
     const keys = context.isTracked ? trackedKeys(context) : context.db;
-    runSort(context, args, readSortOptions(args, false, isSharded(context)), keys);
+    runSort(context, args, readSortOptions(args, false, slotPinsOf(context)), keys);
   },
 } as const satisfies DataCommand;
 
 export const sortCommands: readonly Command[] = [sort, sortRo];
 
-/** Below feature level 10 a logged SORT looks for the keys of all patterns in its own shard. */
-function isSharded({ dbIndex, keyspace, isLogged, part }: DataContext): boolean {
-  if (isPinned(keyspace.pins, dbIndex) || part?.hasPatternKeys === true) return false;
-  return keyspace.shard !== null && (!isLogged || keyspace.rules.checksSortPatterns);
+/** Null if patterns may name any keys. Below feature level 10 a logged SORT looks for the keys of all patterns in its own shard. */
+function slotPinsOf({ dbIndex, keyspace, isLogged, part }: DataContext): Pins | null {
+  if (isPinned(keyspace.pins, dbIndex) || part?.hasPatternKeys === true) return null;
+  return hasOtherShards(keyspace) && (!isLogged || keyspace.rules.checksSortPatterns) ? keyspace.pins : null;
 }
 
-function needsOneShard(args: readonly string[]): boolean {
-  const options = readSortOptions(args, true, true);
+function needsOneShard(args: readonly string[], pins: Pins = noPins): boolean {
+  const options = readSortOptions(args, true, pins);
   return options === shardErrors.sortByOtherSlots || options === shardErrors.sortGetOtherSlots;
 }
 

@@ -1,6 +1,6 @@
 // Sending messages: PUBLISH and SPUBLISH. They change no key and yet go through the log: so every node hands on every
 // message, in one order for all channels, and none is lost that was acknowledged. The reply counts the receivers on all nodes
-// of the shard; below feature level 10, those on the leader.
+// of all shards; below feature level 15, those of the shard, and below 10, those on the leader.
 
 import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
@@ -67,7 +67,9 @@ function send(
 ): void {
   const { keyspace, reply } = context;
   // First, as patterns that take too long refuse the message.
-  const count = keyspace.subscribers.receiverCount(channel, isSharded, context.budget);
+  const count =
+    keyspace.subscribers.receiverCount(channel, isSharded, context.budget) +
+    (isSharded ? 0 : keyspace.remoteSubscribers.receiverCount(keyspace.shard, channel, context.budget));
   if (context.effects.isOn && context.isLogged)
     context.effects.add(context.dbIndex, [isSharded ? "SPUBLISH" : "PUBLISH", channel, text]);
   const countHere = context.publish(channel, text, isSharded);

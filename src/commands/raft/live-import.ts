@@ -18,6 +18,7 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { hasPins } from "../../sharding/state/pins.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import { restrictedCaller } from "../../engine/permissions/users.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
@@ -107,7 +108,7 @@ function begin(context: DataContext, name: string): void {
   if (shard !== null && !keyspace.rules.importsIntoShards) return reply.error(shardErrors.importIntoShard);
   if (shard !== null && isMigrating(shard)) return reply.error(shardErrors.importDuringMigration);
   // The importer chooses the shard of a key by its name.
-  if (keyspace.pins.mask !== 0 && (shard?.remoteShards.size ?? 0) > 0)
+  if (hasPins(keyspace.pins) && (shard?.remoteShards.size ?? 0) > 0)
     return reply.error(crossShardErrors.importIntoPins);
   if (keyspace.following === null && keyspace.databases.some(({ size }) => size > 0))
     return reply.error(errors.importNeedsEmptyCluster);

@@ -4,6 +4,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
+import { listenersCommand } from "../../sharding/entries/subscriber-entries.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import { isPledged } from "../../sharding/state/sharded-cluster.ts";
 import type { Forwarded, LocalCommand } from "../../engine/command.ts";
@@ -19,7 +20,7 @@ import { isKnownLoss, takeoverCommand } from "../../sharding/entries/takeover-en
 import { isOverruled } from "../../sharding/state/takeover.ts";
 import { isAnnouncement } from "../../sharding/state/client-address.ts";
 import { isLevelSetting } from "../../sharding/state/remote-levels.ts";
-import { settingsCommand } from "../server/settings.ts";
+import { settingsCommand, sharedOption } from "../server/settings.ts";
 
 /** `RAFT.RELAY shard [database] command argument …` */
 const relay: LocalCommand = {
@@ -79,13 +80,16 @@ function callIn(words: readonly string[]): {
 
 /** Whether another shard may ask for that. */
 function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
+  if (name === settingsCommand.name && word === "INHERIT")
+    return rest.every((text, at) => at % 2 === 1 || sharedOption(text) !== undefined);
   if (name === settingsCommand.name)
     return (
       word === "SET" && rest.every((text, at) => at % 2 === 1 || isAnnouncement(text) || isLevelSetting(text))
     );
   // A node that is asked to migrate another shard's slot relays `begin` or `cancel` to that shard.
   if (name === migrationEntryCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
-  if (name === takeoverCommand.name || name === messagesCommand.name) return true;
+  if (name === takeoverCommand.name || name === messagesCommand.name || name === listenersCommand.name)
+    return true;
   // What was taken here before the slot went.
   if (name === spreadCommand.name || name === requeueCommand.name) return true;
   if (name === shardedClusterCommand.name) return word === "part" || word === "leave";

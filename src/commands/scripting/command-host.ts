@@ -4,9 +4,10 @@
 import { argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import { logLevels } from "../../base/logger.ts";
 import { featureLevel } from "../../base/version.ts";
+import { errorOfUnexecutedScript, type MissingKey } from "../../engine/slots/missing-keys.ts";
 import type { Budget, ScriptHost } from "../../script/script-engine.ts";
 import type { ValueWriter } from "../../script/value-writer.ts";
-import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { crossShardErrors, scriptNeedsKeyMark } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -21,11 +22,14 @@ import { WorkMeter } from "../../engine/limits/meter.ts";
 import { permissionSteps } from "../costs/permissions.ts";
 import { argumentSteps, plain, replySteps } from "../../engine/limits/work.ts";
 import { effortOf, stepsPerMember, takesEffort } from "./effort.ts";
+import type { KeySampler } from "./key-sampler.ts";
+import { declaredKeysOf } from "./script-keys.ts";
 
 /** A command that costs less is run without a look at the budget: the script stops right after it. */
 const checkedStepsMin = 10_000;
 /** For the estimate of the garbage that a command leaves, by the work that it does on the data. */
 const garbageBytesPerStep = 32 / stepsPerMember;
+const noArguments: readonly string[] = [];
 
 /** What a script may do beyond its own computing. */
 export interface ScriptRights {
@@ -48,11 +52,24 @@ export class CommandHost implements ScriptHost {
   #restricted: User | null = null;
   #dbIndex = 0;
   #hasWritten = false;
+  /** The script's own command. */
+  #args = noArguments;
+  #sampler: KeySampler | null = null;
+  /** The reply of a script that has reached a key which it cannot use here before it changed anything; else null. */
+  unexecutedError: string | null = null;
   /** Commands that every script has been found to be allowed to call, unless its caller or its flags forbid it. */
   readonly #allowed = new WeakSet<FoundCommand>();
 
   /** To be called before each run. */
-  begin(context: DataContext, rights: ScriptRights): void {
+  begin(
+    context: DataContext,
+    rights: ScriptRights,
+    args: readonly string[],
+    sampler: KeySampler | null,
+  ): void {
+    this.#sampler = sampler;
+    this.#args = args;
+    this.unexecutedError = null;
     this.#context = context;
     this.#rights = rights;
     this.#chargesWork = context.keyspace.rules.limitsWork;
@@ -64,7 +81,13 @@ export class CommandHost implements ScriptHost {
   /** To be called after each run, so that nothing is kept of it. */
   end(): void {
     this.#context = null;
+    this.#args = noArguments;
+    this.#sampler = null;
     this.#meter.end();
+  }
+
+  get isAbandoned(): boolean {
+    return this.unexecutedError !== null;
   }
 
   call(args: GivenArguments, reply: ValueWriter, budget: Budget): void {
@@ -72,6 +95,7 @@ export class CommandHost implements ScriptHost {
     this.garbageBytes = 0;
     const context = this.#context;
     if (context === null) return reply.error(errors.scriptCallOutside);
+    if (this.unexecutedError !== null) return reply.error(this.unexecutedError);
     if (argumentsOf(args).length === 0) return reply.error(errors.scriptCallEmpty);
     const found = context.commands.lookupAt(this.#commandLevel, args);
     if (this.#restricted !== null && found.kind === "command") {
@@ -95,13 +119,27 @@ export class CommandHost implements ScriptHost {
       context.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
       return this.#chargePlainly(args, reply);
     }
-    if (found.isWrite) this.#hasWritten = true;
-    if (this.#chargesWork) return this.#executeMetered(command, args, reply, budget);
-    if (takesEffort(found)) {
-      this.steps = effortOf(found, stringsOf(args), context.keyspace.db(this.#dbIndex)) * stepsPerMember;
-      this.garbageBytes = this.steps * garbageBytesPerStep;
+    if (this.#sampler?.called(command, stringsOf(args)) === false) this.#sampler = null;
+    if (this.#chargesWork) this.#executeMetered(command, args, reply, budget);
+    else {
+      if (takesEffort(found)) {
+        this.steps = effortOf(found, stringsOf(args), context.keyspace.db(this.#dbIndex)) * stepsPerMember;
+        this.garbageBytes = this.steps * garbageBytesPerStep;
+      }
+      this.#execute(command, args, reply);
     }
-    this.#execute(command, args, reply);
+    if (found.isWrite) this.#hasWritten = true;
+    // The script cannot catch this.
+    if (this.isAbandoned) this.steps = budget.stepsLeft + 1;
+  }
+
+  /** A script that is all of its command and has changed nothing can end as if it had not been executed. */
+  #abandonAt(missing: MissingKey): void {
+    const { caller, keyspace, mayWait, part } = this.#context!;
+    if (this.#hasWritten || !(mayWait || part?.isOneCommand === true) || !keyspace.rules.restartsScripts)
+      return;
+    if (missing.reason !== "locked" && caller.seesOneServer !== true) return;
+    this.unexecutedError = errorOfUnexecutedScript(keyspace, missing, declaredKeysOf(this.#args));
   }
 
   #executeMetered(command: DataCommand, args: GivenArguments, reply: ValueWriter, budget: Budget): void {
@@ -119,8 +157,10 @@ export class CommandHost implements ScriptHost {
 
   #execute(command: DataCommand, args: GivenArguments, reply: ValueWriter): void {
     const context = this.#context!;
-    if (command.group !== "pubsub" || context.keyspace.rules.countsSubscribers)
-      return context.execute(command, args, this.#dbIndex, reply);
+    if (command.group !== "pubsub" || context.keyspace.rules.countsSubscribers) {
+      const missing = context.execute(command, args, this.#dbIndex, reply);
+      return missing === null ? undefined : this.#abandonAt(missing);
+    }
     // Below that level the count of receivers differs from node to node, and what the script does must not follow from it.
     context.execute(command, args, this.#dbIndex, noReply);
     reply.integer(0);
@@ -153,7 +193,11 @@ export class CommandHost implements ScriptHost {
   errorReply(error: string): string {
     const { keyspace } = this.#context!;
     const isForwardable = keyspace.rules.guardsScriptErrors && (keyspace.shard?.remoteShards.size ?? 0) > 0;
-    return isForwardable && asksForResend(error) ? crossShardErrors.reservedScriptError(error) : error;
+    const asksForKey =
+      keyspace.rules.restartsScripts && keyspace.shard !== null && error.startsWith(scriptNeedsKeyMark);
+    return asksForKey || (isForwardable && asksForResend(error))
+      ? crossShardErrors.reservedScriptError(error)
+      : error;
   }
 
   log(level: number, text: string): void {

@@ -11,11 +11,9 @@ import type { DataContext } from "../../engine/context.ts";
 import { CommandHost } from "./command-host.ts";
 import type { ScriptFlag } from "../../engine/scripts/flags.ts";
 import { engines } from "../../engine/scripts/programs.ts";
+import { KeySampler } from "./key-sampler.ts";
 import { scriptId } from "./script-id.ts";
-
-/** EVAL, EVALSHA, FCALL and their kin: name, script, count of keys, keys, arguments. */
-const keyCountAt = 2;
-export const firstKeyAt = 3;
+import { firstKeyAt, keyCountAt } from "./script-keys.ts";
 
 /** For so long a script that has run into its step limit is refused. Part of feature level 9. */
 export const refusedAfterStopMs = 60_000;
@@ -51,10 +49,15 @@ export function runScript(
   const refusal = flags === null ? null : refusalFor(context, flags, call.isReadOnly);
   if (refusal !== null) return reply.error(refusal);
   if (wasStopped(context, runnable)) return reply.error(scriptErrors.refusedAfterStop);
-  host.begin(context, {
-    isReadOnly: call.isReadOnly || flags?.has("no-writes") === true,
-    allowsOom: flags?.has("allow-oom") === true,
-  });
+  host.begin(
+    context,
+    {
+      isReadOnly: call.isReadOnly || flags?.has("no-writes") === true,
+      allowsOom: flags?.has("allow-oom") === true,
+    },
+    call.args,
+    KeySampler.of(context, program, call.args),
+  );
   const args: ScriptArguments = {
     args: call.args,
     firstKey: firstKeyAt,
@@ -64,6 +67,7 @@ export function runScript(
   };
   const outcome = engines[program.variant].run(program, args, host, reply === noReply ? null : reply);
   host.end();
+  if (host.unexecutedError !== null) return reply.error(host.unexecutedError);
   if (outcome === "overflowed") reply.error(errors.scriptOverflowed);
   if (outcome !== "stopped") return;
   reply.error(stoppedError(args.limits));

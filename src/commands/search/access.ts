@@ -55,8 +55,10 @@ export function searchCommand({ run, ...facts }: SearchCommand): DataCommand {
     run(context, args) {
       const { isForScript, isLogged, keyspace, mayWait, part, reply } = context;
       // With several shards the coordinator runs it. It comes here only from a node that did not know of the other shards yet.
-      if ((keyspace.shard?.remoteShards.size ?? 0) > 0 && part === null && !isForScript)
+      if ((keyspace.shard?.remoteShards.size ?? 0) > 0 && part === null && !isForScript) {
+        if (!keyspace.rules.hasDocuments) return reply.error(searchErrors.shardTooOld);
         return reply.error(mayWait ? searchErrors.shardsChange : searchErrors.inShardedTransaction);
+      }
       const startMs = isForScript && !isLogged ? context.monotonicMs() : null;
       answer(context, args);
       if (startMs !== null) scriptedMs += context.monotonicMs() - startMs;

@@ -13,7 +13,10 @@ import type { LocalContext } from "../../engine/context.ts";
 import { shardsFor } from "./other-shards.ts";
 import { outcomeLater } from "../outcome-later.ts";
 
-/** `RAFT.SETTINGS SET { name text } …` and `RAFT.SETTINGS RESET name …`, the names and texts being those of the option table. */
+/**
+ * `RAFT.SETTINGS SET { name text } …` and `RAFT.SETTINGS RESET name …`, the names and texts being those of the option table.
+ * `INHERIT` is `SET` for a shard without slots, and only of the options that it has not set.
+ */
 export const settingsCommand: DataCommand = {
   name: "raft.settings",
   scope: "data",
@@ -57,11 +60,14 @@ export const settingsCommand: DataCommand = {
   run(context, args) {
     const { reply, keyspace } = context;
     const { settings } = keyspace;
-    const isSet = args[1] === "SET";
+    const isInherited = args[1] === "INHERIT" && keyspace.rules.inheritsOptions;
+    const isSet = args[1] === "SET" || isInherited;
     if ((!isSet && args[1] !== "RESET") || (isSet && args.length % 2 !== 0))
       return reply.error(errors.syntax);
-    if (isSet) for (let at = 2; at < args.length; at += 2) settings.set(args[at] ?? "", args[at + 1] ?? "");
-    else for (const name of args.slice(2)) settings.delete(name);
+    if (isInherited && keyspace.shard?.table.ownsSlots(keyspace.shard.id) !== false) return reply.ok();
+    for (let at = 2; isSet && at < args.length; at += 2)
+      if (!isInherited || !settings.has(args[at]!)) settings.set(args[at]!, args[at + 1]!);
+    if (!isSet) for (const name of args.slice(2)) settings.delete(name);
     context.settingsChanged();
     reply.ok();
   },
@@ -146,6 +152,12 @@ export function sharedOption(name: string): NamedRow | undefined {
 /** The write that tells the cluster `settings`, names and texts in turn. */
 export function settingsArgs(settings: readonly string[]): readonly string[] {
   return [settingsCommand.name, "SET", ...settings];
+}
+
+/** The write that hands the cluster-wide options among `settings` on to a new shard; null if there are none. */
+export function inheritArgs(settings: ReadonlyMap<string, string>): readonly string[] | null {
+  const options = [...settings].filter(([name]) => sharedOption(name) !== undefined);
+  return options.length === 0 ? null : [settingsCommand.name, "INHERIT", ...options.flat()];
 }
 
 function resetArgs({ name }: NamedRow): readonly string[] {

@@ -82,8 +82,15 @@ export function databaseEntry(
 /** By `SlotTable.runs`, which returns one array until the table changes. A transaction can flush very often. */
 const slotFieldsByRuns = new WeakMap<object, readonly string[]>();
 
-/** The field `slots`, if other shards have keys that a flush of this shard leaves. */
-function slotFields({ level, shard }: Keyspace): readonly string[] {
+/** The fields `slots` and `prefixes`, if other shards have keys that a flush of this shard leaves. */
+function slotFields(keyspace: Keyspace): readonly string[] {
+  const { prefixes } = keyspace.pins;
+  const fields = slotRangeFields(keyspace);
+  if (fields.length === 0 || prefixes.length === 0) return fields;
+  return [...fields, "prefixes", JSON.stringify(prefixes.map(({ prefix, slot }) => [prefix, slot]))];
+}
+
+function slotRangeFields({ level, shard }: Keyspace): readonly string[] {
   if (shard === null || !rulesAt(level).completesFeedEntries) return [];
   return slotFieldsByRuns.getOrInsertComputed(shard.table.runs(), () =>
     shard.table.runs().every(({ owner }) => owner === shard.id)

@@ -2,10 +2,12 @@
 // expiry or eviction. It runs the ordinary stream commands, so blocked readers, notifications, effects and slot migrations treat
 // the streams as any others. No limit refuses these commands: a change that was applied is always appended.
 
+import { keySlot } from "../../base/key-slot.ts";
 import { rulesAt } from "../../base/level-rules.ts";
-import { droppedEvent, type Feed, joinedEvent, matchesKey } from "../../keyspace/feeds/feed.ts";
+import { droppedEvent, type Feed, joinedEvent, matchesKey, movedEvent } from "../../keyspace/feeds/feed.ts";
 import type { Feeds } from "../../keyspace/feeds/feeds.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { hasSlot, type SlotRange } from "../../sharding/state/slots.ts";
 import { compareIds, idAfter, idText, type StreamId } from "../../values/stream/stream-id.ts";
 import type { StreamValue } from "../../values/stream/stream-value.ts";
 import type { DataCommand } from "../command.ts";
@@ -15,10 +17,13 @@ import { databaseEntry, effectFields, type FeedEntry, keyEntries, nameChanges } 
 import { releaseHeldEvents } from "./held-events.ts";
 import { KeyResults } from "./key-results.ts";
 import { exceedsShare } from "./memory-share.ts";
-import { settleStream, streamAt } from "./streams.ts";
+import { currentKeyOf, settleStream, streamAt } from "./streams.ts";
 
 /** Longer streams lose a whole node at a time: to trim within a node doubles the time of an append. Changing it needs a feature level. */
 const exactLengthMax = 10_000;
+
+const movedAdvice =
+  "The slot of this stream migrates. Run CHANGEFEED LIST, and read all streams that it names.";
 
 /** Runs a command in database 0 without any check, and drops its reply. */
 export type OwnCommandRunner = (args: readonly string[]) => void;
@@ -76,7 +81,7 @@ export class FeedWriter implements EffectConsumer {
     if (feeds.isGathering) feeds.setForeignAside();
     this.#isAppending = true;
     if (this.#replaced.size > 0) this.#restoreEntries();
-    if (mayChangeSlots) for (const feed of feeds.all) settleStream(this.#keyspace, feed);
+    if (mayChangeSlots) for (const feed of feeds.all) this.#settle(feed);
     if (mayChangeSlots) this.#trimAllToMemoryShare();
     if (feeds.named.length + feeds.emptied.length > 0) {
       const results = this.#keyspace.rules.completesFeedEntries ? this.#results : null;
@@ -121,10 +126,31 @@ export class FeedWriter implements EffectConsumer {
     if (key !== null) this.#appendMark(feed, key, joinedEvent);
   }
 
-  #appendMark(feed: Feed, key: string, event: string): void {
+  /** To be called before these slots are fenced. A shard that gives away its last slots has used its stream until now. */
+  markFenced(slots: readonly SlotRange[]): void {
+    for (const feed of this.#feeds.all)
+      if (feed.cursor.key !== null && hasSlot(slots, keySlot(feed.cursor.key))) this.#markMoved(feed);
+  }
+
+  #settle(feed: Feed): void {
+    if (currentKeyOf(this.#keyspace, feed) !== feed.cursor.key) this.#markMoved(feed);
+    settleStream(this.#keyspace, feed);
+  }
+
+  /** Tells the readers of the feed's stream that it ends, while the stream can still be changed here. */
+  #markMoved(feed: Feed): void {
+    const { rules, shard } = this.#keyspace;
+    const { key } = feed.cursor;
+    if (key === null || !rules.marksMovedFeeds || streamAt(this.#keyspace, key) === undefined) return;
+    if (shard?.standingOf(keySlot(key)) === "served")
+      this.#appendMark(feed, key, movedEvent, "advice", movedAdvice);
+  }
+
+  #appendMark(feed: Feed, key: string, event: string, ...fields: readonly string[]): void {
+    const wasAppending = this.#isAppending;
     this.#isAppending = true;
-    this.#run(["XADD", key, ...this.#numbered(feed, key, ["event", event])]);
-    this.#isAppending = false;
+    this.#run(["XADD", key, ...this.#numbered(feed, key, ["event", event, ...fields])]);
+    this.#isAppending = wasAppending;
   }
 
   /** The home of a cross-shard transaction may replace these keys by its copies, which lack what was appended while they were locked. */

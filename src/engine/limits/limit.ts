@@ -55,7 +55,7 @@ export class TransactionBudget implements Budget {
   ): void {
     const context = this.#context;
     const { work } = command;
-    if (work === undefined || !isLimited(context)) return context.execute(command, args, dbIndex, reply);
+    if (work === undefined || !isLimited(context)) return void context.execute(command, args, dbIndex, reply);
     meter.begin(context, dbIndex, args, this);
     const known = argumentSteps(work, meter.views) + (work.before?.(meter) ?? 0);
     if (known > this.stepsLeft) reply.error(workErrors.tooMuchWork);

@@ -52,8 +52,11 @@ export interface ClusterPort {
   catchUp(done: (hasCaughtUp: boolean) => void): boolean;
   /** Sends these users to the other shards. `done` is told whether all have them. False, without a call, if there is nothing to send. */
   pushUsers(names: readonly string[], done: (isEverywhere: boolean) => void): boolean;
-  /** Calls `done` once the other shards have the messages up to the entry at `index` of that shard; the result is as for `catchUp`. */
-  afterRelay(shardId: string, index: number, done: () => void): boolean;
+  /**
+   * Calls `done` once the other shards have the messages and subscriber counts up to the entry at `index` of that shard, or with null up to
+   * the one that this node has applied last. The result is as for `catchUp`.
+   */
+  afterRelay(shardId: string, index: number | null, done: () => void): boolean;
   /** Options of the cluster are told to all nodes: this one is a member, and all members understand it. See settings.ts. */
   readonly sharesSettings: boolean;
   /** Null while the cluster is the only shard, or below the feature level of cross-shard commands. */

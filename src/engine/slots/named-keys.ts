@@ -1,6 +1,6 @@
 // The keys that commands name, each with its database.
 
-import { isPinned, type Pins } from "../../sharding/state/pins.ts";
+import { isPinned, pinName, pinOfKey, type Pins } from "../../sharding/state/pins.ts";
 import type { Invocation } from "../call-refusal.ts";
 import { keysOf } from "../keys-of.ts";
 import type { CommandTable } from "../table.ts";
@@ -40,4 +40,14 @@ export function routingKeysOf(call: FoundCall, pins: Pins): NamedKey[] {
   const { dbIndex } = call;
   const keys = namedKeysOf(call);
   return keys.length === 0 && isScript(call) && isPinned(pins, dbIndex) ? [{ dbIndex, key: "" }] : keys;
+}
+
+/** As `pinOfKey`, for the pin within which a call is expected to stay when it uses keys that it does not name. */
+export function pinOfCall(pins: Pins, call: FoundCall): string | null {
+  const { command, dbIndex } = call;
+  if (command.usesAllKeys === true && command.usesOneDatabase !== true) return null;
+  if (isPinned(pins, dbIndex)) return pinName(dbIndex);
+  if (pins.prefixes.length === 0 || !isScript(call)) return null;
+  const [first = null, ...others] = namedKeysOf(call).map(({ key }) => pinOfKey(pins, dbIndex, key));
+  return others.every((other) => other === first) ? first : null;
 }

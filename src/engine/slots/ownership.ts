@@ -4,14 +4,13 @@
 import type { Arguments } from "../../base/argument-views.ts";
 import type { ByteString } from "../../base/byte-range.ts";
 import { keySlot } from "../../base/key-slot.ts";
-import { rulesAt } from "../../base/level-rules.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressFor, announcedIn, type ClientLink } from "../../sharding/state/client-address.ts";
 import { isPinned, type Pins, slotOfKey } from "../../sharding/state/pins.ts";
 import { addressParts } from "../../sharding/state/remote-shard.ts";
+import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 import { isReplaced } from "../../sharding/state/takeover.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { Call } from "../call.ts";
@@ -82,6 +81,7 @@ export function usesNamedKeysOnly({
 
 /** False if the names of the call's keys alone decide their slots. */
 function mayUsePins({ command, dbIndex }: SlottedCall, pins: Pins): boolean {
+  if (pins.prefixes.length > 0) return true;
   if (pins.mask === 0) return false;
   return isPinned(pins, dbIndex) || command.internal === true || command.keysInDatabases !== undefined;
 }
@@ -161,6 +161,11 @@ export function needsOneShard(commands: CommandTable, call: ViewedInvocation): b
   );
 }
 
+/** Whether commands have to assume that some keys are on other shards. */
+export function hasOtherShards({ rules, shard }: Keyspace): boolean {
+  return shard !== null && !(rules.liftsShardLimits && isOnlyShard(shard));
+}
+
 /** The state that tells who owns a slot, and where clients reach it. */
 export type SlotOwners = Pick<Keyspace, "pins" | "settings" | "shard">;
 
@@ -217,21 +222,19 @@ export function redirectionTo({ shard, settings }: SlotOwners, slot: number, vie
   return errorFor.moved(slot, view.hidesHost === true ? "" : host, port);
 }
 
-/** The error reply to an inner command that names a key which this shard does not serve; otherwise null. */
-export function refusalOfInnerCall({ level, pins, shard }: Keyspace, call: SlottedCall): string | null {
-  const { command, args } = call;
-  if (mayUsePins(call, pins)) {
-    const foreign = namedKeysOf(call).find(
-      ({ dbIndex, key }) => shard !== null && shard.standingOf(slotOfKey(pins, dbIndex, key)) !== "served",
+/** The first key of an inner command that this shard does not serve; undefined if there is none. */
+export function foreignKeyOf({ pins, shard }: Keyspace, call: SlottedCall): NamedKey | undefined {
+  const { command, args, dbIndex } = call;
+  if (shard === null) return undefined;
+  if (mayUsePins(call, pins))
+    return namedKeysOf(call).find(
+      (named) => shard.standingOf(slotOfKey(pins, named.dbIndex, named.key)) !== "served",
     );
-    return foreign === undefined ? null : crossShardErrors.keyOfOtherShard(foreign.key);
-  }
   for (const at of keysOf(command, args)) {
     const key = args[at] ?? "";
-    if (shard === null || shard.standingOf(keySlot(key)) === "served") continue;
-    return rulesAt(level).spansSlots ? crossShardErrors.keyOfOtherShard(key) : shardErrors.keyOfOtherShard;
+    if (shard.standingOf(keySlot(key)) !== "served") return { dbIndex, key };
   }
-  return null;
+  return undefined;
 }
 
 /** The names of a call's keys, including a transaction's commands and watched keys. */

@@ -7,9 +7,10 @@ import { isPinned, pinnedSlot } from "../../sharding/state/pins.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { Call } from "../call.ts";
 import type { DataContext } from "../context.ts";
-import { isLocked } from "./footprint.ts";
+import { isLocked, lockedKeyOf } from "./footprint.ts";
+import type { MissingKey } from "./missing-keys.ts";
 import type { FoundCall } from "./named-keys.ts";
-import { refusalByShard, refusalOfInnerCall } from "./ownership.ts";
+import { foreignKeyOf, refusalByShard } from "./ownership.ts";
 
 const ownLink = {};
 
@@ -31,19 +32,26 @@ export function lockRefusalOf({ commands, keyspace }: Refuser, call: Call): stri
   return isLocked(keyspace, commands, call) ? crossShardErrors.keysLocked : null;
 }
 
-/** A command in a transaction or script uses keys outside this shard, or outside this part of a cross-shard transaction. */
+/** A command in a transaction or script uses locked keys, keys outside this shard, or keys outside this part of a cross-shard transaction. */
 export function innerRefusalOf(
   context: DataContext,
   { command, args }: Invocation,
   isOfScript: boolean,
-): string | null {
+): MissingKey | string | null {
   const { caller, dbIndex, keyspace, part } = context;
   const asLogged = keyspace.rules.checksLoggedForm ? command.beforeLogging?.(args) : undefined;
   const call = { command, args: asLogged ?? args, dbIndex };
   const refusalOf = part?.refusalOf ?? null;
   if (refusalOf !== null) return refusalOf(call);
   const needsAll = isOfScript && caller.seesOneServer === true;
-  return (needsAll ? refusalOfAllKeys(keyspace, call) : null) ?? refusalOfInnerCall(keyspace, call);
+  const refusal = needsAll ? refusalOfAllKeys(keyspace, call) : null;
+  if (refusal !== null) return refusal;
+  const foreign = foreignKeyOf(keyspace, call);
+  if (foreign !== undefined) return { ...foreign, reason: "other-shard" };
+  // A part with a script has locked its whole shard.
+  const mayMeetLocks = isOfScript && part === null && keyspace.rules.checksLocksInScripts;
+  const locked = mayMeetLocks ? lockedKeyOf(keyspace, call) : null;
+  return locked === null ? null : { dbIndex, key: locked, reason: "locked" };
 }
 
 /**

@@ -30,6 +30,8 @@ export interface Feed extends FeedDefinition {
 export const droppedEvent = "feed-dropped";
 /** The event of the entry that a shard appends when it learns of a feed late. Its earlier changes are missing. */
 export const joinedEvent = "feed-joined";
+/** The event of the entry after which the shard appends to another stream, because the slot of this one migrates. */
+export const movedEvent = "feed-moved";
 /** Stands for repeated events of a key that a very large cross-shard transaction has left out. */
 export const omittedEvent = "events-omitted";
 

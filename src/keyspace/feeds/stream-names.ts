@@ -2,25 +2,13 @@
 // slot: the name with a hash tag, which is the lowest number that hashes to that slot.
 
 import { keySlot } from "../../base/key-slot.ts";
-import { lazily } from "../../base/lazily.ts";
-import { slotCount } from "../../sharding/state/slots.ts";
+import { tagOfSlot } from "../../sharding/state/slot-tags.ts";
 
 const numberTag = /\{\d+\}/;
 
-const tags = lazily((): Int32Array => {
-  const bySlot = new Int32Array(slotCount).fill(-1);
-  for (let tag = 0, left = slotCount; left > 0; tag++) {
-    const slot = keySlot(String(tag));
-    if (bySlot[slot] !== -1) continue;
-    bySlot[slot] = tag;
-    left--;
-  }
-  return bySlot;
-});
-
 /** The key of the feed's stream in `slot`. */
 export function streamKeyIn(name: string, slot: number): string {
-  return withTag(name, String(tags()[slot]));
+  return withTag(name, tagOfSlot(slot));
 }
 
 /** Only the first braces of a key count as its hash tag, so the tag goes before a name that has braces. */
@@ -33,6 +21,11 @@ export function isTaggedStreamKey(name: string, key: string): boolean {
   const tagLength = key.length - name.length;
   if (tagLength < 3 || tagLength > 8 || !(key.startsWith(name) || key.endsWith(name))) return false;
   return key === streamKeyIn(name, keySlot(key));
+}
+
+/** Whether a pinned prefix would put streams of the feed into another slot than their names say. */
+export function capturesStreams(prefix: string, name: string): boolean {
+  return name.startsWith(prefix) || prefix.startsWith(`${name}{`);
 }
 
 /** Whether a feed of this name could take the stream of another feed. */

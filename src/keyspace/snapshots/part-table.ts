@@ -14,6 +14,7 @@ import {
   sharedDefinitionsLevel,
   sharedSettingsLevel,
 } from "../../base/version.ts";
+import { hasPins } from "../../sharding/state/pins.ts";
 import { areSameStreamSettings, defaultStreamSettings } from "../../values/stream/stream-settings.ts";
 import { databaseCount } from "../database-count.ts";
 import { searchKinds } from "../definitions.ts";
@@ -151,7 +152,9 @@ export const stateParts: readonly StatePart[] = [
     level: redis8Level,
     isPresent: ({ subscribers }) => !subscribers.isEmpty,
     write: ({ subscribers }, writer) => subscribers.write(writer),
-    read: (reader, { subscribers }) => subscribers.read(reader),
+    *read(reader, { subscribers }) {
+      yield* subscribers.read(reader);
+    },
   },
   {
     kind: "replication-stream",
@@ -172,7 +175,7 @@ export const stateParts: readonly StatePart[] = [
     kind: "pins",
     level: crossShardLevel,
     // Only other shards need to know that the last pin was removed.
-    isDispensable: ({ pins, editions }) => pins.mask === 0 && editions === null,
+    isDispensable: ({ pins, editions }) => !hasPins(pins) && editions === null,
     isPresent: ({ pins }) => pins.epoch > 0,
     write: writePins,
     read: readPins,
@@ -193,6 +196,14 @@ export const stateParts: readonly StatePart[] = [
     isPresent: ({ shard }) => (shard?.lastMessages.size ?? 0) > 0,
     write: writeLastMessages,
     read: readLastMessages,
+  },
+  {
+    kind: "remote-subscribers",
+    level: guaranteesLevel,
+    isDispensable: () => true,
+    isPresent: ({ remoteSubscribers, shard }) => shard !== null && !remoteSubscribers.isEmpty,
+    write: ({ remoteSubscribers }, writer) => remoteSubscribers.write(writer),
+    read: (reader, { remoteSubscribers }) => remoteSubscribers.read(reader),
   },
   {
     kind: "removed-keys",

@@ -1,4 +1,4 @@
-// The pinned databases in snapshots and digests.
+// The pinned databases and prefixes in snapshots and digests.
 
 import { formatPins, parsePins } from "../../sharding/state/pins.ts";
 import {
@@ -19,6 +19,6 @@ export function* writePins({ pins }: Keyspace, writer: PartWriter): Generator<vo
 export function* readPins(first: PartReader, keyspace: Keyspace): PartSteps<void> {
   const reader = yield* more(first);
   const pins = parsePins(reader.text());
-  if (pins === null) throw reader.damage("invalid pinned databases");
+  if (pins === null) throw reader.damage("invalid pinned databases or prefixes");
   keyspace.pins = pins;
 }

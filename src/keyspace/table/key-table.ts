@@ -2,9 +2,10 @@
 // those of one slot lie together.
 //
 // A slot whose keys do not fit into one segment of the table gets a table of its own, by all 32 bits of the hash of the name: whoever gives
-// all keys the same tag loses nothing by it.
+// all keys the same tag loses nothing by it. So does each pinned prefix.
 
 import type { ByteString } from "../../base/byte-range.ts";
+import { type PinnedPrefix, prefixOf } from "../../sharding/state/pins.ts";
 import { hashOf, hashSeed } from "../../values/collections/string-hash.ts";
 import { nameBits, placingHashOf } from "./key-hash.ts";
 import type { KeyRecords } from "../records/key-records.ts";
@@ -29,11 +30,17 @@ const keysAhead: string[] = new Array<string>(lookAheadMax + 1).fill(noKey);
 const hashesOfKeysAhead = new Int32Array(lookAheadMax);
 let nextAhead = 0;
 
+interface PrefixTable extends PinnedPrefix {
+  readonly table: RowTable;
+}
+
 export class KeyTable {
   readonly #records: KeyRecords;
   readonly #shared: RowTable;
   /** By slot; null while no slot has one. */
   #own: Map<number, RowTable> | null = null;
+  /** Null while no prefix is pinned. */
+  #pinned: readonly PrefixTable[] | null = null;
   #size = 0;
 
   /** `records` know the names of the rows that are added. */
@@ -49,7 +56,7 @@ export class KeyTable {
   /** The row of `key`; 0 when there is none. */
   rowOf(key: ByteString): number {
     const hash = knownHashOf(key);
-    const own = this.#own?.get(hash >>> nameBits);
+    const own = this.#ownTableOf(key, hash);
     return own === undefined ? this.#shared.find(key, hash) : own.find(key, ownHashOf(key));
   }
 
@@ -75,26 +82,25 @@ export class KeyTable {
   add(key: ByteString, row: number): void {
     this.#size++;
     const hash = knownHashOf(key);
-    const slot = hash >>> nameBits;
-    const own = this.#own?.get(slot);
+    const own = this.#ownTableOf(key, hash);
     if (own !== undefined) own.add(ownHashOf(key), row);
-    else if (!this.#shared.add(hash, row)) this.#separate(slot);
+    else if (!this.#shared.add(hash, row)) this.#separate(hash >>> nameBits);
   }
 
   /** Takes out a row that is inside. */
   delete(key: ByteString, row: number): void {
     this.#size--;
     const hash = knownHashOf(key);
-    const own = this.#own?.get(hash >>> nameBits);
+    const own = this.#ownTableOf(key, hash);
     if (own === undefined) return this.#shared.delete(hash, row);
     own.delete(ownHashOf(key), row);
-    if (own.size === 0) this.#own!.delete(hash >>> nameBits);
+    if (own.size === 0 && this.#own?.get(hash >>> nameBits) === own) this.#own.delete(hash >>> nameBits);
   }
 
   /** The row of `key` has another number. */
   renumber(key: ByteString, from: number, to: number): void {
     const hash = knownHashOf(key);
-    const own = this.#own?.get(hash >>> nameBits);
+    const own = this.#ownTableOf(key, hash);
     if (own === undefined) this.#shared.renumber(hash, from, to);
     else own.renumber(ownHashOf(key), from, to);
   }
@@ -105,26 +111,47 @@ export class KeyTable {
    */
   rowsIn(first: number, last = first): Iterable<number> {
     const rows = this.#shared.between(first, last, slotBits);
-    const own = [...(this.#own ?? [])].filter(([slot]) => slot >= first && slot <= last);
+    const own = this.#ownTablesIn(first, last);
     return own.length === 0 ? rows : allOf([rows, ...own.map(([, table]) => table.rows())]);
   }
 
   /** How many rows a slot has. */
   countIn(slot: number): number {
-    const own = this.#own?.get(slot);
-    if (own !== undefined) return own.size;
-    return this.#shared.between(slot, slot, slotBits).length;
+    let count = this.#own?.get(slot)?.size ?? this.#shared.between(slot, slot, slotBits).length;
+    for (const pin of this.#pinned ?? []) if (pin.slot === slot) count += pin.table.size;
+    return count;
   }
 
   /** Adds to `counts` how many rows each slot in `[first, last]` has. Takes time by their number. */
   countEachIn(first: number, last: number, counts: Float64Array): void {
     this.#shared.countBetween(first, last, slotBits, counts);
-    for (const [slot, { size }] of this.#own ?? []) if (slot >= first && slot <= last) counts[slot]! += size;
+    for (const [slot, { size }] of this.#ownTablesIn(first, last)) counts[slot]! += size;
+  }
+
+  /** From now on the keys with these prefixes are in their slots. O(keys) if a prefix is new, else O(keys of those that are gone). */
+  pin(prefixes: readonly PinnedPrefix[]): void {
+    const old = this.#pinned ?? [];
+    const pinned = prefixes.map(({ prefix, slot }) => {
+      const table =
+        old.find((pin) => pin.prefix === prefix)?.table ?? new RowTable(this.#records, ownDepthMax);
+      return { prefix, slot, table };
+    });
+    const added = pinned.filter(({ prefix }) => !old.some((pin) => pin.prefix === prefix));
+    const gone = old.filter(({ prefix }) => !pinned.some((pin) => pin.prefix === prefix));
+    const moved = gone.flatMap(({ table }) => table.rows().toArray());
+    const unpinned = added.length === 0 ? [] : [this.#shared, ...(this.#own?.values() ?? [])];
+    for (const table of unpinned)
+      for (const row of table.rows())
+        if (prefixOf(added, this.#records.nameOf(row)) !== undefined) moved.push(row);
+    for (const row of moved) this.delete(this.#records.nameOf(row), row);
+    this.#pinned = pinned.length === 0 ? null : pinned;
+    for (const row of moved) this.add(this.#records.nameOf(row), row);
   }
 
   /** See `RowTable.discard`. */
   discard(countMax: number): boolean {
     if (this.#shared.discard(countMax)) return true;
+    if (this.#pinned?.some(({ table }) => table.discard(countMax)) === true) return true;
     let left = countMax;
     for (const [slot, own] of this.#own ?? []) {
       if (own.discard(countMax)) return true;
@@ -134,10 +161,22 @@ export class KeyTable {
     return false;
   }
 
+  /** Undefined for a key of the shared table. */
+  #ownTableOf(key: ByteString, hash: number): RowTable | undefined {
+    const pin = this.#pinned === null ? undefined : prefixOf(this.#pinned, key);
+    return pin === undefined ? this.#own?.get(hash >>> nameBits) : pin.table;
+  }
+
+  /** Each with its slot. */
+  #ownTablesIn(first: number, last: number): (readonly [number, RowTable])[] {
+    const pinned = (this.#pinned ?? []).map(({ slot, table }) => [slot, table] as const);
+    return [...(this.#own ?? []), ...pinned].filter(([slot]) => slot >= first && slot <= last);
+  }
+
   /** Gives a slot a table of its own. */
   #separate(slot: number): void {
     const own = new RowTable(this.#records, ownDepthMax);
-    for (const row of [...this.rowsIn(slot)]) {
+    for (const row of this.#shared.between(slot, slot, slotBits)) {
       const key = this.#records.nameOf(row);
       this.#shared.delete(knownHashOf(key), row);
       own.add(ownHashOf(key), row);

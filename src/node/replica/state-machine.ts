@@ -6,8 +6,7 @@ import { assert } from "../../base/assert.ts";
 import type { Call, ReadOptions } from "../../engine/call.ts";
 import { Execution } from "../../engine/execution.ts";
 import { type ExecutionEvents, noEvents } from "../../engine/execution-events.ts";
-import type { Invocation } from "../../engine/call-refusal.ts";
-import { isLocked } from "../../engine/slots/footprint.ts";
+import { awaitsLocks, footprintOf, type FoundCall } from "../../engine/slots/footprint.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { type Unblocking, unblockedAnswers } from "../../commands/waiting/unblock.ts";
 import { isFutureWaiter } from "../../engine/waiting/waiter-ids.ts";
@@ -212,8 +211,10 @@ export class StateMachine {
   }
 
   /** Whether a cross-shard transaction has locked a key that the call may use. */
-  isLocked(call: Invocation): boolean {
-    return isLocked(this.#keyspace, this.#commands, call);
+  isLocked(call: FoundCall): boolean {
+    const transactions = this.#keyspace.shard?.transactions;
+    if (transactions === undefined || transactions.prepared.size === 0) return false;
+    return awaitsLocks(transactions, footprintOf(this.#keyspace, this.#commands, call));
   }
 
   /** Whether `waiterId`, a number that the leader has told, still waits here, or will when this node has come as far. */

@@ -24,7 +24,7 @@ import { Request, type Requester } from "../../node/requests/request.ts";
 import { isNoScript } from "../../sharding/coordination/remote-shard-proxy.ts";
 import { CallReport } from "../../engine/call-report.ts";
 import { slotsOfCall, type SlottedCall } from "../../engine/slots/ownership.ts";
-import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { crossShardErrors, scriptNeedsKeyMark } from "../../resp/cross-shard-errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
@@ -42,6 +42,7 @@ export interface ShardQueuesOptions {
       | "catchUp"
       | "crossShard"
       | "forget"
+      | "holdRefusal"
       | "keyspace"
       | "pins"
       | "remoteShards"
@@ -95,6 +96,8 @@ export class ShardQueues {
   /** The open commands go through the sender. */
   #isOrdered = false;
   #lastQueue: ShardQueue | null = null;
+  /** This node's shard has held back the last command that was tried. */
+  #isHeldHere = false;
   #isAdvancing = false;
   #isScheduled = false;
   #awaitsMessages = false;
@@ -168,7 +171,7 @@ export class ShardQueues {
         place.isReturned = !this.#hasWaitedTooLong(place);
         // What is behind it would wait as long again.
         if (place.isReturned) break;
-        place.answer = notServed;
+        place.answer = this.#timeoutReply;
       }
       this.#returnedCount--;
       if (place.isReturned) break;
@@ -193,6 +196,12 @@ export class ShardQueues {
     this.#sender.unsent = unsent;
     this.#deliver();
     this.#advance();
+  }
+
+  /** For the command that could not be sent last, when it has waited too long. */
+  get #timeoutReply(): Uint8Array {
+    const refusal = this.#isHeldHere ? this.#options.node.holdRefusal() : null;
+    return refusal === null ? notServed : Buffer.from(`-${refusal}\r\n`, "latin1");
   }
 
   #hasWaitedTooLong({ returnedMs }: Place): boolean {
@@ -230,7 +239,7 @@ export class ShardQueues {
     this.#sender.unsent.shift();
     // What is behind it would wait as long again.
     for (const later of this.#sender.unsent) later.returnedMs ||= place.returnedMs;
-    place.answer = notServed;
+    place.answer = this.#timeoutReply;
     this.#deliver();
   }
 
@@ -329,9 +338,14 @@ export class ShardQueues {
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** The call to send after the reply NOSCRIPT; null if the reply is final. */
+  /** The call to send after a script was not found or has needed an undeclared key; null if the reply is final. */
   #insteadOf(place: Place, sent: Request, encoded: Uint8Array): SlottedCall | null {
     const { crossShard, remoteShards } = this.#options.node;
+    if (textOf(encoded).startsWith(scriptNeedsKeyMark, 1) && sent.requester !== this.#queues.get(allShards)) {
+      // Sent again, the command goes to the coordinator.
+      crossShard?.scripts.recordUndeclared(sent.args);
+      return this.#options.isCoordinated(place.call) ? place.call : null;
+    }
     if (!isNoScript(encoded)) return null;
     if (!this.#options.spansShards()) return remoteShards?.insteadOf(place.call, encoded) ?? null;
     if (shaOf(sent.args) === null || sent.requester === this.#queues.get(allShards)) return null;
@@ -387,6 +401,7 @@ export class ShardQueues {
   #send(place: Place): boolean {
     const { node } = this.#options;
     const { remoteShards } = node;
+    this.#isHeldHere = false;
     const { command, args } = place.call;
     const { dbIndex, isWrite, caller } = place.request;
     const coordinator = this.#options.isCoordinated(place.call) ? node.crossShard : null;
@@ -436,6 +451,7 @@ export class ShardQueues {
     if (disposition !== "serve") return disposition === "proxy" && node.submitProxied(sent);
     const obstacle = obstacleTo(node, sent);
     if (obstacle === null) return submit(node, sent);
+    this.#isHeldHere = obstacle === mustWait;
     if (obstacle === mustWait) return false;
     this.answered(sent, Buffer.from(`-${obstacle}\r\n`, "latin1"));
     return true;

@@ -2,12 +2,12 @@
 // commands for MONITOR. The pushes that a command causes are sent after its reply has been written.
 
 import type { Clock } from "../../base/clock.ts";
-import { keySlot } from "../../base/key-slot.ts";
 import type { ClientPort } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { Config } from "../../config/config.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
+import { slotOfName } from "../../sharding/state/pins.ts";
 import { KeyWatch } from "./key-watch.ts";
 import { MessageGaps } from "./message-gaps.ts";
 import { Monitors } from "./monitors.ts";
@@ -70,7 +70,8 @@ export class Messaging {
           return pinnedSlot !== null && !table.isOwn(pinnedSlot);
         };
         return (
-          !table.isOwn(keySlot(key)) || (keyspace.pins.mask !== 0 && keyspace.databases.some(isElsewhere))
+          !table.isOwn(slotOfName(keyspace.pins, key)) ||
+          (keyspace.pins.mask !== 0 && keyspace.databases.some(isElsewhere))
         );
       },
     });

@@ -1,7 +1,7 @@
 // MONITOR: connections that are shown each command which clients of this node send, in Redis' format.
 
 import type { Clock } from "../../base/clock.ts";
-import { quoted } from "../../config/quoting.ts";
+import { quoted } from "../../base/quoting.ts";
 import type { CommandFacts } from "../../engine/command.ts";
 import { type MessageTarget, PushMessage } from "./push-message.ts";
 import { shownArguments } from "./shown-arguments.ts";

@@ -1,10 +1,10 @@
 // A shard channel belongs to a slot, like a key. When the slot has migrated, its messages go to the new shard, so this node's
 // subscribers are unsubscribed and told so.
 
-import { keySlot } from "../../base/key-slot.ts";
 import type { ClientPort } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { SubscriptionsPort } from "../../engine/ports/server-port.ts";
+import { slotOfName } from "../../sharding/state/pins.ts";
 import { type MessageTarget, PushMessage } from "./push-message.ts";
 
 export interface ShardChannelsOptions {
@@ -15,7 +15,7 @@ export interface ShardChannelsOptions {
 
 export class ShardChannels {
   readonly #options: ShardChannelsOptions;
-  /** The slot table's revision at the last poll. */
+  /** The sum of the slot table's revision and the pins' epoch at the last poll. */
   #revision = 0;
 
   constructor(options: ShardChannelsOptions) {
@@ -25,13 +25,14 @@ export class ShardChannels {
   /** To be called between replies; cheap while no slot migrates. */
   poll(): void {
     const { cluster, subscriptions, clients } = this.#options;
-    const shard = cluster.keyspace?.shard ?? null;
-    if (shard === null || shard.table.revision === this.#revision) return;
-    this.#revision = shard.table.revision;
+    if (cluster.keyspace?.shard == null) return;
+    const { pins, shard } = cluster.keyspace;
+    if (shard.table.revision + pins.epoch === this.#revision) return;
+    this.#revision = shard.table.revision + pins.epoch;
     if (subscriptions.count("shard") === 0) return;
     for (const { inbox } of clients()) {
       for (const name of inbox.subscriber.names("shard")) {
-        if (shard.standingOf(keySlot(name)) !== "elsewhere") continue;
+        if (shard.standingOf(slotOfName(pins, name)) !== "elsewhere") continue;
         inbox.subscriber.remove("shard", name);
         inbox.send(endOf(name, inbox.subscriber.count("shard")));
       }

@@ -2,7 +2,7 @@
 // under way at a time, with the counts that differ from the applied state. When that state has changed in another way (a restart, a
 // snapshot, or a leader that took this node for dead), all counts are compared again.
 //
-// A client's SUBSCRIBE or UNSUBSCRIBE is confirmed once it has been reported, so that every later PUBLISH counts right. It is confirmed
+// A client's SUBSCRIBE or UNSUBSCRIBE is confirmed once it has been reported, also to the other shards, so that every later PUBLISH counts right. It is confirmed
 // without that when there is no leader, or after a second: messages are delivered either way.
 
 import type { Clock, Timer } from "../../base/clock.ts";
@@ -14,7 +14,7 @@ import { type SubscriberCounts, subscriptionKinds } from "../../keyspace/subscri
 
 export interface SubscriberReportsOptions {
   readonly clock: Clock;
-  readonly cluster: Pick<ClusterPort, "calls" | "keyspace" | "nodeId" | "stateError">;
+  readonly cluster: Pick<ClusterPort, "afterRelay" | "calls" | "keyspace" | "nodeId" | "stateError">;
   readonly subscriptions: SubscriptionsPort;
 }
 
@@ -109,7 +109,7 @@ export class SubscriberReports {
     cluster.calls.write([subscribersCommand.name, String(cluster.nodeId), ...changes], (error) => {
       if (error !== null) return this.#failed(changes);
       this.#hasFailed = false;
-      this.#release(this.#reported);
+      this.#releaseAfterRelay(this.#reported.splice(0));
       this.#deadline?.cancel();
       this.#deadline =
         this.#waiting.length === 0 ? null : this.#options.clock.after(confirmMsMax, () => this.#giveUp());
@@ -177,6 +177,14 @@ export class SubscriberReports {
     this.#deadline = null;
     this.#release(this.#reported);
     this.#release(this.#waiting);
+  }
+
+  #releaseAfterRelay(waiting: (() => void)[]): void {
+    const { cluster } = this.#options;
+    const release = (): void => this.#release(waiting);
+    const shard = cluster.keyspace?.shard ?? null;
+    const hasOthers = shard !== null && shard.remoteShards.size > 0 && waiting.length > 0;
+    if (!hasOthers || !cluster.afterRelay(shard.id, null, release)) release();
   }
 
   #release(waiting: (() => void)[]): void {

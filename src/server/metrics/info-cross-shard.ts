@@ -1,11 +1,24 @@
-// INFO's section about commands that use several shards.
+// What INFO shows about commands that use several shards.
 
+import type { KeyspaceStatus } from "../../node/status.ts";
 import type { CrossShardStatus } from "../../sharding/coordination/cross-shard/status.ts";
 import type { Field, Section } from "./info-section.ts";
 
 /** The section is left out while the cluster has one shard, for which `status` is null. */
 export function crossShardSection(status: () => CrossShardStatus | null): Section {
   return { name: "crossshard", title: "Crossshard", level: "default", fields: () => fieldsOf(status()) };
+}
+
+/** One field for each prefix that should be pinned. A byte that could be taken for a separator is written as `%` and two digits. */
+export function prefixFields(prefixes: KeyspaceStatus["prefixes"]): readonly Field[] {
+  return prefixes.map(({ prefix, undeclared, travelled, agoMs }, at) => {
+    const text = prefix.replace(
+      /[^\w:./-]/g,
+      (char) => `%${char.charCodeAt(0).toString(16).padStart(2, "0")}`,
+    );
+    const counts = `undeclared=${undeclared},travelled=${travelled},seconds_ago=${Math.floor(agoMs / 1000)}`;
+    return [`cluster_unpinned_prefix${at}`, `prefix=${text},${counts}`];
+  });
 }
 
 function fieldsOf(status: CrossShardStatus | null): readonly Field[] | null {

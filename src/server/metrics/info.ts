@@ -12,7 +12,7 @@ import { emptyKeyspaceBytes } from "../../keyspace/memory-limit.ts";
 import { platform } from "../../platform/platform.ts";
 import { archiveSection } from "./info-archive.ts";
 import { moduleSections } from "./info-modules.ts";
-import { crossShardSection } from "./info-cross-shard.ts";
+import { crossShardSection, prefixFields } from "./info-cross-shard.ts";
 import { raftSections } from "./info-raft.ts";
 import { replicationFields, type StreamFigures } from "./info-replication.ts";
 import { type Field, renderSections, type Section, selectSections } from "./info-section.ts";
@@ -123,6 +123,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
     section("Cluster", "default", () => [
       ["cluster_enabled", Number(figures().isClusterEnabled)],
       ...oneShardCalls(statistics),
+      ...(raft().loading === null ? prefixFields(keys().prefixes) : []),
     ]),
     archiveSection(sources.config, () => raft().archive),
     crossShardSection(() => raft().crossShard ?? null),

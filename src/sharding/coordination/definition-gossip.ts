@@ -1,6 +1,8 @@
 // While this node leads, sends changed users and function libraries to the other shards until they have them. A shard that has received a
-// change passes it on too, so all shards converge even if the shard where the change was made is gone.
+// change passes it on too, so all shards converge even if the shard where the change was made is gone. A shard without slots also
+// gets the cluster-wide options, once.
 
+import { inheritArgs } from "../../commands/server/settings.ts";
 import { changesAfter, defineCommand } from "../entries/definition-entries.ts";
 import { isSearchKind } from "../../keyspace/definitions.ts";
 import { errors } from "../../resp/errors.ts";
@@ -20,6 +22,8 @@ export interface DefinitionGossipOptions extends Pick<ShardEnvironment, "clock" 
 interface SyncState {
   /** The shard has all changes up to this revision of this node. */
   revision: number;
+  /** The shard has got the options, or needs none from this one. */
+  hasOptions: boolean;
   isBusy: boolean;
   /** At the last attempt, the shard's build did not support shared definitions. */
   isOlder: boolean;
@@ -55,17 +59,20 @@ export class DefinitionGossip {
     if (editions === null) return this.#begin();
     for (const id of shard.remoteShards.keys()) {
       const sync = this.#syncStateOf(id);
-      if (sync.revision !== editions.revision && !sync.isBusy) this.#send(id, sync);
+      const options = sync.isBusy ? null : this.#optionsFor(id, sync);
+      if (options !== null) this.#sendOptions(id, sync, options);
+      else if (sync.revision !== editions.revision && !sync.isBusy) this.#send(id, sync);
     }
   }
 
-  /** Whether a shard that is to get its first slots knows the users and functions for them. */
+  /** Whether a shard that is to get its first slots knows the users, functions and options for them. */
   isInformed(id: ShardId): boolean {
     const { member } = this.#options;
     const { editions } = member.replica.stateMachine.keyspace;
     if (!member.rules.sharesDefinitions) return true;
     const sync = this.#syncs.get(id);
-    return sync !== undefined && (sync.isOlder || sync.revision === editions?.revision);
+    if (sync === undefined || this.#optionsFor(id, sync) !== null) return false;
+    return sync.isOlder || sync.revision === editions?.revision;
   }
 
   /** Whether a change of an index or alias has yet to reach a shard that can take it. */
@@ -89,7 +96,7 @@ export class DefinitionGossip {
     let sync = this.#syncs.get(id);
     if (sync === undefined) {
       const behindMs = this.#options.clock.monotonicMs();
-      sync = { revision: 0, isBusy: false, isOlder: false, behindMs, hasWarned: false };
+      sync = { revision: 0, hasOptions: false, isBusy: false, isOlder: false, behindMs, hasWarned: false };
       this.#syncs.set(id, sync);
     }
     return sync;
@@ -103,6 +110,29 @@ export class DefinitionGossip {
     askAs(ownClientOf(member), commands, { args: [defineCommand.name, "begin"], dbIndex: 0 }, () => {
       clock.after(retryMs, () => (this.#isBeginning = false));
       clock.endOfTurn(() => this.poll());
+    });
+  }
+
+  /** The write that gives the shard the options which it still needs; null if there is none. */
+  #optionsFor(id: ShardId, sync: SyncState): readonly string[] | null {
+    const { rules, settings, shard } = this.#options.member.replica.stateMachine.keyspace;
+    if (sync.hasOptions || shard === null || !rules.inheritsOptions) return null;
+    sync.hasOptions = shard.table.ownsSlots(id);
+    return sync.hasOptions || !shard.table.ownsSlots(shard.id) ? null : inheritArgs(settings);
+  }
+
+  #sendOptions(id: ShardId, sync: SyncState, args: readonly string[]): void {
+    const { calls, clock, synced } = this.#options;
+    sync.isBusy = true;
+    // A shard of an older build cannot take them.
+    const refused = (text: string): void => void (sync.hasOptions ||= text === errors.syntax);
+    calls.relay({ shardId: id, args, refused }, (answer) => {
+      sync.hasOptions ||= answer !== null;
+      clock.after(sync.hasOptions ? 0 : retryMs, () => {
+        sync.isBusy = false;
+        this.poll();
+        synced();
+      });
     });
   }
 

@@ -2,6 +2,7 @@
 // is fenced, so that no command is in progress at that moment.
 
 import { assert } from "../../base/assert.ts";
+import { quoteArgument, quoted } from "../../base/quoting.ts";
 import { slotsOfCall } from "../../engine/slots/ownership.ts";
 import type { OutgoingMigration } from "../state/migration.ts";
 import type { Shard } from "../state/shard.ts";
@@ -22,7 +23,7 @@ export interface OutgoingMigrationsOptions extends Pick<
 > {
   readonly calls: ShardCalls;
   readonly member: LeadingMember & Pick<ShardMember, "raft" | "replica">;
-  /** A shard has what it needs for its first slots: users and functions. */
+  /** A shard has what it needs for its first slots: users, functions and options. */
   readonly isInformed: (id: ShardId) => boolean;
   readonly lacksIndexChange: (id: ShardId) => boolean;
   /** Held commands may continue. */
@@ -41,6 +42,8 @@ export class OutgoingMigrations {
   readonly #options: OutgoingMigrationsOptions;
   readonly #drivers = new Map<string, MigrationDriver>();
   readonly #pool = new ConnectionPool();
+  /** Since the last time without a migration. */
+  #hasWarned = false;
   /** Migrations whose slots are about to be fenced. */
   readonly #fencing = new Set<string>();
   /** Migrations whose slots' commands are held. */
@@ -86,6 +89,8 @@ export class OutgoingMigrations {
     const { outgoingMigrations } = shard;
     for (const id of this.#drivers.keys()) if (!outgoingMigrations.has(id)) this.#drop(id);
     if (outgoingMigrations.size === 0) this.#pool.close();
+    else if (!this.#hasWarned && shard.servesAllSlots) this.#warnOfPrefixes();
+    this.#hasWarned = outgoingMigrations.size > 0;
     let copying = 0;
     for (const { id, stage, target } of outgoingMigrations.values()) {
       // The takeover decides about these slots.
@@ -100,8 +105,19 @@ export class OutgoingMigrations {
     }
   }
 
+  /** The cluster's only shard with slots is about to give some away. */
+  #warnOfPrefixes(): void {
+    const { logger, member } = this.#options;
+    const { counters, pins } = member.replica.stateMachine.keyspace;
+    for (const { prefix } of counters.prefixes.unpinned(pins))
+      logger.warning(
+        `Slots are leaving this shard, and scripts use keys of several slots with the prefix ${quoted(prefix)}. ` +
+          `They may fail or become slow. To keep these keys on one shard: CLUSTER PINPREFIX ${quoteArgument(prefix)}`,
+      );
+  }
+
   #waitsForDefinitions({ table }: Shard, target: ShardId): boolean {
-    if (table.runs().some(({ owner }) => owner === target) || this.#options.isInformed(target)) return false;
+    if (table.ownsSlots(target) || this.#options.isInformed(target)) return false;
     this.#isWaiting = true;
     return true;
   }
@@ -182,8 +198,7 @@ export class OutgoingMigrations {
       changesMax,
       // A shard that owns slots has taken part in each change itself.
       lacksDefinitions: ({ target }) =>
-        this.#options.lacksIndexChange(target) &&
-        !this.#shard!.table.runs().some(({ owner }) => owner === target),
+        this.#options.lacksIndexChange(target) && !this.#shard!.table.ownsSlots(target),
       limits: this.#options.migrationLimits ?? defaultMigrationLimits,
       write: (args, done) => {
         logger.verbose(`Slots: ${args.slice(1, 3).join(" ")}`);

@@ -35,6 +35,7 @@ import { ShardGossiper } from "./shard-gossip.ts";
 import { newShardCalls, type ShardCalls } from "./shard-calls.ts";
 import { ForwardedCalls } from "./forwarded-calls.ts";
 import { pushUsers } from "./definition-push.ts";
+import { SubscriberGossip } from "./subscriber-gossip.ts";
 
 export interface ShardingOptions extends ShardEnvironment {
   /** Held commands may continue. */
@@ -70,6 +71,7 @@ export class Sharding {
   readonly #abandoned: AbandonedMigrations;
   readonly #gossip: ShardGossiper;
   readonly #messages: ShardMessages;
+  readonly #subscribers: SubscriberGossip;
   readonly #siblings: SiblingShards;
   /** Until then, on the monotonic clock, PREPAREs are refused for a backup. */
   #quietUntilMs = 0;
@@ -114,7 +116,7 @@ export class Sharding {
     };
     this.locks = new LockQueue({
       ...options,
-      transactions: () => member.replica.stateMachine.keyspace.shard?.transactions ?? null,
+      keyspace: () => member.replica.stateMachine.keyspace,
       offerHeld,
     });
     this.definitions = new DefinitionGossip({ ...shared, synced: () => this.#migrations.poll() });
@@ -127,6 +129,7 @@ export class Sharding {
     this.lostShards = new LostShardWatch(shared);
     this.#gossip = new ShardGossiper(shared);
     this.#messages = new ShardMessages({ ...shared, offerHeld });
+    this.#subscribers = new SubscriberGossip({ ...shared, offerHeld });
     this.#siblings = new SiblingShards({ ...shared, siblings: options.siblings ?? null });
   }
 
@@ -145,6 +148,7 @@ export class Sharding {
     this.#siblings.stop();
     this.#forwarded.stop();
     this.#messages.stop();
+    this.#subscribers.stop();
     this.all.closeConnections();
     this.proxy.stop();
   }
@@ -159,6 +163,7 @@ export class Sharding {
     this.proxy.poll();
     this.locks.poll();
     this.#messages.poll();
+    this.#subscribers.poll();
     this.#resolver.poll();
   }
 
@@ -194,6 +199,7 @@ export class Sharding {
   holds(request: Request): boolean {
     const { commands } = this.#options;
     if (this.#options.member.indexing.holds(request) || this.#messages.holds(request)) return true;
+    if (this.#subscribers.holds(request)) return true;
     const isPrepare = request.command === prepareCommand;
     if (request.command === quiesceCommand)
       this.#quietUntilMs = this.#options.clock.monotonicMs() + pauseMsOf(request.args);
@@ -222,6 +228,7 @@ export class Sharding {
       this.#options.member.replica.passTime(parseSafeInteger(args[1] ?? "") ?? 0);
     if (command === prepareCommand && this.#options.clock.monotonicMs() < this.#quietUntilMs)
       return crossShardErrors.backupBegins;
+    if (command === prepareCommand && this.locks.refuses(request)) return crossShardErrors.keysLocked;
     const heldSlot = command === prepareCommand ? this.#migrations.heldSlotOf(request) : undefined;
     return heldSlot === undefined ? this.refusalOf(request) : shardErrors.slotMigrating(heldSlot);
   }

@@ -1,9 +1,9 @@
 // The arguments of ACCEPT after the id of its slot migration. Later feature levels have extended the digest, so that a target which
 // does not know an extension finds the digest wrong, and refuses the slots:
 //
-//   count   ["feeds:"] digest ["/" pins]   clock   [feed definitions, held events]
+//   count   ["feeds:"] ["prefixes:"] digest ["/" pins]   clock   [feed definitions, held events]
 //
-// Pins come with level 12, feeds with level 13.
+// Pins come with level 12, feeds with level 13, pinned prefixes with level 15.
 
 import { rulesAt } from "../../base/level-rules.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
@@ -25,11 +25,13 @@ export interface Accept {
 }
 
 const feedsMark = "feeds:";
+const prefixesMark = "prefixes:";
 const pinsMark = "/";
 
 /** The inverse of `decodeAccept`. */
 export function encodeAccept({ pieceCount, digest, clockMs, pins, feeds }: Accept): readonly string[] {
-  const withPins = pins.epoch === 0 ? digest : digest + pinsMark + formatPins(pins);
+  const marked = pins.prefixes.length === 0 ? digest : prefixesMark + digest;
+  const withPins = pins.epoch === 0 ? marked : marked + pinsMark + formatPins(pins);
   if (feeds === null) return [String(pieceCount), withPins, String(clockMs)];
   const { texts } = new TextWriter().textList(feeds.definitions).keyEvents(feeds.heldEvents);
   return [String(pieceCount), feedsMark + withPins, String(clockMs), ...texts];
@@ -49,7 +51,10 @@ export function decodeAccept(words: readonly string[], level: number): Accept | 
   const reader = hasFeeds && feedWords.length > 0 ? new TextReader(feedWords) : null;
   return {
     pieceCount: parseSafeInteger(countText) ?? -1,
-    digest,
+    digest:
+      rulesAt(level).pinsPrefixes && digest.startsWith(prefixesMark)
+        ? digest.slice(prefixesMark.length)
+        : digest,
     clockMs,
     pins: parsePins(pinsText) ?? noPins,
     feeds: reader === null ? null : { definitions: reader.textList(), heldEvents: reader.keyEvents() },

@@ -66,7 +66,8 @@ export const defineCommand: DataCommand = {
       const mayBePrepared = (each: GossipedDefinition): boolean =>
         (isSearchKind(each.kind) || (keyspace.rules.locksDefinitions && each.kind !== "feed")) &&
         editions.isNewer(each.kind, each.name, each);
-      if (keyspace.shard.transactions.locks.isWhole && told.some(mayBePrepared))
+      const hasNewPins = keyspace.rules.pinsPrefixes && pins.epoch > keyspace.pins.epoch;
+      if (keyspace.shard.transactions.locks.isWhole && (hasNewPins || told.some(mayBePrepared)))
         return reply.error(crossShardErrors.keysLocked);
       const revision = keyspace.definitions.revision("library");
       for (const definition of told) {

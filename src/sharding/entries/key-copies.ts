@@ -10,6 +10,7 @@
 // source's keys, each in its last version.
 
 import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
+import type { NamedKey } from "../../engine/slots/text-lists.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { keyLoader } from "../../keyspace/snapshots/snapshot-loader.ts";
 import { chunksOfKeys, type KeySource } from "../../keyspace/snapshots/snapshot-writer.ts";
@@ -248,10 +249,11 @@ export class ArrivedKeys {
   }
 
   /** Stores the keys in `keyspace`, which has none of their names. Keys that have expired by its clock are dropped. */
-  moveTo(keyspace: Keyspace): void {
+  moveTo(keyspace: Keyspace, isWanted?: (key: NamedKey) => boolean): void {
     for (const [dbIndex, copies] of this.#databases.entries()) {
       const database = keyspace.db(dbIndex);
-      for (const { stored } of copies.values()) storeKey(database, stored);
+      for (const { stored } of copies.values())
+        if (isWanted?.({ dbIndex, key: stored.key }) !== false) storeKey(database, stored);
     }
   }
 

@@ -84,8 +84,9 @@ const sourceEntries: Readonly<Record<SourceWord, SourceEntry>> = {
     return true;
   },
   fence(context, shard, id) {
+    const { slots = [], stage } = shard.outgoingMigrations.get(id) ?? {};
+    if (stage === "copying" && !shard.hasLocksIn(slots)) context.feedWriter.markFenced(slots);
     if (!shard.fence(id)) return false;
-    const slots = shard.outgoingMigrations.get(id)?.slots ?? [];
     // Clients blocked on keys of these slots retry their commands, and are then redirected to the new owner.
     for (const waiter of context.keyspace.waiters.all())
       if (

@@ -7,6 +7,7 @@ import type { Command, DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { readFacts } from "./cross-shard/parts.ts";
 import { shardEntryFacts } from "./facts.ts";
+import { listenersCommand } from "./subscriber-entries.ts";
 
 /** `RAFT.SPREAD channel message …`, while some shard is below feature level 15. */
 export const spreadCommand: DataCommand = {
@@ -66,7 +67,7 @@ export const messagesCommand: DataCommand = {
   },
 };
 
-/** `RAFT.RELAYED index`. The leader holds it until the other shards have the messages up to that entry (shard-messages.ts). */
+/** `RAFT.RELAYED index`. The leader holds it until the other shards have the messages and the subscriber counts up to that entry. */
 export const relayedCommand: DataCommand = {
   ...readFacts,
   name: "raft.relayed",
@@ -83,4 +84,9 @@ function deliver(context: DataContext, channel: string, message: string): void {
   context.effects.add(context.dbIndex, ["PUBLISH", channel, message]);
 }
 
-export const spreadingCommands: readonly Command[] = [spreadCommand, messagesCommand, relayedCommand];
+export const spreadingCommands: readonly Command[] = [
+  spreadCommand,
+  messagesCommand,
+  relayedCommand,
+  listenersCommand,
+];

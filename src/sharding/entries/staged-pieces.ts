@@ -125,8 +125,9 @@ function replayChange(
   if (found?.kind !== "command" || found.command.scope !== "data" || !isReplayable(found.command)) return;
   const { command } = found;
   if (random.length === 4) execution.random.state = random as readonly number[] as RandomState;
-  execution.within({ atMs, caller: nobody, refusalOf: null, hasPatternKeys: false }, () =>
-    execution.execute(command, args, databaseCount + dbIndex, noReply),
+  execution.within(
+    { atMs, caller: nobody, refusalOf: null, isOneCommand: false, hasPatternKeys: false },
+    () => execution.execute(command, args, databaseCount + dbIndex, noReply),
   );
 }
 

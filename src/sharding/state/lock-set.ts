@@ -10,6 +10,7 @@ export interface Footprint {
 /** The union of some footprints. Every operation is O(keys of the footprint). */
 export class LockSet {
   readonly #counts = new Map<string, number>();
+  #keyLockCount = 0;
   #wholeCount = 0;
 
   get isEmpty(): boolean {
@@ -32,14 +33,22 @@ export class LockSet {
     return isWhole ? !this.isEmpty : keys.some((key) => this.has(key));
   }
 
+  /** As `overlaps`, without the locks of `except`, which are some of these. Whole locks do not count. */
+  overlapsExcept(except: LockSet, { keys, isWhole }: Footprint): boolean {
+    if (isWhole) return this.#keyLockCount > except.#keyLockCount;
+    return keys.some((key) => (this.#counts.get(key) ?? 0) > (except.#counts.get(key) ?? 0));
+  }
+
   add({ keys, isWhole }: Footprint): void {
     if (isWhole) this.#wholeCount++;
+    this.#keyLockCount += keys.length;
     for (const key of keys) this.#counts.set(key, (this.#counts.get(key) ?? 0) + 1);
   }
 
   /** Undoes `add`. */
   delete({ keys, isWhole }: Footprint): void {
     if (isWhole) this.#wholeCount--;
+    this.#keyLockCount -= keys.length;
     for (const key of keys) {
       const count = this.#counts.get(key) ?? 0;
       if (count > 1) this.#counts.set(key, count - 1);

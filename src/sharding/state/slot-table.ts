@@ -74,6 +74,11 @@ export class SlotTable {
     this.revision++;
   }
 
+  /** Whether that shard owns any slot. */
+  ownsSlots(id: ShardId): boolean {
+    return this.runs().some(({ owner }) => owner === id);
+  }
+
   /** The whole table as the fewest possible runs. */
   runs(): readonly SlotRun[] {
     if (this.#runsRevision !== this.revision) this.#runs = [...this.#findRuns()];

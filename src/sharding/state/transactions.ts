@@ -36,7 +36,12 @@ export class Transactions {
   preparedCount = 0;
   /** The locks of all prepared parts. */
   readonly locks = new LockSet();
-  /** Rises whenever locks are taken or released. Not replicated. */
+  /** Those of `locks` that this node has seen for longer than `election-timeout`. Not replicated. */
+  readonly oldLocks = new LockSet();
+  readonly #oldIds = new Set<string>();
+  /** The prepared parts that were renewed since this node last asked. Not replicated. */
+  readonly #renewedIds = new Set<string>();
+  /** Rises whenever locks are taken, released or found old. Not replicated. */
   revision = 0;
   /** The replies of ended parts, for a coordinator that asks again. Not replicated. */
   readonly #replies = new Map<string, readonly string[]>();
@@ -63,8 +68,29 @@ export class Transactions {
     if (part === undefined) return undefined;
     this.prepared.delete(id);
     this.locks.delete(part);
+    if (this.#oldIds.delete(id)) this.oldLocks.delete(part);
+    this.#renewedIds.delete(id);
     this.revision++;
     return part;
+  }
+
+  /** Adds the locks of a prepared part to `oldLocks`. */
+  markOld(id: string): void {
+    const part = this.prepared.get(id);
+    if (part === undefined || this.#oldIds.has(id)) return;
+    this.#oldIds.add(id);
+    this.oldLocks.add(part);
+    this.revision++;
+  }
+
+  /** The coordinator of the transaction is alive. */
+  renew(id: string): void {
+    if (this.prepared.has(id)) this.#renewedIds.add(id);
+  }
+
+  /** Whether the part was renewed since the last call. */
+  takeRenewal(id: string): boolean {
+    return this.#renewedIds.delete(id);
   }
 
   /** Forgets some of the ended ids that are too old to be prepared. */

@@ -125,7 +125,7 @@ test("mergedData() takes the newest version of each user, and no setting of a re
 test("mergedData() keeps the pinned databases, and no locks", () => {
   const shards = [half("a", 0), half("b", 8192)];
   for (const keyspace of shards) {
-    keyspace.pins = { epoch: 1, mask: 1 << 3 };
+    keyspace.pins = { epoch: 1, mask: 1 << 3, prefixes: [] };
     keyspace.shard!.transactions.prepare("1-id", { home: "a", keys: ["k"], isWhole: false, texts: [] });
   }
   const { pins, shard } = mergedData(shards.map(fileOf), progress).keyspace;

@@ -213,3 +213,51 @@ long(scenario)(
     });
   },
 );
+
+for (const isPinnedFirst of [true, false])
+  long(scenario)(
+    `keys of a prefix that is pinned ${isPinnedFirst ? "before" : "after"} a backup are restored`,
+    90,
+    async (place) => {
+      const shards = await StandaloneShards.form(place, [1, 1]);
+      const [survivor, lost] = shards.nodes;
+      const names = Array.from({ length: 20 }, (_, at) => shards.keyOn(at % 2, `q:${at}`));
+      await survivor.ask("MSET", ...names.flatMap((name) => [name, name]));
+      await survivor.ask("SET", shards.keyOn(1, "q:large"), "x".repeat(10_000));
+      const pin = () =>
+        until("the pin", async () => (await survivor.ask("CLUSTER", "PINPREFIX", "q:")) === "OK");
+      if (isPinnedFirst) await pin();
+      expect(await runVlot(place, ["backup", survivor.address, "backup"])).toMatchObject({ status: 0 });
+      await pin();
+      const pins = await survivor.ask("CLUSTER", "PINNEDPREFIXES");
+      expect(await lost.ask("CLUSTER", "COUNTKEYSINSLOT", String(pins[0][1]))).toBe(21);
+      await lost.kill();
+      const [successor, alone] = freePorts(2).map(
+        (port) =>
+          new VlotProcess(place, { name: `new-${port}`, port, flags: ["--follower-mode", "standalone"] }),
+      );
+      for (const [node, flags] of [
+        [successor, ["--rejoin", survivor.address, "--yes"]],
+        [alone, []],
+      ]) {
+        const args = [
+          "restore",
+          "backup",
+          "--dir",
+          node.directory,
+          "--bind",
+          "127.0.0.1",
+          "--port",
+          String(node.port),
+          ...flags,
+        ];
+        expect(await runVlot(place, args)).toMatchObject({ status: 0, errors: "" });
+        await node.start();
+        await until("the keys", async () => String(await node.ask("MGET", ...names)) === String(names));
+        expect(await node.ask("DBSIZE")).toBe(21);
+        expect(await node.ask("CLUSTER", "PINNEDPREFIXES")).toEqual(
+          node === successor || isPinnedFirst ? pins : [],
+        );
+      }
+    },
+  );

@@ -57,12 +57,12 @@ async function scriptsUseDeclaredKeys({ shards, client }) {
     "#!lua name=bank\nredis.register_function('pay', function(keys) redis.call('DECR', keys[1]) return redis.call('INCR', keys[2]) end)";
   expect(await client.ask("FUNCTION", "LOAD", library)).toBe("bank");
   expect(await client.ask("FCALL", "pay", "2", a, c)).toBe(1);
-  expect(await client.ask("EVAL", `return redis.call('GET', '${b}')`, "2", a, c)).toContain(
-    `'${b}' is not declared`,
-  );
-  expect(await client.ask("EVAL", `return redis.call('GET', '${b}')`, "1", a)).toContain(
-    `'${b}' is on another shard`,
-  );
+  const read = `return redis.call('GET', '${b}')`;
+  const readLate = `redis.call('SET', KEYS[1], -1) ${read}`;
+  expect(await client.ask("EVAL", read, "2", a, c)).toBeNull();
+  expect(await client.ask("EVAL", read, "1", a)).toBeNull();
+  expect(await client.ask("EVAL", readLate, "2", a, c)).toContain(`'${b}' is not declared`);
+  expect(await client.ask("EVAL", readLate, "1", a)).toContain(`'${b}' is on another shard`);
   expect(await client.ask("MGET", a, b, c)).toEqual(["-1", null, "1"]);
 }
 
@@ -80,9 +80,11 @@ async function mergeWithoutSourceFindsItsShard({ shards, client }) {
   const keys = keysOf(shards, "merged");
   for (const key of keys) expect(await client.ask("PFMERGE", key)).toBe("OK");
   expect(await client.ask("EXISTS", ...keys)).toBe(3);
-  expect(await client.ask("EVAL", `redis.call('PFMERGE', '${keys[1]}')`, "1", keys[0])).toContain(
-    "non local key",
-  );
+  const merge = `return redis.call('PFMERGE', '${keys[1]}')`;
+  expect(await client.ask("EVAL", merge, "1", keys[0])).toBe("OK");
+  expect(await client.ask("EXISTS", ...keys)).toBe(3);
+  const afterWrite = `redis.call('PFADD', KEYS[1], 'x') ${merge}`;
+  expect(await client.ask("EVAL", afterWrite, "1", keys[0])).toContain("non local key");
 }
 
 async function limitsRefuseBeforeAnyChange({ shards, client }) {

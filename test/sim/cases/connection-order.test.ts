@@ -309,7 +309,7 @@ test("the next leader relays what a dead one has not, and nothing twice", () => 
   publisher.send("PUBLISH news 2");
   world.whole.run(50);
   leader.kill();
-  expect(publisher.ask("PUBLISH news 3")).toEqual(["0", "0"]);
+  expect(publisher.ask("PUBLISH news 3")).toEqual(["1", "1"]);
   world.whole.network.heal();
   world.whole.run(100);
   expect(textsOf(subscriber)).toEqual(["1", "2", "3"]);

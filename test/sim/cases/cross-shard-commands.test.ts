@@ -26,16 +26,16 @@ test("keys of several slots on one shard take one log entry", () => {
   expect(lastIndex() - before).toBe(1);
 });
 
-test("where values travel, commands on all keys and keys of other databases are refused", () => {
+test("where values travel, commands on all keys are refused, and after a write also undeclared keys", () => {
   const talk = shared().connect("an1", "SET {a}k v");
   const script = (body) => talk.ask(`EVAL "${body}" 2 {a}k {b}k`)[0];
   expect(talk.ask("MULTI", "RENAME {a}k {b}k", "DBSIZE", "EXEC").at(-1)).toBe(
     `-${crossShardErrors.needsAllKeys}`,
   );
   expect(script("return redis.call('DBSIZE')")).toMatch(/^-ERR .* all keys/);
-  expect(script("redis.call('SELECT', 1) return redis.call('MGET', unpack(KEYS))")).toContain(
-    "is not declared",
-  );
+  const readElsewhere = "redis.call('SELECT', 1) return redis.call('MGET', unpack(KEYS))";
+  expect(script(readElsewhere)).toBe("[(nil), (nil)]");
+  expect(script(`redis.call('SET', KEYS[1], 'v') ${readElsewhere}`)).toContain("is not declared");
   expect(talk.ask("MGET {a}k {b}k")).toEqual(["[v, (nil)]"]);
 });
 

@@ -1,10 +1,13 @@
 // What clients and operators see of a cross-shard transaction that does not end by itself, and of shards that are down.
 
+import { evaluationCommands } from "../../../src/commands/scripting/evaluation.ts";
+import { lockedNamesOf } from "../../../src/engine/slots/footprint.ts";
 import { expect, test } from "bun:test";
 import { crossShardErrors } from "../../../src/resp/cross-shard-errors.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
 
 const settings = { "election-timeout": "300", "leader-wait-timeout": "1000" };
+const [evalCommand] = evaluationCommands;
 const codes = (replies) => replies.map((reply) => reply.split(" ")[0]);
 const fieldOf = (talk, name) =>
   new RegExp(`cross_shard_${name}:(.*)\r`).exec(talk.ask("INFO crossshard")[0])[1];
@@ -44,7 +47,7 @@ test("when the coordinator dies, commands wait until the shards have ended its t
   expect(Number(fieldOf(reader, "lock_wait_usec"))).toBeWithin(200_000, 600_000);
 });
 
-test("while the home is down, the keys and all scripts stay locked, also after a restart from a snapshot", () => {
+test("while the home is down, the keys stay locked, also after a restart from a snapshot", () => {
   const { world, home, participant, coordinator } = lockedWorld();
   for (const { machine } of [coordinator, home]) machine.kill();
   world.connect(participant.name, "SAVE");
@@ -54,12 +57,71 @@ test("while the home is down, the keys and all scripts stay locked, also after a
   const locked = `-${crossShardErrors.keysLocked}`;
   expect(talk.ask(`GET ${participant.key}2`)).toEqual(["free"]);
   expect(talk.ask(`SET ${participant.key} other`)).toEqual([locked]);
-  expect(world.connect(participant.name).ask(`EVAL "return 1" 1 ${participant.key}2`)).toEqual([locked]);
+  expect(world.connect(participant.name).ask(`EVAL "return 1" 1 ${participant.key}`)).toEqual([locked]);
   expect([fieldOf(talk, "prepared"), fieldOf(talk, "oldest_home")]).toEqual(["1", home.id]);
   expect(Number(fieldOf(talk, "oldest_usec"))).toBeGreaterThan(1_500_000);
   home.machine.start();
   world.whole.runUntil("the abort", () => participant.transactions().prepared.size === 0);
   expect(talk.ask(`GET ${participant.key}`)).toEqual(["old"]);
+});
+
+test("while the home is down, a script waits for election-timeout, and then fails only at a locked key", () => {
+  const { world, home, participant, coordinator } = lockedWorld();
+  for (const { machine } of [coordinator, home]) machine.kill();
+  const { key, name } = participant;
+  const talk = world.connect(name);
+  const run = (body, command = "EVAL") => talk.ask(`${command} "${body}" 1 ${key}2 ${key}`)[0];
+  const startMs = world.whole.time.nowMs;
+  expect(run("return redis.call('INCR', KEYS[1])")).toBe("1");
+  expect(world.whole.time.nowMs - startMs).toBeWithin(250, 400);
+  expect(run("return redis.call('GET', KEYS[1])", "EVAL_RO")).toBe("1");
+  const locked = `-${crossShardErrors.keysLocked}`;
+  expect(run("return redis.call('GET', ARGV[1])", "EVAL_RO")).toBe(locked);
+  expect(run("redis.pcall('GET', ARGV[1]) return redis.call('INCR', KEYS[1])")).toBe(locked);
+  expect(run("redis.pcall('GET', ARGV[1]) while true do end")).toBe(locked);
+  expect(run("redis.call('INCR', KEYS[1]) return redis.call('SET', ARGV[1], 'x')")).toStartWith(
+    `-${crossShardErrors.keyLocked(key)}`,
+  );
+  expect(talk.ask(`GET ${key}2`)).toEqual(["2"]);
+  expect(world.whole.time.nowMs - startMs).toBeLessThan(500);
+});
+
+test("a script in a pinned database or prefix waits only for locks there", () => {
+  const world = new StandaloneWorld([1, 1, 1], { settings });
+  const talk = world.connect("an1");
+  world.whole.runUntil("the pins", () => talk.ask("CLUSTER PINDB 3")[0] === "OK");
+  talk.ask("CLUSTER PINPREFIX q:");
+  const { shard, pins } = world.keyspaceOf("an1");
+  const lock = (id, ...keys) =>
+    shard.transactions.prepare(id, { home: "", isWhole: false, keys: lockedNamesOf(pins, keys), texts: [] });
+  const waits = (dbIndex, ...keys) => {
+    const args = ["eval", "return 1", String(keys.length), ...keys];
+    return world.whole
+      .machine("an1")
+      .process.node.member.replica.stateMachine.isLocked({ command: evalCommand, args, dbIndex });
+  };
+  const allWaits = () => [waits(0, "k"), waits(3), waits(0, "q:1", "q:2"), waits(0, "q:1", "k")];
+  lock("1", { dbIndex: 0, key: "other" });
+  expect(allWaits()).toEqual([true, false, false, true]);
+  lock("2", { dbIndex: 3, key: "q:3" });
+  expect(allWaits()).toEqual([true, true, false, true]);
+  lock("3", { dbIndex: 1, key: "q:4" });
+  expect(allWaits()).toEqual([true, true, true, true]);
+});
+
+test("a transaction that needs a key of a lost transaction does not keep its other keys locked", () => {
+  const { world, home, participant, coordinator } = lockedWorld();
+  for (const { machine } of [coordinator, home]) machine.kill();
+  coordinator.machine.start();
+  world.whole.run(600);
+  const writer = world.connect(coordinator.name);
+  writer.send(`MSET ${coordinator.key} x ${participant.key} x`);
+  world.whole.run(100);
+  const reader = world.connect(coordinator.name);
+  const startMs = world.whole.time.nowMs;
+  expect(reader.ask(`GET ${coordinator.key}`)).toEqual(["(nil)"]);
+  expect(world.whole.time.nowMs - startMs).toBeLessThan(50);
+  expect(codes(writer.ask())).toEqual(["-TRYAGAIN"]);
 });
 
 test("a commit whose reply is lost gets TIMEOUT, and takes effect on all shards", () => {

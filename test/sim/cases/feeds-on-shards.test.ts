@@ -99,7 +99,10 @@ test("a stream migrates with its groups and ends, and is continued when its shar
   expect(ask("XINFO GROUPS {b}f")[0]).toContain("name, g");
   cluster().migrate(other, keySlot("a") - 1, 1, 2);
   ask("SET {b}k 2");
-  expect([currentOf("{b}f"), entriesOf([{ key: "{b}f" }])]).toEqual([1, ["1 set 0 {b}k; 2 set 0 {b}k"]]);
+  expect([currentOf("{b}f"), entriesOf([{ key: "{b}f" }])]).toEqual([
+    1,
+    [expect.stringMatching(/^1 set 0 {b}k; 2 feed-moved [^;]*; 3 set 0 {b}k$/)],
+  ]);
   expect(entriesOf(listed("{b}f").streams).join().match(/set/g)).toHaveLength(3);
 });
 

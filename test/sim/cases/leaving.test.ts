@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { textOf } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { Talk } from "./talk.ts";
 
 test("a node that was reset is a new one, and may join its old cluster or another", () => {
   const world = new VirtualWorld({ seed: 1, machines: 3 });
@@ -31,4 +32,16 @@ test("a node that was reset is a new one, and may join its old cluster or anothe
   expect(ask(last, "FLUSHALL")).toBe("OK");
   expect(ask(last, "CLUSTER", "RESET")).toBe("OK");
   expect(ask(last, "CLUSTER", "NODES")).toEndWith(" myself,master - 0 0 0 connected\n");
+});
+
+test("a node that redis-cli removes stays until it gets CLUSTER RESET, also if the other nodes take long", () => {
+  const world = new VirtualWorld({ seed: 1, machines: 3 });
+  world.formCluster();
+  const tool = new Talk(world, "n3");
+  const [name] = tool.ask("CLUSTER MYID", "CLUSTER NODES");
+  world.expectCall("n1", ["CLUSTER", "FORGET", name], /^OK$/);
+  world.run(2000);
+  expect(tool.ask("CLUSTER RESET SOFT")).toEqual(["OK"]);
+  world.run(300);
+  expect(world.machine("n3").process).toBeNull();
 });

@@ -22,8 +22,8 @@ export class Talk {
   }
 
   /** In RESP3, where the confirmation is a push message. */
-  subscribe(channel: string): void {
-    this.#client.send(["SUBSCRIBE", channel], null);
+  subscribe(channel: string, command = "SUBSCRIBE"): void {
+    this.#client.send([command, channel], null);
     this.#world.runUntil("the confirmation", () => this.takePushes().length > 0);
   }
 

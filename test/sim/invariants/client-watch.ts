@@ -5,6 +5,7 @@
 // leader answers the follower.
 
 import { usesAllShards } from "../../../src/engine/shard-facts.ts";
+import { isScript } from "../../../src/engine/slots/named-keys.ts";
 import type { CommandTable } from "../../../src/engine/table.ts";
 import { callsNoWritesScript } from "../../../src/commands/scripting/no-writes.ts";
 import { slotOfCall } from "../../../src/engine/slots/ownership.ts";
@@ -175,6 +176,9 @@ export class ClientWatch implements ClientTap {
     return (
       usesAllShards(found.command) ||
       found.command.changesDefinitions === true ||
+      found.command.splitOverShards !== undefined ||
+      found.command.needsOneShard?.(args, node.member.replica.stateMachine.keyspace.pins) === true ||
+      (isScript({ command: found.command, args }) && args[2] === "0") ||
       slotOfCall(this.#options.commands, { command: found.command, args, dbIndex: 0 }, noPins) === "several"
     );
   }
@@ -184,7 +188,8 @@ export class ClientWatch implements ClientTap {
     const shard = node?.member.replica.stateMachine.keyspace.shard ?? null;
     const found = shard === null ? null : this.#options.commands.lookup(args);
     if (shard === null || found?.kind !== "command" || found.command.scope !== "data") return false;
-    const slot = slotOfCall(this.#options.commands, { command: found.command, args, dbIndex: 0 }, noPins);
+    const { pins } = node!.member.replica.stateMachine.keyspace;
+    const slot = slotOfCall(this.#options.commands, { command: found.command, args, dbIndex: 0 }, pins);
     return typeof slot === "number" && shard.table.ownerOf(slot) !== shard.id;
   }
 

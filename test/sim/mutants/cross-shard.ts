@@ -22,8 +22,8 @@ export const crossShard: readonly Mutant[] = [
       replace: "if (!isLocked || !request.isWrite) return false;",
     },
     {
-      file: "engine/slots/footprint.ts",
-      find: "shard.transactions.prepared.size === 0",
+      file: "node/replica/state-machine.ts",
+      find: "transactions.prepared.size === 0",
       replace: "!call.command.flags.includes('write')",
     },
   ),

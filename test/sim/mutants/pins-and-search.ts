@@ -1,4 +1,4 @@
-// Planted bugs of pinned databases and of search on several shards.
+// Planted bugs of pinned databases and prefixes, and of search on several shards.
 
 import type { Mutant } from "./mutant.ts";
 
@@ -8,6 +8,18 @@ export const pinsAndSearch: readonly Mutant[] = [
     summary: "a database that has keys is pinned or unpinned, and its keys stay on their shards",
     histories: "crossShard",
     edits: [{ file: "commands/cluster/pinning.ts", find: "keyspace.db(dbIndex).size > 0", replace: "false" }],
+  },
+  {
+    name: "pin-loses-keys",
+    summary: "the keys that a shard gives up for a pinned prefix are not stored by their new owner",
+    histories: "crossShard",
+    edits: [
+      {
+        file: "commands/cluster/prefix-pinning.ts",
+        find: "storePieces(keyspace, pieces, isOwn)",
+        replace: "null",
+      },
+    ],
   },
   {
     name: "search-asks-once",

@@ -31,11 +31,13 @@ import { type ChapterMaker, CheckedLoad } from "../workload/checked-load.ts";
 import { FeedTrial } from "../workload/feed-trial.ts";
 import { Supervisor } from "../world/supervisor.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
+import { ContentionTrial } from "./contention-trial.ts";
 import { DefinitionMaker } from "./definition-maker.ts";
 import { DefinitionWatch } from "./definition-watch.ts";
 import { MoveMaker } from "./move-maker.ts";
 import { OwnershipWatch } from "./ownership-watch.ts";
 import { PinTrial } from "./pin-trial.ts";
+import { PrefixTrial } from "./prefix-trial.ts";
 import { SearchTrial } from "./search-trial.ts";
 import { TransactionWatch } from "./transaction-watch.ts";
 
@@ -101,7 +103,7 @@ class ShardedHistory {
   readonly #archive: ArchiveTrial | null;
   readonly #streamReaders: StreamReaders | null;
   /** The features that this seed uses beside the load. */
-  readonly #trials: readonly (FeedTrial | PinTrial | SearchTrial)[];
+  readonly #trials: readonly (ContentionTrial | FeedTrial | PinTrial | PrefixTrial | SearchTrial)[];
   #load: CheckedLoad | null = null;
 
   constructor(seed: number, traceLinesMax: number, isOneServer: boolean) {
@@ -113,8 +115,12 @@ class ShardedHistory {
     this.#streamReaders = StreamReaders.of(seed, this.#whole);
     const pins = PinTrial.of(seed, this.#whole, tags);
     const others = [FeedTrial.of(seed, this.#whole, isOneServer), SearchTrial.of(seed, this.#whole, tags)];
-    this.#trials = [pins, ...others].filter((trial) => trial !== null);
-    const moving = [...slots, ...(pins?.slots ?? [])].sort((one, other) => one - other);
+    const prefixes = PrefixTrial.of(seed, this.#whole, tags);
+    const contention = isOneServer ? ContentionTrial.of(seed, this.#whole, tags) : null;
+    this.#trials = [pins, prefixes, ...others, contention].filter((trial) => trial !== null);
+    const moving = [...slots, ...(pins?.slots ?? []), ...(prefixes?.slots ?? [])].sort(
+      (one, other) => one - other,
+    );
     this.#watch = new OwnershipWatch(this.#whole.invariants, moving);
     this.#transactions = new TransactionWatch(this.#whole.invariants);
     this.#whole.observers.push(this.#watch, this.#transactions, new DefinitionWatch(this.#whole.invariants));

@@ -13,8 +13,8 @@ const tags = ["a", "b", "c"];
 export class StandaloneWorld {
   whole = new VirtualWorld({ seed: 1, machines: 0 });
 
-  /** `sizes` has the number of nodes of each shard; `levels` the feature level of those that are to be older. */
-  constructor(sizes, { settings = {}, levels = [] } = {}) {
+  /** `sizes` has the number of nodes of each shard; `levels` the feature level of those that are to be older. `prepare` runs before they meet. */
+  constructor(sizes, { settings = {}, levels = [], prepare } = {}) {
     const { whole } = this;
     this.shards = sizes.map(
       (machines, at) =>
@@ -29,6 +29,7 @@ export class StandaloneWorld {
       for (const machine of shard.machines) machine.featureLevel = levels[at] ?? machine.featureLevel;
       shard.formCluster();
     }
+    prepare?.(this);
     this.mover = new MoveMaker(this.shards, new SeededRandom(1), []);
     this.mover.uniteWithFirst();
     for (let at = 1; at < sizes.length; at++) this.migrate(tags[at], at);
@@ -51,11 +52,16 @@ export class StandaloneWorld {
     const knows = ({ name }) => {
       const keyspace = this.keyspaceOf(name);
       const hasLevels = [...keyspace.shard.remoteShards.keys()].every(
-        (each) => levelOfShard(keyspace, each) > 0,
+        (each) => levelOfShard(keyspace, each) > 0 || this.#isSilentOnLevel,
       );
       return keyspace.shard.table.ownerOf(keySlot(tag)) === id && hasLevels;
     };
     this.whole.runUntil("the slot has migrated", () => this.mover.isIdle && this.whole.running.every(knows));
+  }
+
+  /** Below level 14, a shard does not tell its level. */
+  get #isSilentOnLevel() {
+    return this.whole.machines.some(({ featureLevel }) => featureLevel < 14);
   }
 
   keyspaceOf(machine) {

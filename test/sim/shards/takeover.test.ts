@@ -7,7 +7,7 @@ import { runTakeoverSeed } from "./takeover-history.ts";
 const only = process.env["SEED"];
 const count = Number(process.env["SEEDS"] ?? 0);
 /** Between them they have every kind of event. */
-const gateSeeds = [6, 23];
+const gateSeeds = [6, 8];
 const sweep = count > 0 ? Array.from({ length: count }, (_, at) => at + 1) : gateSeeds;
 const seeds = only === undefined ? sweep : [Number(only)];
 

@@ -5,6 +5,7 @@
 import { assert } from "../../../src/base/assert.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { streamAt } from "../../../src/engine/feeds/streams.ts";
+import { movedEvent } from "../../../src/keyspace/feeds/feed.ts";
 import type { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { compareIds } from "../../../src/values/stream/stream-id.ts";
 import type { StreamEntry } from "../../../src/values/stream/stream-value.ts";
@@ -91,7 +92,8 @@ export class FeedTrial {
     const keyspaces = Array.from(this.#world.invariants.committedStates.values(), ({ keyspace }) => keyspace);
     const entries = keyspaces.flatMap(entriesOf).sort(compareIds);
     this.#entryCount = entries.length;
-    const byKey = Map.groupBy(entries.map(fieldsOf), (fields) => fields.get("key"));
+    const changes = entries.map(fieldsOf).filter((fields) => fields.get("event") !== movedEvent);
+    const byKey = Map.groupBy(changes, (fields) => fields.get("key"));
     const writes = [...this.#writes.values()];
     for (const key of new Set(writes.flatMap(({ keys }) => keys))) {
       const value = keyspaces.map((keyspace) => keyspace.db(0).peekStored(key)?.value).find(Boolean);

@@ -4,7 +4,13 @@
 import type { Task } from "../../../archive/task.ts";
 import { bulkReply, errorReply, integerReply, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
 import { keysArgs, type KeysResult, keysResultOf } from "../../../commands/keys/shard-counts.ts";
-import { endPosition, positionsPerSlot, slotAt } from "../../../commands/keys/scan-positions.ts";
+import {
+  cursorBaseOf,
+  endPosition,
+  positionIn,
+  positionsPerSlot,
+  slotAt,
+} from "../../../commands/keys/scan-positions.ts";
 import {
   keyAtPosition,
   readScan,
@@ -40,29 +46,40 @@ function* scan(session: Session, { args, dbIndex }: InnerCall): Task<string> {
   if (typeof request === "string") return errorReply(request);
   const untilMs = timeoutAtOf(session);
   const found: (readonly string[])[] = [];
-  let { from, count } = request;
+  let { base, from, count } = request;
   while (from < endPosition && count > 0 && found.length < scanStepsMax) {
+    base ??= cursorBaseOf(session.layout().pins);
     const shardId = session.layout().shardOf(keyAtPosition(dbIndex, from));
     if (shardId === "") {
       from = (slotAt(from) + 1) * positionsPerSlot;
       continue;
     }
-    const rest = ["scan", String(from), ...args.slice(2), "count", String(Math.min(count, endPosition))];
+    const rest = [
+      "scan",
+      String(base + from),
+      ...args.slice(2),
+      "count",
+      String(Math.min(count, endPosition)),
+    ];
     const reply = yield* ask(session, { shardId, args: scanArgs({ args: rest, dbIndex }), dbIndex, untilMs });
     if (reply !== null && !isErrorReply(reply)) {
       const { to, passedCount, names } = scanResultOf(reply);
       found.push(names);
-      from = to;
+      // A step from the cursor 0 is valid for any version.
+      from = positionIn(to);
+      base = to - from;
       count -= passedCount;
       continue;
     }
     if (found.length > 0) break;
-    const refusal = afterRefusal(reply);
+    const isOutdated = reply === errorReply(crossShardErrors.cursorOutdated);
+    const refusal = isOutdated ? "later" : afterRefusal(reply);
     if (typeof refusal !== "string") return refusal.reply;
     if (session.clock.monotonicMs() >= untilMs) return errorReply(crossShardErrors.notExecuted);
+    if (isOutdated) [base, from] = [null, 0];
     yield* pause(session, retryMs);
   }
-  return scanReply(from, found.flat());
+  return scanReply((base ?? 0) + from, found.flat());
 }
 
 function merging(

@@ -8,7 +8,7 @@ import { errorReply } from "../../../engine/slots/encoded-replies.ts";
 import { foundCalls, isTransaction, namedKeysOf } from "../../../engine/slots/footprint.ts";
 import { transactionOf } from "../../../engine/transactions/codec.ts";
 import { forgetArgs } from "../../entries/cross-shard/messages.ts";
-import type { FoundCall } from "../../../engine/slots/named-keys.ts";
+import { type FoundCall, isScript } from "../../../engine/slots/named-keys.ts";
 import { pinnedDatabaseOf } from "../../entries/cross-shard/plan.ts";
 import { clusterWideSplitterOf, type Layout } from "../../../engine/slots/splits.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
@@ -30,8 +30,10 @@ import type { ShardId } from "../../state/slot-table.ts";
 import type { Request, Requester } from "../../../node/requests/request.ts";
 import type { ShardEnvironment, ShardMember } from "../member.ts";
 import { allKeysReaders } from "./all-keys.ts";
+import { ConflictQueue } from "./conflict-queue.ts";
 import { MessageWaits } from "./message-waits.ts";
 import { PipelineBatches } from "./pipeline-batches.ts";
+import { runScript } from "./script-runs.ts";
 import { readIndex } from "./search.ts";
 import { runScriptCommand, ScriptPlaces, shaOf } from "./scripts.ts";
 import { type Blocking, runBlocking } from "./blocking.ts";
@@ -40,7 +42,7 @@ import type { ShardCalls } from "../shard-calls.ts";
 import { awaitSlotOwners } from "./slot-owners.ts";
 import { runSort } from "./sorting.ts";
 import type { CrossShardCounts } from "./status.ts";
-import { runScriptOnOneShard, runTransaction } from "./transaction.ts";
+import { runTransaction } from "./transaction.ts";
 
 export interface CoordinatorOptions extends Pick<
   ShardEnvironment,
@@ -73,12 +75,15 @@ export class Coordinator {
   readonly #open = new Map<Requester, Blocking>();
   readonly #time = { offsetMs: 0 };
   readonly #locking = { orderedUntilMs: 0 };
+  readonly #conflicts: ConflictQueue;
+  readonly #silentShards = new Set<ShardId>();
   /** By home. */
   readonly #finished = new Map<ShardId, { readonly ids: string[]; clockMs: number }>();
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
     this.messages = new MessageWaits(options);
+    this.#conflicts = new ConflictQueue(options.clock);
   }
 
   get openCount(): number {
@@ -111,7 +116,8 @@ export class Coordinator {
       if (
         call.command.changesDefinitions === true ||
         call.command.managesScripts === true ||
-        this.#lacksScript(call)
+        this.#lacksScript(call) ||
+        (this.mayRunAgain(call) && this.scripts.mayNeedUndeclared(call, pins))
       )
         return true;
     }
@@ -125,6 +131,12 @@ export class Coordinator {
       member.sharding.proxy.shardOfSlot(slot),
     );
     return others.some((shardId) => shardId !== first);
+  }
+
+  /** Whether a call is a script, and there are other shards whose keys it may reach. */
+  mayRunAgain(call: SlottedCall): boolean {
+    const { shard } = this.#options.member.replica.stateMachine.keyspace;
+    return isScript(call) && (shard?.remoteShards.size ?? 0) > 0;
   }
 
   /** Whether `inner` is an EVALSHA whose script the shard that gets `call` is not known to have. */
@@ -180,6 +192,8 @@ export class Coordinator {
       counts: this.counts,
       time: this.#time,
       locking: this.#locking,
+      conflicts: this.#conflicts,
+      silentShards: this.#silentShards,
       keyspace: () => this.#options.member.replica.stateMachine.keyspace,
       layout: () => this.#layout(),
       shards: () => this.#shards(),
@@ -230,7 +244,7 @@ export class Coordinator {
 
 /** SORT with patterns that may name keys of other slots. */
 function sortsByPatterns({ command, args, dbIndex }: SlottedCall, pins: Pins): boolean {
-  return command.needsOneShard?.(args) === true && hasHiddenKeys(command) && !isPinned(pins, dbIndex);
+  return command.needsOneShard?.(args, pins) === true && hasHiddenKeys(command) && !isPinned(pins, dbIndex);
 }
 
 function* knowsOwnersFor(session: Session, calls: readonly FoundCall[]): Task<boolean> {
@@ -247,8 +261,9 @@ function* runOne(session: Session, request: Request, blocking: Blocking): Task<s
   const reader = command.readsEachSlot && allKeysReaders[command.readsEachSlot];
   const isOnOneShard = pinnedDatabaseOf({ watched: [], calls: [request] }, session.layout().pins) !== null;
   if (reader !== undefined && !isOnOneShard) return yield* reader(session, request);
-  const reply = shaOf(args) === null ? null : yield* runScriptOnOneShard(session, request);
-  return reply ?? (yield* runBlocking(session, request, blocking));
+  return isScript(request)
+    ? yield* runScript(session, request)
+    : yield* runBlocking(session, request, blocking);
 }
 
 function* execute(session: Session, { args, report }: Request): Task<string> {

@@ -1,8 +1,15 @@
 // A leader holds a command back, before it enters the log or is read, while a cross-shard transaction has locked its keys or is about to.
 // When locks are released, the ordinary commands go first, and then the PREPAREs in the order of their arrival. A PREPARE also waits for
 // ordinary commands that wait for its keys, so neither kind starves the other. Commands wait here only for this shard's locks.
+// A PREPARE does not wait for an old lock, whose home may be down: its transaction would keep its locks on other shards meanwhile.
 
-import { footprintOf } from "../../../engine/slots/footprint.ts";
+import {
+  awaitsLocks,
+  type CallFootprint,
+  footprintOf,
+  lockedNamesOf,
+} from "../../../engine/slots/footprint.ts";
+import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { prepareCommand } from "../../entries/cross-shard/prepare.ts";
 import { type Footprint, LockSet } from "../../state/lock-set.ts";
 import type { Transactions } from "../../state/transactions.ts";
@@ -11,8 +18,7 @@ import type { ShardEnvironment } from "../member.ts";
 import type { LockWaits } from "./status.ts";
 
 export interface LockQueueOptions extends Pick<ShardEnvironment, "clock" | "commands"> {
-  /** Null while the cluster is the only shard. */
-  readonly transactions: () => Transactions | null;
+  readonly keyspace: () => Keyspace;
   /** Offers all commands that are held again, before it returns. */
   readonly offerHeld: () => void;
 }
@@ -34,8 +40,9 @@ export class LockQueue {
   readonly #proposedKeys = new LockSet();
   /** By id, oldest first. */
   readonly #waiting = new Map<string, WaitingPrepare>();
-  /** The keys of the ordinary commands that are held. */
+  /** The keys of the ordinary commands that are held, and can expect their locks soon. */
   #wanted = new LockSet();
+  #hasHeldCommands = false;
   #isOthersTurn = false;
   #seenRevision = 0;
   #offeredMs = 0;
@@ -48,30 +55,40 @@ export class LockQueue {
 
   /** Some transaction is prepared, or its PREPARE is on its way through the log. */
   get hasLocks(): boolean {
-    return (this.#options.transactions()?.prepared.size ?? 0) + this.#proposed.size > 0;
+    return (this.#transactions?.prepared.size ?? 0) + this.#proposed.size > 0;
   }
 
   /** Whether the request has to wait. If not, it is submitted or refused in the same turn. */
   holds(request: Request): boolean {
-    const transactions = this.#options.transactions();
-    if (transactions === null) return false;
+    const transactions = this.#transactions;
+    if (transactions === undefined) return false;
     const isPrepare = request.command === prepareCommand;
-    if (!isPrepare && !this.hasLocks) return false;
+    if (isPrepare ? this.refuses(request) : !this.hasLocks) return false;
     this.#dropAnswered();
-    const footprint = footprintOf(this.#options.commands, request);
-    const isLocked = transactions.locks.overlaps(footprint) || this.#proposedKeys.overlaps(footprint);
+    const footprint = this.#footprintOf(request);
+    const parts = footprint.reach === null ? [footprint] : [footprint, footprint.reach];
+    const isLocked =
+      awaitsLocks(transactions, footprint) || parts.some((part) => this.#proposedKeys.overlaps(part));
     if (isPrepare) return this.#holdsPrepare(request, footprint, isLocked);
     if (!isLocked) return false;
-    this.#wanted.add(footprint);
+    // A command that waits for an old lock must not keep PREPAREs from its other keys.
+    for (const part of transactions.oldLocks.overlaps(footprint) ? [] : parts) this.#wanted.add(part);
+    this.#hasHeldCommands = true;
     this.#countWait();
     return true;
+  }
+
+  /** Whether a PREPARE needs a key whose lock is old. */
+  refuses(prepare: Request): boolean {
+    const oldLocks = this.#transactions?.oldLocks;
+    return oldLocks?.isEmpty === false && oldLocks.overlaps(this.#footprintOf(prepare));
   }
 
   /** To be called after entries have been applied, and periodically. */
   poll(): void {
     if (this.#countedMs === null || this.#isOthersTurn) return;
-    const { clock, offerHeld, transactions } = this.#options;
-    const revision = transactions()?.revision ?? 0;
+    const { clock, offerHeld } = this.#options;
+    const revision = this.#transactions?.revision ?? 0;
     const nowMs = clock.monotonicMs();
     this.waits.totalMs += nowMs - this.#countedMs;
     this.#countedMs = nowMs;
@@ -79,14 +96,23 @@ export class LockQueue {
     if (!isChanged && nowMs - this.#offeredMs < offerIntervalMs) return;
     this.#seenRevision = revision;
     this.#offeredMs = nowMs;
-    if (!this.#wanted.isEmpty) {
+    if (this.#hasHeldCommands) {
+      this.#hasHeldCommands = false;
       this.#wanted = new LockSet();
       this.#isOthersTurn = true;
       offerHeld();
       this.#isOthersTurn = false;
     }
     while (this.#waiting.size > 0 && this.#offerPrepares());
-    if (this.#waiting.size === 0 && this.#wanted.isEmpty) this.#countedMs = null;
+    if (this.#waiting.size === 0 && !this.#hasHeldCommands) this.#countedMs = null;
+  }
+
+  get #transactions(): Transactions | undefined {
+    return this.#options.keyspace().shard?.transactions;
+  }
+
+  #footprintOf(request: Request): CallFootprint {
+    return footprintOf(this.#options.keyspace(), this.#options.commands, request);
   }
 
   #countWait(): void {
@@ -105,14 +131,16 @@ export class LockQueue {
 
   #holdsPrepare(request: Request, footprint: Footprint, isLocked: boolean): boolean {
     const id = request.args.at(-1)!;
-    if (isLocked || this.#isOthersTurn || this.#wanted.overlaps(footprint) || this.#isBehind(id, footprint)) {
+    const { keys, isWhole } = prepareCommand.usedKeys!(request.args);
+    const taken = { keys: lockedNamesOf(this.#options.keyspace().pins, keys), isWhole };
+    if (isLocked || this.#isOthersTurn || this.#wanted.overlaps(taken) || this.#isBehind(id, footprint)) {
       if (!this.#waiting.has(id)) this.#countWait();
       this.#waiting.set(id, { footprint, isOffered: true });
       return true;
     }
     this.#waiting.delete(id);
-    this.#proposed.set(request, footprint);
-    this.#proposedKeys.add(footprint);
+    this.#proposed.set(request, taken);
+    this.#proposedKeys.add(taken);
     return false;
   }
 

@@ -4,7 +4,7 @@
 
 import { callback, type Task } from "../../../archive/task.ts";
 import type { Timer } from "../../../base/clock.ts";
-import type { Session } from "./session.ts";
+import { send, type Session } from "./session.ts";
 import type { ShardCall, ShardReply } from "../shard-calls.ts";
 
 /** The other shards get this long after the first reply, plus twice the time that the first reply took. */
@@ -18,10 +18,10 @@ export function mayPrepareInParallel({ clock, locking }: Session): boolean {
 
 /** The replies in the order of the calls; null if the transaction has to be aborted on all shards. */
 export function prepareInParallel(
-  { calls, clock, locking, reported, requester }: Session,
+  session: Session,
   all: readonly ShardCall[],
 ): Task<readonly ShardReply[] | null> {
-  const { user, noTouch } = requester;
+  const { clock, locking } = session;
   const startMs = clock.monotonicMs();
   return callback((done) => {
     const replies: ShardReply[] = [];
@@ -34,7 +34,7 @@ export function prepareInParallel(
       done(null);
     };
     const cancels = all.map((call, at) =>
-      calls.ask({ user, noTouch, reported, ...call }, (reply) => {
+      send(session, call, (reply) => {
         replies[at] = reply;
         if (--openCount > 0) {
           timer ??= clock.after(graceMs + 2 * (clock.monotonicMs() - startMs), giveUp);

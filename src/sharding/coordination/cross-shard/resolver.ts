@@ -1,6 +1,6 @@
 // While this node leads a shard, resolves the cross-shard transactions that their coordinator has not finished. A participant asks the home
-// about a part that has been prepared for long; a home notifies the participants of a commit that has not been forgotten for long. This is
-// safe if the coordinator is only slow: its transaction is aborted and retried, or finished for it.
+// about a part that has not been renewed for long; a home notifies the participants of a commit that has not been forgotten for long. This is
+// safe if the coordinator is only slow: its transaction is aborted and retried, or finished for it. Every node marks the locks that are old.
 
 import { callback, startTask, type Task } from "../../../archive/task.ts";
 import {
@@ -27,10 +27,16 @@ export interface ResolverOptions extends Pick<ShardEnvironment, "clock" | "confi
 const pollIntervalMs = 20;
 const busyMax = 64;
 
+/** On the monotonic clock. */
+interface OpenTransaction {
+  /** When this node first saw it. */
+  readonly seenMs: number;
+  renewedMs: number;
+}
+
 export class Resolver {
   readonly #options: ResolverOptions;
-  /** When this node first saw each open transaction, on the monotonic clock. */
-  #seenMs = new Map<string, number>();
+  #open = new Map<string, OpenTransaction>();
   readonly #busy = new Set<string>();
   #polledAtMs = 0;
 
@@ -49,7 +55,7 @@ export class Resolver {
       oldest:
         first === undefined
           ? null
-          : { id: first[0], home: first[1].home, ageMs: nowMs - (this.#seenMs.get(first[0]) ?? nowMs) },
+          : { id: first[0], home: first[1].home, ageMs: nowMs - (this.#open.get(first[0])?.seenMs ?? nowMs) },
     };
   }
 
@@ -57,18 +63,21 @@ export class Resolver {
   poll(): void {
     const { clock, config, member } = this.#options;
     const { shard } = member.replica.stateMachine.keyspace;
-    if (shard?.transactions.isOpen !== true) return this.#seenMs.clear();
+    if (shard?.transactions.isOpen !== true) return this.#open.clear();
     const nowMs = clock.monotonicMs();
     member.wake();
     if (nowMs - this.#polledAtMs < pollIntervalMs) return;
     this.#polledAtMs = nowMs;
-    const { prepared, decisions } = shard.transactions;
+    const { transactions } = shard;
+    const { prepared, decisions } = transactions;
     const ids = [...prepared.keys(), ...decisions.keys()];
-    this.#seenMs = new Map(ids.map((id) => [id, this.#seenMs.get(id) ?? nowMs]));
-    if (member.disposition !== "serve") return;
-    for (const [id, seenMs] of this.#seenMs) {
-      if (nowMs - seenMs < config.get("election-timeout") || this.#busy.has(id) || this.#busy.size >= busyMax)
-        continue;
+    this.#open = new Map(ids.map((id) => [id, this.#open.get(id) ?? { seenMs: nowMs, renewedMs: nowMs }]));
+    const oldBeforeMs = nowMs - config.get("election-timeout");
+    for (const [id, open] of this.#open) {
+      if (transactions.takeRenewal(id)) open.renewedMs = nowMs;
+      if (open.seenMs <= oldBeforeMs) transactions.markOld(id);
+      if (member.disposition !== "serve" || open.renewedMs > oldBeforeMs) continue;
+      if (this.#busy.has(id) || this.#busy.size >= busyMax) continue;
       const part = prepared.get(id);
       this.#busy.add(id);
       startTask(

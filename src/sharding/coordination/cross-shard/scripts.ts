@@ -8,15 +8,18 @@ import type { InnerCall } from "../../../engine/transactions/codec.ts";
 import type { Definitions } from "../../../keyspace/definitions.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { sha1Hex } from "../../../script/script-engine.ts";
+import { isPinned, type Pins } from "../../state/pins.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { ask, askAll, askEveryShard, timeoutAtOf, type Session } from "./session.ts";
 
 const placesMax = 10_000;
 
-/** Which shards are known to have which scripts. This is a cache of one node, and may be emptied at any time. */
+/** Which shards are known to have which scripts, and which scripts have needed undeclared keys. This is a cache of one node, and may be emptied at any time. */
 export class ScriptPlaces {
   readonly #own: () => { readonly id: ShardId; readonly definitions: Definitions };
   readonly #places = new Set<string>();
+  /** Hashes of the text, the SHA-1 or the function name. */
+  readonly #withUndeclared = new Set<number>();
   /** The own shard's state when `#places` was emptied last. SCRIPT FLUSH reaches all shards, so it shows there. */
   #since: { readonly definitions: Definitions; readonly clearCount: number } | null = null;
 
@@ -41,6 +44,18 @@ export class ScriptPlaces {
 
   clear(): void {
     this.#places.clear();
+  }
+
+  /** The script of this call has reached an undeclared key of another shard. */
+  recordUndeclared([, script = ""]: readonly string[]): void {
+    if (this.#withUndeclared.size >= placesMax) this.#withUndeclared.clear();
+    this.#withUndeclared.add(Bun.hash.xxHash32(script));
+  }
+
+  /** Whether the script of this call is likely to do that: it has before, or nothing tells on which shard its keys are. */
+  mayNeedUndeclared({ args: [, script = "", keyCount], dbIndex }: InnerCall, pins: Pins): boolean {
+    if (keyCount === "0" && !isPinned(pins, dbIndex)) return true;
+    return this.#withUndeclared.size > 0 && this.#withUndeclared.has(Bun.hash.xxHash32(script));
   }
 }
 

@@ -3,6 +3,7 @@
 
 import type { Task } from "../../../archive/task.ts";
 import { Budget, BudgetError } from "../../../base/budget.ts";
+import { rulesAt } from "../../../base/level-rules.ts";
 import { budgetLimitsOf } from "../../../engine/limits/command-budget.ts";
 import { byteStringOf } from "../../../base/byte-strings.ts";
 import { errorReply } from "../../../engine/slots/encoded-replies.ts";
@@ -14,6 +15,7 @@ import { ReplyBuffer } from "../../../resp/reply-buffer.ts";
 import { searchErrors } from "../../../resp/search-errors.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
 import { SearchError } from "../../../search/limits.ts";
+import { levelOfShard } from "../../state/remote-levels.ts";
 import { readEachSlot } from "./all-keys.ts";
 import { timeoutAtOf, pause, type Session } from "./session.ts";
 
@@ -25,6 +27,7 @@ export function* readIndex(session: Session, call: FoundCall): Task<string> {
   const monotonicMs = (): number => session.clock.monotonicMs();
   for (; ; yield* pause(session, retryMs)) {
     const parts = yield* readEachSlot(session, call, { argsOf: searchPartArgs, resultOf: searchPartOf });
+    if (typeof parts === "string" && isUpgrading(session)) return errorReply(searchErrors.shardTooOld);
     if (parts === errorReply(crossShardErrors.shardTooOld)) return errorReply(searchErrors.shardTooOld);
     if (parts === errorReply(crossShardErrors.notExecuted)) return errorReply(searchErrors.shardSilent);
     if (typeof parts === "string") return parts;
@@ -50,4 +53,9 @@ export function* readIndex(session: Session, call: FoundCall): Task<string> {
     }
     return byteStringOf(reply.takeAll());
   }
+}
+
+/** A shard with slots cannot have indexes. Whatever else a query then fails with, that is the cause. */
+function isUpgrading(session: Session): boolean {
+  return session.layout().owners.some((id) => !rulesAt(levelOfShard(session.keyspace(), id)).hasDocuments);
 }

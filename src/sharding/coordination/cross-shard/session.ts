@@ -10,6 +10,7 @@ import type { ShardId } from "../../state/slot-table.ts";
 import type { SlotRange } from "../../state/slots.ts";
 import type { Requester } from "../../../node/requests/request.ts";
 import type { ShardEnvironment } from "../member.ts";
+import type { ConflictQueue } from "./conflict-queue.ts";
 import type { ScriptPlaces } from "./scripts.ts";
 import type { ShardCall, ShardCalls, ShardReply } from "../shard-calls.ts";
 import type { CrossShardCounts } from "./status.ts";
@@ -36,30 +37,38 @@ export interface Session extends Pick<ShardEnvironment, "clock" | "commands" | "
   readonly time: { offsetMs: number };
   /** Until when this node's transactions lock shards one after another, on the monotonic clock. */
   readonly locking: { orderedUntilMs: number };
+  readonly conflicts: ConflictQueue;
+  /** The shards that have not answered a transaction of this node in time, nor any since. */
+  readonly silentShards: Set<ShardId>;
   /** All participants have finished a transaction. */
   finished(home: ShardId, id: string, clockMs: number): void;
 }
 
 const electionsAwaited = 2;
 
-/** Sends a call as the session's client. */
-export function ask({ calls, reported, requester }: Session, call: ShardCall): Task<ShardReply> {
+/** As `ShardCalls.ask`, for the session's client. */
+export function send(
+  { calls, reported, requester }: Session,
+  call: ShardCall,
+  done: (reply: ShardReply) => void,
+): () => void {
   const { user, noTouch } = requester;
-  return callback((done) => calls.ask({ user, noTouch, reported, ...call }, done));
+  return calls.ask({ user, noTouch, reported, ...call }, done);
+}
+
+/** Sends a call as the session's client, and waits for the reply. */
+export function ask(session: Session, call: ShardCall): Task<ShardReply> {
+  return callback((done) => send(session, call, done));
 }
 
 /** Sends the calls at once; their replies in the same order. */
-export function askAll(
-  { calls, reported, requester }: Session,
-  all: readonly ShardCall[],
-): Task<readonly ShardReply[]> {
-  const { user, noTouch } = requester;
+export function askAll(session: Session, all: readonly ShardCall[]): Task<readonly ShardReply[]> {
   return callback((done) => {
     const replies: ShardReply[] = [];
     let openCount = all.length;
     if (openCount === 0) done(replies);
     for (const [at, call] of all.entries())
-      calls.ask({ user, noTouch, reported, ...call }, (reply) => {
+      send(session, call, (reply) => {
         replies[at] = reply;
         if (--openCount === 0) done(replies);
       });

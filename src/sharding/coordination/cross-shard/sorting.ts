@@ -33,10 +33,10 @@ export function* runSort(session: Session, call: FoundCall): Task<string> {
     const [tokens = "", elements = ""] = elementsIn(found);
     if (isErrorReply(elements)) return elements;
     const watched = [{ dbIndex, key, token: tokensIn(tokens)?.[0] ?? "" }];
-    const patternKeys = textsIn(elements).flatMap((element) =>
+    const undeclaredKeys = textsIn(elements).flatMap((element) =>
       patterns.map(({ before, after }) => ({ dbIndex, key: before + element + after })),
     );
-    const reply = yield* runTransaction(session, { watched, calls: [call], patternKeys });
+    const reply = yield* runTransaction(session, { watched, calls: [call], undeclaredKeys });
     if (!isNilReply(reply)) return onlyReplyIn(reply);
   }
   return errorReply(crossShardErrors.sortedKeyChanges);

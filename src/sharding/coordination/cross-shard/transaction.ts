@@ -3,7 +3,6 @@
 import type { Task } from "../../../archive/task.ts";
 import { elementsIn, errorReply, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
 import type { FoundCall } from "../../../engine/slots/footprint.ts";
-import { routingKeysOf } from "../../../engine/slots/named-keys.ts";
 import { type InnerCall, transactionArgs } from "../../../engine/transactions/codec.ts";
 import { pinGuard } from "../../../engine/transactions/watch-tokens.ts";
 import {
@@ -15,12 +14,12 @@ import {
 import { keysOf } from "../../../engine/keys-of.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../../resp/errors.ts";
-import { shardErrors } from "../../../resp/shard-errors.ts";
+import { validateArgs } from "../../entries/cross-shard/reads.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult } from "./attempt.ts";
 import { provideScripts } from "./scripts.ts";
 import { ask, timeoutAtOf, pause, type Session } from "./session.ts";
-import { isUnknownOutcome } from "../shard-calls.ts";
+import { isTransient, isUnknownOutcome } from "../shard-calls.ts";
 import { type Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
 
@@ -73,7 +72,7 @@ export function* runTransaction(
         plan.home,
         transactionArgs(transaction.watched, transaction.calls, true),
       );
-    else result = yield* new TwoPhaseCommit(attempt, findings).run();
+    else result = yield* withLocks(attempt, findings);
     if (typeof result !== "string") return result.reply;
     session.counts.retries++;
     const isQuick = result === "again" && count < quickAttemptsMax;
@@ -93,32 +92,25 @@ export function onlyReplyIn(reply: string): string {
   return isErrorReply(reply) ? reply : elementsIn(reply)[0]!;
 }
 
-/** Runs an EVALSHA whose keys are on one shard, once that shard has the script. Null if the keys are on several. */
-export function* runScriptOnOneShard(session: Session, call: FoundCall): Task<string | null> {
-  const { args, dbIndex } = call;
-  const { protocol } = session.requester.reply;
-  const untilMs = timeoutAtOf(session);
-  while (session.clock.monotonicMs() < untilMs) {
-    const layout = session.layout();
-    const [shardId = layout.own, ...others] = new Set(
-      routingKeysOf(call, layout.pins).map((key) => layout.shardOf(key)),
-    );
-    if (others.length > 0 || shardId === "") return null;
-    const isProvided = yield* provideScripts(session, [{ shardId, args, dbIndex }]);
-    const reply = isProvided ? yield* ask(session, { shardId, args, dbIndex, untilMs, protocol }) : null;
-    if (reply !== null && !isSlotMigrating(reply)) return reply;
-    yield* pause(session, pauseMsMax);
-  }
-  return errorReply(crossShardErrors.notExecuted);
-}
-
-/** Other errors that begin with TRYAGAIN may be the reply of a script that has run. */
-function isSlotMigrating(reply: string): boolean {
-  return reply.startsWith(`-${shardErrors.slotMigrating(0).split("0")[0]}`);
-}
-
 function isPlainRead({ gathering, probes, shares }: Plan): boolean {
   return gathering === null && probes.length === 0 && ![...shares.values()].some(({ isWhole }) => isWhole);
+}
+
+/** A transaction waits for conflicting ones of this node, and for a shard that has stopped answering, before it locks anything. */
+function* withLocks(attempt: Attempt, findings: Findings): Task<AttemptResult> {
+  const { plan, session, untilMs } = attempt;
+  const { conflicts, requester, silentShards } = session;
+  const queued = yield* conflicts.enter(plan, requester, untilMs);
+  if (typeof queued === "string") return { reply: errorReply(queued) };
+  const shardId = queued.shardIds.find((id) => silentShards.has(id));
+  const result = shardId === undefined ? yield* new TwoPhaseCommit(attempt, findings).run() : "later";
+  conflicts.leave(queued, typeof result !== "string");
+  if (shardId === undefined) return result;
+  const args = validateArgs({ keys: [], isWhole: false }, []);
+  const reply = yield* ask(session, { shardId, args, untilMs, abortAtMs: untilMs, isRepeatable: true });
+  if (reply === null || isTransient(reply)) return "later";
+  silentShards.delete(shardId);
+  return "again";
 }
 
 /** One log entry or read, which checks the permissions itself. */

@@ -1,7 +1,7 @@
 // The coordinator's side of one attempt to commit a transaction. It keeps no essential state: if this node dies at any point, the
 // participants ask the home (resolver.ts).
 
-import { startTask, type Task } from "../../../archive/task.ts";
+import { callback, startTask, type Task } from "../../../archive/task.ts";
 import { randomHex } from "../../../base/random.ts";
 import type { Verdict } from "../../../engine/slots/conditions.ts";
 import { errorReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
@@ -20,14 +20,15 @@ import {
   readPrepared,
 } from "../../entries/cross-shard/messages.ts";
 import type { Step } from "../../../engine/slots/splits.ts";
-import { travelBytesMax, travelMegabytesMax } from "../../entries/cross-shard/travelling-values.ts";
+import { tooLargeError, travelBytesMax } from "../../entries/cross-shard/travelling-values.ts";
 import { needsMemory } from "../../../engine/limits/memory-guard.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errors } from "../../../resp/errors.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf, stepsOf } from "./attempt.ts";
+import { LockRenewal } from "./lock-renewal.ts";
 import { mayPrepareInParallel, prepareInParallel } from "./parallel-prepare.ts";
-import { ask, askAll, decoded, timeoutAtOf } from "./session.ts";
+import { ask, askAll, decoded, send, timeoutAtOf } from "./session.ts";
 import { isTransient, type ShardCall, type ShardReply } from "../shard-calls.ts";
 
 /** What the attempts of one transaction have found out for the next. */
@@ -49,7 +50,8 @@ export class TwoPhaseCommit {
   readonly #findings: Findings;
   readonly #id: string;
   /** The shards that may hold locks. */
-  readonly #asked: ShardId[] = [];
+  readonly #asked = new Set<ShardId>();
+  readonly #renewal: LockRenewal;
   readonly #prepared = new Map<ShardId, Prepared>();
   /** Shards whose values were too large to be sent. */
   readonly #unsent = new Set<ShardId>();
@@ -60,6 +62,7 @@ export class TwoPhaseCommit {
     this.#findings = findings;
     const startMs = Math.max(Math.floor(clock.wallMs() + time.offsetMs), findings.clockMs);
     this.#id = `${startMs}-${randomHex(random, idDigits)}`;
+    this.#renewal = new LockRenewal(attempt.session, this.#id);
   }
 
   *run(): Task<AttemptResult> {
@@ -73,13 +76,26 @@ export class TwoPhaseCommit {
 
   /** Null when all shards are prepared. */
   *#prepareInOrder(): Task<AttemptResult | null> {
-    const { session, plan } = this.#attempt;
-    for (const shardId of plan.shares.keys()) {
+    for (const shardId of this.#attempt.plan.shares.keys()) {
       const prepare = this.#prepareOf(shardId);
-      const failure = this.#takeReply(shardId, prepare, yield* ask(session, this.#callOf(shardId, prepare)));
+      const answer = yield* this.#askWhileRenewed(this.#callOf(shardId, prepare));
+      const failure = answer === null ? "later" : this.#takeReply(shardId, prepare, answer.reply);
       if (failure !== null) return failure;
     }
     return null;
+  }
+
+  /** Null if the attempt has failed meanwhile. The call then gives up its place in the shard's lock queue. */
+  *#askWhileRenewed(call: ShardCall): Task<{ readonly reply: ShardReply } | null> {
+    const answer = yield* callback<{ readonly reply: ShardReply } | null>((done) => {
+      const cancel = send(this.#attempt.session, call, (reply) => done({ reply }));
+      this.#renewal.failed = () => {
+        cancel();
+        done(null);
+      };
+    });
+    this.#renewal.failed = null;
+    return answer;
   }
 
   /** Null when all shards are prepared. */
@@ -88,26 +104,27 @@ export class TwoPhaseCommit {
     const prepares = Array.from(plan.shares.keys(), (id) => [id, this.#prepareOf(id)] as const);
     const calls = prepares.map(([shardId, prepare]) => this.#callOf(shardId, prepare));
     const replies = yield* prepareInParallel(session, calls);
-    if (replies === null) {
-      this.#asked.push(...plan.shares.keys());
-      return "again";
-    }
+    if (replies === null) return "again";
     const failures = prepares.map(([shardId, prepare], at) =>
       this.#takeReply(shardId, prepare, replies[at]!),
     );
     return failures.find((failure) => failure !== null) ?? null;
   }
 
+  /** The call is about to be sent. */
   #callOf(shardId: ShardId, prepare: Prepare): ShardCall {
     const { abortAtMs, untilMs } = this.#attempt;
-    return { shardId, args: prepareArgs(this.#findings.clockMs, prepare), untilMs, abortAtMs };
+    const args = prepareArgs(this.#findings.clockMs, prepare);
+    this.#asked.add(shardId);
+    this.#renewal.add(shardId, args);
+    return { shardId, args, untilMs, abortAtMs };
   }
 
   /** Null when the shard is prepared. */
   #takeReply(shardId: ShardId, prepare: Prepare, reply: ShardReply): AttemptResult | null {
     const { session } = this.#attempt;
     const prepared = decoded(reply, readPrepared);
-    if (prepared === null ? reply !== null : prepared.outcome === "prepared") this.#asked.push(shardId);
+    if (prepared === null ? reply === null : prepared.outcome !== "prepared") this.#asked.delete(shardId);
     if (prepared === null) return afterRefusal(reply);
     this.#hear(prepared.clockMs);
     if (prepared.outcome === "changed") return { reply: nilArrayReply(prepare.protocol) };
@@ -169,7 +186,8 @@ export class TwoPhaseCommit {
   }
 
   #chooseHome(): AttemptResult {
-    const { gathering, home } = this.#attempt.plan;
+    const { plan, session } = this.#attempt;
+    const { gathering, home, steps } = plan;
     const sizes = [...this.#prepared].sort(([, one], [, other]) => other.sentBytes - one.sentBytes);
     const best = gathering?.isHomeFixed === true ? home : sizes[0]![0];
     const travellingBytes = sizes.reduce(
@@ -177,7 +195,7 @@ export class TwoPhaseCommit {
       0,
     );
     if (travellingBytes > travelBytesMax)
-      return { reply: errorReply(crossShardErrors.valuesTooLarge(travelMegabytesMax)) };
+      return { reply: errorReply(tooLargeError(session.keyspace(), foundCalls(session.commands, steps))) };
     this.#findings.home = best;
     return "again";
   }
@@ -196,6 +214,7 @@ export class TwoPhaseCommit {
       untilMs: timeoutAtOf(session),
       isRepeatable: true,
     });
+    this.#renewal.stop();
     const decided = decoded(reply, readOutcome);
     if (reply === null || decided?.outcome === "aborted") return this.#abort("later");
     // The home has refused it, and so has aborted the transaction or will.
@@ -278,6 +297,7 @@ export class TwoPhaseCommit {
   /** Only while no COMMIT can take effect. The abort is not awaited: a shard that misses it asks the home. */
   #abort(result: AttemptResult): AttemptResult {
     const { session } = this.#attempt;
+    this.#renewal.stop();
     const args = finishArgs(this.#findings.clockMs, this.#id, null);
     for (const shardId of this.#asked)
       session.calls.ask(

@@ -1,9 +1,9 @@
 // The entries that end a cross-shard transaction: RAFT.COMMIT, RAFT.RESOLVE and RAFT.FORGET in the home's log, and RAFT.FINISH in
-// a participant's log. A duplicate or late entry only repeats the answer.
+// a participant's log; and RAFT.RENEW, which postpones the end. A duplicate or late entry only repeats the answer.
 
 import { rulesAt } from "../../../base/level-rules.ts";
+import { guaranteesLevel } from "../../../base/version.ts";
 import type { Caller } from "../../../keyspace/waiters.ts";
-import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errors } from "../../../resp/errors.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
 import { finalSuccessorOf } from "../../state/lost-shard.ts";
@@ -27,7 +27,7 @@ import {
 import { answerTexts, entryFacts, openEntry, runCalls } from "./parts.ts";
 import { runSeparately } from "./pipelines.ts";
 import { TextReader } from "../../../engine/slots/text-lists.ts";
-import { removeTravelled, storePieces, travelMegabytesMax } from "./travelling-values.ts";
+import { prefixOfCalls, removeTravelled, storePieces, tooLargeError } from "./travelling-values.ts";
 
 /** An entry's answer apart from the outcome, which is read from the state; or an error. */
 type Result =
@@ -89,14 +89,14 @@ function decide(
   const { id, endings, gathered } = message;
   const own = endings.get(shard.id)!;
   // Separate commands, and the blocked clients that they serve, must find the keys unlocked.
-  if (storedPartOf(part, context.keyspace.level).isPipeline)
-    shard.transactions.end(id, true, context.keyspace.clockMs);
+  const { calls, isPipeline } = storedPartOf(part, context.keyspace.level);
+  if (isPipeline) shard.transactions.end(id, true, context.keyspace.clockMs);
   const { replies, changes } =
     gathered.length === 0
       ? { replies: runPart(context, part, own), changes: noChanges }
       : runGathered(context, part, own, message);
   shard.transactions.end(id, changes !== null, context.keyspace.clockMs);
-  if (changes === null) return crossShardErrors.valuesTooLarge(travelMegabytesMax);
+  if (changes === null) return tooLargeError(context.keyspace, foundCalls(context.commands, calls));
   const others = [...endings].filter(([shardId]) => shardId !== shard.id);
   const decision = others.map(
     ([shardId, ending]) => [shardId, endingTexts({ ...ending, ...changes.get(shardId) })] as const,
@@ -138,6 +138,21 @@ const finish = entry(
   },
 );
 
+const renew: DataCommand = {
+  ...entry(
+    "raft.renew",
+    "Internal: tells that the coordinator of a transaction is alive.",
+    (_context, shard, reader) => {
+      const id = reader.text();
+      if (!reader.isValid) return errors.syntax;
+      shard.transactions.renew(id);
+      return { id, replies: [] };
+    },
+  ),
+  since: "0.15.0",
+  level: guaranteesLevel,
+};
+
 const forget: DataCommand = {
   ...entryFacts,
   name: "raft.forget",
@@ -150,7 +165,7 @@ const forget: DataCommand = {
   },
 };
 
-export const decisionCommands: readonly DataCommand[] = [commit, resolve, finish, forget];
+export const decisionCommands: readonly DataCommand[] = [renew, commit, resolve, finish, forget];
 
 interface StoredPart extends PartCalls {
   readonly caller: Caller;
@@ -173,7 +188,13 @@ export function runPart(context: DataContext, part: PreparedPart, ending: Ending
   const { caller, protocol, isPipeline, calls } = storedPartOf(part, keyspace.level);
   if (isPipeline) return runSeparately(context, calls, protocol, caller);
   const found = foundCalls(context.commands, calls);
-  const scope = { atMs: ending.atMs, caller, refusalOf: null, hasPatternKeys: hasPatternKeys(part, found) };
+  const scope = {
+    atMs: ending.atMs,
+    caller,
+    refusalOf: null,
+    isOneCommand: false,
+    hasPatternKeys: hasPatternKeys(part, found),
+  };
   return context.within(scope, () => {
     if (ending.pieces.length > 0) context.feedWriter.keepEntriesOf(part.keys);
     for (const events of ending.events ?? []) keyspace.feeds.add(events);
@@ -198,8 +219,16 @@ function runGathered(
 ): { readonly replies: readonly string[]; readonly changes: ReadonlyMap<string, Changes> | null } {
   const { caller, protocol, calls } = storedPartOf(part, context.keyspace.level);
   const found = foundCalls(context.commands, calls);
+  const { clockMs, counters } = context.keyspace;
+  counters.prefixes.record(prefixOfCalls(context.keyspace, found), "travelled", clockMs);
   const gathering = new Gathering(context.keyspace, gathered, part, found);
-  const scope = { atMs, caller, refusalOf: gathering.refusalOf, hasPatternKeys: hasPatternKeys(part, found) };
+  const scope = {
+    atMs,
+    caller,
+    refusalOf: gathering.refusalOf,
+    isOneCommand: calls.length === 1,
+    hasPatternKeys: hasPatternKeys(part, found),
+  };
   return context.within(scope, () => {
     gathering.begin();
     context.effects.isForeign = gathering.isForeign;

@@ -2,6 +2,7 @@
 // databases for that time, and removed again before any other command can see them.
 
 import { rulesAt } from "../../../base/level-rules.ts";
+import type { MissingKey } from "../../../engine/slots/missing-keys.ts";
 import type { StoredKey } from "../../../keyspace/key-entry.ts";
 import { mayHaveChanged } from "../../../keyspace/key-marks.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
@@ -26,8 +27,8 @@ import {
   piecesOf,
   sizeOfKeys,
   storePieces,
+  tooLargeError,
   travelBytesMax,
-  travelMegabytesMax,
 } from "./travelling-values.ts";
 
 /** The home's changes to the keys of one other shard. */
@@ -101,8 +102,8 @@ export class Gathering {
   /** Whether the key is one that `begin` has put here for another shard. */
   readonly isForeign = (key: NamedKey): boolean => this.#versions.has(idOfKey(key));
 
-  /** The error reply to a command that must not run in this transaction; else null. */
-  readonly refusalOf = (call: FoundCall): string | null => {
+  /** Why a command must not run in this transaction; null if it may. */
+  readonly refusalOf = (call: FoundCall): MissingKey | string | null => {
     if (
       call.command.usesAllKeys === true ||
       (readsByPattern(call) && !this.#locked.isWhole && !hasPatternKeys(this.#locked, this.#calls))
@@ -111,7 +112,7 @@ export class Gathering {
     const keys = namedKeysOf(call);
     const foreign = keys.filter((key) => this.#versions.has(idOfKey(key)));
     const unknown = keys.find((key) => !this.#versions.has(idOfKey(key)) && !this.#isOwn(key));
-    if (unknown !== undefined) return crossShardErrors.keyNotDeclared(unknown.key);
+    if (unknown !== undefined) return { ...unknown, reason: "not-declared" };
     if (foreign.length === 0 || !call.command.flags.includes("write")) return null;
     if (foreign.some((key) => this.#withoutDocuments.has(idOfKey(key))) && this.#mayStoreDocument(call, keys))
       return crossShardErrors.documentsRefused;
@@ -119,7 +120,7 @@ export class Gathering {
     this.#lastWritten = foreign;
     const copiedBytes = this.#isMeasuredBefore(call) ? sizeOfKeys(this.#keyspace, keys) : 0;
     return this.#writtenBytes + copiedBytes + addedBytesOf(call, this.#keyspace.level) > travelBytesMax
-      ? crossShardErrors.valuesTooLarge(travelMegabytesMax)
+      ? tooLargeError(this.#keyspace, this.#calls)
       : null;
   };
 

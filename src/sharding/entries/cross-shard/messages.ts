@@ -2,6 +2,7 @@
 // an array of bulk strings; text-lists.ts has the encoding. Every logged request has the sender's clock as its first argument.
 //
 //   RAFT.PREPARE   to each participant     locks keys, and stores the part
+//   RAFT.RENEW     to each participant     the coordinator is alive, and still waits for a shard
 //   RAFT.COMMIT    to the home             the decision; runs the home's part
 //   RAFT.RESOLVE   to the home             a participant asks for the decision, which is abort unless there is one
 //   RAFT.FINISH    to each participant     runs or drops the part
@@ -109,7 +110,7 @@ export interface Commit {
   readonly gathered: readonly Gathered[];
 }
 
-/** The reply to COMMIT, RESOLVE and FINISH. */
+/** The reply to RENEW, COMMIT, RESOLVE and FINISH. */
 export interface Outcome {
   /** `unknown`: the shard does not remember the transaction. */
   readonly outcome: "committed" | "aborted" | "unknown";
@@ -239,6 +240,11 @@ export function readCommit(reader: TextReader): Commit {
   };
 }
 
+/** The RAFT.RENEW for a participant. Nothing is ordered after it, so it has no time. */
+export function renewArgs(id: string): readonly string[] {
+  return requestWriter("raft.renew", 0).text(id).texts;
+}
+
 /** The RAFT.RESOLVE by which a participant asks the home. */
 export function resolveArgs(clockMs: number, id: string, participant: ShardId): readonly string[] {
   return requestWriter("raft.resolve", clockMs).text(id).text(participant).texts;
@@ -259,7 +265,7 @@ export function forgetArgs(clockMs: number, ids: readonly string[]): readonly st
   return requestWriter("raft.forget", clockMs).textList(ids).texts;
 }
 
-/** The reply of RAFT.COMMIT, RAFT.RESOLVE and RAFT.FINISH. */
+/** Encodes an `Outcome`. */
 export function outcomeTexts({ outcome, clockMs, replies, endings }: Outcome): readonly string[] {
   const writer = new TextWriter()
     .text(outcome)
@@ -283,10 +289,12 @@ export function readOutcome(reader: TextReader): Outcome {
   };
 }
 
-function writePieces(writer: TextWriter, pieces: Pieces): TextWriter {
+/** The inverse of `readPieces`. */
+export function writePieces(writer: TextWriter, pieces: Pieces): TextWriter {
   return writer.list(pieces, (texts) => writer.textList(texts));
 }
 
-function readPieces(reader: TextReader): Pieces {
+/** The inverse of `writePieces`. */
+export function readPieces(reader: TextReader): Pieces {
   return reader.list(() => reader.textList());
 }

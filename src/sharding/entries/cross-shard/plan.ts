@@ -33,8 +33,8 @@ const argumentMegabytesMax = 256;
 export interface CrossShardTransaction {
   readonly watched: readonly WatchedKey[];
   readonly calls: readonly FoundCall[];
-  /** For one SORT: all keys that its patterns name. */
-  readonly patternKeys?: readonly NamedKey[];
+  /** For one SORT, all keys that its patterns name; for one script, the keys that it has turned out to need. */
+  readonly undeclaredKeys?: readonly NamedKey[];
 }
 
 /** What one shard has to lock, check and send. */
@@ -72,11 +72,11 @@ export function planOf(
   layout: Layout,
   wantedHome: ShardId | null,
 ): Plan | string {
-  const { calls, watched, patternKeys } = transaction;
+  const { calls, watched, undeclaredKeys } = transaction;
   const keys = [
     ...calls.flatMap((call) => routingKeysOf(call, layout.pins)),
     ...watched,
-    ...(patternKeys ?? []),
+    ...(undeclaredKeys ?? []),
   ];
   const refusal = refusalBySize(calls, keys.length);
   if (refusal !== null) return refusal;
@@ -89,7 +89,7 @@ export function planOf(
   );
   if (isClusterWide && layout.owners.length === 0) return shardErrors.slotNotServed;
   const divided =
-    patternKeys === undefined ? divide(calls, layout, shares.keys().next().value ?? layout.own) : null;
+    undeclaredKeys === undefined ? divide(calls, layout, shares.keys().next().value ?? layout.own) : null;
   if (divided === null && isClusterWide) return crossShardErrors.needsAllKeys;
   if (divided === null) return gatheringPlan(transaction, layout, shares, wantedHome);
   for (const step of divided.steps) {
@@ -177,34 +177,38 @@ function joined(splits: readonly Split[]): Split {
 }
 
 function gatheringPlan(
-  { calls, patternKeys }: CrossShardTransaction,
+  { calls, undeclaredKeys }: CrossShardTransaction,
   layout: Layout,
   unsorted: ReadonlyMap<ShardId, Share>,
   wantedHome: ShardId | null,
 ): Plan | string {
   const shares = sortedShares(unsorted);
   // Within MULTI, SORT reads the keys of its patterns where its own key is.
-  const sorts = patternKeys === undefined ? calls.filter(readsByPattern) : [];
+  const sorts = undeclaredKeys === undefined ? calls.filter(readsByPattern) : [];
   const [fixed, ...others] = new Set(sorts.map((call) => layout.shardOf(namedKeysOf(call)[0]!)));
   if (others.length > 0) return crossShardErrors.needsAllKeys;
   const home =
     fixed ?? (wantedHome !== null && shares.has(wantedHome) ? wantedHome : shares.keys().next().value!);
-  shares.get(home)!.isWhole = fixed !== undefined;
+  // Where no value travels, a script can use any key of the shard.
+  shares.get(home)!.isWhole = fixed !== undefined || (shares.size === 1 && calls.some(isScript));
   const steps = calls.map(({ args, dbIndex }): Step => ({ shardId: home, dbIndex, args }));
   const gathering = {
     isHomeFixed: fixed !== undefined,
-    overwritten: overwrittenKeys(calls, patternKeys ?? []),
+    overwritten: overwrittenKeys(calls, undeclaredKeys ?? []),
   };
   return { ...unconditional({ steps, merge: arrayReply }), shares, home, isClusterWide: false, gathering };
 }
 
-function overwrittenKeys(calls: readonly FoundCall[], patternKeys: readonly NamedKey[]): ReadonlySet<string> {
+function overwrittenKeys(
+  calls: readonly FoundCall[],
+  undeclaredKeys: readonly NamedKey[],
+): ReadonlySet<string> {
   const [call, ...others] = calls;
   if (call === undefined || others.length > 0 || isScript(call)) return new Set();
   const { command, args } = call;
   const accesses = keyAccesses(command, args);
   const read = new Set(
-    [...accesses.filter(({ flags }) => !flags.includes("OW")), ...patternKeys].map(({ key }) => key),
+    [...accesses.filter(({ flags }) => !flags.includes("OW")), ...undeclaredKeys].map(({ key }) => key),
   );
   return new Set(
     namedKeysOf(call)

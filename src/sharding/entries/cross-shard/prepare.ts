@@ -8,14 +8,13 @@ import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errors } from "../../../resp/errors.ts";
 import { noReply } from "../../../resp/no-reply.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
-import { isPinned, pinName } from "../../state/pins.ts";
 import { takesDocuments } from "../../state/remote-levels.ts";
 import type { Shard } from "../../state/shard.ts";
 import { startMsOf, transactionAgeMsMax } from "../../state/transactions.ts";
 import { HashValue } from "../../../values/hash/hash-value.ts";
 import type { DataCommand } from "../../../engine/command.ts";
 import type { DataContext } from "../../../engine/context.ts";
-import { foundCalls, namedKeysOf } from "../../../engine/slots/footprint.ts";
+import { foundCalls, lockedNamesOf, namedKeysOf } from "../../../engine/slots/footprint.ts";
 import { type Prepare, type Prepared, preparedTexts, readPrepare, writePartCalls } from "./messages.ts";
 import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
 import { type NamedKey, TextWriter } from "../../../engine/slots/text-lists.ts";
@@ -74,11 +73,7 @@ function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
   const probes = runCalls(context, prepare.probes, 2);
   const part = new TextWriter().text(caller.user).flag(caller.noMemory);
   const { texts } = writePartCalls(part, prepare);
-  // Locks go by name. One more on a name in the slot of a pinned database makes a migration of that slot wait.
-  const pinned = new Set(
-    keys.map(({ dbIndex }) => dbIndex).filter((dbIndex) => isPinned(keyspace.pins, dbIndex)),
-  );
-  const names = [...keys.map(({ key }) => key), ...Array.from(pinned, pinName)];
+  const names = lockedNamesOf(keyspace.pins, keys);
   // A part that only publishes has a lock too, for which subscribers wait (message-waits.ts).
   if (prepare.isPipeline && names.length === 0) names.push("");
   shard.transactions.prepare(id, { home, isWhole, keys: names, texts });

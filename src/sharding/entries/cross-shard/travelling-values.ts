@@ -1,13 +1,29 @@
 // Values on their way between the shards of a transaction, in the encoding of slot migrations.
 
+import { prefixToPin } from "../../../engine/slots/missing-keys.ts";
+import { type FoundCall, namedKeysOf } from "../../../engine/slots/named-keys.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
+import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { ArrivedKeys, pieceKeysMax, pieceOf } from "../key-copies.ts";
 import type { Pieces } from "./messages.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 
 /** The most that a transaction sends to its home, and from there. Changing it needs a feature level. */
-export const travelMegabytesMax = 16;
+const travelMegabytesMax = 16;
 export const travelBytesMax = travelMegabytesMax * 1024 * 1024;
+
+/** The error reply to calls whose values exceed that limit. */
+export function tooLargeError(keyspace: Keyspace, calls: readonly FoundCall[]): string {
+  return crossShardErrors.valuesTooLarge(travelMegabytesMax, prefixOfCalls(keyspace, calls));
+}
+
+/** The prefix whose pin would keep the values of these calls from travelling; null if there is none. */
+export function prefixOfCalls(keyspace: Keyspace, calls: readonly FoundCall[]): string | null {
+  return prefixToPin(
+    keyspace,
+    calls.flatMap(namedKeysOf).map(({ key }) => key),
+  );
+}
 
 /** As MEMORY USAGE counts them. O(keys). */
 export function sizeOfKeys(keyspace: Keyspace, keys: readonly NamedKey[]): number {
@@ -31,12 +47,12 @@ export function piecesOf(keyspace: Keyspace, keys: readonly NamedKey[]): Pieces 
   return pieces;
 }
 
-/** Creates or replaces the keys. */
-export function storePieces(keyspace: Keyspace, pieces: Pieces): void {
+/** Creates or replaces the keys, or only the wanted ones. */
+export function storePieces(keyspace: Keyspace, pieces: Pieces, isWanted?: (key: NamedKey) => boolean): void {
   if (pieces.length === 0) return;
   const keys = new ArrivedKeys();
   keys.follow(pieces);
-  keys.moveTo(keyspace);
+  keys.moveTo(keyspace, isWanted);
 }
 
 /** Removes a key that the home has removed. If it is missing here, the home has also created it, which is a change too. */

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { splitArguments } from "../../src/base/split-arguments.ts";
-import { quoteArgument } from "../../src/config/quoting.ts";
+import { quoteArgument } from "../../src/base/quoting.ts";
 
 test.each([
   ["", `""`],

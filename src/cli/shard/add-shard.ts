@@ -1,0 +1,216 @@
+// `vlot shard add`: makes new nodes one shard of a cluster, and gives it an equal share of the slots. Each step looks at what is there, so
+// the same command continues a run that was interrupted.
+
+import { quoteArgument } from "../../base/quoting.ts";
+import type { Address } from "../../config/option.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import { sharedOptionNames } from "../../health/option-rules.ts";
+import { forecastOf, prefixesIn, prefixesOfAll } from "../../health/prefix-rules.ts";
+import type { InfoSections } from "../../health/info-fields.ts";
+import { isConfirmed } from "../confirmation.ts";
+import { printable } from "../printable.ts";
+import { type LedShard, ShardError, type ShardSession } from "./shard-session.ts";
+import { planGrowth } from "./slot-plan.ts";
+import { describeTransfers, nameOfShard, settledShards, transferSlots } from "./slot-transfers.ts";
+
+export interface AddOptions {
+  readonly isDryRun: boolean;
+  /** Whether the prefixes that scripts need on one shard are pinned; null to ask. */
+  readonly pins: boolean | null;
+}
+
+/** The id of a shard that does not exist yet, in a plan. */
+const unborn = "";
+
+/** Returns the exit status. Throws ShardError. */
+export async function addShard(
+  session: ShardSession,
+  nodes: readonly Address[],
+  options: AddOptions,
+): Promise<number> {
+  const shards = await settledShards(session);
+  const model = shards.find(({ slots }) => slots.length > 0)!;
+  await checkNewNodes(session, nodes, model.leader);
+  const begunId = await shardBegunBy(session, nodes, shards);
+  const prefixes = await prefixesToPin(session, shards);
+  const names = nodes.map(formatAddress).join(", ");
+  console.log(begunId === null ? `Make ${names} a new shard.` : `Continue with the shard of ${names}.`);
+  for (const line of describeTransfers(planGrowth(shards, begunId ?? unborn), (id) =>
+    nameOfShard(shards, id),
+  ))
+    console.log(line);
+  console.log(`Give it the cluster-wide options and the follower-mode of ${formatAddress(model.leader)}.`);
+  if (nodes.length < 3)
+    console.log("Warning: with fewer than three nodes, the shard is unavailable when one of them is.");
+  if (options.isDryRun) {
+    if (prefixes.length > 0)
+      console.log("The command will ask whether to pin these prefixes, unless it gets --pin or --no-pin.");
+    console.log("This was a dry run: nothing was changed.");
+    return 0;
+  }
+  if (!(await pinPrefixes(session, model, prefixes, options.pins))) return 1;
+  const id = await formShard(session, nodes, model);
+  await copyOptions(session, nodes, model.id);
+  await transferSlots(session, (now) => planGrowth(now, id));
+  console.log(`The shard of ${names} is added.`);
+  return 0;
+}
+
+/** Finds what would otherwise fail when a part of the work is done. */
+async function checkNewNodes(
+  session: ShardSession,
+  nodes: readonly Address[],
+  member: Address,
+): Promise<void> {
+  const names = await Promise.all(
+    nodes.map((node) => session.retried(() => session.text(node, ["CLUSTER", "MYID"]))),
+  );
+  if (new Set(names).size < names.length) throw new ShardError("two of the addresses lead to the same node");
+  const passwordOf = (node: Address): Promise<string | undefined> =>
+    session.retried(async () =>
+      (await optionsOf(session, node, ["cluster-password"])).get("cluster-password"),
+    );
+  const password = await passwordOf(member);
+  for (const node of nodes)
+    if ((await passwordOf(node)) !== password)
+      throw new ShardError(
+        `the cluster-password of ${formatAddress(node)} differs from that of ${formatAddress(member)}`,
+      );
+}
+
+/** The id of the shard that some of the nodes have formed already; null if all are new. */
+async function shardBegunBy(
+  session: ShardSession,
+  nodes: readonly Address[],
+  shards: readonly LedShard[],
+): Promise<string | null> {
+  const infos = await Promise.all(nodes.map((node) => session.retried(() => infoOf(session, node))));
+  const members = infos.filter((info) => info.get("raft_state") !== "uninitialized");
+  const id = members[0]?.get("raft_dbid");
+  if (id === undefined) return null;
+  const isKnown = shards.some((shard) => shard.id === id);
+  const isWhole = members.every(
+    (info) => info.get("raft_dbid") === id && Number(info.get("raft_num_nodes")) <= members.length,
+  );
+  // CLUSTER MEET begins with a cluster that has no slots.
+  const at = infos.indexOf(members[0]!);
+  if (isWhole && (isKnown ? shards.length > 1 : await hasNoSlots(session, nodes[at]!))) return id;
+  throw new ShardError(
+    `${formatAddress(nodes[at]!)} belongs to a cluster already. Start the new nodes with empty directories, and without --init or --join`,
+  );
+}
+
+async function infoOf(session: ShardSession, node: Address): Promise<InfoSections> {
+  const info = await session.info(node);
+  if (info === null) throw new ShardError(`${formatAddress(node)} does not answer`, true);
+  if (info.get("raft_state") === "") throw new ShardError(`${formatAddress(node)} is not a vlot node`);
+  return info;
+}
+
+async function hasNoSlots(session: ShardSession, node: Address): Promise<boolean> {
+  const reply = await session.retried(() => session.ask(node, ["CLUSTER", "SLOTS"]));
+  return reply.kind === "array" && reply.items.length === 0;
+}
+
+/** Prints and returns the prefixes that scripts need on one shard, while one shard has all slots. */
+async function prefixesToPin(session: ShardSession, shards: readonly LedShard[]): Promise<readonly string[]> {
+  const [owner, ...others] = shards.filter(({ slots }) => slots.length > 0);
+  if (owner === undefined || others.length > 0) return [];
+  const infos = await Promise.all(owner.nodes.map((node) => session.info(node)));
+  const views = prefixesOfAll(
+    infos.flatMap((info) => (info === null ? [] : [{ address: "", prefixes: prefixesIn(info) }])),
+  );
+  for (const view of views) console.log(printable(`Warning: ${forecastOf(view)}`));
+  return views.map(({ prefix }) => prefix);
+}
+
+/** False if the operator has not decided. */
+async function pinPrefixes(
+  session: ShardSession,
+  { nodes }: LedShard,
+  prefixes: readonly string[],
+  wanted: boolean | null,
+): Promise<boolean> {
+  if (prefixes.length === 0 || wanted === false) return true;
+  const shown = prefixes.map(quoteArgument).join(", ");
+  if (wanted === null && !process.stdin.isTTY) {
+    console.error(
+      `vlot shard: nothing was changed. Use --pin to keep the keys of ${shown} on one shard, or --no-pin to let them spread.`,
+    );
+    return false;
+  }
+  if (wanted === null && !isConfirmed("shard", `Pin ${shown}, so that the keys of each stay on one shard?`))
+    return isConfirmed("shard", "Add the shard without pinning them?");
+  for (const prefix of prefixes) {
+    await session.retried(async () =>
+      session.ask(await leaderAmong(session, nodes), ["CLUSTER", "PINPREFIX", prefix]),
+    );
+    console.log(`Pinned the prefix ${quoteArgument(prefix)}.`);
+  }
+  return true;
+}
+
+async function leaderAmong(session: ShardSession, nodes: readonly Address[]): Promise<Address> {
+  for (const node of nodes) if ((await session.info(node))?.get("raft_role") === "leader") return node;
+  throw new ShardError(`the shard of ${nodes.map(formatAddress).join(", ")} has no leader`, true);
+}
+
+/** Returns the shard's id once all nodes vote in it, and the cluster knows it. */
+async function formShard(session: ShardSession, nodes: readonly Address[], model: LedShard): Promise<string> {
+  const isNew = async (node: Address): Promise<boolean> =>
+    (await infoOf(session, node)).get("raft_state") === "uninitialized";
+  const areNew = await session.retried(() => Promise.all(nodes.map(isNew)));
+  const first = nodes[Math.max(0, areNew.indexOf(false))]!;
+  await session.retried(async () => {
+    const { host, port } = await leaderAmong(session, model.nodes);
+    await session.ask(first, ["CLUSTER", "MEET", host, String(port)]);
+  });
+  for (const node of nodes)
+    await session.retried(async () => {
+      if (await isNew(node)) await session.ask(node, ["RAFT.CLUSTER", "JOIN", formatAddress(first)]);
+      if ((await infoOf(session, node)).get("raft_is_voting") === "no")
+        throw new ShardError(`${formatAddress(node)} has not become a voting member`, true);
+    });
+  const id = (await session.retried(() => infoOf(session, first))).get("raft_dbid");
+  await session.retried(async () => {
+    if (!(await session.places()).some((place) => place.id === id))
+      throw new ShardError("the cluster has not heard of the new shard", true);
+  });
+  return id;
+}
+
+/** A new shard inherits what was set by CONFIG SET. This also gives it what the other nodes have from their flags and files. */
+async function copyOptions(session: ShardSession, nodes: readonly Address[], modelId: string): Promise<void> {
+  const wanted = await session.retried(async () => {
+    const model = (await session.shards()).find(({ id }) => id === modelId)!;
+    return optionsOf(session, model.leader);
+  });
+  for (const node of nodes)
+    await session.retried(async () => {
+      for (const [name, value] of await optionsOf(session, node)) {
+        const text = wanted.get(name) ?? value;
+        if (text === value) continue;
+        await session.ask(node, ["RAFT.CONFIG", "SET", name, text]);
+        const note =
+          name === "follower-mode" ? " Add it to that node's flags or file, or it is lost at a restart." : "";
+        console.log(
+          `Set ${name} to ${quoteArgument(text)} on ${formatAddress(node)}, as on the other nodes.${note}`,
+        );
+      }
+    });
+}
+
+async function optionsOf(
+  session: ShardSession,
+  node: Address,
+  names = sharedOptionNames,
+): Promise<ReadonlyMap<string, string>> {
+  const reply = await session.ask(node, ["CONFIG", "GET", ...names]);
+  const texts =
+    reply.kind === "array" ? reply.items.map((item) => (item.kind === "bulk" ? item.text : "")) : [];
+  return new Map(
+    texts.flatMap((name, at) =>
+      at % 2 === 0 ? [[name.replace(/^raft\./, ""), texts[at + 1]!] as const] : [],
+    ),
+  );
+}

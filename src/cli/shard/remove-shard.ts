@@ -1,0 +1,94 @@
+// `vlot shard remove`: gives a shard's slots to the others, and takes its nodes out of the cluster. The node that names the shard leaves
+// last, so the same command continues a run that was interrupted.
+
+import type { Address } from "../../config/option.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import { InfoSections } from "../../health/info-fields.ts";
+import { megabytes } from "../progress.ts";
+import { type LedShard, ShardError, type ShardSession } from "./shard-session.ts";
+import { planDrain } from "./slot-plan.ts";
+import { describeTransfers, nameOfShard, settledShards, transferSlots } from "./slot-transfers.ts";
+
+/** The shard is still freeing the keys of its last slots, or another node is just leaving it. */
+const notYet =
+  /containing keys|owns slots, moves some|about to leave|one voting change only|transfer is in progress/;
+
+/** Returns the exit status. Throws ShardError. */
+export async function removeShard(session: ShardSession, named: Address, isDryRun: boolean): Promise<number> {
+  const shards = await settledShards(session);
+  const info = await session.info(named);
+  const shard = shards.find(
+    ({ id, nodes }) => id === info?.get("raft_dbid") || nodes.some((node) => isSame(node, named)),
+  );
+  if (shard === undefined && info?.get("raft_state") === "uninitialized") {
+    console.log(`${formatAddress(named)} belongs to no cluster: there is nothing to remove.`);
+    return 0;
+  }
+  if (shard === undefined)
+    throw new ShardError(`${formatAddress(named)} is not a node of this cluster: see vlot status`);
+  if (shards.length === 1) throw new ShardError("the cluster has no other shard that could take the slots");
+  const transfers = planDrain(shards, shard.id);
+  const names = shard.nodes.map(formatAddress).join(", ");
+  for (const line of describeTransfers(transfers, (id) => nameOfShard(shards, id))) console.log(line);
+  console.log(`Remove ${names} from the cluster.`);
+  await checkMemory(session, shards, shard);
+  if (isDryRun) {
+    console.log("This was a dry run: nothing was changed.");
+    return 0;
+  }
+  session.avoid(shards, shard.id);
+  await transferSlots(session, (now) => planDrain(now, shard.id));
+  await removeNodes(session, shard, info?.get("raft_node_id") ?? "");
+  console.log(`The shard is removed. Its nodes belong to no cluster now, and can be stopped: ${names}.`);
+  return 0;
+}
+
+function isSame(one: Address, other: Address): boolean {
+  return one.host === other.host && one.port === other.port;
+}
+
+/** Refuses if the other shards together have less free memory below their limits than the shard's data need. */
+async function checkMemory(
+  session: ShardSession,
+  shards: readonly LedShard[],
+  leaving: LedShard,
+): Promise<void> {
+  let freeBytes = 0;
+  for (const shard of shards) {
+    const text = await session.retried(() => session.text(shard.leader, ["INFO", "memory"]));
+    const [used, limit] = ["used_memory", "maxmemory"].map((name) =>
+      Number(new InfoSections(text).get(name)),
+    );
+    freeBytes += (shard === leaving ? 0 : limit! || Infinity) - used!;
+  }
+  if (freeBytes < 0 && leaving.slots.length > 0)
+    throw new ShardError(
+      `the other shards would exceed their maxmemory by ${megabytes(-freeBytes)}: raise it first`,
+    );
+}
+
+/** Nodes that do not answer are removed first, while the others have a majority. */
+async function removeNodes(
+  session: ShardSession,
+  { id, nodes }: LedShard,
+  lastNodeId: string,
+): Promise<void> {
+  const infos = await Promise.all(nodes.map((node) => session.info(node)));
+  const isLast = (at: number): number => Number(infos[at]?.get("raft_node_id") === lastNodeId);
+  const running = [...nodes.keys()]
+    .filter((at) => infos[at] !== null)
+    .sort((one, other) => isLast(one) - isLast(other));
+  await session.retried(async () => {
+    const { leader } = (await session.shards()).find((shard) => shard.id === id)!;
+    const members = await session.text(leader, ["INFO", "raft"]);
+    for (const [, nodeId = ""] of members.matchAll(/^raft_node\d+:id=(\d+),/gm))
+      if (!infos.some((info) => info?.get("raft_node_id") === nodeId))
+        await session.ask(leader, ["RAFT.NODE", "REMOVE", nodeId], notYet);
+  });
+  for (const at of running)
+    await session.retried(() => session.ask(nodes[at]!, ["CLUSTER", "RESET"], notYet));
+  await session.retried(async () => {
+    if ((await session.places()).some((place) => place.id === id))
+      throw new ShardError("the other shards have not heard that the shard has left", true);
+  });
+}

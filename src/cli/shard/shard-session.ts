@@ -1,0 +1,147 @@
+// How `vlot shard` talks to a cluster: single commands, steps that are repeated while the cluster changes leaders, and the shards as their
+// own leaders report them.
+
+import type { Address } from "../../config/option.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import { InfoSections } from "../../health/info-fields.ts";
+import {
+  isUnderWay,
+  outgoingMigrationsIn,
+  type ShardPlace,
+  shardPlacesIn,
+} from "../../health/shard-places.ts";
+import type { Credentials } from "../../peer/hello.ts";
+import { systemClock } from "../../platform/system-clock.ts";
+import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { callNode } from "../ask-node.ts";
+import { commandNetwork, isEncrypting } from "../encryption.ts";
+import { pause } from "../pause.ts";
+
+/** Why the subcommand cannot go on. With `isTransient`, the step is repeated for a while. */
+export class ShardError extends Error {
+  readonly isTransient: boolean;
+
+  constructor(message: string, isTransient = false) {
+    super(message);
+    this.isTransient = isTransient;
+  }
+}
+
+/** A shard as its leader reports it. */
+export interface LedShard extends ShardPlace {
+  readonly leader: Address;
+  /** The name by which other shards' commands address it. */
+  readonly leaderName: string;
+  /** Some of its slots are migrating away. */
+  readonly isMigrating: boolean;
+}
+
+const answerMsMax = 15_000;
+const retryMs = 200;
+const transientErrors = /^(TRYAGAIN|CLUSTERDOWN|TIMEOUT|LOADING|MOVED|NOTLEADER|THROTTLED) /;
+
+/** For one run of the subcommand. Each command has a connection of its own. */
+export class ShardSession {
+  readonly #login: Credentials | null;
+  readonly #timeoutMs: number;
+  /** Asked in this order for the list of shards. */
+  #known: readonly Address[];
+
+  /** A step fails when the cluster has not let it succeed for `timeoutMs`. */
+  constructor(start: Address, login: Credentials | null, timeoutMs: number) {
+    this.#known = [start];
+    this.#login = login;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** The reply, which is no error. Throws ShardError; `alsoTransient` are further errors that count as transient. */
+  async ask(address: Address, args: readonly string[], alsoTransient?: RegExp): Promise<ReplyValue> {
+    const call = {
+      ...address,
+      credentials: this.#login,
+      args,
+      network: commandNetwork,
+      timeoutMs: answerMsMax,
+    };
+    const reply = await callNode(call);
+    const node = formatAddress(address);
+    if (reply.kind === "unreachable") throw new ShardError(`${node} does not answer: ${reply.reason}`, true);
+    if (reply.kind !== "error") return reply;
+    const isTransient = transientErrors.test(reply.text) || alsoTransient?.test(reply.text) === true;
+    throw new ShardError(`${node} refuses ${args.slice(0, 2).join(" ")}: ${reply.text}`, isTransient);
+  }
+
+  /** As `ask`, for a reply that is a text. */
+  async text(address: Address, args: readonly string[]): Promise<string> {
+    const reply = await this.ask(address, args);
+    return reply.kind === "bulk" || reply.kind === "verbatim" ? reply.text : "";
+  }
+
+  /** Null if the node does not answer. */
+  async info(address: Address): Promise<InfoSections | null> {
+    const text = await unlessTransient(this.text(address, ["INFO", "raft_general", "cluster"]));
+    return text === null ? null : new InfoSections(text);
+  }
+
+  /** Runs `step` until it throws no transient error. */
+  async retried<Result>(step: () => Promise<Result>): Promise<Result> {
+    const untilMs = systemClock.monotonicMs() + this.#timeoutMs;
+    for (; ; await pause(retryMs)) {
+      try {
+        return await step();
+      } catch (error) {
+        if (!(error instanceof ShardError && error.isTransient) || systemClock.monotonicMs() >= untilMs)
+          throw error;
+      }
+    }
+  }
+
+  /** The shards as any node knows them. */
+  async places(): Promise<readonly ShardPlace[]> {
+    for (const address of this.#known.slice(0, -1)) {
+      const places = await unlessTransient(this.#placesAt(address));
+      if (places !== null) return places;
+    }
+    return this.#placesAt(this.#known.at(-1)!);
+  }
+
+  /** Throws a transient ShardError while a shard has no leader. */
+  async shards(): Promise<readonly LedShard[]> {
+    const places = await this.places();
+    const [start] = this.#known;
+    this.#known = [start!, ...places.flatMap(({ nodes }) => nodes)];
+    return Promise.all(places.map((place) => this.#led(place)));
+  }
+
+  /** No node of that shard is asked for the list of shards any more. */
+  avoid(shards: readonly ShardPlace[], id: string): void {
+    this.#known = shards.filter((shard) => shard.id !== id).flatMap(({ nodes }) => nodes);
+  }
+
+  async #placesAt(address: Address): Promise<readonly ShardPlace[]> {
+    return shardPlacesIn(await this.ask(address, ["CLUSTER", "SHARDS"]), isEncrypting()) ?? [];
+  }
+
+  async #led({ id, nodes }: ShardPlace): Promise<LedShard> {
+    for (const leader of nodes) {
+      const info = await this.info(leader);
+      if (info?.get("raft_role") !== "leader" || info.get("raft_dbid") !== id) continue;
+      // In this order: a migration that ends in between shows as under way.
+      const migrations = outgoingMigrationsIn(await this.ask(leader, ["CLUSTER", "GETSLOTMIGRATIONS"]));
+      const own = (await this.#placesAt(leader)).find((place) => place.id === id);
+      const leaderName = await this.text(leader, ["CLUSTER", "MYID"]);
+      if (own !== undefined) return { ...own, leader, leaderName, isMigrating: migrations.some(isUnderWay) };
+    }
+    throw new ShardError(`the shard of ${nodes.map(formatAddress).join(", ")} has no leader`, true);
+  }
+}
+
+/** Null in place of a transient ShardError. */
+export async function unlessTransient<Result>(step: Promise<Result>): Promise<Result | null> {
+  try {
+    return await step;
+  } catch (error) {
+    if (error instanceof ShardError && error.isTransient) return null;
+    throw error;
+  }
+}

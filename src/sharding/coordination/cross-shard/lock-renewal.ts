@@ -1,0 +1,91 @@
+// While an attempt takes long, its coordinator tells the shards that it is alive, so that they do not abort the transaction (resolver.ts).
+// The replies tell the coordinator in turn whether waiting is still of use. Most attempts end before the first renewal.
+
+import type { Timer } from "../../../base/clock.ts";
+import { rulesAt } from "../../../base/level-rules.ts";
+import { readOutcome, renewArgs } from "../../entries/cross-shard/messages.ts";
+import { levelOfAllShards } from "../../state/remote-levels.ts";
+import type { ShardId } from "../../state/slot-table.ts";
+import { decoded, type Session, timeoutAtOf } from "./session.ts";
+
+const renewalsPerElectionTimeout = 4;
+/** A renewal waits behind its PREPARE. For this many bytes of that, a shard may be silent for another `election-timeout`. */
+const bytesPerElectionTimeout = 16 * 1024 * 1024;
+
+interface Participant {
+  readonly prepareArgs: readonly string[];
+  /** When it got the PREPARE or last answered, on the monotonic clock. */
+  heardMs: number;
+  /** Cancels the renewal under way; null while there is none. */
+  cancel: (() => void) | null;
+}
+
+/** For one attempt, until `stop`. */
+export class LockRenewal {
+  /** Called when the attempt cannot commit: a shard has aborted it, or does not answer. */
+  failed: (() => void) | null = null;
+  readonly #session: Session;
+  readonly #id: string;
+  readonly #participants = new Map<ShardId, Participant>();
+  #timer: Timer;
+
+  constructor(session: Session, id: string) {
+    this.#session = session;
+    this.#id = id;
+    this.#timer = this.#schedule();
+  }
+
+  /** That PREPARE is being sent to the shard. */
+  add(shardId: ShardId, prepareArgs: readonly string[]): void {
+    this.#participants.set(shardId, {
+      prepareArgs,
+      heardMs: this.#session.clock.monotonicMs(),
+      cancel: null,
+    });
+  }
+
+  stop(): void {
+    this.#timer.cancel();
+    for (const { cancel } of this.#participants.values()) cancel?.();
+  }
+
+  #schedule(): Timer {
+    const { clock, config } = this.#session;
+    return clock.after(config.get("election-timeout") / renewalsPerElectionTimeout, () => this.#renewAll());
+  }
+
+  #renewAll(): void {
+    const { keyspace, silentShards } = this.#session;
+    if (!rulesAt(levelOfAllShards(keyspace())).renewsLocks) return;
+    const silent = [...this.#participants].filter(([, participant]) => this.#isSilent(participant));
+    for (const [shardId] of silent) silentShards.add(shardId);
+    if (silent.length > 0) return this.failed?.();
+    this.#timer = this.#schedule();
+    for (const [shardId, participant] of this.#participants)
+      if (participant.cancel === null) this.#renew(shardId, participant);
+  }
+
+  /** Only a renewal that was sent can be late: this node itself may have stalled. */
+  #isSilent({ cancel, heardMs, prepareArgs }: Participant): boolean {
+    const { clock, config } = this.#session;
+    const timeouts = (clock.monotonicMs() - heardMs) / config.get("election-timeout");
+    if (cancel === null || timeouts < 1) return false;
+    return timeouts >= 1 + prepareArgs.reduce((sum, { length }) => sum + length, 0) / bytesPerElectionTimeout;
+  }
+
+  #renew(shardId: ShardId, participant: Participant): void {
+    const { calls, clock } = this.#session;
+    const call = {
+      shardId,
+      args: renewArgs(this.#id),
+      untilMs: timeoutAtOf(this.#session),
+      isRepeatable: true,
+    };
+    participant.cancel = calls.ask(call, (reply) => {
+      const outcome = decoded(reply, readOutcome)?.outcome;
+      participant.cancel = null;
+      if (outcome !== undefined) participant.heardMs = clock.monotonicMs();
+      if (outcome === undefined || outcome === "aborted") this.failed?.();
+    });
+  }
+}

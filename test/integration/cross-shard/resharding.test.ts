@@ -1,0 +1,82 @@
+// `vlot shard add` and `vlot shard remove` under a job queue with its default settings.
+
+import { expect } from "bun:test";
+import { JobQueue } from "../../applications/job-queue.ts";
+import { Cluster } from "../../support/cluster.ts";
+import { long, sized } from "../../support/long-tests.ts";
+import { runVlot } from "../../support/run-vlot.ts";
+import { scenario } from "../../support/scenario.ts";
+import { until } from "../../support/until.ts";
+
+const flags = ["--follower-mode", "standalone"];
+const keys = Array.from({ length: 200 }, (_, at) => `key:${at}`);
+
+async function succeeds(place, ...args) {
+  const { status, output, errors } = await runVlot(place, args);
+  expect({ status, errors }).toEqual({ status: 0, errors: "" });
+  return output;
+}
+
+scenario("a cluster grows and shrinks with one command each, while BullMQ runs", 120, async (place) => {
+  const size = sized({ quick: 1, long: 3 });
+  const first = await Cluster.form(place, size, { flags: [...flags, "--maxmemory", "1gb"], prefix: "a" });
+  const second = await Cluster.start(place, size, { prefix: "b" });
+  const [node] = first.nodes;
+  await node.ask("CONFIG", "SET", "notify-keyspace-events", "Ex");
+  await node.ask("MSET", ...keys.flatMap((key) => [key, key]));
+  const queue = new JobQueue({
+    name: "mail",
+    connection: { host: "127.0.0.1", port: node.port },
+    prefix: "bull",
+  });
+  await until("a job", async () => String(await node.ask("INFO", "cluster")).includes("prefix=bull:"));
+
+  const add = ["shard", "add", node.address, ...second.addresses];
+  expect(await succeeds(place, ...add, "--dry-run")).toMatch(
+    /undeclared keys with the prefix "bull:"[^]*Migrate 8192 slots/,
+  );
+  const undecided = await runVlot(place, add);
+  expect([undecided.status, undecided.errors]).toEqual([1, expect.stringContaining("--pin")]);
+  expect(await second.nodes[0].field("state")).toBe("uninitialized");
+  await succeeds(place, ...add, "--pin");
+  expect(await succeeds(place, ...add)).not.toContain("Migrate");
+  const added = second.nodes.at(-1);
+  expect(await added.ask("MGET", ...keys)).toEqual(keys);
+  expect(await added.ask("CONFIG", "GET", "maxmemory")).toEqual(["maxmemory", String(2 ** 30)]);
+  expect(await added.ask("CONFIG", "GET", "notify-keyspace-events")).toEqual([
+    "notify-keyspace-events",
+    "xE",
+  ]);
+  expect((await runVlot(place, ["doctor", node.address])).output).not.toContain("differs between shards");
+  await added.ask("RAFT.CONFIG", "SET", "maxmemory", "2gb");
+  expect((await runVlot(place, ["doctor", node.address])).output).toContain(
+    "maxmemory differs between shards",
+  );
+
+  const remove = ["shard", "remove", node.address, added.address];
+  await succeeds(place, ...remove);
+  expect(await succeeds(place, ...remove)).toContain("nothing to remove");
+  await queue.finish();
+  expect(queue.shift.problems).toBe("");
+  expect(await node.ask("MGET", ...keys)).toEqual(keys);
+  expect(await node.ask("SWAPDB", "1", "2")).toBe("OK");
+  expect((await runVlot(place, remove.with(3, node.address))).errors).toContain("no other shard");
+});
+
+long(scenario)(
+  "the first shard can be removed, also with a dead node and after an interruption",
+  120,
+  async (place) => {
+    const first = await Cluster.form(place, 3, { flags, prefix: "a" });
+    const second = await Cluster.start(place, 3, { flags, prefix: "b" });
+    await first.nodes[0].ask("MSET", ...keys.flatMap((key) => [key, key]));
+    await second.nodes[0].ask("CLUSTER", "MEET", "127.0.0.1", String(first.ports[0]));
+    expect(await succeeds(place, "shard", "add", first.addresses[1], ...second.addresses)).toContain(
+      "Continue",
+    );
+    await first.nodes[0].kill();
+    await succeeds(place, "shard", "remove", second.addresses[1], first.addresses[1]);
+    expect(await second.nodes[2].ask("MGET", ...keys)).toEqual(keys);
+    expect(await second.nodes[2].ask("CLUSTER", "SHARDS")).toHaveLength(1);
+  },
+);

@@ -7,6 +7,7 @@ import {
   type SentinelSettings,
 } from "../../applications/clients/sentinel-clients.ts";
 import { Cluster } from "../../support/cluster.ts";
+import { long } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 import { until } from "../../support/until.ts";
@@ -45,7 +46,7 @@ scenario("clients of Sentinel follow a leader that hands over, and one that is k
   await follow(place, cluster, { ports: cluster.ports, master: "mymaster" });
 });
 
-scenario(
+long(scenario)(
   "the master may have a name and a password; with cluster-enabled no clients use a database of their own, and are told at once to go",
   40,
   async (place) => {

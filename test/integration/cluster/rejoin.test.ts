@@ -5,6 +5,7 @@ import { existsSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { plain } from "../../server/test-client.ts";
 import { freePortRow } from "../../support/free-ports.ts";
+import { long } from "../../support/long-tests.ts";
 import { redisCliPath } from "../../support/redis-cli.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { runVlot } from "../../support/run-vlot.ts";
@@ -17,7 +18,7 @@ import { VlotProcess } from "../../support/vlot-process.ts";
 const keys = ["a", "b", "c", "d"];
 
 if (redisCliPath !== null)
-  scenario("the lost first shard is replaced, with passwords and TLS", 60, async (place) => {
+  long(scenario)("the lost first shard is replaced, with passwords and TLS", 60, async (place) => {
     const site = await securedNodes(place);
     const [lost, other, fresh] = [site.node("lost"), site.node("other"), site.node("fresh")];
     await Promise.all([site.start(lost), site.start(other)]);

@@ -12,6 +12,7 @@ import { contentsOf, largeSampleSize, writeSamples } from "../../support/content
 import { CuttingProxy } from "../../support/cutting-proxy.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { follow, saysFollowing, startRedis } from "../../support/live-import.ts";
+import { long } from "../../support/long-tests.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -214,33 +215,39 @@ else {
     expect(await node.ask("SET", "own", "1")).toBe("OK");
     expect(await node.ask("GET", "c")).toBe("1");
   });
-  scenario("by TLS, too, from a server and into a cluster that speak nothing else", 40, async (place) => {
-    const authority = new TestAuthority(place);
-    const [tlsPort = 0] = freePorts(1);
-    const port = await startRedis(place, ["--tls-port", String(tlsPort), ...authority.flags("redis")]);
-    const redis = await place.connect(port);
-    await redis.ask("SET", "a", "1");
-    const flags = [...authority.flags(), "--tls-cluster", "yes"];
-    const [node] = (await Cluster.form(place, 1, { flags })).nodes as [VlotProcess];
-    const args = [`rediss://127.0.0.1:${tlsPort}`, "--into", node.address, "--tls"];
-    const { cert, key } = authority.issue("client");
-    const shown = ["--cert", cert, "--key", key];
-    const problemWith = async (...files: string[]): Promise<string> =>
-      (await runVlot(place, ["import", "--follow", ...args, ...shown, ...files])).errors;
-    const rogue = new TestAuthority(place, "rogue");
-    expect(await problemWith("--cacert", rogue.ca)).toContain("not signed by a trusted CA");
-    expect(await problemWith("--cacert", authority.ca, "--sni", "x.example")).toContain("not for x.example");
+  long(scenario)(
+    "by TLS, too, from a server and into a cluster that speak nothing else",
+    40,
+    async (place) => {
+      const authority = new TestAuthority(place);
+      const [tlsPort = 0] = freePorts(1);
+      const port = await startRedis(place, ["--tls-port", String(tlsPort), ...authority.flags("redis")]);
+      const redis = await place.connect(port);
+      await redis.ask("SET", "a", "1");
+      const flags = [...authority.flags(), "--tls-cluster", "yes"];
+      const [node] = (await Cluster.form(place, 1, { flags })).nodes as [VlotProcess];
+      const args = [`rediss://127.0.0.1:${tlsPort}`, "--into", node.address, "--tls"];
+      const { cert, key } = authority.issue("client");
+      const shown = ["--cert", cert, "--key", key];
+      const problemWith = async (...files: string[]): Promise<string> =>
+        (await runVlot(place, ["import", "--follow", ...args, ...shown, ...files])).errors;
+      const rogue = new TestAuthority(place, "rogue");
+      expect(await problemWith("--cacert", rogue.ca)).toContain("not signed by a trusted CA");
+      expect(await problemWith("--cacert", authority.ca, "--sni", "x.example")).toContain(
+        "not for x.example",
+      );
 
-    const trusting = [...args, "--cacert", authority.ca, ...shown];
-    const running = follow(place, "running", trusting);
-    await until("it follows", saysFollowing(place, "running"));
-    await redis.ask("CLIENT", "KILL", "TYPE", "replica");
-    await redis.ask("SET", "b", "2");
-    await until("it is connected again", async () => (await node.ask("GET", "b")) === "2");
-    const promotion = ["import", "--follow", ...trusting, "--promote", "--pause-source"];
-    const promoted = await runVlot(place, promotion);
-    expect([promoted.errors, promoted.status]).toEqual(["", 0]);
-    expect(await running.exited).toBe(0);
-    expect(await contentsOf(node.port)).toEqual(await contentsOf(port));
-  });
+      const trusting = [...args, "--cacert", authority.ca, ...shown];
+      const running = follow(place, "running", trusting);
+      await until("it follows", saysFollowing(place, "running"));
+      await redis.ask("CLIENT", "KILL", "TYPE", "replica");
+      await redis.ask("SET", "b", "2");
+      await until("it is connected again", async () => (await node.ask("GET", "b")) === "2");
+      const promotion = ["import", "--follow", ...trusting, "--promote", "--pause-source"];
+      const promoted = await runVlot(place, promotion);
+      expect([promoted.errors, promoted.status]).toEqual(["", 0]);
+      expect(await running.exited).toBe(0);
+      expect(await contentsOf(node.port)).toEqual(await contentsOf(port));
+    },
+  );
 }

@@ -2,6 +2,7 @@
 
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
+import { long } from "../../support/long-tests.ts";
 import { OwnNames } from "../../support/own-names.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -40,7 +41,7 @@ scenario("a name server that does not answer keeps no node from writing", 60, as
   });
 });
 
-scenario("a node asks whoever knows names by now, and then the system", 30, async (place) => {
+long(scenario)("a node asks whoever knows names by now, and then the system", 30, async (place) => {
   const names = await OwnNames.make(place, []);
   const { nodes } = await Cluster.start(place, 3, { executable: names.executable });
   const [first, second, third] = nodes;

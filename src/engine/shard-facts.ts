@@ -1,6 +1,7 @@
 // What a data command declares about several shards: where it runs, how it is divided among shards, and how a slot migration repeats it.
 // A command with one key, or whose keys' values may simply travel to one shard, declares nothing.
 
+import type { LevelRules } from "../base/level-rules.ts";
 import type { Footprint } from "../sharding/state/lock-set.ts";
 import type { Pins } from "../sharding/state/pins.ts";
 import type { Value } from "../values/value.ts";
@@ -39,7 +40,7 @@ export interface ShardFacts {
   /** For an internal command that works on the keys of another call: that call. */
   innerCall?(args: readonly string[]): readonly string[];
   /** For an internal command: the locks that it waits for, if they are not those of its keys. */
-  footprint?(args: readonly string[]): Footprint;
+  footprint?(args: readonly string[], rules: LevelRules): Footprint;
 
   /** Divides a call whose keys are on several shards into one call for each shard. */
   readonly split?: Splitter;

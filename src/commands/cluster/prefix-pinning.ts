@@ -242,9 +242,7 @@ function refusalOfMove(keyspace: Keyspace): string | null {
   const { shard } = keyspace;
   if (shard === null || isOnlyShard(shard)) return null;
   if (!rulesAt(levelOfAllShards(keyspace)).pinsPrefixes) return pinErrors.shardTooOld;
-  // The coordinator has yet to hear that this shard's last slots have left, or keys of a cancelled migration are still here.
-  const isChanging =
-    ownSlotFrom(shard, 0) === noSlot ||
-    [...shard.incomingMigrations.values()].some(({ stage }) => stage === "staging");
+  // The coordinator has yet to hear that this shard's last slots have left, or keys of an incoming migration are here, also of a cancelled one.
+  const isChanging = ownSlotFrom(shard, 0) === noSlot || keyspace.stagings.size > 0;
   return isChanging ? crossShardErrors.pinsWhileShardsChange : refusalBySlots(shard);
 }

@@ -49,7 +49,7 @@ export function footprintOf(
     const { keys, isWhole } = command.usedKeys(args);
     return { keys: keys.map(({ key }) => key), isWhole, reach: null };
   }
-  if (command.footprint !== undefined) return { ...command.footprint(args), reach: null };
+  if (command.footprint !== undefined) return { ...command.footprint(args, rules), reach: null };
   const calls = isTransaction(call) ? foundCalls(commands, transactionOf(args)?.calls ?? []) : [call];
   const keys = [...keysTouched(commands, command, args)];
   const open = calls.filter(usesAnyKey);

@@ -98,7 +98,8 @@ export class OutgoingMigrations {
         this.#drop(id);
         continue;
       }
-      if (stage === "copying" && this.#waitsForDefinitions(shard, target)) continue;
+      if (stage === "copying" && (this.#waitsForDefinitions(shard, target) || this.#waitsForLock(shard, id)))
+        continue;
       // The other migrations wait: keys that are copied early would have to be copied again.
       if (stage === "copying" && ++copying > copyingMax) continue;
       if (!this.#drivers.has(id)) this.#newDriver(id);
@@ -118,6 +119,13 @@ export class OutgoingMigrations {
 
   #waitsForDefinitions({ table }: Shard, target: ShardId): boolean {
     if (table.ownsSlots(target) || this.#options.isInformed(target)) return false;
+    this.#isWaiting = true;
+    return true;
+  }
+
+  /** No key is copied for a migration that has begun under a lock of the whole shard: that may be for a change of the pins. */
+  #waitsForLock({ transactions }: Shard, id: string): boolean {
+    if (this.#drivers.has(id) || !transactions.locks.isWhole) return false;
     this.#isWaiting = true;
     return true;
   }

@@ -17,6 +17,7 @@ import {
 } from "../../keyspace/definition-versions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { abandonedStaging } from "../../keyspace/staging-upkeep.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { formatPins, noPins, parsePins, type Pins } from "../state/pins.ts";
@@ -69,6 +70,7 @@ export const defineCommand: DataCommand = {
       const hasNewPins = keyspace.rules.pinsPrefixes && pins.epoch > keyspace.pins.epoch;
       if (keyspace.shard.transactions.locks.isWhole && (hasNewPins || told.some(mayBePrepared)))
         return reply.error(crossShardErrors.keysLocked);
+      if (hasNewPins && hasKeysToRemove(keyspace)) return reply.error(crossShardErrors.pinsWhileShardsChange);
       const revision = keyspace.definitions.revision("library");
       for (const definition of told) {
         const { kind, name, text } = definition;
@@ -205,3 +207,9 @@ function gossipedIn(words: readonly string[]): readonly GossipedDefinition[] | n
 }
 
 export const definitionEntryCommands: readonly Command[] = [defineCommand];
+
+/** Keys that have migrated away, or those of a cancelled migration. They belong to slots by the pins that were valid during their migration. */
+function hasKeysToRemove(keyspace: Keyspace): boolean {
+  const outgoing = [...(keyspace.shard?.outgoingMigrations.values() ?? [])];
+  return outgoing.some(({ stage }) => stage === "released") || abandonedStaging(keyspace) !== undefined;
+}

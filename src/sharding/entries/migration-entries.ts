@@ -42,8 +42,12 @@ export const migrationEntryCommand: DataCommand = {
   effects: "from-handler",
   summary: "Internal: advances a slot migration by one step.",
   complexity: "O(N) where N is the number of keys that arrive, leave or are copied.",
-  // Keys must not arrive in a shard that is locked as a whole. The empty name conflicts with that lock, and with almost no other.
-  footprint: (args) => ({ keys: args[1] === "accept" ? [""] : [], isWhole: false }),
+  // Keys must not arrive in a shard that is locked as a whole. Nor may they be staged: the lock may be for a change of the pins, which
+  // gives keys other slots. The empty name conflicts with that lock, and with almost no other.
+  footprint([, word], { pinsPrefixes }) {
+    const waits = word === "accept" || (pinsPrefixes && word === "prepare");
+    return { keys: waits ? [""] : [], isWhole: false };
+  },
   run(context, args) {
     const { keyspace, reply } = context;
     const { shard } = keyspace;

@@ -147,3 +147,20 @@ test("a flush names the pinned prefixes to the readers of a feed", () => {
   talk.ask("CHANGEFEED CREATE {a}feed MATCH none", "SELECT 1", "FLUSHDB", "SELECT 0");
   expect(talk.ask("XRANGE {a}feed - +")[0]).toMatch(/prefixes, \[\["q:",\d+\]\]/);
 });
+
+for (const [tag, to] of [
+  ["a", 2],
+  ["b", 2],
+  ["c", 1],
+])
+  test(`a migration of {${tag}} that begins while a prefix is being pinned loses no key`, () => {
+    const { world, talk } = filledWorld();
+    talk.ask(`SET q:{c}large ${"x".repeat(1000)}`);
+    for (const machine of world.whole.machines)
+      machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: 20, backgroundMsMax: 21, loopMsMax: 21 };
+    talk.send("CLUSTER PINPREFIX q:");
+    world.whole.runUntil("the locks", () => world.keyspaceOf(`${tag}n1`).shard.transactions.locks.isWhole);
+    world.migrate(tag, to);
+    expect(talk.ask("DEL q:{c}large")).toEqual(["OK", "1"]);
+    expectWhole(talk);
+  });

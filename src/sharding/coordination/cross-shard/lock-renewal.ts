@@ -12,6 +12,12 @@ const renewalsPerElectionTimeout = 4;
 /** A renewal waits behind its PREPARE. For this many bytes of that, a shard may be silent for another `election-timeout`. */
 const bytesPerElectionTimeout = 16 * 1024 * 1024;
 
+/** Shared by the attempts of one transaction. */
+export interface SilenceLimit {
+  /** In election timeouts. It doubles with each attempt that exceeds it, so that a shard which is only slow is not given up for ever. */
+  silentTimeoutsMax: number;
+}
+
 interface Participant {
   readonly prepareArgs: readonly string[];
   /** When it got the PREPARE or last answered, on the monotonic clock. */
@@ -26,10 +32,12 @@ export class LockRenewal {
   failed: (() => void) | null = null;
   readonly #session: Session;
   readonly #id: string;
+  readonly #limit: SilenceLimit;
   readonly #participants = new Map<ShardId, Participant>();
   #timer: Timer;
 
-  constructor(session: Session, id: string) {
+  constructor(session: Session, id: string, limit: SilenceLimit) {
+    this.#limit = limit;
     this.#session = session;
     this.#id = id;
     this.#timer = this.#schedule();
@@ -59,7 +67,10 @@ export class LockRenewal {
     if (!rulesAt(levelOfAllShards(keyspace())).renewsLocks) return;
     const silent = [...this.#participants].filter(([, participant]) => this.#isSilent(participant));
     for (const [shardId] of silent) silentShards.add(shardId);
-    if (silent.length > 0) return this.failed?.();
+    if (silent.length > 0) {
+      this.#limit.silentTimeoutsMax *= 2;
+      return this.failed?.();
+    }
     this.#timer = this.#schedule();
     for (const [shardId, participant] of this.#participants)
       if (participant.cancel === null) this.#renew(shardId, participant);
@@ -68,9 +79,10 @@ export class LockRenewal {
   /** Only a renewal that was sent can be late: this node itself may have stalled. */
   #isSilent({ cancel, heardMs, prepareArgs }: Participant): boolean {
     const { clock, config } = this.#session;
-    const timeouts = (clock.monotonicMs() - heardMs) / config.get("election-timeout");
-    if (cancel === null || timeouts < 1) return false;
-    return timeouts >= 1 + prepareArgs.reduce((sum, { length }) => sum + length, 0) / bytesPerElectionTimeout;
+    const excess =
+      (clock.monotonicMs() - heardMs) / config.get("election-timeout") - this.#limit.silentTimeoutsMax;
+    if (cancel === null || excess < 0) return false;
+    return excess >= prepareArgs.reduce((sum, { length }) => sum + length, 0) / bytesPerElectionTimeout;
   }
 
   #renew(shardId: ShardId, participant: Participant): void {

@@ -95,7 +95,7 @@ export class PipelineBatches {
     const session = this.#sessionOf(batch[0]!);
     const calls = batch.flatMap((series) => series.calls);
     const { plan, replies } = planOf(calls, session.keyspace().shard?.id ?? "");
-    const findings: Findings = { clockMs: 0, home: null, owners: new Set() };
+    const findings: Findings = { clockMs: 0, home: null, owners: new Set(), silentTimeoutsMax: 1 };
     let result: AttemptResult = "again";
     for (let count = 0; count < attemptsMax && result === "again"; count++) {
       if (count > 0) session.counts.retries++;

@@ -40,7 +40,7 @@ export function* runTransaction(
 ): Task<string> {
   const untilMs = timeoutAtOf(session);
   const checked = checkedCalls.map(withoutValues);
-  const findings: Findings = { clockMs: 0, home: null, owners: new Set() };
+  const findings: Findings = { clockMs: 0, home: null, owners: new Set(), silentTimeoutsMax: 1 };
   const isWrite = transaction.calls.some(
     ({ command }) => command.flags.includes("write") || command.isLogged === true,
   );

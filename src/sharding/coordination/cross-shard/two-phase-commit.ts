@@ -26,13 +26,13 @@ import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errors } from "../../../resp/errors.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf, stepsOf } from "./attempt.ts";
-import { LockRenewal } from "./lock-renewal.ts";
+import { LockRenewal, type SilenceLimit } from "./lock-renewal.ts";
 import { mayPrepareInParallel, prepareInParallel } from "./parallel-prepare.ts";
 import { ask, askAll, decoded, send, timeoutAtOf } from "./session.ts";
 import { isTransient, type ShardCall, type ShardReply } from "../shard-calls.ts";
 
 /** What the attempts of one transaction have found out for the next. */
-export interface Findings {
+export interface Findings extends SilenceLimit {
   /** The latest time of any shard's clock. */
   clockMs: number;
   /** The shard with the largest values, once it is known. */
@@ -62,7 +62,7 @@ export class TwoPhaseCommit {
     this.#findings = findings;
     const startMs = Math.max(Math.floor(clock.wallMs() + time.offsetMs), findings.clockMs);
     this.#id = `${startMs}-${randomHex(random, idDigits)}`;
-    this.#renewal = new LockRenewal(attempt.session, this.#id);
+    this.#renewal = new LockRenewal(attempt.session, this.#id, findings);
   }
 
   *run(): Task<AttemptResult> {

@@ -5,6 +5,7 @@ import { ArchiveError } from "../../../src/archive/archive-error.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
+import { changingPrefix } from "../shards/prefix-trial.ts";
 import { clustersOf, keysInSlot, restoredCut, restoredState, verifyAll } from "./restores.ts";
 import { VirtualStore } from "./virtual-store.ts";
 
@@ -146,7 +147,7 @@ export class ArchiveTrial {
 
   /** Each slot must have the keys of the last state, up to that time, in which it had an owner. */
   #checkSlots(histories, target, logs, slots) {
-    const { ends, files, keyspaceOf } = restoredCut(histories, target);
+    const { ends, files, keys, keyspaceOf } = restoredCut(histories, target);
     const contents = slots.map((slot) => (keyspaceOf(slot) ? keysInSlot(keyspaceOf(slot), slot) : ""));
     this.#count("archive-released-slot", files.length - ends.size);
     // Only a target whose clock is behind its source's is cut before the time.
@@ -156,6 +157,8 @@ export class ArchiveTrial {
     const isWhole =
       histories.every(({ catalog }) => catalog.gaps.length === 0) &&
       this.#store.settings["archive-retention"] !== "1";
+    if (isWhole && new Set(keys.map((line) => line.split(" ", 2).join())).size < keys.length)
+      throw new Error(`archive: a restore to ${target.atMs} has a key twice`);
     for (const [at, slot] of slots.entries()) {
       const states = [...ends].flatMap(([{ shardId, catalog }, { point, stop }]) =>
         logs
@@ -172,10 +175,10 @@ export class ArchiveTrial {
       const epoch = Math.max(...states.map((state) => state.epoch));
       const last = states.findLast((state) => state.epoch === epoch);
       const expected = last?.keys ?? "";
-      // A restore finishes the transactions that have committed. The only ones here that write a key create a feed's stream.
-      if (last?.hasPrepared && expected === "" && /^0 \S*(feed|all) 0 \w+$/.test(contents[at])) continue;
-      if (contents[at] === expected || (!isWhole && states.some(({ keys }) => keys === contents[at])))
-        continue;
+      const matches = (state) =>
+        state.keys === contents[at] ||
+        (state.hasPrepared && isFinished(state.keys, contents[at], isWhole ? keys : null));
+      if (matches(last ?? { keys: "" }) || (!isWhole && states.some(matches))) continue;
       throw new Error(
         `archive: after a restore to ${target.atMs}, slot ${slot} has\n${contents[at]}\ninstead of\n${expected}`,
       );
@@ -185,6 +188,17 @@ export class ArchiveTrial {
   #count(name, times = 1) {
     this.counts[name] = (this.counts[name] ?? 0) + times;
   }
+}
+
+/**
+ * A restore finishes the transactions that have committed. Whether a slot differs only by what those here do: they create a feed's stream, or
+ * give the keys of a prefix other slots. Such keys must still be among `allKeys`, if that is given.
+ */
+function isFinished(before, after, allKeys) {
+  const [one, other] = [before, after].map((text) => new Set(text.split("\n").filter(Boolean)));
+  const isNewStream = (line) => other.has(line) && /^0 \S*(feed|all) 0 \w+$/.test(line);
+  const isRepinned = (line) => line.startsWith(`0 ${changingPrefix}`) && allKeys?.includes(line) !== false;
+  return [...one.symmetricDifference(other)].every((line) => isNewStream(line) || isRepinned(line));
 }
 
 /** Whether every shard has one unbroken chain from its first snapshot on, and `atMs` is within it. */

@@ -1,6 +1,5 @@
 // Restores from a simulated archive, and what they must give according to the committed logs.
 
-import { keySlot } from "../../../src/base/key-slot.ts";
 import { archivedClusters } from "../../../src/cli/archive/archived-history.ts";
 import { cutOf, stateAt } from "../../../src/cli/archive/cut.ts";
 import { clustersAt } from "../../../src/cli/archive/history-source.ts";
@@ -10,6 +9,7 @@ import { allCommands } from "../../../src/commands/all-commands.ts";
 import { digestOfValue } from "../../../src/commands/debug/redis-digest.ts";
 import { CommandTable } from "../../../src/engine/table.ts";
 import { StateLoader } from "../../../src/node/replica/state-loader.ts";
+import { slotOfKey } from "../../../src/sharding/state/pins.ts";
 import { Shard } from "../../../src/sharding/state/shard.ts";
 import { SnapshotReader } from "../../../src/storage/snapshots/snapshot-file.ts";
 import { MemoryDisk } from "../../storage/memory-disk.ts";
@@ -58,7 +58,7 @@ export function restoredState(history, target, warnings = []) {
   return resultOf(stateAt(newContext(warnings), history, target));
 }
 
-/** A restore of all shards. `keyspaceOf` gives the state that has a slot's keys, if any does. */
+/** A restore of all shards. `keyspaceOf` gives the state that has a slot's keys, if any does; `keys` has a line for each key. */
 export function restoredCut(histories, target, mode = "whole") {
   const warnings = [];
   const context = newContext(warnings);
@@ -70,15 +70,21 @@ export function restoredCut(histories, target, mode = "whole") {
   });
   const sources = slotSources(keyspaces.map(({ shard }) => shard ?? Shard.first("alone")));
   if (typeof sources === "string") throw new Error(`archive: slots ${sources} are in no file of the cut`);
-  return { ...cut, warnings, keyspaceOf: (slot) => keyspaces[sources[slot]] };
+  const keys = keyspaces.flatMap((keyspace, at) => linesOf(keyspace, (slot) => sources[slot] === at));
+  return { ...cut, warnings, keys, keyspaceOf: (slot) => keyspaces[sources[slot]] };
 }
 
 /** Names, values and expiry times, as text. */
 export function keysInSlot(keyspace, slot) {
-  const lines = keyspace.databases.flatMap((database) =>
+  return linesOf(keyspace, (each) => each === slot)
+    .toSorted()
+    .join("\n");
+}
+
+function linesOf({ databases, pins }, isWanted) {
+  return databases.flatMap((database) =>
     [...database.listing.storedEntries()]
-      .filter(({ key }) => keySlot(key) === slot)
+      .filter(({ key }) => isWanted(slotOfKey(pins, database.index, key)))
       .map((entry) => `${database.index} ${entry.key} ${entry.expireAtMs} ${digestOfValue(entry)}`),
   );
-  return lines.toSorted().join("\n");
 }

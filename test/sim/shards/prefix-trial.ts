@@ -8,6 +8,7 @@ import { textOf } from "../world/virtual-client.ts";
 import { CounterBook } from "./counter-book.ts";
 import { TrialClients } from "./trial-clients.ts";
 
+export const changingPrefix = "count:";
 const prefixesEvery = 7;
 const writesMax = 150;
 const addJob = "local n = redis.call('incr', KEYS[1]) redis.call('set', 'job:' .. n, n) return n";
@@ -46,13 +47,16 @@ export class PrefixTrial {
     this.#clients.callUntil(["CLUSTER", "PINPREFIX", "job:"], /^OK$/);
     this.#clients.add(() => this.#increment("job:count", "EVAL", addJob, "1", "job:count"));
     this.#clients.add(() => {
-      const key = `count:{${this.#tags[random.below(this.#tags.length)]}}`;
+      const key = `${changingPrefix}{${this.#tags[random.below(this.#tags.length)]}}`;
       return this.#increment(key, "INCR", key);
     });
     this.#clients.add(() => {
       if (random.below(4) > 0) return { args: ["PING"] };
       const ended = ({ kind }) => (this.#changeCount += Number(kind === "answered"));
-      return { args: ["CLUSTER", random.below(2) === 0 ? "PINPREFIX" : "UNPINPREFIX", "count:"], ended };
+      return {
+        args: ["CLUSTER", random.below(2) === 0 ? "PINPREFIX" : "UNPINPREFIX", changingPrefix],
+        ended,
+      };
     });
   }
 

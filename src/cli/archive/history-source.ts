@@ -3,6 +3,7 @@
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { ArchiveError } from "../../archive/archive-error.ts";
+import type { Position } from "../../archive/catalog.ts";
 import { type ArchiveSettings, openArchive } from "../../archive/open-archive.ts";
 import { promiseOf } from "../../archive/task.ts";
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
@@ -94,16 +95,20 @@ export async function historiesIn(
 
 /** Those that had begun by `target`, except a cluster whose shards had all joined another by then. */
 export function clustersAt(clusters: readonly ArchivedCluster[], target: Target): readonly ArchivedCluster[] {
-  const startsOf = ({ shards }: ArchivedCluster): Map<string, number> =>
+  const startsOf = ({ shards }: ArchivedCluster): Map<string, Position> =>
     new Map(
       shards.flatMap(({ shardId, catalog }) => {
         const start = catalog.snapshots.findLast((snapshot) => isWithin(snapshot, target));
-        return start === undefined ? [] : [[shardId, start.last]];
+        return start === undefined ? [] : [[shardId, start]];
       }),
     );
   const starts = clusters.map(startsOf);
-  const continuesElsewhere = ([shardId, index]: [string, number]): boolean =>
-    starts.some((other) => (other.get(shardId) ?? 0) > index);
+  // A shard's first snapshot in a folder has the time of its move there, but may be of an entry from before the move.
+  const continuesElsewhere = ([shardId, { last, stampMs }]: [string, Position]): boolean =>
+    starts.some((cluster) => {
+      const other = cluster.get(shardId);
+      return other !== undefined && (other.last > last || other.stampMs > stampMs);
+    });
   return clusters.filter((_, at) => ![...starts[at]!].every(continuesElsewhere));
 }
 

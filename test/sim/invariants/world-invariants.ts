@@ -179,13 +179,13 @@ export class WorldInvariants implements StepObserver {
 
   /**
    * All running members have applied all there is: their states equal what each one's own snapshot and log give, and what is
-   * committed is on the disks of a majority, but for those that were damaged from outside.
+   * committed is on the disks of a majority, but for those that were damaged from outside. `names` limits it to those machines.
    */
-  checkAtRest(): void {
+  checkAtRest(names?: readonly string[]): void {
     for (const node of this.#nodes.values()) {
       const { member, cluster, name } = node;
       const { stateMachine } = member.replica;
-      if (member.memberOf(node.id) === undefined) continue;
+      if (member.memberOf(node.id) === undefined || names?.includes(name) === false) continue;
       node.look();
       cluster.reference.compareAtRest(stateMachine, name);
       this.#checkReplay(node);

@@ -190,7 +190,7 @@ export class VirtualWorld {
     for (const { disk } of this.machines) disk.cutPowerAfter(Number.MAX_SAFE_INTEGER);
     for (const machine of this.machines) if (!machine.isRunning && !machine.hasLeft) machine.start();
     this.runUntil("all nodes at rest in one state", () => this.isAtRest, settleLimitMs);
-    this.#invariants?.checkAtRest();
+    this.#invariants?.checkAtRest(this.machines.map(({ name }) => name));
   }
 
   /** Nothing is under way in any of its clusters. */

@@ -39,9 +39,12 @@ export class Transactions {
   /** Those of `locks` that this node has seen for longer than `election-timeout`. Not replicated. */
   readonly oldLocks = new LockSet();
   readonly #oldIds = new Set<string>();
+  /** Those of `locks` that this node, as the leader, has found not to be renewed any more. Not replicated. */
+  readonly abandonedLocks = new LockSet();
+  readonly #abandonedIds = new Set<string>();
   /** The prepared parts that were renewed since this node last asked. Not replicated. */
   readonly #renewedIds = new Set<string>();
-  /** Rises whenever locks are taken, released or found old. Not replicated. */
+  /** Rises whenever locks are taken, released, or found old or abandoned. Not replicated. */
   revision = 0;
   /** The replies of ended parts, for a coordinator that asks again. Not replicated. */
   readonly #replies = new Map<string, readonly string[]>();
@@ -69,6 +72,7 @@ export class Transactions {
     this.prepared.delete(id);
     this.locks.delete(part);
     if (this.#oldIds.delete(id)) this.oldLocks.delete(part);
+    if (this.#abandonedIds.delete(id)) this.abandonedLocks.delete(part);
     this.#renewedIds.delete(id);
     this.revision++;
     return part;
@@ -76,10 +80,19 @@ export class Transactions {
 
   /** Adds the locks of a prepared part to `oldLocks`. */
   markOld(id: string): void {
+    this.#mark(id, this.#oldIds, this.oldLocks);
+  }
+
+  /** Adds the locks of a prepared part to `abandonedLocks`. */
+  markAbandoned(id: string): void {
+    this.#mark(id, this.#abandonedIds, this.abandonedLocks);
+  }
+
+  #mark(id: string, ids: Set<string>, locks: LockSet): void {
     const part = this.prepared.get(id);
-    if (part === undefined || this.#oldIds.has(id)) return;
-    this.#oldIds.add(id);
-    this.oldLocks.add(part);
+    if (part === undefined || ids.has(id)) return;
+    ids.add(id);
+    locks.add(part);
     this.revision++;
   }
 

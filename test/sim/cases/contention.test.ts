@@ -6,6 +6,7 @@ import { ContendingClients } from "../shards/contending-clients.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
 
 const settings = { "election-timeout": "300", "leader-wait-timeout": "900" };
+const longTimeout = { ...settings, "leader-wait-timeout": "20000" };
 
 function worldWithSyncs(syncMs, sizes = [1, 1]) {
   const world = new StandaloneWorld(sizes, { settings });
@@ -17,6 +18,14 @@ function worldWithSyncs(syncMs, sizes = [1, 1]) {
       loopMsMax: syncMs + 1,
     };
   return world;
+}
+
+/** For a shard of one node, which syncs in the background once it has seen a slow sync. */
+function slowDown(world, tag, syncMs) {
+  const machine = world.whole.machine(`${tag}n1`);
+  machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: 20, backgroundMsMax: 21, loopMsMax: 21 };
+  world.connect(machine.name, `SET {${tag}}slow 1`);
+  machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: syncMs, backgroundMsMax: syncMs + 1, loopMsMax: 0 };
 }
 
 function contend({ whole }, { hot, own, count, forMs }) {
@@ -56,6 +65,30 @@ for (const [hot, own] of ["ab", "ba"])
     expect(rate).toBeGreaterThan(alone.rate / 2);
     expect(crowd.leastCommits).toBeGreaterThan(1);
   });
+
+for (const [hot, own] of ["ab", "ba"])
+  test(`with the hot key on shard ${hot} and a slow disk, waiting transactions add no log entries`, () => {
+    const world = new StandaloneWorld([1, 3], { settings: longTimeout });
+    slowDown(world, "a", 200);
+    const lastIndex = () => world.shards[1].leader.process.node.raftStatus().log.currentIndex;
+    const before = lastIndex();
+    const { crowd } = contend(world, { hot, own, count: 4, forMs: 4000 });
+    expect(crowd.leastCommits).toBeGreaterThan(0);
+    // PREPARE, COMMIT and FORGET; and PREPARE and FINISH of a first attempt that locked in parallel.
+    expect(lastIndex() - before).toBeLessThanOrEqual(5 * crowd.commitCount);
+  });
+
+test("an attempt releases its locks when a shard answers reads but cannot commit", () => {
+  const world = new StandaloneWorld([1, 1], { settings: longTimeout });
+  slowDown(world, "b", 60_000);
+  world.connect("an1").send("MSET {a}k 1 {b}k 1");
+  const { prepared } = world.keyspaceOf("an1").shard.transactions;
+  world.whole.run(100);
+  const ids = [...prepared.keys()];
+  expect(ids).toHaveLength(1);
+  world.whole.run(500);
+  expect(prepared.has(ids[0])).toBe(false);
+});
 
 test("transactions that wait for a shard which is down do not hold up those that share a key with them", () => {
   const world = new StandaloneWorld([1, 1, 1], { settings });

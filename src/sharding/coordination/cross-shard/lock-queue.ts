@@ -1,7 +1,7 @@
 // A leader holds a command back, before it enters the log or is read, while a cross-shard transaction has locked its keys or is about to.
 // When locks are released, the ordinary commands go first, and then the PREPAREs in the order of their arrival. A PREPARE also waits for
 // ordinary commands that wait for its keys, so neither kind starves the other. Commands wait here only for this shard's locks.
-// A PREPARE does not wait for an old lock, whose home may be down: its transaction would keep its locks on other shards meanwhile.
+// A PREPARE does not wait for an abandoned lock, whose home may be down: its transaction would keep its locks on other shards meanwhile.
 
 import {
   awaitsLocks,
@@ -10,6 +10,7 @@ import {
   lockedNamesOf,
 } from "../../../engine/slots/footprint.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
+import { renewCommand } from "../../entries/cross-shard/decisions.ts";
 import { prepareCommand } from "../../entries/cross-shard/prepare.ts";
 import { type Footprint, LockSet } from "../../state/lock-set.ts";
 import type { Transactions } from "../../state/transactions.ts";
@@ -65,23 +66,24 @@ export class LockQueue {
     const isPrepare = request.command === prepareCommand;
     if (isPrepare ? this.refuses(request) : !this.hasLocks) return false;
     this.#dropAnswered();
+    if (request.command === renewCommand) return this.#holdsRenewal(request);
     const footprint = this.#footprintOf(request);
     const parts = footprint.reach === null ? [footprint] : [footprint, footprint.reach];
     const isLocked =
       awaitsLocks(transactions, footprint) || parts.some((part) => this.#proposedKeys.overlaps(part));
     if (isPrepare) return this.#holdsPrepare(request, footprint, isLocked);
     if (!isLocked) return false;
-    // A command that waits for an old lock must not keep PREPAREs from its other keys.
-    for (const part of transactions.oldLocks.overlaps(footprint) ? [] : parts) this.#wanted.add(part);
+    // A command that waits for an abandoned lock must not keep PREPAREs from its other keys.
+    for (const part of transactions.abandonedLocks.overlaps(footprint) ? [] : parts) this.#wanted.add(part);
     this.#hasHeldCommands = true;
     this.#countWait();
     return true;
   }
 
-  /** Whether a PREPARE needs a key whose lock is old. */
+  /** Whether a PREPARE needs a key whose lock is no longer renewed. */
   refuses(prepare: Request): boolean {
-    const oldLocks = this.#transactions?.oldLocks;
-    return oldLocks?.isEmpty === false && oldLocks.overlaps(this.#footprintOf(prepare));
+    const locks = this.#transactions?.abandonedLocks;
+    return locks?.isEmpty === false && locks.overlaps(this.#footprintOf(prepare));
   }
 
   /** To be called after entries have been applied, and periodically. */
@@ -127,6 +129,20 @@ export class LockQueue {
     const { size } = this.#waiting;
     for (const [id, { isOffered }] of this.#waiting) if (!isOffered) this.#waiting.delete(id);
     return this.#waiting.size < size;
+  }
+
+  /** A renewal waits while its PREPARE, or one that it waits for, is in the log. A coordinator thus gives up a shard that cannot commit. */
+  #holdsRenewal({ args }: Request): boolean {
+    const id = args.at(-1)!;
+    const waiting = this.#waiting.get(id);
+    const awaitsLog =
+      waiting === undefined
+        ? this.#proposed.keys().some((prepare) => prepare.args.at(-1) === id)
+        : this.#proposedKeys.overlaps(waiting.footprint);
+    if (!awaitsLog) return false;
+    this.#hasHeldCommands = true;
+    this.#countedMs ??= this.#options.clock.monotonicMs();
+    return true;
   }
 
   #holdsPrepare(request: Request, footprint: Footprint, isLocked: boolean): boolean {

@@ -9,7 +9,7 @@ import type { ShardId } from "../../state/slot-table.ts";
 import { decoded, type Session, timeoutAtOf } from "./session.ts";
 
 const renewalsPerElectionTimeout = 4;
-/** A renewal waits behind its PREPARE. For this many bytes of that, a shard may be silent for another `election-timeout`. */
+/** For this many bytes of its PREPARE or COMMIT, a shard may be silent for another `election-timeout`. */
 const bytesPerElectionTimeout = 16 * 1024 * 1024;
 
 /** Shared by the attempts of one transaction. */
@@ -19,8 +19,11 @@ export interface SilenceLimit {
 }
 
 interface Participant {
-  readonly prepareArgs: readonly string[];
-  /** When it got the PREPARE or last answered, on the monotonic clock. */
+  /** Of the PREPARE, or of the COMMIT once that is sent. */
+  args: readonly string[];
+  /** It has been sent the COMMIT. Only the reply to that shows that its log works. */
+  isCommitting: boolean;
+  /** When it got `args` or last answered, on the monotonic clock. */
   heardMs: number;
   /** Cancels the renewal under way; null while there is none. */
   cancel: (() => void) | null;
@@ -44,12 +47,21 @@ export class LockRenewal {
   }
 
   /** That PREPARE is being sent to the shard. */
-  add(shardId: ShardId, prepareArgs: readonly string[]): void {
+  add(shardId: ShardId, args: readonly string[]): void {
     this.#participants.set(shardId, {
-      prepareArgs,
+      args,
+      isCommitting: false,
       heardMs: this.#session.clock.monotonicMs(),
       cancel: null,
     });
+  }
+
+  /** That COMMIT is being sent to the home, which was added before. */
+  commit(home: ShardId, args: readonly string[]): void {
+    const participant = this.#participants.get(home)!;
+    participant.args = args;
+    participant.isCommitting = true;
+    participant.heardMs = this.#session.clock.monotonicMs();
   }
 
   stop(): void {
@@ -76,13 +88,13 @@ export class LockRenewal {
       if (participant.cancel === null) this.#renew(shardId, participant);
   }
 
-  /** Only a renewal that was sent can be late: this node itself may have stalled. */
-  #isSilent({ cancel, heardMs, prepareArgs }: Participant): boolean {
+  /** Only a request that was sent can be late: this node itself may have stalled. */
+  #isSilent({ args, cancel, heardMs, isCommitting }: Participant): boolean {
     const { clock, config } = this.#session;
     const excess =
       (clock.monotonicMs() - heardMs) / config.get("election-timeout") - this.#limit.silentTimeoutsMax;
-    if (cancel === null || excess < 0) return false;
-    return excess >= prepareArgs.reduce((sum, { length }) => sum + length, 0) / bytesPerElectionTimeout;
+    if ((cancel === null && !isCommitting) || excess < 0) return false;
+    return excess >= args.reduce((sum, { length }) => sum + length, 0) / bytesPerElectionTimeout;
   }
 
   #renew(shardId: ShardId, participant: Participant): void {
@@ -96,7 +108,7 @@ export class LockRenewal {
     participant.cancel = calls.ask(call, (reply) => {
       const outcome = decoded(reply, readOutcome)?.outcome;
       participant.cancel = null;
-      if (outcome !== undefined) participant.heardMs = clock.monotonicMs();
+      if (outcome !== undefined && !participant.isCommitting) participant.heardMs = clock.monotonicMs();
       if (outcome === undefined || outcome === "aborted") this.failed?.();
     });
   }

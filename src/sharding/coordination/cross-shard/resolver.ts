@@ -77,6 +77,7 @@ export class Resolver {
       if (transactions.takeRenewal(id)) open.renewedMs = nowMs;
       if (open.seenMs <= oldBeforeMs) transactions.markOld(id);
       if (member.disposition !== "serve" || open.renewedMs > oldBeforeMs) continue;
+      transactions.markAbandoned(id);
       if (this.#busy.has(id) || this.#busy.size >= busyMax) continue;
       const part = prepared.get(id);
       this.#busy.add(id);

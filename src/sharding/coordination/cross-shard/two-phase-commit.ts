@@ -29,7 +29,7 @@ import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf, s
 import { LockRenewal, type SilenceLimit } from "./lock-renewal.ts";
 import { mayPrepareInParallel, prepareInParallel } from "./parallel-prepare.ts";
 import { ask, askAll, decoded, send, timeoutAtOf } from "./session.ts";
-import { isTransient, type ShardCall, type ShardReply } from "../shard-calls.ts";
+import { isTransient, isUnknownOutcome, type ShardCall, type ShardReply } from "../shard-calls.ts";
 
 /** What the attempts of one transaction have found out for the next. */
 export interface Findings extends SilenceLimit {
@@ -124,7 +124,10 @@ export class TwoPhaseCommit {
   #takeReply(shardId: ShardId, prepare: Prepare, reply: ShardReply): AttemptResult | null {
     const { session } = this.#attempt;
     const prepared = decoded(reply, readPrepared);
-    if (prepared === null ? reply === null : prepared.outcome !== "prepared") this.#asked.delete(shardId);
+    // A shard that has refused needs no abort. One for each retry would fill a slow log faster than it commits.
+    const mayHoldLocks =
+      prepared === null ? reply !== null && isUnknownOutcome(reply) : prepared.outcome === "prepared";
+    if (!mayHoldLocks) this.#asked.delete(shardId);
     if (prepared === null) return afterRefusal(reply);
     this.#hear(prepared.clockMs);
     if (prepared.outcome === "changed") return { reply: nilArrayReply(prepare.protocol) };
@@ -208,6 +211,7 @@ export class TwoPhaseCommit {
       Array.from(plan.shares.keys(), (shardId) => [shardId, this.#endingOf(shardId, verdict)]),
     );
     const args = commitArgs(this.#findings.clockMs, { id: this.#id, endings, gathered: this.#gathered() });
+    this.#renewal.commit(plan.home, args);
     const reply = yield* ask(session, {
       shardId: plan.home,
       args,

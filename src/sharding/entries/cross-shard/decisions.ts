@@ -1,5 +1,5 @@
 // The entries that end a cross-shard transaction: RAFT.COMMIT, RAFT.RESOLVE and RAFT.FORGET in the home's log, and RAFT.FINISH in
-// a participant's log; and RAFT.RENEW, which postpones the end. A duplicate or late entry only repeats the answer.
+// a participant's log; and the read RAFT.RENEW, which postpones the end. A duplicate or late entry only repeats the answer.
 
 import { rulesAt } from "../../../base/level-rules.ts";
 import { guaranteesLevel } from "../../../base/version.ts";
@@ -24,7 +24,7 @@ import {
   readEnding,
   readPartCalls,
 } from "./messages.ts";
-import { answerTexts, entryFacts, openEntry, runCalls } from "./parts.ts";
+import { answerTexts, entryFacts, openEntry, readFacts, runCalls } from "./parts.ts";
 import { runSeparately } from "./pipelines.ts";
 import { TextReader } from "../../../engine/slots/text-lists.ts";
 import { prefixOfCalls, removeTravelled, storePieces, tooLargeError } from "./travelling-values.ts";
@@ -138,19 +138,23 @@ const finish = entry(
   },
 );
 
-const renew: DataCommand = {
-  ...entry(
-    "raft.renew",
-    "Internal: tells that the coordinator of a transaction is alive.",
-    (_context, shard, reader) => {
-      const id = reader.text();
-      if (!reader.isValid) return errors.syntax;
-      shard.transactions.renew(id);
-      return { id, replies: [] };
-    },
-  ),
+/** A read, so that waiting transactions add no entries to the log that they wait for. Only the leader needs to know of it. */
+export const renewCommand: DataCommand = {
+  ...readFacts,
+  name: "raft.renew",
+  summary: "Internal: tells that the coordinator of a transaction is alive.",
   since: "0.15.0",
   level: guaranteesLevel,
+  usedKeys: () => ({ keys: [], isWhole: false }),
+  run({ keyspace: { clockMs, shard }, reply }, [, , id = ""]) {
+    if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
+    shard.transactions.renew(id);
+    const outcome = outcomeOf(shard, id);
+    answerTexts(
+      reply,
+      outcomeTexts({ outcome, clockMs: Math.ceil(clockMs), replies: [], endings: new Map() }),
+    );
+  },
 };
 
 const forget: DataCommand = {
@@ -165,7 +169,7 @@ const forget: DataCommand = {
   },
 };
 
-export const decisionCommands: readonly DataCommand[] = [renew, commit, resolve, finish, forget];
+export const decisionCommands: readonly DataCommand[] = [renewCommand, commit, resolve, finish, forget];
 
 interface StoredPart extends PartCalls {
   readonly caller: Caller;

@@ -121,6 +121,8 @@ export const ruleLevels = {
   numbersMessages: 15,
   /** The log says whether a client takes all shards for one server. */
   logsStandaloneClients: 15,
+  /** A follower says when it has routed a command without knowing of other shards, and the leader returns the command if there are some. */
+  checksRouting: 15,
   /** A script's error cannot look like a request to send the script again. */
   guardsScriptErrors: 15,
   /** A shard reports exactly when its notifications for another shard have a gap. */

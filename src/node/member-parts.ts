@@ -76,6 +76,7 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     writeRefusal: (request) => member.writeRefusal(request),
     holds: (request) => member.sharding.holds(request),
     redirection: (call, isOfOtherShard) => member.sharding.redirectionOf(call, isOfOtherShard),
+    isMisrouted: (request) => member.sharding.isMisrouted(request),
     forget: (requester) => member.replica.forget(requester),
     unblock: (requester, how, done) => member.replica.unblock(requester, how, done),
     submitRead: (request) => member.replica.submitRead(request),

@@ -10,7 +10,7 @@
 //             the other kinds
 //
 // The flags are 1 for noTouch, plus 2 or 4 for a report without or with the keys that were read (from feature level 10),
-// plus 8 for a client that sees all shards as one server (from feature level 15).
+// plus 8 for a client that sees all shards as one server, plus 16 if the sender knows no other shard (both from feature level 15).
 // Numbers are little-endian; "u16 + user" is a length and that many bytes. Strings are byte strings (one char per byte,
 // below 256), written as those bytes: UTF-8 would double every byte from 128 on.
 
@@ -33,6 +33,8 @@ export interface ProxyRequest<Args extends Arguments = readonly string[]> {
   readonly noTouch: boolean;
   /** As `Caller.seesOneServer`. */
   readonly seesOneServer?: true | undefined;
+  /** As `Request.assumesOneShard`. */
+  readonly assumesOneShard?: true | undefined;
   /** What the sender wants to be told before the reply (engine/call-report.ts); nothing when left out. */
   readonly report?: "denials" | "reads" | undefined;
   /** The name of the user whose permissions count; a byte string below 65,536 bytes. */
@@ -73,6 +75,7 @@ export const termRequestKind = 2;
 export const responseKinds = ["reply", "notExecuted", "unknownOutcome", "waits", "report"] as const;
 export const reportKinds = [undefined, "denials", "reads"] as const;
 export const oneServerFlag = 8;
+export const oneShardFlag = 16;
 const userBytesMax = 0xffff;
 const lengthMax = 0xffff_ffff;
 
@@ -113,7 +116,8 @@ export class ProxyBatch {
     this.#uint8(
       (request.noTouch ? 1 : 0) +
         2 * reportKinds.indexOf(request.report) +
-        (request.seesOneServer === true ? oneServerFlag : 0),
+        (request.seesOneServer === true ? oneServerFlag : 0) +
+        (request.assumesOneShard === true ? oneShardFlag : 0),
     );
     this.#uint16(request.user.length);
     this.#bytesOf(request.user);

@@ -7,6 +7,7 @@ import { FieldReader, type HeaderField } from "./header-codec.ts";
 import {
   clientClosedKind,
   oneServerFlag,
+  oneShardFlag,
   type ProxyRequest,
   type ProxyRequestItem,
   type ProxyResponse,
@@ -235,6 +236,8 @@ function itemCount(fields: readonly HeaderField[], body: Uint8Array): number {
   return reader.error === null ? count : 0;
 }
 
+const routingFlags = oneServerFlag | oneShardFlag;
+
 function readHead(reader: BodyReader, kind: number): Omit<ProxyRequest, "kind" | "args"> {
   const term = kind === termRequestKind ? readTerm(reader) : 0;
   const requestId = reader.id("requestId");
@@ -243,10 +246,22 @@ function readHead(reader: BodyReader, kind: number): Omit<ProxyRequest, "kind" |
   const protocol = readProtocol(reader);
   const flags = readFlags(reader);
   const noTouch = (flags & 1) === 1;
-  const report = reportKinds[(flags & ~oneServerFlag) >>> 1];
+  const report = reportKinds[(flags & ~routingFlags) >>> 1];
   const seesOneServer = (flags & oneServerFlag) === 0 ? undefined : true;
+  const assumesOneShard = (flags & oneShardFlag) === 0 ? undefined : true;
   const user = reader.text(reader.uint16());
-  return { requestId, clientId, dbIndex, protocol, noTouch, seesOneServer, report, user, term };
+  return {
+    requestId,
+    clientId,
+    dbIndex,
+    protocol,
+    noTouch,
+    seesOneServer,
+    assumesOneShard,
+    report,
+    user,
+    term,
+  };
 }
 
 function readTerm(reader: BodyReader): Term {
@@ -257,7 +272,7 @@ function readTerm(reader: BodyReader): Term {
 
 function readFlags(reader: BodyReader): number {
   const flag = reader.uint8();
-  if ((flag & ~oneServerFlag) >= 2 * reportKinds.length) reader.fail(`flag ${flag} is unknown`);
+  if ((flag & ~routingFlags) >= 2 * reportKinds.length) reader.fail(`flag ${flag} is unknown`);
   return flag;
 }
 

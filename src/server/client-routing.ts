@@ -59,12 +59,13 @@ export class ClientRouting {
 
   /** Whether the coordinator of cross-shard commands runs the call. */
   isCoordinated(client: Client, call: SlottedCall): boolean {
-    const { command } = call;
+    return this.maySpanShards(client, call) && this.#node.crossShard?.spans(call) === true;
+  }
+
+  /** Whether the client's call is for all shards that it concerns, if there are several. */
+  maySpanShards(client: Client, { command }: SlottedCall): boolean {
     const isForAll = command.changesDefinitions === true && this.forwards(client) && !client.followsRedirects;
-    return (
-      (isForAll || usesAllShards(command) || this.spansShards(client)) &&
-      this.#node.crossShard?.spans(call) === true
-    );
+    return isForAll || usesAllShards(command) || this.seesOneServer(client);
   }
 
   /** The error reply in `standalone` mode to a command that would do a part of its work; null for others. */

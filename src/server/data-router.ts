@@ -170,6 +170,8 @@ export class DataRouter {
     // Those are from when this node led.
     if (client.pendingWrites > 0) return false;
     if (client.pendingProxied + client.pendingReads >= proxiedPerClientMax) return false;
+    request.assumesOneShard =
+      (node.keyspace?.shard?.remoteShards.size ?? 0) === 0 && this.#routing.maySpanShards(client, request);
     if (!node.submitProxied(request))
       return (
         client.pendingReads === 0 && this.#held.hold(client, sentArgs(requester, request), node.waitRefusal())

@@ -39,6 +39,7 @@ function encodeResponses(responses: readonly ProxyResponse[]): Uint8Array {
 const items: readonly ProxyRequestItem[] = [
   request(1, ["SET", "key", allBytes]),
   { ...request(Number.MAX_SAFE_INTEGER, [""]), protocol: 2, noTouch: true, dbIndex: 65_535, user: "" },
+  { ...request(3, ["DBSIZE"]), assumesOneShard: true, report: "reads" },
   { kind: "clientClosed", clientId: 77 },
   { ...request(4, ["INCR", "key"]), term: 2 ** 40 },
   request(

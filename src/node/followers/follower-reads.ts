@@ -39,6 +39,7 @@ export interface FollowingMember {
   readonly sharding: {
     /** The keys of a call are another shard's. */
     isElsewhere(call: Pick<Request, "command" | "args">): boolean;
+    isMisrouted(request: Request): boolean;
   };
 }
 
@@ -188,10 +189,11 @@ export class FollowerReads {
     this.#schedule();
   }
 
-  /** A slot that has gone meanwhile: its new owner is asked. A key that is locked, or an index that is behind: the leader waits for it. */
+  /** A read is routed again if its slot has gone or shards have joined meanwhile. For a locked key or an index that is behind, the leader waits. */
   readonly #isForLeader = (read: Request): boolean => {
     const { indexing, replica, sharding } = this.#member;
-    return sharding.isElsewhere(read) || replica.stateMachine.isLocked(read) || indexing.isBehindFor(read);
+    if (sharding.isElsewhere(read) || sharding.isMisrouted(read)) return true;
+    return replica.stateMachine.isLocked(read) || indexing.isBehindFor(read);
   };
 
   /** Role, leader or log may have changed: nothing stays here that another node was asked for. */

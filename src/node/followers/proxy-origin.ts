@@ -201,8 +201,7 @@ export class ProxyOrigin {
     leader: NodeId,
     { requestId, term }: Pick<ProxyRequest, "requestId" | "term">,
   ): SentRequest {
-    const seesOneServer =
-      request.caller.seesOneServer === true && rulesAt(this.#options.levelOf(leader)).logsStandaloneClients;
+    const { logsStandaloneClients, checksRouting } = rulesAt(this.#options.levelOf(leader));
     return {
       kind: "request",
       requestId,
@@ -211,7 +210,8 @@ export class ProxyOrigin {
       dbIndex: request.dbIndex,
       protocol: requester.reply.protocol,
       noTouch: requester.noTouch,
-      seesOneServer: seesOneServer || undefined,
+      seesOneServer: (logsStandaloneClients && request.caller.seesOneServer === true) || undefined,
+      assumesOneShard: (checksRouting && request.assumesOneShard) || undefined,
       report: this.#reportWanted(request, leader),
       user: requester.user,
       args: request.views?.all ?? request.args,

@@ -47,6 +47,8 @@ export interface ProxyTargetOptions extends AdmittingLeader, RunReceiver {
     call: Pick<Request, "command" | "args" | "dbIndex">,
     isOfOtherShard: boolean,
   ) => string | null;
+  /** As `Sharding.isMisrouted`. */
+  readonly isMisrouted: (request: Request) => boolean;
   /** Those of the state that is applied here. */
   readonly users: () => Users;
   /** The term of now. */
@@ -335,6 +337,8 @@ class ProxiedClient implements Requester {
     const user = found.isForNodes ? null : restrictedUser(item.user, users());
     const denied = user === null ? null : denialFor(user, found, item.args);
     const request = new Request(this, found.command, item.args, item.dbIndex, found.isWrite);
+    request.assumesOneShard = item.assumesOneShard === true;
+    if (this.#options.isMisrouted(request)) return this.#sendBack(item);
     this.#takesReports = item.report !== undefined;
     if (item.report === "reads") request.report = new CallReport(true);
     if (found.command.runsOthers === true)

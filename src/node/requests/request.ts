@@ -69,6 +69,8 @@ export class Request implements Call {
   origin: PassedFrom | null = null;
   /** The id under which another node has forwarded it; -1 for a request of this node. */
   forwardedId = -1;
+  /** A follower has routed it without knowing of other shards, and might have used them if it had. */
+  assumesOneShard = false;
   slot: CallSlot | null = null;
   slots: readonly number[] | null = null;
   slotPins: Pins = noPins;

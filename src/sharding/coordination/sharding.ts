@@ -35,6 +35,8 @@ import { ShardGossiper } from "./shard-gossip.ts";
 import { newShardCalls, type ShardCalls } from "./shard-calls.ts";
 import { ForwardedCalls } from "./forwarded-calls.ts";
 import { pushUsers } from "./definition-push.ts";
+import { hasRemoteShards } from "../state/sharded-cluster.ts";
+import { isForOwnSlot } from "./slot-admission.ts";
 import { SubscriberGossip } from "./subscriber-gossip.ts";
 
 export interface ShardingOptions extends ShardEnvironment {
@@ -243,6 +245,15 @@ export class Sharding {
     for (const each of slotsOfCall(commands, call, this.proxy.pins))
       if (!shard.table.isOwn(each)) return true;
     return false;
+  }
+
+  /** Whether a follower has routed the request as if there were one shard, and has to route it again once it knows the others. */
+  isMisrouted(request: Request): boolean {
+    const { commands, member } = this.#options;
+    const { keyspace } = member.replica.stateMachine;
+    return (
+      request.assumesOneShard && hasRemoteShards(keyspace.shard) && !isForOwnSlot(keyspace, request, commands)
+    );
   }
 
   /** As `ProxyTargetOptions.redirection`. */

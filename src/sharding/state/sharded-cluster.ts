@@ -142,6 +142,11 @@ export function forget(shard: Shard, id: ShardId): boolean {
   return true;
 }
 
+/** Whether the shard knows another. */
+export function hasRemoteShards(shard: Shard | null): boolean {
+  return shard !== null && shard.remoteShards.size > 0;
+}
+
 /** Whether the shard owns all slots, and knows no other. */
 export function isOnlyShard(shard: Shard | null): boolean {
   if (shard === null) return true;

@@ -46,6 +46,7 @@ class Target {
     },
     users: () => this.users,
     holds: ({ args }) => args[1] === this.departing,
+    isMisrouted: () => false,
     redirection: ({ args }) => (args[1] === this.foreign ? "MOVED 7 127.0.0.1:7000" : null),
     writeRefusal: ({ command: { name } }) => (name === this.tooNew ? `ERR ${name} is too new` : null),
     submitWrite: (request) => {

@@ -12,6 +12,8 @@ const tags = ["a", "b", "c"];
 
 export class StandaloneWorld {
   whole = new VirtualWorld({ seed: 1, machines: 0 });
+  /** Whether a machine is not expected to learn of migrations. */
+  isCutOff = () => false;
 
   /** `sizes` has the number of nodes of each shard; `levels` the feature level of those that are to be older. `prepare` runs before they meet. */
   constructor(sizes, { settings = {}, levels = [], prepare } = {}) {
@@ -50,6 +52,7 @@ export class StandaloneWorld {
     this.beginMigration(tag, to);
     const { id } = this.keyspaceOf(this.shards[to].leader.name).shard;
     const knows = ({ name }) => {
+      if (this.isCutOff(name)) return true;
       const keyspace = this.keyspaceOf(name);
       const hasLevels = [...keyspace.shard.remoteShards.keys()].every(
         (each) => levelOfShard(keyspace, each) > 0 || this.#isSilentOnLevel,

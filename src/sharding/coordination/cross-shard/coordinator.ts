@@ -26,6 +26,7 @@ import { slotOfKey } from "../../state/pins.ts";
 import { hasHiddenKeys } from "../../../engine/keys-of.ts";
 import { isPinned, type Pins } from "../../state/pins.ts";
 import { levelOfAllShards } from "../../state/remote-levels.ts";
+import { hasRemoteShards } from "../../state/sharded-cluster.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import type { Request, Requester } from "../../../node/requests/request.ts";
 import type { ShardEnvironment, ShardMember } from "../member.ts";
@@ -135,8 +136,7 @@ export class Coordinator {
 
   /** Whether a call is a script, and there are other shards whose keys it may reach. */
   mayRunAgain(call: SlottedCall): boolean {
-    const { shard } = this.#options.member.replica.stateMachine.keyspace;
-    return isScript(call) && (shard?.remoteShards.size ?? 0) > 0;
+    return isScript(call) && hasRemoteShards(this.#options.member.replica.stateMachine.keyspace.shard);
   }
 
   /** Whether `inner` is an EVALSHA whose script the shard that gets `call` is not known to have. */

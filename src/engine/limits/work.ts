@@ -6,7 +6,7 @@
 // A charge follows from replicated state, the arguments and the reply, never from what a node has packed, cached or loaded. It decides
 // where a logged script stops, so every number in these formulas is part of feature level 9: changing one needs a new level.
 //
-// The numbers are fitted to CPU time by test/commands/costs/every-command.test.ts. The engine counts its own share of a call itself.
+// The numbers are fitted to CPU time by test/bench/timed/charges.test.ts. The engine counts its own share of a call itself.
 
 import type { Arguments } from "../../base/argument-views.ts";
 import type { WorkMeter } from "./meter.ts";

@@ -161,6 +161,8 @@ export const ruleLevels = {
   liftsShardLimits: 15,
   /** A feed's stream gets a last entry when its slot migrates. */
   marksMovedFeeds: 15,
+  /** At the home of a transaction, a key of a fenced slot is another shard's: the migration's target may serve it already. */
+  disownsFencedKeys: 15,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

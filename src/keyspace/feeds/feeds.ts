@@ -4,7 +4,6 @@
 // A change counts on the shard that serves the key's slot. While a slot changes owners, no shard serves it, but its keys can still
 // expire or be evicted on either side. Those events are held, and are appended by the shard that serves the slot next.
 
-import { rulesAt } from "../../base/level-rules.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
 import { hasSlot, slotCount } from "../../sharding/state/slots.ts";
 import { type ChangeEvent, type ChangeSubscriber, isAutomatic } from "../change-events.ts";
@@ -144,12 +143,12 @@ export class Feeds implements ChangeSubscriber {
 
   /** While `isGathering`: takes the changes of other shards' keys out of `named`. */
   setForeignAside(): void {
-    const { level, pins, shard } = this.#keyspace;
+    const { pins, rules, shard } = this.#keyspace;
     this.named = this.named.filter(({ dbIndex, key, event }) => {
-      if (shard?.table.isOwn(slotOfKey(pins, dbIndex, key)) !== false) return true;
+      if (shard?.isOwnInTransaction(slotOfKey(pins, dbIndex, key), rules) !== false) return true;
       const { events } = this.#foreign.getOrInsert(`${dbIndex}:${key}`, { dbIndex, key, events: [] });
       const isRepeated = ++this.#foreignCount > foreignEventsMax && removeLast(events, event);
-      if (isRepeated && rulesAt(level).completesFeedEntries) {
+      if (isRepeated && rules.completesFeedEntries) {
         removeLast(events, omittedEvent);
         events.push(omittedEvent);
       }

@@ -4,6 +4,7 @@
 // Only the log of a migration's target transfers ownership of a slot. Between the source's FENCE and the target's decision, no
 // shard serves the slot. docs/safety.md shows that each slot has exactly one owner under any failure.
 
+import type { LevelRules } from "../../base/level-rules.ts";
 import { assert } from "../../base/assert.ts";
 import { asString, type ByteString } from "../../base/byte-range.ts";
 import { keySlot } from "../../base/key-slot.ts";
@@ -80,6 +81,11 @@ export class Shard {
     return this.#outgoingBySlot.size > 0 && this.#outgoingBySlot.get(slot)?.stage === "fenced"
       ? "fenced"
       : "served";
+  }
+
+  /** Whether the keys of the slot are this shard's while it runs a transaction together with the keys of other shards. */
+  isOwnInTransaction(slot: number, { disownsFencedKeys }: LevelRules): boolean {
+    return disownsFencedKeys ? this.standingOf(slot) === "served" : this.table.isOwn(slot);
   }
 
   /** A client has published a numbered message in the entry at `index`. */

@@ -169,8 +169,10 @@ export class Gathering {
 
   /** Locks are by name, and in a pinned database that name may be another shard's. */
   #isOwn({ dbIndex, key }: NamedKey): boolean {
-    const { pins, shard } = this.#keyspace;
-    return this.#ownNames.has(key) && shard?.table.isOwn(slotOfKey(pins, dbIndex, key)) === true;
+    const { pins, rules, shard } = this.#keyspace;
+    return (
+      this.#ownNames.has(key) && shard?.isOwnInTransaction(slotOfKey(pins, dbIndex, key), rules) === true
+    );
   }
 
   #mayStoreDocument({ command, args }: FoundCall, keys: readonly NamedKey[]): boolean {

@@ -1,0 +1,42 @@
+// The home of a cross-shard transaction has fenced a slot, and has yet to learn that the migration's target serves it.
+
+import { expect, test } from "bun:test";
+import { keySlot } from "../../src/base/key-slot.ts";
+import { guaranteesLevel } from "../../src/base/version.ts";
+import { foundCalls } from "../../src/engine/slots/named-keys.ts";
+import { Gathering } from "../../src/sharding/entries/cross-shard/gathering.ts";
+import { noPins, pinnedSlot, toggled } from "../../src/sharding/state/pins.ts";
+import { Shard } from "../../src/sharding/state/shard.ts";
+import { table } from "./costs/loops.ts";
+import { entriesOf, harnessAt, runAll } from "./feed-streams.ts";
+
+function homeWithFenced(level, slot) {
+  const h = harnessAt(level, "CHANGEFEED CREATE f");
+  h.keyspace.shard = Shard.first("home");
+  h.keyspace.shard.hear({ id: "target", asOf: 1, nodes: [], slots: [] });
+  return runAll(h, `RAFT.MOVE begin id target ${slot}`, "RAFT.MOVE fence id");
+}
+
+test.each([
+  [guaranteesLevel, [["append"]], []],
+  [guaranteesLevel - 1, [], ["1 append 0 moved"]],
+])("at feature level %d, the target's key has the events %j for the target", (level, sent, kept) => {
+  const h = homeWithFenced(level, keySlot("moved"));
+  const { feeds } = h.keyspace;
+  const key = { dbIndex: 0, key: "moved" };
+  feeds.add({ ...key, events: ["append"] });
+  feeds.setForeignAside();
+  expect(feeds.foreignEventsOf([key]).map(({ events }) => events)).toEqual(sent);
+  expect(entriesOf(runAll(h, "DEL none"))).toEqual(kept);
+});
+
+test("a locked name gives no access to the key of that name in a pinned database whose slot is fenced", () => {
+  const { keyspace } = homeWithFenced(guaranteesLevel, pinnedSlot(1));
+  keyspace.pins = toggled(noPins, 1);
+  const gathering = new Gathering(keyspace, [], { keys: ["k"], isWhole: false }, []);
+  const calls = foundCalls(
+    table,
+    [0, 1].map((dbIndex) => ({ dbIndex, args: ["SET", "k", "v"] })),
+  );
+  expect(calls.map(gathering.refusalOf)).toEqual([null, { dbIndex: 1, key: "k", reason: "not-declared" }]);
+});

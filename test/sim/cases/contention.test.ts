@@ -66,6 +66,20 @@ for (const [hot, own] of ["ab", "ba"])
     expect(crowd.leastCommits).toBeGreaterThan(1);
   });
 
+test("a coordinator with a longer election-timeout than a shard that it has locked gets its turn", () => {
+  const world = new StandaloneWorld([1, 1], { settings: longTimeout });
+  expect(world.connect("an1").ask("CONFIG SET election-timeout 100")).toEqual(["OK"]);
+  expect(world.connect("bn1").ask("CONFIG SET election-timeout 2000")).toEqual(["OK"]);
+  slowDown(world, "b", 250);
+  const crowd = new ContendingClients(world.whole, {
+    hot: "{b}hot",
+    ownKeys: ["{a}own"],
+    machineOf: () => "bn1",
+  });
+  world.whole.run(5000);
+  expect([crowd.refusals, crowd.commitCount > 0]).toEqual([[], true]);
+});
+
 for (const [hot, own] of ["ab", "ba"])
   test(`with the hot key on shard ${hot} and a slow disk, waiting transactions add no log entries`, () => {
     const world = new StandaloneWorld([1, 3], { settings: longTimeout });

@@ -8,14 +8,16 @@ import { levelOfAllShards } from "../../state/remote-levels.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { decoded, type Session, timeoutAtOf } from "./session.ts";
 
-const renewalsPerElectionTimeout = 4;
+const renewalsPerElectionTimeout = { first: 4, most: 256 } as const;
 /** For this many bytes of its PREPARE or COMMIT, a shard may be silent for another `election-timeout`. */
 const bytesPerElectionTimeout = 16 * 1024 * 1024;
 
 /** Shared by the attempts of one transaction. */
-export interface SilenceLimit {
+export class RenewalPace {
   /** In election timeouts. It doubles with each attempt that exceeds it, so that a shard which is only slow is not given up for ever. */
-  silentTimeoutsMax: number;
+  silentTimeoutsMax = 1;
+  /** Renewals per election timeout. It grows with each attempt that a shard aborts, because that shard's timeout may be shorter. */
+  rate: number = renewalsPerElectionTimeout.first;
 }
 
 interface Participant {
@@ -35,12 +37,12 @@ export class LockRenewal {
   failed: (() => void) | null = null;
   readonly #session: Session;
   readonly #id: string;
-  readonly #limit: SilenceLimit;
+  readonly #pace: RenewalPace;
   readonly #participants = new Map<ShardId, Participant>();
   #timer: Timer;
 
-  constructor(session: Session, id: string, limit: SilenceLimit) {
-    this.#limit = limit;
+  constructor(session: Session, id: string, pace: RenewalPace) {
+    this.#pace = pace;
     this.#session = session;
     this.#id = id;
     this.#timer = this.#schedule();
@@ -64,6 +66,11 @@ export class LockRenewal {
     participant.heardMs = this.#session.clock.monotonicMs();
   }
 
+  /** A shard has aborted the attempt for lack of renewals. */
+  aborted(): void {
+    this.#pace.rate = Math.min(4 * this.#pace.rate, renewalsPerElectionTimeout.most);
+  }
+
   stop(): void {
     this.#timer.cancel();
     for (const { cancel } of this.#participants.values()) cancel?.();
@@ -71,7 +78,7 @@ export class LockRenewal {
 
   #schedule(): Timer {
     const { clock, config } = this.#session;
-    return clock.after(config.get("election-timeout") / renewalsPerElectionTimeout, () => this.#renewAll());
+    return clock.after(config.get("election-timeout") / this.#pace.rate, () => this.#renewAll());
   }
 
   #renewAll(): void {
@@ -80,7 +87,7 @@ export class LockRenewal {
     const silent = [...this.#participants].filter(([, participant]) => this.#isSilent(participant));
     for (const [shardId] of silent) silentShards.add(shardId);
     if (silent.length > 0) {
-      this.#limit.silentTimeoutsMax *= 2;
+      this.#pace.silentTimeoutsMax *= 2;
       return this.failed?.();
     }
     this.#timer = this.#schedule();
@@ -92,7 +99,7 @@ export class LockRenewal {
   #isSilent({ args, cancel, heardMs, isCommitting }: Participant): boolean {
     const { clock, config } = this.#session;
     const excess =
-      (clock.monotonicMs() - heardMs) / config.get("election-timeout") - this.#limit.silentTimeoutsMax;
+      (clock.monotonicMs() - heardMs) / config.get("election-timeout") - this.#pace.silentTimeoutsMax;
     if ((cancel === null && !isCommitting) || excess < 0) return false;
     return excess >= args.reduce((sum, { length }) => sum + length, 0) / bytesPerElectionTimeout;
   }
@@ -109,6 +116,7 @@ export class LockRenewal {
       const outcome = decoded(reply, readOutcome)?.outcome;
       participant.cancel = null;
       if (outcome !== undefined && !participant.isCommitting) participant.heardMs = clock.monotonicMs();
+      if (outcome === "aborted" && this.failed !== null) this.aborted();
       if (outcome === undefined || outcome === "aborted") this.failed?.();
     });
   }

@@ -12,7 +12,7 @@ import type { ShardId } from "../../state/slot-table.ts";
 import type { AttemptResult } from "./attempt.ts";
 import type { Session, SessionClient } from "./session.ts";
 import { isUnknownOutcome } from "../shard-calls.ts";
-import { type Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
+import { Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
 
 /** One command of a series. */
@@ -95,7 +95,7 @@ export class PipelineBatches {
     const session = this.#sessionOf(batch[0]!);
     const calls = batch.flatMap((series) => series.calls);
     const { plan, replies } = planOf(calls, session.keyspace().shard?.id ?? "");
-    const findings: Findings = { clockMs: 0, home: null, owners: new Set(), silentTimeoutsMax: 1 };
+    const findings = new Findings();
     let result: AttemptResult = "again";
     for (let count = 0; count < attemptsMax && result === "again"; count++) {
       if (count > 0) session.counts.retries++;

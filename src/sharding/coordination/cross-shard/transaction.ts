@@ -20,7 +20,7 @@ import { afterRefusal, type Attempt, type AttemptResult } from "./attempt.ts";
 import { provideScripts } from "./scripts.ts";
 import { ask, timeoutAtOf, pause, type Session } from "./session.ts";
 import { isTransient, isUnknownOutcome } from "../shard-calls.ts";
-import { type Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
+import { Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
 
 /** After so many reads whose keys changed in between, the keys are locked. */
@@ -40,7 +40,7 @@ export function* runTransaction(
 ): Task<string> {
   const untilMs = timeoutAtOf(session);
   const checked = checkedCalls.map(withoutValues);
-  const findings: Findings = { clockMs: 0, home: null, owners: new Set(), silentTimeoutsMax: 1 };
+  const findings = new Findings();
   const isWrite = transaction.calls.some(
     ({ command }) => command.flags.includes("write") || command.isLogged === true,
   );

@@ -26,19 +26,20 @@ import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errors } from "../../../resp/errors.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf, stepsOf } from "./attempt.ts";
-import { LockRenewal, type SilenceLimit } from "./lock-renewal.ts";
+import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
 import { mayPrepareInParallel, prepareInParallel } from "./parallel-prepare.ts";
 import { ask, askAll, decoded, send, timeoutAtOf } from "./session.ts";
 import { isTransient, isUnknownOutcome, type ShardCall, type ShardReply } from "../shard-calls.ts";
 
 /** What the attempts of one transaction have found out for the next. */
-export interface Findings extends SilenceLimit {
+export class Findings {
   /** The latest time of any shard's clock. */
-  clockMs: number;
+  clockMs = 0;
   /** The shard with the largest values, once it is known. */
-  home: ShardId | null;
+  home: ShardId | null = null;
   /** Owners of slots that this node did not know of. */
-  readonly owners: Set<ShardId>;
+  readonly owners = new Set<ShardId>();
+  readonly pace = new RenewalPace();
 }
 
 /** Values of up to this size are sent before it is known which shard has the largest. */
@@ -62,7 +63,7 @@ export class TwoPhaseCommit {
     this.#findings = findings;
     const startMs = Math.max(Math.floor(clock.wallMs() + time.offsetMs), findings.clockMs);
     this.#id = `${startMs}-${randomHex(random, idDigits)}`;
-    this.#renewal = new LockRenewal(attempt.session, this.#id, findings);
+    this.#renewal = new LockRenewal(attempt.session, this.#id, findings.pace);
   }
 
   *run(): Task<AttemptResult> {
@@ -220,6 +221,7 @@ export class TwoPhaseCommit {
     });
     this.#renewal.stop();
     const decided = decoded(reply, readOutcome);
+    if (decided?.outcome === "aborted") this.#renewal.aborted();
     if (reply === null || decided?.outcome === "aborted") return this.#abort("later");
     // The home has refused it, and so has aborted the transaction or will.
     if (decided === null && !isTransient(reply)) return this.#abort({ reply });

@@ -142,11 +142,15 @@ class History {
       new Liveness(parts).run();
     }
     world.invariants.checkAtRest();
-    // Who has just given up has yet to be missed. That takes a log entry, which an overdue snapshot holds back.
+    // Who has just given up has yet to be missed. That takes a log entry, which an overdue snapshot or a full disk holds back.
     world.runUntil("no writes are held", () =>
-      world.running.every(({ process }) => process?.node.member?.compactor.holdsWrites !== true),
+      world.running.every(({ process }) => {
+        const member = process?.node.member;
+        return member?.compactor.holdsWrites !== true && member?.replica.isDiskFull !== true;
+      }),
     );
-    world.run(200);
+    // An idle leader tries again at its next tick.
+    world.run(500);
     world.runUntil("all nodes have applied that", () => world.isAtRest);
     workload.check();
     this.#feed?.check();

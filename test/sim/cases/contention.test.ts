@@ -51,11 +51,21 @@ for (const [hot, own] of ["ab", "ba"])
     expect(world.connect("an1").ask(`GET {${hot}}hot`)).toEqual([
       String(alone.crowd.commitCount + crowd.commitCount),
     ]);
+    // Within a quarter of leader-wait-timeout.
     const early = crowd.refusals.filter(
-      ({ text, tookMs }) => text === `-${crossShardErrors.tooManyWaiting}` && tookMs < 50,
+      ({ text, tookMs }) => text === `-${crossShardErrors.tooManyWaiting}` && tookMs < 250,
     );
     expect(early.length).toBeGreaterThan(0.95 * crowd.refusals.length);
   });
+
+test("a client's first refusal is immediate, and its further ones are delayed", () => {
+  const world = worldWithSyncs(6);
+  contend(world, { hot: "a", own: "b", count: 1, forMs: 200 });
+  const { refusals } = contend(world, { hot: "a", own: "b", count: 100, forMs: 1000 }).crowd;
+  expect(refusals[0].tookMs).toBeLessThan(20);
+  // Without the delay, each client would be refused every 50 ms.
+  expect(refusals.length).toBeLessThan(100 * 6);
+});
 
 for (const [hot, own] of ["ab", "ba"])
   test(`with the hot key on shard ${hot}, a transaction that waits longer than election-timeout keeps its other locks`, () => {

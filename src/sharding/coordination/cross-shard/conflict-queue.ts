@@ -31,6 +31,11 @@ const durationCount = 31;
  */
 const waitShares = { least: 0.4, most: 0.9 } as const;
 const halfwayTimeouts = 2;
+/**
+ * A client's first refusal is immediate. Further ones are delayed by as long as it has been refused, and at most by this share of its time.
+ * Otherwise the retries of many clients take the CPU time that the queue needs to advance.
+ */
+const refusalDelayShare = 0.25;
 
 export class ConflictQueue {
   readonly #clock: Pick<Clock, "after" | "endOfTurn" | "monotonicMs">;
@@ -62,8 +67,11 @@ export class ConflictQueue {
     const nowMs = this.#clock.monotonicMs();
     const refusedSinceMs = this.#refusedSinceMs.get(client) ?? nowMs;
     this.#refusedSinceMs.set(client, refusedSinceMs);
-    if (this.#isTooLong(queued, untilMs - nowMs, nowMs - refusedSinceMs))
+    if (this.#isTooLong(queued, untilMs - nowMs, nowMs - refusedSinceMs)) {
+      const delayMs = Math.min(nowMs - refusedSinceMs, (untilMs - nowMs) * refusalDelayShare);
+      if (delayMs > 0) yield* callback<void>((done) => this.#clock.after(delayMs, done));
       return crossShardErrors.tooManyWaiting;
+    }
     this.#byKey.add(queued.keys, queued);
     this.#byShard.add(queued.shardIds, queued);
     this.#byWholeShard.add(queued.wholeShardIds, queued);

@@ -11,6 +11,7 @@ import { crossShard } from "./parts/cross-shard.ts";
 import { distantReplica } from "./parts/distant-replica.ts";
 import { commands, grid, lease, promised } from "./parts/loads.ts";
 import { keys, nodes } from "./parts/growth.ts";
+import { hotKey } from "./parts/hot-key.ts";
 import { millions } from "./parts/millions.ts";
 import { fourShards } from "./parts/four-shards.ts";
 import { largeMoves } from "./parts/large-moves.ts";
@@ -37,6 +38,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   "large-moves": largeMoves,
   shards: fourShards,
   "cross-shard": crossShard,
+  "hot-key": hotKey,
   "shard-pipelines": shardPipelines,
   "own-slot": ownSlot,
   indexes,

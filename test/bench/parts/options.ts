@@ -27,6 +27,8 @@ export const sections = {
   shards: "processor time of a command on four shards beside one; status 1 when it is a tenth more",
   "cross-shard":
     "latency of commands on several shards beside forwarded ones; status 1 when a limit is missed",
+  "hot-key":
+    "cross-shard transactions of many clients on one key; status 1 when they have less than half the rate of one client",
   "shard-pipelines":
     "pipelines over three shards, for each --vlot beside the first; status 1 when one has less than half its rate",
   "own-slot":

@@ -79,9 +79,11 @@ export class Hands {
       await this.#rest(context.random, pace.restMs);
       if (this.#isOver) return;
       const name = this.#next(schedule, Object.keys(faults));
+      // Some faults take a while to set up, such as a pause until another node leads.
+      const fromMs = performance.now();
       const undo = await faults[name]?.(context);
       if (undo === null || undo === undefined) continue;
-      const done: FaultRecord = { name, fromMs: performance.now(), toMs: Number.POSITIVE_INFINITY };
+      const done: FaultRecord = { name, fromMs, toMs: Number.POSITIVE_INFINITY };
       record.push(done);
       await this.#rest(context.random, pace.holdMs);
       await undo();

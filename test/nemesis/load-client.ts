@@ -8,7 +8,7 @@ import { isUnanswered, RespClient } from "../support/resp-client.ts";
 import type { Conversation } from "../workload/conversation.ts";
 import { type OpenStep, type Step, type Verdict, verdictOf } from "../workload/step.ts";
 import type { Findings } from "./findings.ts";
-import type { Statistics } from "./statistics.ts";
+import type { Operation, Statistics } from "./statistics.ts";
 
 export interface LoadClientOptions {
   readonly number: number;
@@ -29,6 +29,8 @@ interface Sent {
   readonly sentMs: number;
   verdict: Verdict | "open";
   reply: ReplyValue | null;
+  /** Set when the client stops waiting for it. */
+  givenUp: Operation | null;
   /** Resolves with the reply, or when it can come no more. */
   readonly ended: Promise<void>;
 }
@@ -76,7 +78,7 @@ export class LoadClient {
       if (!isOpen || performance.now() > deadlineMs) break;
       if (more !== undefined) sent.push(...this.#send(connection, [more()]));
     }
-    for (const each of sent) this.#end(each, "unknown");
+    for (const each of sent) each.givenUp = this.#end(each, "unknown");
     await this.#turn(sent);
     const replies = sent.flatMap(({ verdict, reply }) =>
       verdict === "answered" && reply !== null ? [reply] : [],
@@ -109,6 +111,7 @@ export class LoadClient {
         sentMs: nowMs,
         verdict: "open",
         reply: null,
+        givenUp: null,
         ended: connection.next().then(
           (reply) => this.#answered(each, reply),
           (error: unknown) => this.#failed(each, error),
@@ -125,7 +128,10 @@ export class LoadClient {
     const { random, route } = this.#options;
     if (sent.some(({ verdict }) => verdict === "unknown")) {
       // Half of the time what was sent is left to be executed later: whoever gives up need not tell the node.
-      if (random.below(2) === 0) this.#leave();
+      if (random.below(2) === 0) {
+        for (const { givenUp } of sent) if (givenUp !== null) givenUp.later = "closed";
+        this.#leave();
+      }
       this.#connection = null;
     } else if (this.#refusal !== "") {
       this.#leave();
@@ -146,11 +152,12 @@ export class LoadClient {
 
   #answered(sent: Sent, reply: ReplyValue): void {
     const { findings, statistics } = this.#options;
-    if (sent.verdict !== "open") return;
     const verdict = verdictOf(reply);
+    if (sent.givenUp !== null) sent.givenUp.later ??= verdict === "answered" ? "answered" : "failed";
+    if (sent.verdict !== "open") return;
     if (verdict !== "answered") {
       if (verdict === "refused" && reply.kind === "error") this.#refusal = reply.text;
-      return this.#end(sent, verdict);
+      return void this.#end(sent, verdict);
     }
     sent.verdict = "answered";
     sent.reply = reply;
@@ -166,16 +173,18 @@ export class LoadClient {
 
   #failed(sent: Sent, error: unknown): void {
     if (!isUnanswered(error)) this.#options.findings.add(`a connection broke: ${String(error)}`);
+    if (sent.givenUp !== null) sent.givenUp.later ??= "failed";
     this.#end(sent, "unknown");
   }
 
-  #end(sent: Sent, verdict: "refused" | "unknown"): void {
-    if (sent.verdict !== "open") return;
+  /** Null if it had ended before. */
+  #end(sent: Sent, verdict: "refused" | "unknown"): Operation | null {
+    if (sent.verdict !== "open") return null;
     sent.verdict = verdict;
     if (verdict === "refused") sent.open.refused();
     else sent.open.unknown();
     const outcome = verdict === "refused" ? (this.#refusal.split(" ")[0] ?? "") : "unknown";
-    this.#options.statistics.ended(outcome, { fromMs: sent.sentMs, toMs: performance.now() });
+    return this.#options.statistics.ended(outcome, { fromMs: sent.sentMs, toMs: performance.now() });
   }
 
   #leave(): void {

@@ -15,7 +15,7 @@ import { waitLonger } from "../support/until.ts";
 import { FailoverTrial, failoverBounds, leaderFaults } from "./failover.ts";
 import { type FaultRecord, type Schedule, schedules } from "./hands.ts";
 import { NemesisRun } from "./nemesis-run.ts";
-import type { Gap } from "./statistics.ts";
+import type { Gap, Operation } from "./statistics.ts";
 
 const progressMs = 10_000;
 const chapterMs = 10_000;
@@ -138,10 +138,7 @@ function report(
   const perSecond = Math.round((operations * 1000) / tookMs);
   console.log(`\n${operations} operations, ${perSecond}/s, in ${chapters} chapters`);
   for (const [outcome, count] of byCount(outcomes)) console.log(`  ${String(count).padStart(9)}  ${outcome}`);
-  const { count: calmCount, unansweredCount } = statistics.outside(faults);
-  console.log(
-    `${calmCount} of them outside all faults, of which ${unansweredCount} got an error or no reply`,
-  );
+  reportOutside(statistics.outside(faults));
   if (moves > 0) console.log(`${moves} moves of slots`);
   console.log(`${faults.length} faults`);
   for (const [name, count] of byCount(countsOf(faults)))
@@ -158,6 +155,18 @@ function report(
   console.log(findings.isClean ? "verdict: nothing wrong" : "verdict: WRONG");
 }
 
+function reportOutside(operations: readonly Operation[]): void {
+  const unanswered = operations.filter(({ isAnswered }) => !isAnswered);
+  const count = (end: Operation["later"]): number => unanswered.filter(({ later }) => later === end).length;
+  console.log(
+    `${operations.length} of them outside all faults, of which ${unanswered.length} got an error or no reply in time`,
+  );
+  console.log(
+    `  the client gave up and closed the connection: ${count("closed")}; it gave up, and the reply came later: ${count("answered")}; ` +
+      `an error, or no reply at all: ${count("failed") + count(null)}`,
+  );
+}
+
 function countsOf(faults: readonly FaultRecord[]): Map<string, number> {
   const counts = new Map<string, number>();
   for (const { name } of faults) counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -170,7 +179,13 @@ function byCount(counts: ReadonlyMap<string, number>): [string, number][] {
 
 function described({ fromMs, lengthMs }: Gap, faults: readonly FaultRecord[]): string {
   const atWork = faults.filter((fault) => fault.fromMs < fromMs + lengthMs && fault.toMs > fromMs);
-  return `${Math.round(lengthMs)} ms (${atWork.map(({ name }) => name).join(", ") || "no fault"})`;
+  let [calmMs, atMs] = [0, fromMs];
+  for (const fault of atWork.toSorted((one, other) => one.fromMs - other.fromMs)) {
+    calmMs = Math.max(calmMs, fault.fromMs - atMs);
+    atMs = Math.max(atMs, fault.toMs);
+  }
+  calmMs = Math.max(calmMs, fromMs + lengthMs - atMs);
+  return `${Math.round(lengthMs)} ms, of which at most ${Math.round(calmMs)} in a row without a fault (${atWork.map(({ name }) => name).join(", ") || "no fault"})`;
 }
 
 // ── Failover ────────────────────────────────────────────────────────────────────────────────────────────────────────

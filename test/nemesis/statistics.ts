@@ -12,6 +12,13 @@ interface Period {
   readonly toMs: number;
 }
 
+/** One command. `toMs` is when its client got the reply or stopped waiting. */
+export interface Operation extends Period {
+  readonly isAnswered: boolean;
+  /** If its client stopped waiting: whether it closed the connection, and if not, what came there later. */
+  later: "closed" | "answered" | "failed" | null;
+}
+
 const longGapMs = 5000;
 const noGap: Gap = { fromMs: 0, lengthMs: 0 };
 
@@ -24,7 +31,7 @@ export class Statistics {
   longestHealthyGap = noGap;
   /** All gaps of more than five seconds. */
   readonly longGaps: Gap[] = [];
-  readonly #operations: (Period & { readonly isAnswered: boolean })[] = [];
+  readonly #operations: Operation[] = [];
   #isRunning = false;
   #lastWriteMs = 0;
   #healthySinceMs = Number.POSITIVE_INFINITY;
@@ -35,17 +42,18 @@ export class Statistics {
     return sum;
   }
 
-  /** How many operations were under way while no fault was, and how many of them got an error or no reply. */
-  outside(faults: readonly Period[]): { readonly count: number; readonly unansweredCount: number } {
-    const calm = this.#operations.filter(({ fromMs, toMs }) =>
+  /** The operations that were under way while no fault was. */
+  outside(faults: readonly Period[]): readonly Operation[] {
+    return this.#operations.filter(({ fromMs, toMs }) =>
       faults.every((fault) => fault.toMs <= fromMs || fault.fromMs >= toMs),
     );
-    return { count: calm.length, unansweredCount: calm.filter(({ isAnswered }) => !isAnswered).length };
   }
 
-  ended(outcome: string, { fromMs, toMs }: Period): void {
-    this.#operations.push({ fromMs, toMs, isAnswered: outcome === "answered" });
+  ended(outcome: string, { fromMs, toMs }: Period): Operation {
+    const operation: Operation = { fromMs, toMs, isAnswered: outcome === "answered", later: null };
+    this.#operations.push(operation);
     this.outcomes.set(outcome, (this.outcomes.get(outcome) ?? 0) + 1);
+    return operation;
   }
 
   /** The load begins, or goes on. */

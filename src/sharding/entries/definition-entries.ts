@@ -210,6 +210,5 @@ export const definitionEntryCommands: readonly Command[] = [defineCommand];
 
 /** Keys that have migrated away, or those of a cancelled migration. They belong to slots by the pins that were valid during their migration. */
 function hasKeysToRemove(keyspace: Keyspace): boolean {
-  const outgoing = [...(keyspace.shard?.outgoingMigrations.values() ?? [])];
-  return outgoing.some(({ stage }) => stage === "released") || abandonedStaging(keyspace) !== undefined;
+  return keyspace.shard?.mayHaveMigratedKeys === true || abandonedStaging(keyspace) !== undefined;
 }

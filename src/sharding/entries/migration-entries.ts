@@ -19,7 +19,7 @@ import type { IncomingMigration, IncomingStatus } from "../state/migration.ts";
 import { slotOfKey } from "../state/pins.ts";
 import { stepwise } from "../state/progress.ts";
 import type { Shard } from "../state/shard.ts";
-import { hasSlot, overlap, parseSlots, type SlotRange } from "../state/slots.ts";
+import { hasSlot, overlap, parseSlots, rangesOf, type SlotRange } from "../state/slots.ts";
 import type { Command, DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { acceptFeeds } from "./migrating-feeds.ts";
@@ -131,6 +131,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     const epoch = parseSafeInteger(epochText);
     if (slots === null || epoch === null || shardedClusterId !== shard.shardedClusterId) return false;
     if (keyspace.following !== null || shard.incomingMigrations.has(id)) return true;
+    if (keyspace.rules.pinsPrefixes && mayHaveMissedPins(shard)) return true;
     const isStepwise = way === stepwise && keyspace.rules.migratesStepwise;
     if (!shard.prepare({ id, source, slots, epoch })) return true;
     // An earlier migration of these slots has left keys, which are being removed.
@@ -198,6 +199,11 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     return true;
   },
 };
+
+/** A shard that serves no slot takes no part in changes of the pins. It must free its old keys, by the old pins, before ACCEPT brings new ones. */
+function mayHaveMissedPins(shard: Shard): boolean {
+  return shard.mayHaveMigratedKeys && rangesOf((slot) => shard.standingOf(slot) === "served").length === 0;
+}
 
 /** Versions before 0.15 could miss a key when they freed a slot that had migrated away. It must not come back with the slot. */
 function removeLeftKeys({ effects, keyspace }: DataContext, slots: readonly SlotRange[]): void {

@@ -100,6 +100,11 @@ export class Shard {
     return this.table.runs().every(({ owner }) => owner === this.id);
   }
 
+  /** Whether it may still store keys that another shard serves. The target of a fenced migration may have accepted already. */
+  get mayHaveMigratedKeys(): boolean {
+    return this.outgoingMigrations.values().some(({ stage }) => stage === "fenced" || stage === "released");
+  }
+
   /** Whether the shard has joined a sharded cluster, has never had slots, and has no incoming migration. */
   get isNewcomer(): boolean {
     if (this.id === this.shardedClusterId || this.incomingMigrations.size > 0) return false;

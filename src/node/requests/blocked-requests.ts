@@ -123,9 +123,15 @@ export class BlockedRequests implements WaitingAnswers {
     }
   }
 
-  /** Nobody who waits will be served: hands all back to those who asked, as `argsOf` says. */
+  /**
+   * No waiter of this node's state will be served: hands their requests back, with the arguments of `argsOf`. It has none for a request that
+   * this node has forwarded to a later leader, where it still waits.
+   */
   takeBackAll(argsOf: (waiterId: number) => readonly string[]): void {
-    for (const waiterId of [...this.#requests.keys()]) this.dropped(waiterId, argsOf(waiterId));
+    for (const waiterId of [...this.#requests.keys()]) {
+      const args = argsOf(waiterId);
+      if (args.length > 0) this.dropped(waiterId, args);
+    }
   }
 
   // ── What the state machine tells ────────────────────────────────────────────────────────────────────────────────

@@ -32,7 +32,14 @@ const usualErrors: ReadonlySet<string> = new Set(["-NOSCRIPT", "-EXECABORT", "-N
 /** Makes what one chapter works on. */
 export type ChapterMaker = (chapter: number, random: Random, wallTimes: WallTimes) => LoadFamily[];
 
-const usualChapter: ChapterMaker = (chapter, random, wallTimes) => familiesOf(chapter, random, { wallTimes });
+function usualChapterIn(world: VirtualWorld): ChapterMaker {
+  return (chapter, random, wallTimes) => {
+    const isWatchExact = world.running.some(
+      ({ process }) => process?.node.keyspace?.rules.recordsRemovedKeys,
+    );
+    return familiesOf(chapter, random, { wallTimes, isWatchExact });
+  };
+}
 
 export class CheckedLoad implements Workload {
   /** Answers by their code, `-MOVED` and so on, but for those with which its clients reckon. */
@@ -57,7 +64,7 @@ export class CheckedLoad implements Workload {
   #unknown = 0;
   #undecided = 0;
 
-  constructor(world: VirtualWorld, clients: number, makeChapter: ChapterMaker = usualChapter) {
+  constructor(world: VirtualWorld, clients: number, makeChapter: ChapterMaker = usualChapterIn(world)) {
     this.#world = world;
     this.#makeChapter = makeChapter;
     this.#wallTimes = new VirtualWallTimes(world);

@@ -24,7 +24,11 @@ const queuesOfChapter = 2;
 export function familiesOf(
   chapter: number,
   random: Random,
-  { wallTimes, tags = [] }: { readonly wallTimes: WallTimes; readonly tags?: readonly string[] },
+  {
+    wallTimes,
+    tags = [],
+    isWatchExact = true,
+  }: { readonly wallTimes: WallTimes; readonly tags?: readonly string[]; readonly isWatchExact?: boolean },
 ): LoadFamily[] {
   const named =
     (family: string) =>
@@ -37,7 +41,7 @@ export function familiesOf(
     sets(objects, named("set"), random),
     groups(objects, named("group"), random),
     volatileKeys(objects, named("volatile"), { random, wallTimes }),
-    transactions(objects, (object) => allKeys(named("transaction")(object)), random),
+    transactions(objects, (object) => allKeys(named("transaction")(object)), random, isWatchExact),
     queues(queueKinds[random.below(queueKinds.length)] as QueueKind, queuesOfChapter, named("queue"), random),
     appendedLists(
       [0, 1, 2].map((at) => `${named("appended")(0)}:${at}`),

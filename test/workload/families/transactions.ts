@@ -16,11 +16,12 @@ const exchange =
   "return old";
 const exchangeDigest = new Bun.CryptoHasher("sha1").update(exchange).digest("hex");
 
-/** `keysOf` names the keys of an object. */
+/** `keysOf` names the keys of an object. `isWatchExact`: WATCH notices a key that is created and deleted again, as from feature level 15 on. */
 export function transactions(
   objects: number,
   keysOf: (object: number) => readonly string[],
   random: Random,
+  isWatchExact = true,
 ): Family<MultiKeyInput> {
   const someKeys = (object: number): readonly string[] => {
     const all = keysOf(object);
@@ -53,7 +54,7 @@ export function transactions(
         return;
       }
       // In between, a missing key can be created, and be deleted again after it was read.
-      const isApart = random.below(2) === 0;
+      const isApart = random.below(2) === 0 && isWatchExact;
       if (isApart) yield [unjudged("WATCH", ...keys)];
       const read = (yield [...(isApart ? [] : [unjudged("WATCH", ...keys)]), stepOf(mget(keys))]).at(-1);
       const seen = read === undefined ? null : answerOf(read);

@@ -46,6 +46,7 @@ export class Findings {
 const smallValuesBytesMax = 256 * 1024;
 const idDigits = 16;
 
+/** One attempt; `run` is called once. */
 export class TwoPhaseCommit {
   readonly #attempt: Attempt;
   readonly #findings: Findings;

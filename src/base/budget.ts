@@ -1,6 +1,7 @@
 // The work and the temporary memory that one command may use. Code whose time or memory is not proportional to its input draws on the
 // budget before it does the work or allocates. Both are counts that follow from the arguments and the data, never from a cache or a clock,
-// so every replica stops a logged command at the same place. Only a read may have a time limit in place of the limit on steps.
+// so every replica stops a logged command at the same place. Only a read may have a time limit in place of the limit on steps, and
+// run in slices (slices.ts).
 
 import { recordGarbage } from "./command-garbage.ts";
 
@@ -20,6 +21,13 @@ export interface TimeLimit {
   readonly error: string;
 }
 
+interface Slice {
+  readonly monotonicMs: () => number;
+  readonly startMs: number;
+  readonly untilMs: number;
+  readonly untilSteps: number;
+}
+
 export const noLimits: BudgetLimits = { stepsMax: Infinity, bytesMax: Infinity };
 
 /** Reading the clock takes 5 steps. */
@@ -33,6 +41,11 @@ export class Budget {
   reservedBytes = 0;
   /** The most that was reserved at once. */
   peakBytes = 0;
+  /** The work is to yield. */
+  isSliceOver = false;
+  /** The time of all slices that have ended. A time limit does not count the pauses between them. */
+  slicedMs = 0;
+  #slice: Slice | null = null;
   #limits: BudgetLimits;
   #stepsMax: number;
   /** `spentSteps` at the last check, and up to where `spend` does nothing but count. */
@@ -73,9 +86,32 @@ export class Budget {
   /** From now on the clock decides when the work ends. Not for a logged command. */
   limitTime(limit: TimeLimit): void {
     this.#time = limit;
-    this.#untilMs = limit.monotonicMs() + limit.durationMs;
+    this.#untilMs = this.#workMs(limit.monotonicMs()) + limit.durationMs;
     this.#stepsMax = Infinity;
     this.#planCheck();
+  }
+
+  /** For the rest of a read that must not fail any more, such as the writing of its reply. */
+  endTimeLimit(): void {
+    this.#time = null;
+  }
+
+  /** `isSliceOver` will be set after that time, or so many steps. */
+  beginSlice(monotonicMs: () => number, durationMs: number, stepsMax: number): void {
+    const startMs = monotonicMs();
+    this.#slice = {
+      monotonicMs,
+      startMs,
+      untilMs: startMs + durationMs,
+      untilSteps: this.spentSteps + stepsMax,
+    };
+    this.#planCheck();
+  }
+
+  endSlice(): void {
+    this.slicedMs = this.#workMs(this.#slice!.monotonicMs());
+    this.#slice = null;
+    this.isSliceOver = false;
   }
 
   /** Throws BudgetError. */
@@ -106,15 +142,24 @@ export class Budget {
       throw new BudgetError(
         "ERR This command needs more work than one command may do, and has changed nothing. Split it, or raise the limit with CONFIG SET script-max-steps",
       );
-    recordGarbage((this.spentSteps - this.#checkedSteps) * garbageBytesPerStep);
+    const slice = this.#slice;
+    // Between slices the runtime collects garbage by itself.
+    if (slice === null) recordGarbage((this.spentSteps - this.#checkedSteps) * garbageBytesPerStep);
+    else this.isSliceOver = this.spentSteps >= slice.untilSteps || slice.monotonicMs() >= slice.untilMs;
     this.#planCheck();
     const time = this.#time;
-    if (time !== null && time.monotonicMs() >= this.#untilMs) throw new BudgetError(time.error);
+    if (time !== null && this.#workMs(time.monotonicMs()) >= this.#untilMs) throw new BudgetError(time.error);
+  }
+
+  /** The clock of the time limit. With slices, it starts at 0 and stops between them. */
+  #workMs(nowMs: number): number {
+    return this.#slice === null ? nowMs : this.slicedMs + nowMs - this.#slice.startMs;
   }
 
   #planCheck(): void {
     this.#checkedSteps = this.spentSteps;
-    this.#nextCheckSteps = Math.min(this.spentSteps + stepsBetweenChecks, this.#stepsMax);
+    const sliceSteps = this.isSliceOver ? Infinity : (this.#slice?.untilSteps ?? Infinity);
+    this.#nextCheckSteps = Math.min(this.spentSteps + stepsBetweenChecks, this.#stepsMax, sliceSteps);
   }
 }
 

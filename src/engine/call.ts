@@ -4,6 +4,7 @@ import type { ArgumentViews } from "../base/argument-views.ts";
 import type { Caller } from "../keyspace/waiters.ts";
 import type { ReportedCall } from "./call-report.ts";
 import type { SlottedCall } from "./slots/ownership.ts";
+import type { Continuation } from "./ports/continuation.ts";
 
 /** A data command as it is to run. */
 export interface Call extends SlottedCall, ReportedCall {
@@ -22,4 +23,5 @@ export interface ReadOptions {
   readonly noTouch?: boolean;
   /** Whose permissions count if the read has to wait; the default user's when left out. */
   readonly user?: string;
+  readonly continuation?: Continuation;
 }

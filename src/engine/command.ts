@@ -9,6 +9,7 @@ import type { LocalContext, DataContext } from "./context.ts";
 import type { Work } from "./limits/work.ts";
 import type { ReplicaHandshake } from "./ports/redis-replicas.ts";
 import type { ShardFacts } from "./shard-facts.ts";
+import type { Remainder } from "./ports/continuation.ts";
 
 /** Redis' command flags, by the names COMMAND INFO prints and in its order. */
 export const commandFlags = [
@@ -201,7 +202,7 @@ export interface DataCommand extends CommandFacts, ShardFacts {
   requeue?(context: DataContext, args: readonly string[], taken: readonly string[]): void;
   /** It goes through the log without the flag `write`: all nodes have to do it together, though it may change no key. */
   readonly isLogged?: true;
-  /** The name or alias of the search index that it reads. The call waits while that is being built (node/indexing.ts). */
+  /** The name or alias of the search index that it reads. The call may answer later (`DataContext.continuation`), so its client's next command waits for it. */
   queriedIndex?(args: readonly string[]): string | undefined;
   /** For a search command: the indexes or aliases whose keys it needs permission for. The first argument when left out. */
   namedIndexes?(args: readonly string[]): readonly string[];
@@ -304,8 +305,8 @@ export interface Forwarded {
   readonly args: readonly string[];
   /** If it is not that of the client. */
   readonly dbIndex?: number;
-  /** Answers the client; `encoded` is the whole answer of the leader in the client's protocol, lent for this call. */
-  answer(context: LocalContext, encoded: Uint8Array): void;
+  /** Answers the client; `encoded` is the whole answer of the leader in the client's protocol, lent for this call. See `Continuation.leave`. */
+  answer(context: LocalContext, encoded: Uint8Array, remainder: Remainder | null): void;
 }
 
 /** A command that only leads to its subcommands, such as CLIENT; dispatch goes by the second word. */

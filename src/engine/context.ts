@@ -24,6 +24,8 @@ import type { EffectRecorder } from "./effects/recorder.ts";
 import type { FeedWriter } from "./feeds/writer.ts";
 import type { InnerCalls } from "./inner-calls.ts";
 import type { CommandTable } from "./table.ts";
+import type { Continuation } from "./ports/continuation.ts";
+import type { QueryDefaults } from "./query-defaults.ts";
 
 export interface DataContext {
   readonly reply: Reply;
@@ -44,6 +46,10 @@ export interface DataContext {
   readonly user: string;
   /** This node's monotonic clock, by which a read limits its time. A logged command must not use it. */
   monotonicMs(): number;
+  /** This node's options. A logged command must not use them. */
+  readonly queryDefaults: QueryDefaults;
+  /** For a read with `queriedIndex`. Null if it has to answer at once, as within a transaction or a script. */
+  readonly continuation: Continuation | null;
   /** The command's limits on work and temporary memory. A BudgetError that leaves `run` becomes its reply. */
   readonly budget: Budget;
   readonly commands: CommandTable;

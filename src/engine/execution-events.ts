@@ -5,6 +5,7 @@ import { noReply } from "../resp/no-reply.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { DeniedCall } from "./call-report.ts";
 import { type InnerCalls, unheardCalls } from "./inner-calls.ts";
+import type { QueryDefaults } from "./query-defaults.ts";
 
 /** The way from commands that wait to those who asked for them. Most are connected to other nodes: nothing is known here then. */
 export interface WaitingAnswers {
@@ -39,6 +40,8 @@ export interface ExecutionEvents {
   progressed(): void;
   /** Without it, reads have no time limit. */
   monotonicMs?(): number;
+  /** Without it, `builtInQueryDefaults`. */
+  queryDefaults?(): QueryDefaults;
   /** Who hears of the commands that run within one whose answer is heard here. */
   innerCalls(): InnerCalls;
   readonly stoppedScripts: ScriptStops;

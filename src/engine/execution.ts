@@ -46,6 +46,8 @@ import { commandsPerEntryMax } from "./waiting/waiter-ids.ts";
 import type { CommandTable } from "./table.ts";
 import { refusalOfWork } from "./limits/limit.ts";
 import { levelOfAllShards } from "../sharding/state/remote-levels.ts";
+import type { Continuation } from "./ports/continuation.ts";
+import { builtInQueryDefaults, type QueryDefaults } from "./query-defaults.ts";
 
 /** One object for all commands, filled anew for each. Its random numbers are seeded only when a command asks for them. */
 export class Execution implements DataContext {
@@ -72,6 +74,7 @@ export class Execution implements DataContext {
   #isRead = false;
   /** Whose it is then. */
   #reader = "";
+  #continuation: Continuation | null = null;
   #seeded = false;
   readonly #random = new SeededRandom(0);
   /** How many commands run within others. */
@@ -190,12 +193,13 @@ export class Execution implements DataContext {
    * Runs a read on the state as it is; `nowMs` is the wall clock, used for remaining times only. Returns as `run`: who waits
    * is tried again on this node only.
    */
-  read(call: Call, reply: Reply, { nowMs, noTouch = false, user = "" }: ReadOptions): number {
+  read(call: Call, reply: Reply, { nowMs, noTouch = false, user = "", continuation }: ReadOptions): number {
     this.keyspace.beginRead(nowMs, noTouch);
     this.#reads++;
     this.#isRead = true;
     this.#begin(call, reply);
     this.#reader = user;
+    this.#continuation = continuation ?? null;
     this.nowMs = Math.max(nowMs, this.keyspace.clockMs);
     const refusal = slotRefusalOf(this, call) ?? refusalOfWork(this, call);
     if (refusal !== null) reply.error(refusal);
@@ -210,6 +214,7 @@ export class Execution implements DataContext {
         this.keyspace.openCollections.endCommand();
       }
     }
+    this.#continuation = null;
     this.#endReport();
     return this.#waiterId;
   }
@@ -246,6 +251,14 @@ export class Execution implements DataContext {
 
   monotonicMs(): number {
     return this.#events.monotonicMs?.() ?? 0;
+  }
+
+  get queryDefaults(): QueryDefaults {
+    return this.#events.queryDefaults?.() ?? builtInQueryDefaults;
+  }
+
+  get continuation(): Continuation | null {
+    return this.#depth === 0 ? this.#continuation : null;
   }
 
   get stoppedScripts(): ScriptStops {

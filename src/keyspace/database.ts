@@ -20,6 +20,7 @@ import { SlotIndex } from "./table/slot-index.ts";
 import type { ChangeDetails, Timeline } from "./timeline.ts";
 import type { StoredString } from "../values/string/string-value.ts";
 import { type NewValue, valueType } from "../values/value.ts";
+import { PastValues } from "./snapshots/past-values.ts";
 
 /** Smaller databases are in the processor's cache anyway. */
 const lookAheadSizeMin = 5000;
@@ -34,6 +35,7 @@ export class Database {
   readonly #discarded: KeyStore[] = [];
   /** These keys as they were, while somebody reads that: told of each change before it happens. */
   #frozen: FrozenKeys | null = null;
+  #past: readonly PastValues[] = [];
 
   constructor(index: number, timeline: Timeline, counters: KeyspaceCounters) {
     this.index = index;
@@ -87,7 +89,7 @@ export class Database {
   find(key: ByteString): KeyEntry | undefined {
     const entry = this.#current(key);
     if (entry === undefined) return undefined;
-    if (this.#frozen !== null) this.#frozen.keep(entry);
+    if (this.#isReadLater) this.#keep(entry);
     this.#noteAccess(entry, this.#timeline.accessMs);
     return entry;
   }
@@ -98,7 +100,7 @@ export class Database {
     if (entry === undefined) return undefined;
     const { isRead, accessMs } = this.#timeline;
     // Some commands change what they have read.
-    if (this.#frozen !== null && !isRead) this.#frozen.keep(entry);
+    if (this.#isReadLater && !isRead) this.#keep(entry);
     this.#noteAccess(entry, accessMs);
     return entry;
   }
@@ -130,9 +132,10 @@ export class Database {
   }
 
   /** As {@link peek}, also if its deadline has come. */
-  peekStored(key: string): KeyEntry | undefined {
+  peekStored(key: string, isSeenOnly = false): KeyEntry | undefined {
     const row = this.#keys.table.rowOf(key);
-    return row === 0 ? undefined : this.#keys.entryOf(row);
+    if (row === 0) return undefined;
+    return isSeenOnly ? new KeyEntry(this.#keys, row, key, true) : this.#keys.entryOf(row);
   }
 
   /**
@@ -176,7 +179,7 @@ export class Database {
     const { accessMs, frequency } = this.#timeline;
     const { records, rows, table } = this.#keys;
     const row = table.rowOf(key);
-    const isPlain = this.#frozen === null && frequency === null;
+    const isPlain = !this.#isReadLater && frequency === null;
     if (isPlain && row === 0) {
       records.packText(this.#create(key, value));
       this.#timeline.announce("created", this.index, key);
@@ -204,7 +207,7 @@ export class Database {
 
   /** Gives a key that is there another value, and takes its deadline. */
   #reset(entry: KeyEntry, value: NewValue, event: ChangeDetails): void {
-    if (this.#frozen !== null) this.#frozen.keep(entry, true);
+    if (this.#isReadLater) this.#keep(entry, true);
     this.#dropDeadline(entry);
     if (this.#timeline.frequency !== null) this.#noteAccess(entry, this.#timeline.accessMs);
     this.replaceValue(entry, value, event);
@@ -212,7 +215,7 @@ export class Database {
 
   /** Gives `entry` another value and keeps its deadline. The new value is not `rawEncoded`, unless the caller says so after. */
   replaceValue(entry: KeyEntry, value: NewValue, event?: ChangeDetails): void {
-    if (this.#frozen !== null) this.#frozen.keep(entry, true);
+    if (this.#isReadLater) this.#keep(entry, true);
     this.release(entry);
     const { accessMs, frequency } = this.#timeline;
     this.#keys.records.replace(entry.row, value);
@@ -259,7 +262,7 @@ export class Database {
   /** `deadlineMs` is an integer, milliseconds since 1970. With one that has come already the key is removed. */
   setExpiry(entry: KeyEntry, deadlineMs: number, event?: string): void {
     if (deadlineMs <= this.#timeline.dueMs) return this.#drop(entry, "removed");
-    if (this.#frozen !== null) this.#frozen.keep(entry);
+    if (this.#isReadLater) this.#keep(entry);
     this.#dropDeadline(entry);
     this.#keys.deadlines.push(entry.row, deadlineMs);
     this.#renew(entry.row);
@@ -268,7 +271,7 @@ export class Database {
 
   clearExpiry(entry: KeyEntry): void {
     if (!this.#keys.hasExpiry(entry.row)) return;
-    if (this.#frozen !== null) this.#frozen.keep(entry);
+    if (this.#isReadLater) this.#keep(entry);
     this.#dropDeadline(entry);
     this.#renew(entry.row);
     this.#timeline.announce("deadlineCleared", this.index, entry.name);
@@ -312,8 +315,20 @@ export class Database {
     this.#frozen = null;
   }
 
+  /** The values of the wanted keys as they are now, until `forget`. */
+  retain(isWanted: (key: string) => boolean): PastValues {
+    const past = new PastValues(this.#keys, this.#timeline.revision, isWanted);
+    this.#past = [...this.#past, past];
+    return past;
+  }
+
+  forget(past: PastValues): void {
+    this.#past = this.#past.filter((each) => each !== past);
+  }
+
   /** Removes all keys; the order of creation counts on. */
   clear(): void {
+    for (const past of this.#past) past.lose("the database was flushed");
     this.#timeline.openCollections.close();
     this.#timeline.removedKeys?.addFlushed(this.index, this.#keys);
     if (this.#frozen === null) this.#discarded.push(this.#keys);
@@ -400,12 +415,24 @@ export class Database {
 
   /** Swaps everything but the numbers of the two. */
   swapWith(other: Database): void {
+    for (const past of [...this.#past, ...other.#past]) past.lose("the database was swapped");
     [this.#keys, other.#keys] = [other.#keys, this.#keys];
     [this.#lastSequence, other.#lastSequence] = [other.#lastSequence, this.#lastSequence];
     [this.#frozen, other.#frozen] = [other.#frozen, this.#frozen];
     this.#markUsed();
     other.#markUsed();
     this.#timeline.announceSwap(this.index, other.index);
+  }
+
+  /** Somebody still reads the keys as they were. */
+  get #isReadLater(): boolean {
+    return this.#frozen !== null || this.#past.length > 0;
+  }
+
+  /** To be called before anything about `entry` changes. `isValueDone`: its value is never used again. */
+  #keep(entry: KeyEntry, isValueDone = false): void {
+    this.#frozen?.keep(entry, isValueDone);
+    PastValues.keep(this.#past, entry);
   }
 
   #markUsed(): void {
@@ -441,7 +468,7 @@ export class Database {
   #dropField(entry: KeyEntry): void {
     const hash = entry.object;
     if (!(hash instanceof HashValue) || hash.deadlines === null) return;
-    if (this.#frozen !== null) this.#frozen.keep(entry);
+    if (this.#isReadLater) this.#keep(entry);
     const expiredField = hash.deadlines.earliestField;
     hash.delete(expiredField);
     this.changed(entry, { event: "hexpired", createdAs: null, expiredField });
@@ -454,7 +481,7 @@ export class Database {
   /** What happened to a key whose deadline has come is that, whoever comes upon it. */
   #drop(entry: KeyEntry, change: KeyChange = "removed", event?: ChangeDetails): void {
     const isExpired = this.#isExpired(entry.row);
-    if (this.#frozen !== null) this.#frozen.keep(entry, true);
+    if (this.#isReadLater) this.#keep(entry, true);
     this.release(entry);
     this.#dropDeadline(entry);
     this.#timeline.removedKeys?.add(this.index, entry.name, entry.version);

@@ -58,6 +58,7 @@ import { StoppedScripts } from "./stopped-scripts.ts";
 import { Ticks } from "./ticks.ts";
 import type { UnheardAnswers } from "./requests/unheard-answers.ts";
 import { WriteTrace } from "./requests/write-trace.ts";
+import { queryDefaultsOf } from "../engine/query-defaults.ts";
 
 export class ClusterMember {
   readonly id: NodeId;
@@ -134,7 +135,8 @@ export class ClusterMember {
     this.ticks = new Ticks({ ...options, member: this, look: () => this.#reactions.tick() });
     this.indexing = newIndexing(this, options);
     const ageMsMax = config.watch("follower-read-max-age");
-    this.staleReads = new StaleReads({ ...options, raft: this.raft, stateMachine, ageMsMax });
+    const { queries } = this.replica.reads;
+    this.staleReads = new StaleReads({ ...options, raft: this.raft, stateMachine, ageMsMax, queries });
     this.limits = new LeaderLimits({ ...options, member: this });
     this.ownSettings = new OwnSettings({ ...options, member: this });
     this.haltRecovery = new HaltRecovery({ ...options, member: this });
@@ -189,6 +191,7 @@ export class ClusterMember {
       logged: (level, text) => logger[level](text),
       progressed: () => heartbeats?.progressed(),
       monotonicMs: () => this.#options.clock.monotonicMs(),
+      queryDefaults: () => queryDefaultsOf(config),
       stoppedScripts: this.stoppedScripts,
     };
     const stateMachine = new StateMachine(commands, execution);

@@ -96,7 +96,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   /** Answers a read from the data here, though this node does not lead; false when the leader has to be asked. */
-  answerStale(request: Request): boolean {
+  answerStale(request: Request): boolean | "later" {
     return this.#member?.indexing.isBehindFor(request) === false && this.#member.staleReads.answer(request);
   }
 

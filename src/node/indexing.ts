@@ -12,6 +12,7 @@ import { transactionOf } from "../engine/transactions/codec.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { hasFencedSlots } from "../search/index-view.ts";
 import { indexesOf } from "../search/indexes.ts";
+import { indexingBacklogMsMax } from "../search/limits.ts";
 import { coversKey } from "../search/schema.ts";
 import type { SearchIndex } from "../search/search-index.ts";
 import { IndexMemory, type IndexMemoryOptions } from "./index-memory.ts";
@@ -29,8 +30,6 @@ export interface IndexingOptions extends IndexMemoryOptions {
 const stepMs = 4;
 const keysPerStepMax = 4000;
 const graphChangesPerStepMax = 200;
-/** So much work on changed keys makes an index far behind. */
-const backlogMsMax = 50;
 const none: readonly string[] = [];
 
 /** One for each member. */
@@ -74,7 +73,7 @@ export class Indexing {
   /** Whether a leader must hold the request. The wait ends before a follower that has forwarded the request would time out. */
   holds(request: Request): boolean {
     this.isHolding = false;
-    if (!this.isActive && request.command.queriedIndex === undefined) return false;
+    if (!this.isActive || request.command.queriedIndex !== undefined) return false;
     const { requester, isWrite } = request;
     if (
       isWrite ? this.#isBehindForWrite(request) : this.#isBehindForRead(request, requester.pendingWrites > 0)
@@ -109,7 +108,10 @@ export class Indexing {
     return this.#queriedNames(read).some((name) => {
       if (followsWrites) return true;
       const index = indexesOf(keyspace()).find(name);
-      return index !== undefined && (index.isBuilding || isFarBehind(index, 0) || hasFencedSlots(keyspace()));
+      return (
+        index !== undefined &&
+        (index.isBuilding || index.backlogMs > indexingBacklogMsMax || hasFencedSlots(keyspace()))
+      );
     });
   }
 
@@ -166,6 +168,10 @@ function hasWork({ contents, hasKeysToIndex }: SearchIndex): boolean {
   return hasKeysToIndex || contents.graphBacklog > 0;
 }
 
-function isFarBehind({ changedCount, msPerKey }: SearchIndex, comingCount: number): boolean {
-  return (changedCount + comingCount) * msPerKey > backlogMsMax;
+/** Whether writes have to wait. They never wait for a build, or for the changes that it has left. */
+function isFarBehind(
+  { changedCount, inheritedCount, isBuilding, msPerKey }: SearchIndex,
+  comingCount: number,
+): boolean {
+  return !isBuilding && (changedCount - inheritedCount + comingCount) * msPerKey > indexingBacklogMsMax;
 }

@@ -26,6 +26,9 @@ export const searchErrors = {
   shardTooOld: "ERR a shard runs below the feature level that has indexes: upgrade all shards",
   shardSilent: "TRYAGAIN a shard did not answer in time, or is still building the index: see vlot doctor",
   definitionsDiffer: "TRYAGAIN the shards do not have the same definition of the index yet",
+  tooManyQueries: (countMax: number): string =>
+    `TRYAGAIN the node is running ${countMax} long queries, which is its limit, and none has ended in time`,
+  abandoned: "ERR the query was stopped because its client has disconnected",
   cursorInTransaction: "ERR WITHCURSOR is not supported in a transaction or a script",
   cursorNotFound: (id: number): string => `Cursor not found, id: ${id}`,
   unknownCursor: "Cursor does not exist",

@@ -18,6 +18,8 @@ import { Dictionary } from "./storage/dictionary.ts";
 import { TextColumn } from "./storage/text-column.ts";
 import type { VectorIndex } from "./vectors/vector-index.ts";
 import { lowerCase } from "./words.ts";
+import { Generations } from "./storage/generations.ts";
+import { fork, type Image } from "./storage/image.ts";
 
 export interface IndexedField {
   readonly field: Field;
@@ -39,7 +41,10 @@ export class IndexContents {
   readonly keys = new Dictionary();
   /** By document; 0 for a key without a TTL. */
   readonly expiryTimesMs = new FloatColumn();
-  readonly #slots = new IntColumn();
+  generations = new Generations();
+  /** By document: the version of the key that was indexed. */
+  readonly #versions = new FloatColumn();
+  #slots = new IntColumn();
   /** The pinned prefixes by which `#slots` were computed. */
   #slotPins: Pick<Pins, "prefixes"> = noPins;
   /** By document: the words in its TEXT fields. */
@@ -55,7 +60,7 @@ export class IndexContents {
     this.schema = schema;
     const indexed = (field: Field): IndexedField => ({
       field,
-      index: newFieldIndex(field, schema),
+      index: newFieldIndex(field, schema, this.generations),
       sortTexts: field.flags.has("SORTABLE") && field.type !== "NUMERIC" ? new TextColumn() : null,
       missing: field.flags.has("INDEXMISSING") ? new IntColumn() : null,
     });
@@ -69,9 +74,12 @@ export class IndexContents {
   slotsBy(pins: Pins): IntColumn {
     const { keys } = this;
     const [old, { prefixes }] = [this.#slotPins.prefixes, pins];
-    if (old !== prefixes && old.length + prefixes.length > 0)
+    if (old !== prefixes && JSON.stringify(old) !== JSON.stringify(prefixes)) {
+      // A running query keeps the old column.
+      this.#slots = new IntColumn();
       for (let document = 1; document < keys.idLimit; document++)
         if (keys.has(document)) this.#slots.set(document, slotOfName(pins, keys.texts.get(document)));
+    }
     this.#slotPins = pins;
     return this.#slots;
   }
@@ -88,7 +96,11 @@ export class IndexContents {
 
   /** The memory of what is kept for each document beside its key and its fields. */
   get tableBytes(): number {
-    return this.expiryTimesMs.bytes + this.#slots.bytes + this.lengths.bytes + this.#scores.bytes;
+    return this.#columns.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  get #columns(): readonly (FloatColumn | IntColumn)[] {
+    return [this.expiryTimesMs, this.#versions, this.#slots, this.lengths, this.#scores];
   }
 
   get bytes(): number {
@@ -103,6 +115,32 @@ export class IndexContents {
     return this.schema.scoreField === null ? this.schema.defaultScore : this.#scores.get(document);
   }
 
+  /** Of the key as it was indexed; 0 if it is no document. */
+  versionOf(key: string): number {
+    return this.#versions.get(this.keys.idOf(key));
+  }
+
+  /** Equal contents that can be changed while these are read. These must not be changed afterwards. O(pages). */
+  fork(): IndexContents {
+    const forked = new IndexContents(this.schema);
+    fork(this, forked);
+    forked.generations.newest++;
+    forked.failureCount = this.failureCount;
+    forked.lastFailure = this.lastFailure;
+    forked.#slotPins = this.#slotPins;
+    return forked;
+  }
+
+  transfer(image: Image): void {
+    this.generations = image.shared(this.generations);
+    const prefixes = image.text(JSON.stringify(this.#slotPins.prefixes));
+    if (image.isRestoring) this.#slotPins = { prefixes: JSON.parse(prefixes) as Pins["prefixes"] };
+    this.totalLength = image.number(this.totalLength);
+    for (const part of [this.keys, ...this.#columns]) part.transfer(image);
+    for (const { index, sortTexts, missing } of this.fields.values())
+      for (const part of [index, sortTexts, missing]) part?.transfer(image);
+  }
+
   /** `key` has one of the prefixes; `entry` is undefined if it does not exist. As in Redis, a document with an invalid value is left out. */
   update(key: string, entry: KeyEntry | undefined): void {
     budget.begin(documentLimits);
@@ -114,6 +152,7 @@ export class IndexContents {
       this.#slots.set(document, slotOfName(this.#slotPins, key));
     }
     this.expiryTimesMs.set(document, entry.expireAtMs);
+    this.#versions.set(document, entry.version);
     try {
       this.#setFields(document, source);
     } catch (error) {

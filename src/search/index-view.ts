@@ -1,15 +1,17 @@
-// An index as one query sees it: complete, and without the documents whose keys are stored but not visible.
+// An index as one query sees it: complete, without the documents whose keys are stored but not visible, and unchanged by later writes.
 
 import type { Budget } from "../base/budget.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
+import { slotCount, type SlotRange } from "../sharding/state/slots.ts";
 import { shown } from "./arguments.ts";
-import { Document } from "./document.ts";
+import type { Document } from "./document.ts";
 import { elementsOf } from "./fields/field-index.ts";
 import { NumericIndex } from "./fields/numeric-index.ts";
 import { type IndexContents, sortTextOf } from "./index-contents.ts";
 import { SearchError } from "./limits.ts";
 import type { Matcher } from "./query/matcher.ts";
 import type { SearchIndex } from "./search-index.ts";
+import { StoredDocuments } from "./stored-documents.ts";
 
 /** Null for a document without the field. */
 export type SortKey = string | number | null;
@@ -17,32 +19,32 @@ export type SortKey = string | number | null;
 /** By slot: 1 for those that a query covers. The shard serves them all. */
 export type SlotFlags = Uint8Array;
 
-/** For finding a key and reading its value. */
-const stepsPerLoad = 200;
-
-/** Valid until the keyspace changes. */
+/** Valid until `close`. Whatever else a query needs of the keyspace, it must take before its first pause. */
 export class IndexView {
   readonly contents: IndexContents;
+  readonly stored: StoredDocuments;
   readonly budget: Budget;
   /** False for a key that has expired, is staged by an incoming slot migration, or has migrated away. Null if all are visible. */
   readonly isVisible: ((document: number) => boolean) | null;
   /** Every document, visible or not. */
   readonly all: Matcher;
-  readonly #keyspace: Keyspace;
+  readonly #releaseContents: () => void;
 
   /** `index` must be current. */
   constructor(keyspace: Keyspace, { contents }: SearchIndex, budget: Budget, slots: SlotFlags | null = null) {
     const { keys } = contents;
-    this.#keyspace = keyspace;
     this.contents = contents;
+    this.stored = new StoredDocuments(keyspace.db(0), contents.schema);
+    this.#releaseContents = contents.generations.retain();
     this.budget = budget;
     this.isVisible = visibilityOf(keyspace, contents, slots);
     this.all = {
       estimate: keys.size,
-      forEach(visit) {
+      *forEach(visit) {
         for (let document = 1; document < keys.idLimit; document++) {
-          budget.spend(1);
+          budget.spend(4);
           if (keys.has(document)) visit(document);
+          if (budget.isSliceOver) yield;
         }
       },
       has: () => true,
@@ -50,15 +52,18 @@ export class IndexView {
     };
   }
 
+  close(): void {
+    this.stored.close();
+    this.#releaseContents();
+  }
+
   keyOf(document: number): string {
     return this.contents.keys.texts.get(document);
   }
 
-  /** The value of a document's key. Leaves no trace in the keyspace. */
+  /** As `StoredDocuments.load`. */
   load(document: number): Document {
-    const entry = this.#keyspace.db(0).peekStored(this.keyOf(document))!;
-    this.budget.spend(stepsPerLoad + (entry.recordBytes >>> 4));
-    return Document.of(entry, this.contents.schema.keyType, this.budget)!;
+    return this.stored.load(this.keyOf(document), this.budget);
   }
 
   /** What a name in a query stands for: the identifier of the field with that name, or else itself. */
@@ -87,15 +92,22 @@ export function hasFencedSlots({ shard }: Keyspace): boolean {
 export function visibilityOf(
   keyspace: Keyspace,
   contents: IndexContents,
-  slots: SlotFlags | null,
+  given: SlotFlags | null,
 ): IndexView["isVisible"] {
   const { dueMs, pins, shard } = keyspace;
   if (shard === null && keyspace.db(0).nextDeadlineMs > dueMs) return null;
   const documentSlots = contents.slotsBy(pins);
+  const slots = given ?? (shard && slotFlagsOf(shard.table.runs().filter(({ owner }) => owner === shard.id)));
   return (document) => {
     const expiryMs = contents.expiryTimesMs.get(document);
     if (expiryMs !== 0 && expiryMs <= dueMs) return false;
-    const slot = documentSlots.get(document);
-    return slots === null ? shard === null || shard.table.isOwn(slot) : slots[slot] === 1;
+    return slots === null || slots[documentSlots.get(document)] === 1;
   };
+}
+
+/** Has 1 for the slots in the ranges. */
+export function slotFlagsOf(ranges: readonly SlotRange[]): SlotFlags {
+  const slots = new Uint8Array(slotCount);
+  for (const { first, last } of ranges) slots.fill(1, first, last + 1);
+  return slots;
 }

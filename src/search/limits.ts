@@ -30,9 +30,13 @@ export const expansionsMax = 250_000;
 /** Offset plus count of LIMIT. */
 export const resultCountMax = 1_000_000;
 export const resultBytesMax = 256 * 1024 * 1024;
-export const defaultTimeoutMs = 1000;
+/** The default in a transaction or a script, where no other command runs until the query has ended. */
+export const unslicedTimeoutMs = 1000;
 /** Far below the time for which the heartbeat thread speaks for a busy leader. */
 export const timeoutMsMax = 10_000;
+
+/** With more work on changed keys, writes to indexed keys wait. */
+export const indexingBacklogMsMax = 15;
 
 /** What one index may use to take the values from one document; the same on every node. Beyond it the document is an indexing failure. */
 export const documentLimits: BudgetLimits = { stepsMax: 125_000_000, bytesMax: 64 * 1024 * 1024 };

@@ -1,15 +1,18 @@
-// One index on one node, and the work that is left until its contents equal database 0: the keys that have changed, and the rest of a scan
-// over the keys that were there before. Applying a command only records names here; `advance` does the work later.
+// One index on one node, and the work that is left until its contents equal database 0: the keys that have changed, and the rest of a build.
+// Applying a command only records names here; `advance` does the work later.
+//
+// A build compares the version of each key with the one that was indexed. So it can start from contents of any age, such as those of a file,
+// and then takes about a microsecond for each key that is unchanged.
 
+import { escapedBytes } from "../base/byte-strings.ts";
 import type { Database } from "../keyspace/database.ts";
+import { leaveBytes } from "../keyspace/left-behind.ts";
 import { IndexContents } from "./index-contents.ts";
 import { coversKey, type Schema } from "./schema.ts";
-import { escapedBytes } from "../base/byte-strings.ts";
-import { leaveBytes } from "../keyspace/left-behind.ts";
 
-/** With more changed keys, their names are dropped and the index is built again: that bounds the memory of a node that cannot keep up. */
+/** With more changed keys, their names are dropped and a build begins: that bounds the memory of a node that cannot keep up. */
 const changedKeysMax = 1_000_000;
-/** A scan passes so many keys that are not covered in about the time that one document takes. */
+/** A build passes so many keys that need no work in about the time that one document takes. */
 const scannedAtOnce = 16;
 
 /** It lasts as long as its definition stays the same. */
@@ -17,7 +20,7 @@ export class SearchIndex {
   readonly name: string;
   readonly definition: string;
   readonly schema: Schema;
-  /** Complete only while `isCurrent`. */
+  /** Complete only while `isCurrent`. Contents that a query has retained stay as they are: they are replaced by a fork. */
   contents: IndexContents;
   /** Queries on this node. */
   useCount = 0;
@@ -26,15 +29,22 @@ export class SearchIndex {
   msPerKey = 0.5;
   /** Why this node does not keep the index, as a part of a sentence; null while it does. */
   suspension: string | null = null;
+  /** The node is about to call `startFrom`, and no work is done until then. */
+  awaitsContents = false;
+  /** The changed keys that a build has left. Half of the later work goes to them, so writes need not wait until all are done. */
+  inheritedCount = 0;
   readonly #database: Database;
   readonly #changed = new Set<string>();
   /** One iterator for many keys: a new one would pass the places of all deleted entries again. */
   #oldestChanged: Iterator<string, undefined> | null = null;
+  /** The documents from 1 up to this one may have lost their keys. */
+  #uncheckedDocument = 0;
   /** Null when the scan has ended. */
   #cursor: number | null = 0;
   #scanned: string[] = [];
   #scannedCount = 0;
-  #isScansTurn = false;
+  #buildStartMs = 0;
+  #isBuildsTurn = false;
 
   constructor(name: string, definition: string, schema: Schema, database: Database) {
     this.name = name;
@@ -66,27 +76,43 @@ export class SearchIndex {
     return this.#changed.size;
   }
 
+  /** An estimate of the work that is left; Infinity while none can be done. */
+  get backlogMs(): number {
+    if (this.suspension !== null || this.awaitsContents) return Infinity;
+    const changedMs = this.#changed.size * this.msPerKey;
+    if (!this.isBuilding) return changedMs;
+    return changedMs + (this.indexingMs - this.#buildStartMs) / Math.max(0.01, this.progress);
+  }
+
   keyChanged(key: string): void {
-    if (this.suspension !== null || !coversKey(this.schema, key)) return;
+    if (this.suspension !== null || this.awaitsContents || !coversKey(this.schema, key)) return;
     if (this.#changed.size < changedKeysMax) this.#changed.add(key);
     else this.rebuild();
   }
 
   /** Any key may have changed. */
   rebuild(): void {
-    if (this.contents.keys.idLimit > 1) this.contents = new IndexContents(this.schema);
     this.#changed.clear();
     this.#oldestChanged = null;
+    this.#uncheckedDocument = this.contents.keys.idLimit - 1;
     this.#cursor = 0;
     this.#scanned = [];
     this.#scannedCount = 0;
+    this.#buildStartMs = this.indexingMs;
     this.suspension = null;
+  }
+
+  /** `contents` have the same definition, and are those of an earlier state of this keyspace's log. */
+  startFrom(contents: IndexContents): void {
+    this.contents = contents;
+    this.awaitsContents = false;
+    this.rebuild();
   }
 
   /** Drops the contents, and does nothing until `resume` or `rebuild`. */
   suspend(cause: string): void {
     leaveBytes(this.contents.bytes);
-    this.rebuild();
+    this.startFrom(new IndexContents(this.schema));
     this.#cursor = null;
     this.suspension = cause;
   }
@@ -97,8 +123,10 @@ export class SearchIndex {
 
   /** Works until it is current, the clock shows `untilMs`, or `countMax` keys are done. To be called between commands or by a read. */
   advance(monotonicMs: () => number, untilMs: number, countMax: number = Infinity): void {
-    if (!this.hasKeysToIndex) return;
+    if (!this.hasKeysToIndex || this.awaitsContents) return;
     const startMs = monotonicMs();
+    const wasBuilding = this.isBuilding;
+    if (this.contents.generations.isNewestRead) this.contents = this.contents.fork();
     let nowMs = startMs;
     let indexedCount = 0;
     for (
@@ -111,17 +139,19 @@ export class SearchIndex {
     }
     this.indexingMs += nowMs - startMs;
     if (indexedCount > 0) this.msPerKey += ((nowMs - startMs) / indexedCount - this.msPerKey) / 4;
+    const inheritedCount = wasBuilding ? Infinity : Math.max(0, this.inheritedCount - indexedCount / 2);
+    this.inheritedCount = Math.min(inheritedCount, this.#changed.size);
   }
 
-  /** False if it has only passed some keys that are not covered. */
+  /** False if it has only passed some keys that need no work. */
   #indexNext(): boolean {
-    // In turns, so that steady writes cannot keep the scan from ending.
-    this.#isScansTurn = this.#changed.size === 0 || (this.isBuilding && !this.#isScansTurn);
-    const key = this.#isScansTurn ? this.#takeScanned() : this.#takeChanged();
+    // In turns, so that steady writes cannot keep the build from ending.
+    this.#isBuildsTurn = this.#changed.size === 0 || (this.isBuilding && !this.#isBuildsTurn);
+    const key = this.#isBuildsTurn ? this.#takeOutdated() : this.#takeChanged();
     // Expired and staged keys are indexed too, and hidden by each query: nothing tells when a staged key becomes visible.
     if (key === undefined) return false;
     try {
-      this.contents.update(key, this.#database.peekStored(key));
+      this.contents.update(key, this.#database.peekStored(key, true));
     } catch (error) {
       // A restart would index the same key again.
       this.suspend(`indexing a key has failed with ${escapedBytes(String(error), 200)}`);
@@ -137,13 +167,27 @@ export class SearchIndex {
     return key;
   }
 
-  #takeScanned(): string | undefined {
-    if (this.#scanned.length === 0 && this.#cursor !== null) {
-      const { cursor, entries } = this.#database.listing.scan(this.#cursor, scannedAtOnce, true);
-      this.#cursor = cursor === 0 ? null : cursor;
-      this.#scannedCount += entries.length;
-      for (const { key } of entries) if (coversKey(this.schema, key)) this.#scanned.push(key);
-    }
+  #takeOutdated(): string | undefined {
+    if (this.#scanned.length > 0) return this.#scanned.pop();
+    if (this.#uncheckedDocument > 0) this.#checkDocuments();
+    else if (this.#cursor !== null) this.#scanKeys(this.#cursor);
     return this.#scanned.pop();
+  }
+
+  #checkDocuments(): void {
+    const { keys } = this.contents;
+    for (let count = 0; count < scannedAtOnce && this.#uncheckedDocument > 0; count++) {
+      const document = this.#uncheckedDocument--;
+      const key = keys.has(document) ? keys.texts.get(document) : null;
+      if (key !== null && this.#database.peekStored(key, true) === undefined) this.#scanned.push(key);
+    }
+  }
+
+  #scanKeys(from: number): void {
+    const { cursor, entries } = this.#database.listing.scan(from, scannedAtOnce, true);
+    this.#cursor = cursor === 0 ? null : cursor;
+    this.#scannedCount += entries.length;
+    for (const { key, version } of entries)
+      if (coversKey(this.schema, key) && this.contents.versionOf(key) !== version) this.#scanned.push(key);
   }
 }

@@ -263,9 +263,13 @@ export class DataRouter {
   /** Answers a read from what this node has, though it does not lead. */
   #readHere(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
     const startMs = this.#clock.monotonicMs();
-    if (!this.#node.answerStale(request)) return false;
+    const outcome = this.#node.answerStale(request);
+    if (outcome === false) return false;
     request.tookMs = this.#clock.monotonicMs() - startMs;
-    return this.#answered(client, requester, request);
+    if (outcome === true) return this.#answered(client, requester, request);
+    this.#held.release(client);
+    requester.began(request);
+    return true;
   }
 
   /** The answer has been written without the request being under way. */

@@ -49,6 +49,7 @@ import { Traffic } from "./metrics/traffic.ts";
 import { RedisReplicas } from "./replicas/redis-replicas.ts";
 import type { ServerOptions } from "./server-options.ts";
 import { Turn } from "./client/turn.ts";
+import { SliceScheduler } from "../base/slice-scheduler.ts";
 
 /** Bytes of the longest command: it must fit into one entry of the log (storage/log/record.ts). */
 const commandBytesMax = 1024 * 1024 * 1024;
@@ -60,6 +61,12 @@ export class Server implements ServerPort, ClientHost {
   readonly traffic: Traffic;
   readonly access: AccessControl;
   readonly clock: Clock;
+  readonly slices = new SliceScheduler({
+    clock: {
+      after: (delayMs, callback) => this.clock.after(delayMs, callback),
+      monotonicMs: () => this.clock.monotonicMs(),
+    },
+  });
   readonly logger: Logger;
   readonly dispatcher: Dispatcher;
   readonly requestLimits: RequestLimits;

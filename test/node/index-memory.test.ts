@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { Config } from "../../src/config/config.ts";
 import { IndexMemory } from "../../src/node/index-memory.ts";
+import { IndexContents } from "../../src/search/index-contents.ts";
 import { indexesOf } from "../../src/search/indexes.ts";
 import { IndexMarkerFile } from "../../src/storage/notes/index-marker.ts";
 import { InProcessTarget } from "../differential/targets/in-process-target.ts";
@@ -31,7 +32,7 @@ function build({ keyspace }, options, deadlyBytes = Infinity) {
   const logger = { warning: (text) => warnings.push(text) };
   const memory = new IndexMemory({ config: new Config(), logger, ...options });
   const indexes = indexesOf(keyspace);
-  indexes.databaseChanged(0);
+  for (const index of indexes.all) index.startFrom(new IndexContents(index.schema));
   while (indexes.all.some(({ hasKeysToIndex }) => hasKeysToIndex)) {
     for (const index of indexes.all) index.advance(() => 0, 1, 8);
     if (indexes.bytes > deadlyBytes) return "died";

@@ -193,14 +193,14 @@ test("every value survives the encoding between nodes", () => {
 
 test("cursors end after their idle time, and are limited in count and memory", () => {
   const timers = [];
-  const host = { nowMs: 0, idCount: 0 };
+  const host = { nowMs: 0, idCount: 0, closedCount: 0 };
   const cursors = cursorsOf({
     wallMs: () => host.nowMs,
     after: (_, callback) => void timers.push(callback),
     access: { randomDigits: () => (++host.idCount).toString(16) },
   });
   const add = (bytes) =>
-    cursors.add({ user: "u", idleMs: 100, pageRows: 1, total: 0, rows: [], bytes, readCount: 0 });
+    cursors.add({ user: "u", idleMs: 100, pageRows: 1, rows: { bytes, close: () => host.closedCount++ } });
   const id = add(cursorBytesMax);
   expect(add(1)).toContain("limited");
   host.nowMs = 100;
@@ -211,7 +211,7 @@ test("cursors end after their idle time, and are limited in count and memory", (
   host.nowMs = 201;
   expect(cursors.use(id, "u")).toBeUndefined();
   timers.pop()();
-  expect(timers).toHaveLength(0);
+  expect([timers.length, host.closedCount]).toEqual([0, 1]);
   for (let count = 0; count < cursorCountMax; count++) expect(add(1)).toBeNumber();
   expect(add(1)).toContain("limited");
 });

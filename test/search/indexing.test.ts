@@ -3,11 +3,14 @@
 import { expect, test } from "bun:test";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
+import { transactionArgs } from "../../src/engine/transactions/codec.ts";
 import { Indexing } from "../../src/node/indexing.ts";
 import { NodeState } from "./node-state.ts";
 import { Config } from "../../src/config/config.ts";
 
 const commands = new CommandTable(allCommands);
+
+const query = (index) => transactionArgs([], [{ dbIndex: 0, args: ["FT.SEARCH", index, "*"] }], false);
 
 /** The clock moves by a millisecond whenever it is read, so each key takes that long to index. */
 function slowNode() {
@@ -39,16 +42,20 @@ function slowNode() {
   return { clock, offers, holds, write, finish };
 }
 
-test("while an index is built its queries wait, and writes do not", () => {
-  const { offers, holds, write, finish } = slowNode();
+test("while an index is built, transactions that query it wait, and writes never do", () => {
+  const { clock, offers, holds, write, finish } = slowNode();
   write(300);
-  expect([
-    holds("FT.SEARCH", "i", "*"),
-    holds("FT.SEARCH", "other", "*"),
-    holds("HSET", "doc:1", "n", "2"),
-  ]).toEqual([true, false, false]);
+  expect([holds(...query("i")), holds(...query("other"))]).toEqual([true, false]);
+  const held = [];
+  // Each step indexes a few keys, and the build ends with hundreds of changed ones.
+  while (clock.due.length > 0) {
+    write(held.length < 100 ? 300 : 0);
+    held.push(holds("HSET", "doc:1", "n", "2"));
+    clock.due.shift()();
+  }
+  expect([held.length > 200, held.includes(true)]).toEqual([true, false]);
   finish();
-  expect([offers.count, holds("FT.SEARCH", "i", "*")]).toEqual([1, false]);
+  expect([offers.count, holds(...query("i"))]).toEqual([1, false]);
 });
 
 test("an index that is far behind holds the writes of its keys, for five seconds at most", () => {
@@ -65,5 +72,5 @@ test("an index that is far behind holds the writes of its keys, for five seconds
   expect([holds("DEL", "doc:1"), holds("DEL", "doc:2")]).toEqual([false, true]);
   finish();
   const admitted = Array.from({ length: 1000 }, () => holds("DEL", "doc:2")).indexOf(true);
-  expect(admitted).toBeWithin(40, 60);
+  expect(admitted).toBeWithin(10, 20);
 });

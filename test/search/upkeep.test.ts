@@ -1,6 +1,8 @@
 // What an index shows and keeps in special states, and its limits.
 
 import { expect, test } from "bun:test";
+import { Budget } from "../../src/base/budget.ts";
+import { completed } from "../../src/base/slices.ts";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { transactionArgs } from "../../src/engine/transactions/codec.ts";
@@ -77,7 +79,7 @@ test("OrderedIds keeps its order while blocks split and merge", () => {
     }
     const range = [100, 2900].map((bound) => ordered.find((id) => id < bound));
     const listed = [];
-    ordered.forEach(...range, (id) => listed.push(id));
+    completed(ordered.forEach(...range, new Budget(), (id) => listed.push(id)));
     expect(listed).toEqual(
       [...inside].filter((id) => id >= 100 && id < 2900).sort((one, other) => one - other),
     );

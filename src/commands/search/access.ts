@@ -2,10 +2,8 @@
 
 import { documentsLevel } from "../../base/version.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import { shardErrors } from "../../resp/shard-errors.ts";
-import { hasFencedSlots, IndexView, type SlotFlags } from "../../search/index-view.ts";
 import { indexesOf } from "../../search/indexes.ts";
-import { limitQueryTime, SearchError } from "../../search/limits.ts";
+import { SearchError } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import { JsonError } from "../../values/json/json.ts";
 import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
@@ -24,9 +22,8 @@ export type SearchCommand = Pick<
 > &
   Partial<DataCommand>;
 
-/** How long a read works on changed keys, and on an index that is being built, before its own time starts. */
-const catchUpMsMax = 1000;
-const buildingMsMax = 25;
+/** How long a read works on an index that is being built. */
+const buildingMsMax = 15;
 
 /** The time of all search reads within scripts so far. Only this node runs them, so it may decide where such a script is stopped. */
 let scriptedMs = 0;
@@ -92,33 +89,9 @@ export function findIndex(context: DataContext, call: readonly string[], unknown
   return index;
 }
 
-/**
- * The index with all changes up to now, for a query that may take `timeoutMs`. The command must declare `queriedIndex`, so that the node
- * holds it back while much is left to index. It shows the documents in `slots`, or for null all of this shard. Throws SearchError.
- */
-export function openIndex(
-  context: DataContext,
-  call: readonly string[],
-  timeoutMs: number,
-  slots: SlotFlags | null,
-): IndexView {
-  const { keyspace } = context;
-  const index = findIndex(context, call, searchErrors.noSuchIndex(call[1]!));
-  if (hasFencedSlots(keyspace)) throw new SearchError(shardErrors.slotWaits);
-  catchUp(context, index);
-  if (index.suspension !== null) throw new SearchError(searchErrors.suspended(index.name, index.suspension));
-  if (!index.isCurrent) throw new SearchError(searchErrors.notCurrent(index.name, index.progress));
-  index.useCount++;
-  return new IndexView(
-    keyspace,
-    index,
-    limitQueryTime(context.budget, () => context.monotonicMs(), timeoutMs),
-    slots,
-  );
-}
-
-/** Indexes what is left, unless that takes long. Nothing else runs meanwhile. */
-export function catchUp(context: DataContext, index: SearchIndex): void {
-  const limitMs = index.isBuilding ? buildingMsMax : catchUpMsMax;
+/** Indexes what is left for up to `durationMs`. Nothing else runs meanwhile. */
+export function catchUp(context: DataContext, index: SearchIndex, durationMs: number): void {
+  if (!index.hasKeysToIndex) return;
+  const limitMs = Math.min(durationMs, index.isBuilding ? buildingMsMax : Infinity);
   index.advance(() => context.monotonicMs(), context.monotonicMs() + limitMs);
 }

@@ -1,15 +1,25 @@
 // The rows of an aggregation as a reply. Numbers are strings in both protocols, as in Redis.
 
+import { forEachInSlices, type Sliced } from "../../base/slices.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { AggregateResult } from "../../search/aggregation/pipeline.ts";
-import { isList, toText, type Value } from "../../search/aggregation/values.ts";
+import { bytesOf, isList, toText, type Value } from "../../search/aggregation/values.ts";
+import type { ReplyContext } from "./queries.ts";
 
-export function writeAggregateReply(reply: Reply, { total, rows }: AggregateResult): void {
+export function* writeAggregateReply(
+  { total, rows }: AggregateResult,
+  { budget, reply }: Pick<ReplyContext, "budget" | "reply">,
+): Sliced {
+  const writeRows = (write: (row: readonly Value[]) => void): Sliced =>
+    forEachInSlices(rows, budget, (row) => {
+      budget.spend(bytesOf(row) >>> 1);
+      write(row);
+    });
+  budget.endTimeLimit();
   if (reply.protocol === 2) {
     reply.array(1 + rows.length);
     reply.integer(total);
-    for (const row of rows) writeValue(reply, row);
-    return;
+    return yield* writeRows((row) => writeValue(reply, row));
   }
   reply.map(5);
   reply.simple("attributes");
@@ -18,14 +28,14 @@ export function writeAggregateReply(reply: Reply, { total, rows }: AggregateResu
   reply.simple("STRING");
   reply.simple("results");
   reply.array(rows.length);
-  for (const row of rows) {
+  yield* writeRows((row) => {
     reply.map(2);
     reply.simple("extra_attributes");
     reply.map(row.length / 2);
     for (const value of row) writeValue(reply, value);
     reply.simple("values");
     reply.array(0);
-  }
+  });
   reply.simple("total_results");
   reply.integer(total);
   reply.simple("warning");

@@ -18,6 +18,7 @@ import type { Query } from "../../search/query/syntax.ts";
 import { checkLanguage } from "../../search/schema.ts";
 import { type CursorOptions, cursorIdleMsMax, defaultPageRows } from "./open-cursors.ts";
 import { CommonQueryOptions } from "./query-options.ts";
+import { builtInQueryDefaults, type QueryDefaults } from "../../engine/query-defaults.ts";
 
 export interface AggregateRequest extends QueryOptions {
   readonly indexName: string;
@@ -42,16 +43,10 @@ const unsupportedOptions = new Set(
 );
 
 /** `list` starts with the command's name. Throws SearchError. */
-export function parseAggregate(list: readonly string[]): AggregateRequest {
-  const args = new Arguments(list, 3);
-  const common = new CommonQueryOptions();
-  const options: Options = { loaded: [], loadsAll: false, addsScores: false, clauses: [], cursor: null };
+export function parseAggregate(list: readonly string[], defaults: QueryDefaults): AggregateRequest {
+  const common = new CommonQueryOptions(defaults);
+  const options = optionsOf(list, common);
   const { clauses } = options;
-  while (!args.isAtEnd) {
-    if (!common.take(args) && !takeClause(args, clauses)) takeOption(args, options);
-    if (clauses.length > stepCountMax)
-      throw new SearchError(`ERR an aggregation is limited to ${stepCountMax} steps`);
-  }
   const bytes = clauses.reduce((sum, each) => sum + ("expression" in each ? each.expression.length : 0), 0);
   if (bytes > expressionBytesMax)
     throw new SearchError(`ERR the expressions of an aggregation are limited to ${expressionBytesMax} bytes`);
@@ -61,6 +56,23 @@ export function parseAggregate(list: readonly string[]): AggregateRequest {
   const plan = planAggregation({ ...options, query, parameters });
   const { cursor, loadsAll } = options;
   return { indexName: list[1]!, query, dialect, isVerbatim, timeoutMs, loadsAll, plan, cursor };
+}
+
+/** `AggregateRequest.cursor`, which does not depend on the defaults. Throws SearchError. */
+export function cursorOptionsOf(list: readonly string[]): CursorOptions | null {
+  return optionsOf(list, new CommonQueryOptions(builtInQueryDefaults)).cursor;
+}
+
+function optionsOf(list: readonly string[], common: CommonQueryOptions): Options {
+  const args = new Arguments(list, 3);
+  const options: Options = { loaded: [], loadsAll: false, addsScores: false, clauses: [], cursor: null };
+  const { clauses } = options;
+  while (!args.isAtEnd) {
+    if (!common.take(args) && !takeClause(args, clauses)) takeOption(args, options);
+    if (clauses.length > stepCountMax)
+      throw new SearchError(`ERR an aggregation is limited to ${stepCountMax} steps`);
+  }
+  return options;
 }
 
 function takeClause(args: Arguments, clauses: Clause[]): boolean {

@@ -1,74 +1,110 @@
-// FT.AGGREGATE. With WITHCURSOR the whole result goes to the client's node, which answers page by page (cursors.ts).
+// FT.AGGREGATE. With WITHCURSOR the result goes to the client's node, which answers page by page (cursors.ts).
 
-import type { Reply } from "../../resp/reply.ts";
+import { mapInSlices, type Sliced } from "../../base/slices.ts";
+import type { DataCommand, Forwarded } from "../../engine/command.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { DocumentSource } from "../../search/aggregation/documents.ts";
 import {
-  type AggregateResult,
+  completeRows,
   computePart,
+  computeResult,
   mergeParts,
   type Part,
+  type PendingResult,
 } from "../../search/aggregation/pipeline.ts";
 import { Resources } from "../../search/aggregation/resources.ts";
-import type { SlotFlags } from "../../search/index-view.ts";
+import type { Row } from "../../search/aggregation/values.ts";
+import type { IndexView } from "../../search/index-view.ts";
 import { SearchError } from "../../search/limits.ts";
 import { findMatches } from "../../search/query/executor.ts";
-import type { DataCommand, Forwarded } from "../../engine/command.ts";
-import type { DataContext } from "../../engine/context.ts";
-import { indexArgument, openIndex, searchCommand } from "./access.ts";
+import type { StoredDocuments } from "../../search/stored-documents.ts";
+import { indexArgument } from "./access.ts";
 import { writeAggregateReply } from "./aggregate-reply.ts";
-import { type AggregateRequest, parseAggregate } from "./aggregate-request.ts";
-import { openCursor, writeForCursor } from "./cursors.ts";
+import { type AggregateRequest, cursorOptionsOf, parseAggregate } from "./aggregate-request.ts";
+import { passToCursor } from "./cursor-rows.ts";
+import { openCursor } from "./cursors.ts";
+import { type IndexQuery, queryCommand, type Records, type ReplyContext } from "./queries.ts";
 
-export const ftAggregateCommand: DataCommand = searchCommand({
+export const ftAggregateCommand: DataCommand = queryCommand({
   name: "ft.aggregate",
   summary: "Groups, transforms, filters and sorts the documents of an index that match a query.",
   since: "1.1.0",
   complexity: "O(N log M) where N is the number of documents that match and M that of the rows or groups.",
   arity: -3,
   flags: ["readonly"],
-  usesAllKeys: true,
-  queriedIndex: (args) => args[1]!,
   arguments: [
     indexArgument,
     { name: "query", type: "string" },
     { name: "option", type: "string", optional: true, multiple: true },
   ],
   finishedByClientNode,
-  run(context, args) {
-    const request = parseAggregate(args);
-    if (request.cursor !== null && !context.mayWait) throw new SearchError(searchErrors.cursorInTransaction);
-    const { part, resources } = findPart(context, request, null);
-    resources.releaseAll();
-    writeResult(context.reply, request, mergeParts(request.plan, [part], resources));
-  },
+  parse: (args, defaults) => aggregateQueryOf(parseAggregate(args, defaults)),
 });
 
-/** What the documents in `slots`, or all on this shard, contribute. Throws SearchError or JsonError. */
-export function findPart(
-  context: DataContext,
-  request: AggregateRequest,
-  slots: SlotFlags | null,
-): { readonly part: Part; readonly resources: Resources } {
-  const view = openIndex(context, ["ft.aggregate", request.indexName], request.timeoutMs, slots);
-  const source = new DocumentSource(view, findMatches(view, request.query, request), request);
-  const resources = new Resources(view.budget, context.random);
-  return { part: computePart(request.plan, source, resources), resources };
+/** How the request is answered. */
+export function aggregateQueryOf(request: AggregateRequest): IndexQuery {
+  const { cursor, plan, timeoutMs } = request;
+  function* write(
+    result: PendingResult,
+    resources: Resources,
+    stored: StoredDocuments | null,
+    context: ReplyContext,
+  ): Sliced {
+    if (cursor !== null) return yield* passToCursor({ result, resources, stored }, context);
+    yield* writeAggregateReply(yield* completeRows(result, resources), context);
+  }
+  return {
+    timeoutMs,
+    nestedError: cursor === null ? undefined : searchErrors.cursorInTransaction,
+    *answer(view, context) {
+      const resources = new Resources(view.budget, context.random);
+      const result = yield* computeResult(plan, yield* sourceOf(view, request), resources);
+      yield* write(result, resources, view.stored, context);
+    },
+    *part(view, { random }) {
+      const { budget } = view;
+      const { total, rows } = yield* computePart(
+        plan,
+        yield* sourceOf(view, request),
+        new Resources(budget, random),
+      );
+      const records = yield* mapInSlices(rows, budget, ({ order, cells }) => {
+        budget.spend(20);
+        return cells.toSpliced(0, 0, order);
+      });
+      return [[total] as Records[number]].concat(records);
+    },
+    *merge(records, context) {
+      const resources = new Resources(context.budget, context.random);
+      const parts: Part[] = [];
+      for (const each of records) parts.push(yield* partOf(each, context));
+      yield* write(yield* mergeParts(plan, parts, resources), resources, null, context);
+    },
+  };
 }
 
-/** For the client, or with WITHCURSOR for the client's node. */
-export function writeResult(reply: Reply, { cursor }: AggregateRequest, result: AggregateResult): void {
-  if (cursor === null) writeAggregateReply(reply, result);
-  else writeForCursor(reply, result);
+function* sourceOf(view: IndexView, request: AggregateRequest): Sliced<DocumentSource> {
+  return new DocumentSource(view, yield* findMatches(view, request.query, request), request);
+}
+
+function* partOf(records: Records, { budget }: ReplyContext): Sliced<Part> {
+  const rows = yield* mapInSlices(records.slice(1), budget, (record) => {
+    budget.spend(20);
+    return { order: record[0] as Row["order"], cells: record.slice(1) };
+  });
+  return { total: records[0]![0] as number, rows };
 }
 
 function finishedByClientNode(args: readonly string[]): Forwarded | null {
   if (!args.some((arg) => /^withcursor$/i.test(arg))) return null;
   try {
-    const { cursor } = parseAggregate(args);
-    return cursor === null
-      ? null
-      : { args, answer: (context, encoded) => openCursor(context, args[1]!, cursor, encoded) };
+    const cursor = cursorOptionsOf(args);
+    if (cursor === null) return null;
+    return {
+      args,
+      answer: (context, encoded, remainder) =>
+        openCursor(context, { ...cursor, indexName: args[1]! }, encoded, remainder),
+    };
   } catch (error) {
     // `run` answers with it.
     if (error instanceof SearchError) return null;

@@ -2,19 +2,18 @@
 
 import { documentsLevel } from "../../base/version.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import { defaultTimeoutMs, expansionsMax, resultCountMax } from "../../search/limits.ts";
+import { expansionsMax, resultCountMax } from "../../search/limits.ts";
 import type { Command, LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
-import { defaultDialect } from "./query-options.ts";
 
 const settings: ReadonlyMap<string, string> = new Map([
-  ["DEFAULT_DIALECT", String(defaultDialect)],
+  ["DEFAULT_DIALECT", "1"],
   ["MAXEXPANSIONS", String(expansionsMax)],
   ["MAXPREFIXEXPANSIONS", String(expansionsMax)],
   ["MAXSEARCHRESULTS", String(resultCountMax)],
   ["MINPREFIX", "1"],
   ["ON_TIMEOUT", "fail"],
-  ["TIMEOUT", String(defaultTimeoutMs)],
+  ["TIMEOUT", "5000"],
 ]);
 
 const facts = {

@@ -1,27 +1,29 @@
-// WITHCURSOR and FT.CURSOR, on the node that the client is connected to. The rows are kept in an encoding of their own, because the next
-// page may be read by a connection with the other protocol.
+// WITHCURSOR and FT.CURSOR, on the node that the client is connected to.
 
+import { Budget } from "../../base/budget.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
+import type { Sliced } from "../../base/slices.ts";
 import { documentsLevel } from "../../base/version.ts";
+import { defaultLimits } from "../../keyspace/limits.ts";
+import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import type { AggregateResult } from "../../search/aggregation/pipeline.ts";
-import { encodeRows } from "../../search/aggregation/resources.ts";
-import { decodeCells, type Value } from "../../search/aggregation/values.ts";
 import { Arguments } from "../../search/arguments.ts";
-import { SearchError } from "../../search/limits.ts";
+import { limitQueryTime, SearchError, timeoutMsMax } from "../../search/limits.ts";
 import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { isErrorReply, textsIn } from "../../engine/slots/encoded-replies.ts";
-import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
+import { budgetLimitsOf } from "../../engine/limits/command-budget.ts";
+import type { LaterReply } from "../../engine/ports/client-port.ts";
+import type { Remainder } from "../../engine/ports/continuation.ts";
+import { isErrorReply } from "../../engine/slots/encoded-replies.ts";
 import { helpSubcommand } from "../help.ts";
 import { indexArgument } from "./access.ts";
 import { writeAggregateReply } from "./aggregate-reply.ts";
-import { type Cursor, type CursorOptions, cursorsOf } from "./open-cursors.ts";
+import { type CursorRows, cursorRowsOf } from "./cursor-rows.ts";
+import { type Cursor, cursorsOf } from "./open-cursors.ts";
 import { checkCursor } from "./permissions.ts";
+import { withErrorReply } from "./queries.ts";
 
-/** For the string that stands for a row, beside its characters. */
-const rowBytes = 48;
 const idArgument: ArgumentSpec = { name: "cursor-id", type: "integer" };
 
 const facts = { since: "1.1.0", group: "search", level: documentsLevel, keySpecs: [] } as const;
@@ -37,14 +39,14 @@ const read: LocalCommand = {
   categories: ["read"],
   arguments: [indexArgument, idArgument, { name: "count", type: "integer", token: "COUNT", optional: true }],
   run: refusing((context, args) => {
-    const { client, reply, server } = context;
+    const { client, server } = context;
     const id = args.count("the cursor id");
     const count = args.take("COUNT") ? args.count("COUNT") : 0;
     if (!args.isAtEnd) throw args.unknown();
     const cursor = cursorsOf(server).use(id, client.user);
     if (cursor === undefined) throw new SearchError(searchErrors.cursorNotFound(id));
     checkCursor(context, cursor.indexName);
-    if (writePage(reply, cursor, count || cursor.pageRows, id)) cursorsOf(server).delete(id);
+    answerWithPage(context, cursor.rows, count || cursor.pageRows, id);
   }),
 };
 
@@ -91,39 +93,57 @@ export const ftCursorCommand: Command = {
   subcommands: [read, remove, help],
 };
 
-/** The whole result, for `openCursor`. Throws SearchError. */
-export function writeForCursor(reply: Reply, { total, rows }: AggregateResult): void {
-  answerTexts(reply, [String(total), ...encodeRows(rows)]);
-}
-
-/** Answers FT.AGGREGATE with the first page. `encoded` is from `writeForCursor`, or an error. */
+/** Answers FT.AGGREGATE with the first page. `encoded` and `remainder` are from `passToCursor`, or `encoded` is an error. */
 export function openCursor(
-  { client, reply, server }: LocalContext,
-  indexName: string,
-  options: CursorOptions,
+  context: LocalContext,
+  options: Omit<Cursor, "rows" | "user">,
   encoded: Uint8Array,
+  remainder: Remainder | null,
 ): void {
+  const { client, reply, server } = context;
   const text = byteStringOf(encoded);
   if (isErrorReply(text)) return client.pass(encoded);
-  const rows = textsIn(text);
-  const total = Number(rows.shift());
-  const bytes = text.length + rows.length * rowBytes;
-  const cursor: Cursor = { ...options, user: client.user, indexName, total, rows, bytes, readCount: 0 };
-  const id = rows.length > options.pageRows ? cursorsOf(server).add(cursor) : 0;
-  if (typeof id === "string") reply.error(id);
-  else writePage(reply, cursor, options.pageRows, id);
+  const rows = cursorRowsOf(text, remainder);
+  const id =
+    rows.leftCount > options.pageRows ? cursorsOf(server).add({ ...options, user: client.user, rows }) : 0;
+  if (typeof id === "number") return answerWithPage(context, rows, options.pageRows, id);
+  rows.close();
+  reply.error(id);
 }
 
-/** True if it was the last page. */
-function writePage(reply: Reply, cursor: Cursor, count: number, id: number): boolean {
-  const { readCount, rows, total } = cursor;
-  const page = rows.slice(readCount, readCount + count);
-  cursor.readCount += page.length;
-  const isLast = cursor.readCount === rows.length;
-  reply.array(2);
-  writeAggregateReply(reply, { total, rows: page.map((row) => decodeCells(row) as Value[]) });
-  reply.integer(isLast ? 0 : id);
-  return isLast;
+/** The cursor is deleted after its last page, and after a failure. */
+function answerWithPage(
+  { client, cluster, reply, server }: LocalContext,
+  rows: CursorRows,
+  count: number,
+  id: number,
+): void {
+  const budget = new Budget(budgetLimitsOf(cluster.keyspace?.limits ?? defaultLimits));
+  const page = rows.take(count, budget);
+  const isLast = rows.leftCount === 0;
+  const written = new ReplyBuffer();
+  written.protocol = reply.protocol;
+  function* work(): Sliced {
+    limitQueryTime(budget, server.slices.monotonicMs, timeoutMsMax);
+    const result = yield* page;
+    written.array(2);
+    yield* writeAggregateReply(result, { budget, reply: written });
+    written.integer(isLast ? 0 : id);
+  }
+  let later: LaterReply | null = null;
+  let isDone = false;
+  const done = (error: string | null | undefined): void => {
+    const write = (to: Reply): void => (error == null ? client.pass(written.takeAll()) : to.error(error));
+    isDone = true;
+    if (isLast || error !== null) {
+      rows.close();
+      cursorsOf(server).delete(id);
+    }
+    if (later === null) write(reply);
+    else later.answer(write);
+  };
+  server.slices.start({ work: withErrorReply(work(), budget), budget, isAbandoned: () => false, done });
+  if (!isDone) later = client.answerLater();
 }
 
 /** `run` gets the arguments after the index, and may throw SearchError. */

@@ -1,19 +1,19 @@
-// FT.INFO, FT._LIST and FT.TAGVALS.
+// FT.INFO and FT._LIST.
 
 import type { Reply } from "../../resp/reply.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import { TagIndex } from "../../search/fields/tag-index.ts";
 import { TextIndex } from "../../search/fields/text-index.ts";
 import type { IndexContents } from "../../search/index-contents.ts";
 import { type SlotFlags, visibilityOf } from "../../search/index-view.ts";
 import { indexesOf } from "../../search/indexes.ts";
-import { defaultTimeoutMs, resultCountMax, SearchError } from "../../search/limits.ts";
+import { indexingBacklogMsMax, SearchError } from "../../search/limits.ts";
 import { type Field, graphDefaults, type Schema } from "../../search/schema.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { catchUp, findIndex, indexArgument, openIndex, searchCommand } from "./access.ts";
+import { catchUp, findIndex, indexArgument, searchCommand } from "./access.ts";
 import { isPermitted } from "./permissions.ts";
+import { ftTagValuesCommand } from "./tag-values.ts";
 
 /** What FT.INFO counts, on this node. Those of several shards can be added up. */
 export interface IndexFigures {
@@ -69,20 +69,6 @@ const list = searchCommand({
   run: (context) => writeSet(context.reply, indexNamesFor(context)),
 });
 
-const ftTagValuesCommand: DataCommand = searchCommand({
-  name: "ft.tagvals",
-  summary: "Returns the distinct values of a TAG field.",
-  since: "1.0.0",
-  complexity: "O(N) where N is the number of values.",
-  arity: 3,
-  flags: ["readonly", "noscript"],
-  categories: ["dangerous"],
-  usesAllKeys: true,
-  queriedIndex: (args) => args[1]!,
-  arguments: [indexArgument, { name: "field", type: "string" }],
-  run: (context, args) => writeSet(context.reply, tagValuesOf(context, args, null)),
-});
-
 export const searchInspectionCommands: readonly DataCommand[] = [ftInfoCommand, list, ftTagValuesCommand];
 
 /** Those that the caller may query, in order. Throws SearchError. */
@@ -94,47 +80,15 @@ export function indexNamesFor(context: DataContext): string[] {
   return permitted.map((index) => index.name).sort();
 }
 
-/** For FT.TAGVALS, in order. Throws SearchError. */
-export function tagValuesOf(
-  context: DataContext,
-  [, indexName = "", fieldName = ""]: readonly string[],
-  slots: SlotFlags | null,
-): string[] {
-  const { budget, contents, isVisible } = openIndex(
-    context,
-    ["ft.tagvals", indexName],
-    defaultTimeoutMs,
-    slots,
-  );
-  const indexed = contents.fields.get(fieldName);
-  if (indexed === undefined) throw new SearchError("No such field");
-  if (!(indexed.index instanceof TagIndex)) throw new SearchError("Not a tag field");
-  const { postings } = indexed.index;
-  const { dictionary, ordered } = postings;
-  const tags: string[] = [];
-  ordered.forEach(
-    ordered.find(() => false),
-    ordered.find(() => true),
-    (term) => {
-      let isShown = isVisible === null;
-      budget.spend(10 + dictionary.texts.lengthOf(term) + (isShown ? 0 : postings.countOf(term)));
-      if (isVisible !== null) postings.forEachDocument(term, (document) => (isShown ||= isVisible(document)));
-      if (isShown && tags.push(dictionary.texts.get(term)) > resultCountMax)
-        throw new SearchError(`ERR FT.TAGVALS is limited to ${resultCountMax} values`);
-    },
-  );
-  return tags;
-}
-
 /** In RESP2 an array. */
-export function writeSet(reply: Reply, texts: readonly string[]): void {
+function writeSet(reply: Reply, texts: readonly string[]): void {
   reply.set(texts.length);
   for (const text of texts) reply.bulk(text);
 }
 
 /** First indexes what is left, unless that takes long. */
 export function figuresOf(context: DataContext, index: SearchIndex, slots: SlotFlags | null): IndexFigures {
-  catchUp(context, index);
+  catchUp(context, index, indexingBacklogMsMax);
   const { contents } = index;
   const { keys } = contents;
   const isVisible = visibilityOf(context.keyspace, contents, slots);

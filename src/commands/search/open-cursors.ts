@@ -2,6 +2,7 @@
 
 import type { ServerPort } from "../../engine/ports/server-port.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
+import type { CursorRows } from "./cursor-rows.ts";
 
 export interface CursorOptions {
   readonly pageRows: number;
@@ -12,12 +13,7 @@ export interface Cursor extends CursorOptions {
   readonly user: string;
   /** As FT.AGGREGATE has named it. */
   readonly indexName: string;
-  readonly total: number;
-  /** Encoded. */
-  readonly rows: readonly string[];
-  /** Of all rows: they share the memory of one string. */
-  readonly bytes: number;
-  readCount: number;
+  readonly rows: CursorRows;
 }
 
 export const defaultPageRows = 1000;
@@ -53,13 +49,13 @@ class OpenCursors {
   /** The new cursor's id, or the error reply. */
   add(cursor: Cursor): number | string {
     this.#dropIdle();
-    if (this.#open.size >= cursorCountMax || this.#bytes + cursor.bytes > cursorBytesMax)
+    if (this.#open.size >= cursorCountMax || this.#bytes + cursor.rows.bytes > cursorBytesMax)
       return searchErrors.tooManyCursors(cursorCountMax, cursorBytesMax);
     let id = 0;
     while (id === 0 || this.#open.has(id))
       id = Number.parseInt(this.#server.access.randomDigits(idDigits), 16);
     this.#open.set(id, { cursor, usedMs: this.#server.wallMs() });
-    this.#bytes += cursor.bytes;
+    this.#bytes += cursor.rows.bytes;
     this.#sweepSoon();
     return id;
   }
@@ -74,7 +70,8 @@ class OpenCursors {
   }
 
   delete(id: number): void {
-    this.#bytes -= this.#open.get(id)?.cursor.bytes ?? 0;
+    this.#bytes -= this.#open.get(id)?.cursor.rows.bytes ?? 0;
+    this.#open.get(id)?.cursor.rows.close();
     this.#open.delete(id);
   }
 

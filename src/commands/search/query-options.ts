@@ -1,19 +1,24 @@
 // The options that all commands with a query have.
 
+import type { QueryDefaults } from "../../engine/query-defaults.ts";
 import { type Arguments, shown } from "../../search/arguments.ts";
-import { defaultTimeoutMs, notSupported, SearchError, timeoutMsMax } from "../../search/limits.ts";
+import { notSupported, SearchError, timeoutMsMax } from "../../search/limits.ts";
 
-export const defaultDialect = 1;
 const dialectMax = 3;
 const onlyScorer = "BM25STD";
 
 /** They start with their defaults. */
 export class CommonQueryOptions {
-  dialect = defaultDialect;
-  timeoutMs = defaultTimeoutMs;
+  dialect: number;
+  timeoutMs: number;
   isVerbatim = false;
   readonly parameters = new Map<string, string>();
   #scorer = onlyScorer;
+
+  constructor({ dialect, timeoutMs }: QueryDefaults) {
+    this.dialect = dialect;
+    this.timeoutMs = Math.min(timeoutMs || timeoutMsMax, timeoutMsMax);
+  }
 
   /** Reads the next option if it is one of these. Throws SearchError. */
   take(args: Arguments): boolean {

@@ -14,6 +14,7 @@ import { parseQuery } from "../../search/query/parser.ts";
 import type { Query, QueryNode } from "../../search/query/syntax.ts";
 import { checkLanguage } from "../../search/schema.ts";
 import { CommonQueryOptions } from "./query-options.ts";
+import type { QueryDefaults } from "../../engine/query-defaults.ts";
 
 export interface ReturnedField {
   /** A field of the schema, a distance, a field of the hash, or a JSONPath. */
@@ -45,9 +46,9 @@ const unsupportedOptions = new Set(
 );
 
 /** `list` starts with the command's name. Throws SearchError. */
-export function parseSearch(list: readonly string[]): SearchRequest {
+export function parseSearch(list: readonly string[], defaults: QueryDefaults): SearchRequest {
   const args = new Arguments(list, 3);
-  const common = new CommonQueryOptions();
+  const common = new CommonQueryOptions(defaults);
   const filters: QueryNode[] = [];
   const options: SearchOptions = {
     offset: 0,

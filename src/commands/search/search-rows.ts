@@ -1,11 +1,11 @@
 // The rows that FT.SEARCH finds on this shard. Their order is the same on every node: by sort key or score, then by the bytes of the key.
 
+import { mapInSlices, type Sliced } from "../../base/slices.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import type { IndexView, SlotFlags, SortKey } from "../../search/index-view.ts";
+import { Best } from "../../search/best.ts";
+import type { IndexView, SortKey } from "../../search/index-view.ts";
 import { resultBytesMax, SearchError } from "../../search/limits.ts";
 import { findMatches, type Matches } from "../../search/query/executor.ts";
-import type { DataContext } from "../../engine/context.ts";
-import { openIndex } from "./access.ts";
 import type { SearchRequest } from "./search-request.ts";
 
 /** What orders rows before their keys do. */
@@ -37,30 +37,29 @@ interface Candidate extends Rank {
 const overheadBytes = 16;
 
 /** The rows that the request's offset and count select. Throws SearchError or JsonError. */
-export function findRows(
-  context: DataContext,
-  request: SearchRequest,
-  slots: SlotFlags | null,
-): SearchResult {
-  const view = openIndex(context, ["ft.search", request.indexName], request.timeoutMs, slots);
-  const matches = findMatches(view, request.query, request);
-  const { total, best } = bestMatches(view, matches, request);
+export function* findRows(view: IndexView, request: SearchRequest): Sliced<SearchResult> {
+  const matches = yield* findMatches(view, request.query, request);
+  const { total, best } = yield* bestMatches(view, matches, request);
   const { knn } = request.query;
   const distances = knn === null ? undefined : matches.distances.get(knn.distanceName!);
   let bytes = 0;
-  const rows = best.slice(request.offset).map(({ document, score, sortKey }): SearchRow => {
-    const key = view.keyOf(document);
-    const fields = request.hasContent ? fieldsOf(view, matches, request, document) : [];
-    const rowBytes = fields.reduce(
-      (sum, text) => sum + text.length + overheadBytes,
-      key.length + overheadBytes,
-    );
-    view.budget.spend(rowBytes >>> 2);
-    bytes += rowBytes + (request.hasSortKeys ? String(sortKey).length : 0);
-    if (bytes > resultBytesMax) throw new SearchError(searchErrors.resultTooLarge(resultBytesMax));
-    view.budget.reserve(rowBytes);
-    return { key, score, sortKey, distance: distances?.get(document) ?? null, fields };
-  });
+  const rows = yield* mapInSlices(
+    best.slice(request.offset),
+    view.budget,
+    ({ document, score, sortKey }): SearchRow => {
+      const key = view.keyOf(document);
+      const fields = request.hasContent ? fieldsOf(view, matches, request, document) : [];
+      const rowBytes = fields.reduce(
+        (sum, text) => sum + text.length + overheadBytes,
+        key.length + overheadBytes,
+      );
+      view.budget.spend(rowBytes >>> 2);
+      bytes += rowBytes + (request.hasSortKeys ? String(sortKey).length : 0);
+      if (bytes > resultBytesMax) throw new SearchError(searchErrors.resultTooLarge(resultBytesMax));
+      view.budget.reserve(rowBytes);
+      return { key, score, sortKey, distance: distances?.get(document) ?? null, fields };
+    },
+  );
   return { total, rows };
 }
 
@@ -72,12 +71,11 @@ export function compareRanks({ sortBy }: SearchRequest, one: Rank, other: Rank):
   return one.sortKey < other.sortKey === sortBy.isDescending ? 1 : -1;
 }
 
-/** Keeps at most twice as many candidates as are wanted, and drops at once what is worse than the last of those. */
-function bestMatches(
+function* bestMatches(
   view: IndexView,
   matches: Matches,
   request: SearchRequest,
-): { readonly total: number; readonly best: readonly Candidate[] } {
+): Sliced<{ readonly total: number; readonly best: readonly Candidate[] }> {
   const { budget } = view;
   const { texts } = view.contents.keys;
   const wanted = request.count === 0 ? 0 : request.offset + request.count;
@@ -87,26 +85,15 @@ function bestMatches(
     budget.spend(3);
     return compareRanks(request, one, other) || texts.compare(one.document, other.document);
   };
-  const best: Candidate[] = [];
-  let last: Candidate | undefined;
+  const best = new Best({ count: wanted, compare });
   let total = 0;
-  const cut = (): void => {
-    best.sort(compare).splice(wanted);
-    last = best[wanted - 1];
-  };
-  matches.forEach((document) => {
+  yield* matches.forEach((document) => {
     total++;
     if (wanted === 0) return;
-    const candidate = {
-      document,
-      score: needsScores ? matches.scoreOf(document) : 0,
-      sortKey: sortKeyOf(document),
-    };
-    if (last !== undefined && compare(candidate, last) > 0) return;
-    if (best.push(candidate) >= 2 * wanted) cut();
+    budget.spend(10);
+    best.add({ document, score: needsScores ? matches.scoreOf(document) : 0, sortKey: sortKeyOf(document) });
   });
-  cut();
-  return { total, best };
+  return { total, best: yield* best.sorted(budget) };
 }
 
 function sortKeysOf(

@@ -1,41 +1,61 @@
 // FT.SEARCH, and its reply.
 
 import { formatDouble } from "../../base/numbers/format-double.ts";
+import { forEachInSlices, type Sliced } from "../../base/slices.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { SortKey } from "../../search/index-view.ts";
 import type { DataCommand } from "../../engine/command.ts";
-import { indexArgument, searchCommand } from "./access.ts";
+import { indexArgument } from "./access.ts";
+import { type IndexQuery, queryCommand, type ReplyContext } from "./queries.ts";
+import { findPart, mergeRows } from "./search-parts.ts";
 import { parseSearch, type SearchRequest } from "./search-request.ts";
 import { findRows, type SearchResult, type SearchRow } from "./search-rows.ts";
 
-export const ftSearchCommand: DataCommand = searchCommand({
+export const ftSearchCommand: DataCommand = queryCommand({
   name: "ft.search",
   summary: "Returns the documents of an index that match a query.",
   since: "1.0.0",
   complexity: "O(N) where N is the number of documents that match the most selective part of the query.",
   arity: -3,
   flags: ["readonly"],
-  usesAllKeys: true,
-  queriedIndex: (args) => args[1]!,
   arguments: [
     indexArgument,
     { name: "query", type: "string" },
     { name: "option", type: "string", optional: true, multiple: true },
   ],
-  run(context, args) {
-    const request = parseSearch(args);
-    writeSearchReply(context.reply, request, findRows(context, request, null));
-  },
+  parse: (args, defaults) => searchQueryOf(parseSearch(args, defaults)),
 });
 
-/** Writes all rows of `result`. */
-export function writeSearchReply(reply: Reply, request: SearchRequest, { total, rows }: SearchResult): void {
+/** How the request is answered. */
+export function searchQueryOf(request: SearchRequest): IndexQuery {
+  return {
+    timeoutMs: request.timeoutMs,
+    *answer(view, context) {
+      yield* writeSearchReply(request, yield* findRows(view, request), context);
+    },
+    part: (view) => findPart(view, request),
+    *merge(parts, context) {
+      yield* writeSearchReply(request, yield* mergeRows(request, parts, context.budget), context);
+    },
+  };
+}
+
+function* writeSearchReply(
+  request: SearchRequest,
+  { total, rows }: SearchResult,
+  { budget, reply }: ReplyContext,
+): Sliced {
+  const writeRows = (write: (row: SearchRow) => void): Sliced =>
+    forEachInSlices(rows, budget, (row) => {
+      budget.spend(row.fields.reduce((steps, { length }) => steps + 10 + (length >>> 4), 30));
+      write(row);
+    });
+  budget.endTimeLimit();
   const extraCount = Number(request.hasScores) + Number(request.hasSortKeys) + Number(request.hasContent);
   if (reply.protocol === 2) {
     reply.array(1 + rows.length * (1 + extraCount));
     reply.integer(total);
-    for (const row of rows) writeRow(reply, request, row, () => undefined);
-    return;
+    return yield* writeRows((row) => writeRow(reply, request, row, () => undefined));
   }
   reply.map(5);
   reply.simple("attributes");
@@ -44,12 +64,12 @@ export function writeSearchReply(reply: Reply, request: SearchRequest, { total, 
   reply.simple("STRING");
   reply.simple("results");
   reply.array(rows.length);
-  for (const row of rows) {
+  yield* writeRows((row) => {
     reply.map(2 + extraCount);
     writeRow(reply, request, row, (name) => reply.simple(name));
     reply.simple("values");
     reply.array(0);
-  }
+  });
   reply.simple("total_results");
   reply.integer(total);
   reply.simple("warning");

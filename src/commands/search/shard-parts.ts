@@ -4,26 +4,31 @@
 //   request   RAFT.SEARCH 0 slots command argument …
 //   reply     covered slots, the index's name and definition, record …
 
+import type { Budget } from "../../base/budget.ts";
+import { completed, mapInSlices, type Sliced } from "../../base/slices.ts";
 import { documentsLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { encodeRows } from "../../search/aggregation/resources.ts";
 import { decodeCells } from "../../search/aggregation/values.ts";
-import { hasFencedSlots } from "../../search/index-view.ts";
+import { hasFencedSlots, slotFlagsOf } from "../../search/index-view.ts";
 import { resolveName } from "../../search/indexes.ts";
-import { formatSlots, parseSlots, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
+import { formatSlots, parseSlots, type SlotRange } from "../../sharding/state/slots.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { textsIn } from "../../engine/slots/encoded-replies.ts";
-import { answerTexts, denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
+import { builtInQueryDefaults, type QueryDefaults } from "../../engine/query-defaults.ts";
+import { eachTextIn } from "../../engine/slots/encoded-replies.ts";
+import { denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
 import { answeringErrors } from "./access.ts";
-import { type Records, shardReads } from "./shard-reads.ts";
+import { type Records, writeTexts } from "./queries.ts";
+import { type PartWriter, shardReadOf } from "./shard-reads.ts";
 
 export interface SearchPart {
   readonly slots: readonly SlotRange[];
-  /** Equal for two shards that have read the same index with the same definition. */
+  /** Equal for two shards that have read the same index with the same definition and default dialect. */
   readonly version: string;
-  readonly records: Records;
+  /** Encoded; they can be read once. */
+  readonly records: Iterable<string>;
 }
 
 const commandAt = 3;
@@ -35,8 +40,21 @@ export function searchPartArgs(wanted: readonly SlotRange[], args: readonly stri
 
 /** Decodes a shard's reply, which is no error. */
 export function searchPartOf(reply: string): SearchPart {
-  const texts = textsIn(reply);
-  return { slots: parseSlots(texts[0]!) ?? [], version: texts[1]!, records: texts.slice(2).map(decodeCells) };
+  const texts = eachTextIn(reply);
+  return { slots: parseSlots(texts.next().value!) ?? [], version: texts.next().value!, records: texts };
+}
+
+/** Decodes the records. */
+export function recordsOf({ records }: SearchPart, budget: Budget): Sliced<Records> {
+  return mapInSlices(records, budget, (text) => {
+    budget.spend(100 + text.length);
+    return decodeCells(text);
+  });
+}
+
+/** Whether the shard has parsed the query in the dialect of `defaults`, if it names none. */
+export function hasDefaults({ version }: SearchPart, defaults: QueryDefaults): boolean {
+  return version === "" || version.endsWith(`]${dialectMarkOf(defaults)}`);
 }
 
 export const searchPartCommand: DataCommand = {
@@ -56,7 +74,7 @@ export const searchPartCommand: DataCommand = {
     const { shard } = keyspace;
     const args = all.slice(commandAt);
     const wanted = parseSlots(all[2]!);
-    const read = shardReads.get(args[0]!.toLowerCase());
+    const read = shardReadOf(args[0]!.toLowerCase());
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
     if (wanted === null || read === undefined || commands.lookup(args).kind === "error")
       return reply.error(errors.syntax);
@@ -65,11 +83,13 @@ export const searchPartCommand: DataCommand = {
     if (hasFencedSlots(keyspace)) return reply.error(shardErrors.slotWaits);
     const own = shard.table.runs().filter(({ owner }) => owner === shard.id);
     const covered = intersection(own, wanted);
-    const slots = new Uint8Array(slotCount);
-    for (const { first, last } of covered) slots.fill(1, first, last + 1);
+    const head = [formatSlots(covered), versionOf(context, args[1])];
+    const write: PartWriter = function* (records, to) {
+      yield* writeTexts(head.concat(yield* encodeRows(records, to.budget)), to);
+    };
     // A shard without slots may not have the definition yet.
-    const records = covered.length === 0 ? [] : read.part(context, args, slots);
-    answerTexts(reply, [formatSlots(covered), versionOf(context, args[1]), ...encodeRows(records)]);
+    const records = covered.length === 0 ? [] : read.part(context, args, slotFlagsOf(covered), write);
+    if (records !== null) completed(write(records, context));
   }),
 };
 
@@ -87,7 +107,15 @@ function intersection(one: readonly SlotRange[], other: readonly SlotRange[]): r
   return ranges;
 }
 
-function versionOf({ keyspace: { definitions } }: DataContext, given: string | undefined): string {
+function versionOf(
+  { keyspace: { definitions }, queryDefaults }: DataContext,
+  given: string | undefined,
+): string {
   const name = given === undefined ? undefined : resolveName(definitions, given);
-  return name === undefined ? "" : `${name} ${definitions.get("index", name)}`;
+  return name === undefined ? "" : `${name} ${definitions.get("index", name)}${dialectMarkOf(queryDefaults)}`;
+}
+
+/** Empty for the only default of feature level 14. */
+function dialectMarkOf({ dialect }: QueryDefaults): string {
+  return dialect === builtInQueryDefaults.dialect ? "" : ` ${dialect}`;
 }

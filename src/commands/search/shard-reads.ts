@@ -1,84 +1,45 @@
-// How each command that reads an index is divided among shards: what a shard sends for some slots, and how the parts become one reply.
+// How the commands that read an index are divided among shards: what a shard sends for some slots, and how the parts become one reply.
 
-import type { Budget } from "../../base/budget.ts";
-import type { Random } from "../../base/random.ts";
-import type { Reply } from "../../resp/reply.ts";
-import { searchErrors } from "../../resp/search-errors.ts";
-import { mergeParts, type Part } from "../../search/aggregation/pipeline.ts";
-import { Resources } from "../../search/aggregation/resources.ts";
-import { bytesOf, type Cell, compareCells, type Row } from "../../search/aggregation/values.ts";
-import type { SlotFlags, SortKey } from "../../search/index-view.ts";
-import { limitQueryTime, resultBytesMax, resultCountMax, SearchError } from "../../search/limits.ts";
-import { schemaOf } from "../../search/schema.ts";
+import { type Sliced, unsliced } from "../../base/slices.ts";
 import type { DataContext } from "../../engine/context.ts";
+import type { QueryDefaults } from "../../engine/query-defaults.ts";
+import { searchErrors } from "../../resp/search-errors.ts";
+import type { SlotFlags } from "../../search/index-view.ts";
+import { limitQueryTime } from "../../search/limits.ts";
+import { schemaOf } from "../../search/schema.ts";
 import { findIndex } from "./access.ts";
-import { findPart, writeResult } from "./aggregate.ts";
-import { parseAggregate } from "./aggregate-request.ts";
-import {
-  figuresOf,
-  type IndexFigures,
-  indexNamesFor,
-  tagValuesOf,
-  writeIndexInfo,
-  writeSet,
-} from "./inspection.ts";
-import { writeSearchReply } from "./search.ts";
-import { parseSearch, type SearchRequest } from "./search-request.ts";
-import { compareRanks, findRows, type SearchRow } from "./search-rows.ts";
+import { figuresOf, type IndexFigures, indexNamesFor, writeIndexInfo } from "./inspection.ts";
+import { defaultsFor, queryParsers, type Records, type ReplyContext, runQuery } from "./queries.ts";
+import { writeUnion } from "./tag-values.ts";
 
-/** One shard's answer. Where the command has a head, such as a total, that is the first record. */
-export type Records = readonly (readonly Cell[])[];
-
-export interface MergeContext {
-  readonly reply: Reply;
-  readonly random: Random;
-  readonly budget: Budget;
+export interface MergeContext extends ReplyContext {
+  readonly defaults: QueryDefaults;
   readonly monotonicMs: () => number;
 }
 
-/** `args` are the client's. Both methods throw SearchError, JsonError or BudgetError, and `merge` only before it writes. */
+/** Writes the reply of one shard. */
+export type PartWriter = (records: Records, context: Pick<ReplyContext, "budget" | "reply">) => Sliced;
+
+/** `args` are the client's. Both methods throw as those of `IndexQuery`. */
 export interface ShardRead {
-  part(context: DataContext, args: readonly string[], slots: SlotFlags): Records;
+  /** Returns the records, or null if they go to `write` now or later. */
+  part(context: DataContext, args: readonly string[], slots: SlotFlags, write: PartWriter): Records | null;
   /** There is at least one part. */
-  merge(context: MergeContext, args: readonly string[], parts: readonly Records[]): void;
+  merge(context: MergeContext, args: readonly string[], parts: readonly Records[]): Sliced;
 }
 
-const search: ShardRead = {
-  part(context, args, slots) {
-    const request = parseSearch(args);
-    const { total, rows } = findRows(context, { ...request, offset: 0, count: neededRowsOf(request) }, slots);
-    return [[total], ...rows.map((row) => [row.key, row.score, row.sortKey, row.distance, row.fields])];
+const query: ShardRead = {
+  part(context, args, slots, write) {
+    const parsed = queryParsers.get(args[0]!.toLowerCase())!(args, defaultsFor(context));
+    runQuery(context, { args, slots, timeoutMs: parsed.timeoutMs }, function* (view, to) {
+      yield* write(yield* parsed.part(view, to), to);
+    });
+    return null;
   },
-  merge({ budget, monotonicMs, reply }, args, parts) {
-    const request = parseSearch(args);
-    limitQueryTime(budget, monotonicMs, request.timeoutMs);
-    const sortBy = (rows: SearchRow[], compare: (one: SearchRow, other: SearchRow) => number): SearchRow[] =>
-      rows.sort((one, other) => {
-        budget.spend(5);
-        return compare(one, other) || compareCells(one.key, other.key);
-      });
-    const nearestCount = request.query.knn?.count ?? Infinity;
-    const all = parts.flatMap((records) => records.slice(1).map(searchRowOf));
-    if (all.length > nearestCount)
-      sortBy(all, (one, other) => compareCells(one.distance, other.distance)).splice(nearestCount);
-    const { count, offset } = request;
-    const rows = sortBy(all, (one, other) => compareRanks(request, one, other)).slice(offset, offset + count);
-    if (rows.reduce((bytes, { key, fields }) => bytes + key.length + bytesOf(fields), 0) > resultBytesMax)
-      throw new SearchError(searchErrors.resultTooLarge(resultBytesMax));
-    const total = parts.reduce((sum, [head]) => sum + (head![0] as number), 0);
-    writeSearchReply(reply, request, { total: Math.min(total, nearestCount), rows });
-  },
-};
-
-const aggregate: ShardRead = {
-  part(context, args, slots) {
-    const { total, rows } = findPart(context, parseAggregate(args), slots).part;
-    return [[total], ...rows.map(({ order, cells }) => cells.toSpliced(0, 0, order))];
-  },
-  merge({ budget, monotonicMs, random, reply }, args, parts) {
-    const request = parseAggregate(args);
-    const resources = new Resources(limitQueryTime(budget, monotonicMs, request.timeoutMs), random);
-    writeResult(reply, request, mergeParts(request.plan, parts.map(aggregatePartOf), resources));
+  *merge(context, args, parts) {
+    const parsed = queryParsers.get(args[0]!.toLowerCase())!(args, context.defaults);
+    limitQueryTime(context.budget, context.monotonicMs, parsed.timeoutMs);
+    yield* parsed.merge(parts, context);
   },
 };
 
@@ -100,47 +61,19 @@ const info: ShardRead = {
       sums[figure] = (sums[figure] ?? 0) + value;
     const contents = { lastFailure: key === undefined ? null : { key, message } };
     writeIndexInfo(reply, { name, schema: schemaOf(definition)!, contents }, sums as IndexFigures);
+    return unsliced(undefined);
   },
 };
 
-/** By the command's name. */
-export const shardReads: ReadonlyMap<string, ShardRead> = new Map([
-  ["ft.search", search],
-  ["ft.aggregate", aggregate],
+const others = new Map<string, ShardRead>([
   ["ft.info", info],
-  ["ft._list", { part: (context) => [indexNamesFor(context)], merge: writeUnion }],
-  ["ft.tagvals", { part: (context, args, slots) => [tagValuesOf(context, args, slots)], merge: writeUnion }],
+  [
+    "ft._list",
+    { part: (context) => [indexNamesFor(context)], merge: (context, _, parts) => writeUnion(parts, context) },
+  ],
 ]);
 
-/** A shard's first rows. Unless a KNN query is sorted by its distance, any of a shard's nearest documents may be among the first of all. */
-function neededRowsOf({ count, offset, query: { knn }, sortBy }: SearchRequest): number {
-  if (count === 0) return 0;
-  return knn === null || (sortBy?.name === knn.distanceName && !sortBy.isDescending)
-    ? offset + count
-    : knn.count;
-}
-
-function searchRowOf(record: readonly Cell[]): SearchRow {
-  const [key, score, sortKey, distance, fields] = record as [
-    string,
-    number,
-    SortKey,
-    number | null,
-    string[],
-  ];
-  return { key, score, sortKey, distance, fields };
-}
-
-function aggregatePartOf(records: Records): Part {
-  const rows = records
-    .slice(1)
-    .map((record) => ({ order: record[0] as Row["order"], cells: record.slice(1) }));
-  return { total: records[0]![0] as number, rows };
-}
-
-function writeUnion({ reply }: MergeContext, _args: readonly string[], parts: readonly Records[]): void {
-  const texts = new Set(parts.flatMap(([record]) => record as string[]));
-  if (texts.size > resultCountMax)
-    throw new SearchError(`ERR the reply is limited to ${resultCountMax} values`);
-  writeSet(reply, [...texts].sort());
+/** By the command's name in lower case; undefined for a command that reads no index. */
+export function shardReadOf(name: string): ShardRead | undefined {
+  return queryParsers.has(name) ? query : others.get(name);
 }

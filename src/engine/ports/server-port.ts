@@ -8,6 +8,7 @@ import type { ClientPort, SubscriptionKind } from "./client-port.ts";
 import type { CommandDurations, LatencyPort, SlowLogPort, TrafficPort } from "./diagnosis-ports.ts";
 import type { RedisReplicaPort } from "./redis-replicas.ts";
 import type { DatabaseFigures } from "./shards-port.ts";
+import type { SliceScheduler } from "../../base/slice-scheduler.ts";
 
 /** This process as a command may see and steer it. */
 export interface ServerPort {
@@ -40,6 +41,8 @@ export interface ServerPort {
   readonly latency: LatencyPort;
   /** Of the commands that were called while latency-tracking was on. */
   commandDurations(): readonly CommandDurations[];
+  /** For local commands that take long. */
+  readonly slices: SliceScheduler;
   /** Runs `callback` once, `delayMs` from now, without blocking. */
   after(delayMs: number, callback: () => void): void;
   wallMs(): number;

@@ -60,13 +60,16 @@ export function textIn(reply: string): string {
 
 /** The texts of an array of bulk strings. */
 export function textsIn(reply: string): string[] {
-  const texts: string[] = [];
+  return [...eachTextIn(reply)];
+}
+
+/** The same, one by one. */
+export function* eachTextIn(reply: string): Generator<string, undefined, void> {
   for (let at = reply.indexOf("\n") + 1; at < reply.length;) {
     const from = reply.indexOf("\n", at) + 1;
     const to = from + Number(reply.slice(at + 1, from - 2));
     if (from === 0 || !(to >= from)) break;
-    texts.push(reply.slice(from, to));
+    yield reply.slice(from, to);
     at = to + 2;
   }
-  return texts;
 }

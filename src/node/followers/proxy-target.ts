@@ -174,6 +174,8 @@ class ProxiedClient implements Requester {
   #isHeld = false;
   /** Its node asks for reports. */
   #takesReports = false;
+  /** Its last request is a query, which may be answered after any later one. */
+  #endsWithQuery = false;
   #refusing = false;
   #closed = false;
 
@@ -197,7 +199,8 @@ class ProxiedClient implements Requester {
 
   #submitGroup(group: RequestGroup): boolean {
     const { standing, term, users } = this.#options;
-    if (this.#waiting.length > 0 || this.#refusing || standing() !== "serve") return false;
+    if (this.#waiting.length > 0 || this.#refusing || this.#awaitsQuery || standing() !== "serve")
+      return false;
     if ((group.term !== 0 && group.term !== term()) || group.dbIndex >= databaseCount) return false;
     if (group.report === "reads" || restrictedUser(group.user, users()) !== null) return false;
     this.user = group.user;
@@ -323,6 +326,7 @@ class ProxiedClient implements Requester {
 
   /** False when the item must wait for answers that are still open. */
   #submit(item: ProxyRequest): boolean {
+    if (this.#awaitsQuery) return false;
     const standing = this.#options.standing();
     const isLate = item.term !== 0 && item.term !== this.#options.term();
     if (this.#refusing || isLate || standing === "refuse") return this.#sendBack(item);
@@ -361,7 +365,12 @@ class ProxiedClient implements Requester {
       request.origin = { node, requestId: item.requestId };
     }
     request.forwardedId = item.requestId;
+    this.#endsWithQuery = found.command.queriedIndex !== undefined;
     return submit(this.#options, request);
+  }
+
+  get #awaitsQuery(): boolean {
+    return (this.#endsWithQuery &&= pendingHere(this) > 0);
   }
 
   #redirectionOf(call: Pick<Request, "command" | "args" | "dbIndex">): string | null {

@@ -14,11 +14,14 @@ import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex, Message } from "../../raft/types.ts";
 import type { Request } from "../requests/request.ts";
 import type { StateMachine } from "../replica/state-machine.ts";
+import type { OpenQueries } from "../replica/open-queries.ts";
+import { readBegan } from "../requests/pending-work.ts";
 
 export interface StaleReadsOptions {
   readonly raft: Pick<Raft, "role" | "currentTerm" | "termAt">;
   readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
   readonly stateMachine: StateMachine;
+  readonly queries?: Pick<OpenQueries, "begin">;
   /** Age of the data, in milliseconds, at which no more reads are answered from them. */
   readonly ageMsMax: () => number;
 }
@@ -50,10 +53,10 @@ export class StaleReads {
     this.#heardMs = clock.monotonicMs();
   }
 
-  /** Writes the answer to a read, unless the data here are too old for it; false then, and the leader has to be asked. */
-  answer(request: Request): boolean {
+  /** Writes the answer to a read, unless the data here are too old for it; false then, and the leader has to be asked. A query may answer later. */
+  answer(request: Request): boolean | "later" {
     const { command, args, dbIndex, requester } = request;
-    const { raft, clock, stateMachine, ageMsMax } = this.#options;
+    const { raft, clock, stateMachine, ageMsMax, queries } = this.#options;
     if (raft.role === "leader" || !stateMachine.isLoaded || this.#ageMs >= ageMsMax()) return false;
     // Nobody here could tell when its time is up.
     if (command.waits?.(args) === true) return false;
@@ -63,7 +66,12 @@ export class StaleReads {
     return keyspace.readAhead(nowMs, () => {
       if (keyspace.nextDeadlineMs <= nowMs && showsExpiredFields()) return false;
       const { reply, noTouch, user } = requester;
-      stateMachine.read(request, reply, { nowMs, noTouch, user });
+      if (command.queriedIndex === undefined || queries === undefined)
+        stateMachine.read(request, reply, { nowMs, noTouch, user });
+      else if (!queries.begin(request, nowMs)) {
+        readBegan(requester);
+        return "later";
+      }
       return true;
     });
 

@@ -8,11 +8,11 @@ import { bodyStart } from "../requests/batch-reader.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import type { Submission } from "../requests/run.ts";
-import type { Reads } from "./reads.ts";
+import { openQueryId, type Reads } from "./reads.ts";
 import type { Requester } from "../requests/request.ts";
 import { RequestCursor } from "./request-cursor.ts";
 import type { StateMachine } from "./state-machine.ts";
-import { writeEnded } from "../requests/pending-work.ts";
+import { becameRead, writeEnded } from "../requests/pending-work.ts";
 import type { WriteTrace } from "../requests/write-trace.ts";
 
 export interface EntryRunnerOptions {
@@ -101,7 +101,8 @@ export class EntryRunner {
       const endMs = clock.monotonicMs();
       request.tookMs = endMs - startMs;
       startMs = endMs;
-      if (waiterId !== 0) {
+      if (waiterId === openQueryId) becameRead(requester);
+      else if (waiterId !== 0) {
         blocked.addFromBatch(waiterId, request);
         if (requester.isClosed) forget(requester);
       } else {

@@ -21,13 +21,17 @@ import { RequestCursor } from "./request-cursor.ts";
 import type { StateMachine } from "./state-machine.ts";
 import { readBegan, readEnded } from "../requests/pending-work.ts";
 import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
+import { OpenQueries, type OpenQueriesOptions } from "./open-queries.ts";
 
 /** Longest stretch of answering reads before other work gets its turn, unless a single one takes longer. */
 const answerSliceMs = 10;
 /** The same for reads that are answered as they come. */
 const atOnceMsMax = 1;
 
-export interface ReadsOptions extends ReadProofOptions {
+/** In the place of a waiter's number: the read is a query that goes on, and is answered by `OpenQueries`. */
+export const openQueryId = -Infinity;
+
+export interface ReadsOptions extends ReadProofOptions, OpenQueriesOptions {
   readonly raft: Raft;
   readonly clock: Clock;
   readonly intake: Intake;
@@ -50,6 +54,7 @@ export class Reads {
   readonly #intake: Intake;
   readonly #stateMachine: StateMachine;
   readonly #blocked: BlockedRequests;
+  readonly queries: OpenQueries;
   readonly proof: () => ReadProof;
   readonly #queue = new ReadQueue();
   readonly #cursor: RequestCursor;
@@ -75,6 +80,7 @@ export class Reads {
     this.#intake = options.intake;
     this.#stateMachine = options.stateMachine;
     this.#blocked = options.blocked;
+    this.queries = new OpenQueries(options);
     this.#cursor = new RequestCursor(options.stateMachine);
     this.#cursorAtOnce = new RequestCursor(options.stateMachine);
     this.proof = readProofOf(options);
@@ -247,12 +253,12 @@ export class Reads {
       const endMs = this.#clock.monotonicMs();
       request.tookMs = endMs - startMs;
       startMs = endMs;
-      if (waiterId !== 0) {
-        this.#blocked.add(waiterId, request);
-        if (request.requester.isClosed) this.#stateMachine.endRead(waiterId, "drop");
-      } else {
+      if (waiterId === 0) {
         readEnded(request.requester);
         request.requester.answered(request);
+      } else if (waiterId !== openQueryId) {
+        this.#blocked.add(waiterId, request);
+        if (request.requester.isClosed) this.#stateMachine.endRead(waiterId, "drop");
       }
       if (endMs >= untilMs) break;
     }
@@ -281,6 +287,8 @@ export class Reads {
 
   /** Executes a read here and now; `nowMs` is the wall clock. Returns its number as a waiter when its answer is yet to come, else 0. */
   run(request: Request, nowMs: number): number {
+    if (request.command.queriedIndex !== undefined)
+      return this.queries.begin(request, nowMs) ? 0 : openQueryId;
     const { reply, noTouch, user } = request.requester;
     const options = this.#readOptions;
     options.nowMs = nowMs;

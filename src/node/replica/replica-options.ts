@@ -13,8 +13,9 @@ import type { ApplyGuard } from "./apply-guard.ts";
 import type { LogRoom } from "./log-room.ts";
 import type { LoadedState } from "./state-loader.ts";
 import type { StateMachine } from "./state-machine.ts";
+import type { OpenQueriesOptions } from "./open-queries.ts";
 
-export interface ReplicaOptions {
+export interface ReplicaOptions extends Pick<OpenQueriesOptions, "askFollowers" | "sliceStepsMax"> {
   readonly config: Config;
   readonly clock: Clock;
   readonly logger: Logger;

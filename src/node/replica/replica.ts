@@ -189,6 +189,7 @@ export class Replica {
   /** Stops for good: nothing is written, sent or answered any more. */
   stop(): void {
     this.#stopped = true;
+    this.reads.queries.stop();
     this.sync.stop();
     this.hardStateWriter.stop();
   }

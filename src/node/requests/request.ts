@@ -12,6 +12,7 @@ import { noPins, type Pins } from "../../sharding/state/pins.ts";
 import type { PassedFrom } from "./batch.ts";
 import type { LongWait } from "./long-waits.ts";
 import type { Run } from "./run.ts";
+import type { Remainder } from "../../engine/ports/continuation.ts";
 
 /** Called once, with an error reply or null. */
 export type Done = (error: string | null) => void;
@@ -45,6 +46,8 @@ export interface Requester {
   answered(request: Request): void;
   /** `request` waits for a key, as number `waiterId` in the state; `answered` or `takeBack` comes some time. */
   waits?(request: Request, waiterId: number): void;
+  /** As `Continuation.leave`, right before `answered` or `answeredByLeader`. */
+  keep?(remainder: Remainder): void;
   /** `request` was surely not executed and its answer is open again: dispatch it anew, before any newer input. */
   takeBack(request: Request): void;
   /** An answer that the leader has encoded in the requester's protocol: pass it on as it is. */

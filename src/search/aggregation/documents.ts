@@ -1,5 +1,7 @@
 // The documents of an index as the source of an aggregation's rows.
 
+import type { Budget } from "../../base/budget.ts";
+import type { Sliced } from "../../base/slices.ts";
 import { formatJson } from "../../values/json/format.ts";
 import { isNumber, type Json, numericOf } from "../../values/json/json.ts";
 import { numberOf, shown } from "../arguments.ts";
@@ -7,7 +9,8 @@ import type { Document } from "../document.ts";
 import type { IndexView } from "../index-view.ts";
 import { SearchError } from "../limits.ts";
 import type { Matches } from "../query/executor.ts";
-import type { Source } from "./pipeline.ts";
+import type { StoredDocuments } from "../stored-documents.ts";
+import type { Reader, Source } from "./pipeline.ts";
 import type { Input } from "./plan.ts";
 import { bytesOf, type Cell } from "./values.ts";
 
@@ -18,36 +21,37 @@ export interface SourceOptions {
 
 const stepsPerField = 20;
 
+/** For one aggregation. */
 export class DocumentSource implements Source {
+  readonly stored: StoredDocuments;
   readonly #view: IndexView;
   readonly #matches: Matches;
   readonly #options: SourceOptions;
-  /** The fields of one document are read one after the other. */
-  #loaded: { readonly id: number; readonly document: Document } | null = null;
 
   constructor(view: IndexView, matches: Matches, options: SourceOptions) {
+    this.stored = view.stored;
     this.#view = view;
     this.#matches = matches;
     this.#options = options;
   }
 
-  forEach(visit: (document: number) => void): void {
-    this.#matches.forEach(visit);
+  forEach(visit: (document: number) => void): Sliced {
+    return this.#matches.forEach(visit);
   }
 
   keyOf(document: number): string {
     return this.#view.keyOf(document);
   }
 
-  readerOf({ kind, source, use }: Input): (document: number) => Cell {
+  readerOf({ kind, source, use }: Input): Reader {
     const view = this.#view;
     const { dialect, loadsAll } = this.#options;
     const { fields, keyType } = view.contents.schema;
-    if (kind === "score") return (id) => this.#matches.scoreOf(id);
-    if (kind === "content") return this.#charged((document) => document.content(dialect));
-    if (source === "__key") return (id) => view.keyOf(id);
+    if (kind === "score") return { fromIndex: (id) => this.#matches.scoreOf(id) };
+    if (kind === "content") return contentReader(dialect);
+    if (source === "__key") return { fromIndex: (id) => view.keyOf(id) };
     const distances = this.#matches.distances.get(source);
-    if (distances !== undefined) return (id) => distances.get(id);
+    if (distances !== undefined) return { fromIndex: (id) => distances.get(id) };
     const field = fields.get(source);
     if (kind === "named" && field === undefined && !loadsAll)
       throw new SearchError(`Property \`${shown(source)}\` not loaded nor in schema`);
@@ -56,22 +60,36 @@ export class DocumentSource implements Source {
     const isSortable = keyType === "HASH" && !loadsAll && field?.flags.has("SORTABLE") === true;
     if (kind === "named" && (isNumeric || isSortable)) {
       const sortKeyOf = view.sortKeysOf(source);
-      return (id) => sortKeyOf(id) ?? undefined;
+      return { fromIndex: (id) => sortKeyOf(id) ?? undefined };
     }
     const identifier = view.identifierOf(source);
     if (keyType === "JSON" && (identifier === "$" || (dialect >= 3 && use === "reply")))
-      return this.#charged((document) => document.text(identifier, dialect) ?? undefined);
-    return this.#charged((document) => cellOf(document.select(identifier)[0], isNumeric));
+      return textReader(identifier, dialect);
+    return valueReader(identifier, isNumeric);
   }
+}
 
-  #charged(read: (document: Document) => Cell): (id: number) => Cell {
-    return (id) => {
-      if (this.#loaded?.id !== id) this.#loaded = { id, document: this.#view.load(id) };
-      const cell = read(this.#loaded.document);
-      this.#view.budget.spend(stepsPerField + (bytesOf(cell) >>> 2));
-      return cell;
-    };
-  }
+// A cursor keeps these readers, so they are made where no closure can keep the index's contents in memory.
+
+function contentReader(dialect: number): Reader {
+  return { fromDocument: (document, budget) => charged(document.content(dialect), budget) };
+}
+
+function textReader(identifier: string, dialect: number): Reader {
+  return {
+    fromDocument: (document, budget) => charged(document.text(identifier, dialect) ?? undefined, budget),
+  };
+}
+
+function valueReader(identifier: string, isNumeric: boolean): Reader {
+  const fromDocument = (document: Document, budget: Budget): Cell =>
+    charged(cellOf(document.select(identifier)[0], isNumeric), budget);
+  return { fromDocument };
+}
+
+function charged(cell: Cell, budget: Budget): Cell {
+  budget.spend(stepsPerField + (bytesOf(cell) >>> 2));
+  return cell;
 }
 
 /** An integer that a double cannot hold stays a text. */

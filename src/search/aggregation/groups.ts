@@ -1,5 +1,6 @@
 // The groups of one GROUPBY. A row whose key is a list belongs to the group of each element.
 
+import { forEachInSlices, mapInSlices, type Sliced, sortInSlices } from "../../base/slices.ts";
 import type { GroupStep } from "./plan.ts";
 import type { Accumulator } from "./reducers.ts";
 import { checkRowCount, type Resources } from "./resources.ts";
@@ -33,30 +34,43 @@ export class Groups {
   }
 
   /** For each group, its keys and then the state of each reducer. */
-  states(): Row[] {
-    return Array.from(this.#groups.values(), ({ keys, accumulators }) => ({
-      order: 0,
-      cells: [...keys, ...accumulators.map((accumulator) => accumulator.state())],
-    }));
+  states(): Sliced<Row[]> {
+    const { budget } = this.#resources;
+    return mapInSlices(this.#groups.values(), budget, ({ keys, accumulators }) => {
+      budget.spend(20 * (1 + accumulators.length));
+      return { order: 0, cells: [...keys, ...accumulators.map((accumulator) => accumulator.state())] };
+    });
   }
 
-  /** Takes one of the `states` of another shard. */
-  merge({ cells }: Row): void {
+  /** Takes one of the `states` of a shard. */
+  *merge({ cells }: Row): Sliced {
+    const { budget } = this.#resources;
     const { length } = this.#step.columns;
     const { accumulators } = this.#groupOf(cells.slice(0, length) as Value[]);
-    for (const [at, accumulator] of accumulators.entries()) accumulator.merge(cells[length + at] as Value[]);
+    for (const [at, accumulator] of accumulators.entries()) {
+      const state = cells[length + at] as Value[];
+      if (accumulator.prepare === undefined) accumulator.merge(state);
+      else yield* forEachInSlices(state, budget, (value) => accumulator.merge([value]));
+    }
+    if (budget.isSliceOver) yield;
   }
 
   /** In the order of their keys. */
-  results(): Row[] {
-    const groups = [...this.#groups.values()].sort((one, other) => {
-      this.#resources.budget.spend(bytesOf(one.keys) >>> 2);
+  *results(): Sliced<Row[]> {
+    const { budget } = this.#resources;
+    const groups = yield* sortInSlices([...this.#groups.values()], budget, (one, other) => {
+      budget.spend(bytesOf(one.keys) >>> 2);
       return compareCells(one.keys, other.keys);
     });
-    return groups.map(({ keys, accumulators }, order) => {
-      this.#resources.budget.spend(10 * (1 + accumulators.length));
-      return { order, cells: [...keys, ...accumulators.map((accumulator) => accumulator.result())] };
-    });
+    const rows: Row[] = [];
+    for (const { keys, accumulators } of groups) {
+      budget.spend(20 * (1 + accumulators.length));
+      for (const accumulator of accumulators)
+        if (accumulator.prepare !== undefined) yield* accumulator.prepare();
+      rows.push({ order: rows.length, cells: [...keys, ...accumulators.map((each) => each.result())] });
+      if (budget.isSliceOver) yield;
+    }
+    return rows;
   }
 
   #addUnder(keys: readonly Value[], row: Row): void {

@@ -1,9 +1,13 @@
-// Runs a plan (plan.ts). A cluster of one shard merges one part, so the result does not depend on how the documents are divided.
+// Runs a plan (plan.ts). The result does not depend on how the documents are divided among shards.
 
-import { Best } from "./best.ts";
+import type { Budget } from "../../base/budget.ts";
+import { forEachInSlices, mapInSlices, type Sliced } from "../../base/slices.ts";
+import { Best } from "../best.ts";
+import type { Document } from "../document.ts";
+import type { StoredDocuments } from "../stored-documents.ts";
 import { Groups } from "./groups.ts";
 import type { Input, Plan, RowStep, SortStep, Step } from "./plan.ts";
-import type { Resources } from "./resources.ts";
+import { checkRowCount, type Resources } from "./resources.ts";
 import {
   bytesOf,
   type Cell,
@@ -15,12 +19,18 @@ import {
   type Value,
 } from "./values.ts";
 
+/** Gives the cell of one input for each document. */
+export type Reader =
+  | { readonly fromIndex: (document: number) => Cell }
+  | { readonly fromDocument: (document: Document, budget: Budget) => Cell };
+
 /** The documents that match on one shard. */
 export interface Source {
-  forEach(visit: (document: number) => void): void;
+  readonly stored: StoredDocuments;
+  forEach(visit: (document: number) => void): Sliced;
   keyOf(document: number): string;
   /** Throws SearchError for a property that documents do not have. */
-  readerOf(input: Input): (document: number) => Cell;
+  readerOf(input: Input): Reader;
 }
 
 /** What one shard contributes. */
@@ -38,52 +48,161 @@ export interface AggregateResult {
   readonly rows: readonly (readonly Value[])[];
 }
 
+/** A result whose rows are completed one by one, when they are needed. */
+export interface PendingResult extends Pick<AggregateResult, "total"> {
+  readonly rows: Row[];
+  /** Loads and computes what the row lacks, and returns its names and values. It may use `Source.stored`. Throws SearchError. */
+  readonly complete: (row: Row, resources: Resources) => Value[];
+}
+
 interface DocumentRow extends Row {
   readonly document: number;
 }
 
-/** Throws SearchError. */
-export function computePart({ first, inputs, leading }: Plan, source: Source, resources: Resources): Part {
-  const readers = inputs.map((input) => ({ ...input, read: source.readerOf(input) }));
-  const early = readers.filter(({ use }) => use === "shard");
-  const collector =
-    first.kind === "group" ? new Groups(first, resources) : bestOf<DocumentRow>(first, resources);
-  const usesKeys = first.kind === "group" ? first.usesOrder : first.count > 0;
-  let total = 0;
-  source.forEach((document) => {
-    resources.budget.spend(10 + 2 * early.length);
-    const cells: Cell[] = [];
-    for (const { column, read } of early) cells[column] = read(document);
-    if (!passes(leading, cells, resources)) return;
-    total++;
-    collector.add({ order: usesKeys ? source.keyOf(document) : 0, cells, document });
+/** Adds the cells that only the rows which were kept need. The row's `order` is its key. */
+type LateLoader = (row: Row, resources: Resources) => void;
+
+type Collected = { readonly total: number } & (
+  { readonly groups: Groups } | { readonly rows: Row[]; readonly loadLate: LateLoader }
+);
+
+/** On the only shard. Throws SearchError. */
+export function* computeResult(plan: Plan, source: Source, resources: Resources): Sliced<PendingResult> {
+  const collected = yield* collect(plan, source, resources);
+  if ("groups" in collected) {
+    const rows = yield* collected.groups.results();
+    return yield* runRest(plan, { total: rows.length, rows }, resources);
+  }
+  const total = plan.isNearest ? collected.rows.length : collected.total;
+  const rows = collected.rows.slice((plan.first as SortStep).offset);
+  const { loadLate } = collected;
+  if (plan.rest.every(({ kind }) => kind === "apply"))
+    return { total, rows, complete: completerOf(plan, loadLate, plan.rest as readonly RowStep[]) };
+  let position = 0;
+  yield* forEachInSlices(rows, resources.budget, (row) => {
+    loadLate(row, resources);
+    row.order = position++;
   });
-  if (collector instanceof Groups) return { total, rows: collector.states() };
-  const late = readers.filter(({ use }) => use !== "shard");
-  const rows = collector.sorted();
-  for (const { cells, document } of rows)
-    for (const { column, read } of late) resources.hold(bytesOf((cells[column] = read(document))));
-  return { total, rows };
+  return yield* runRest(plan, { total, rows }, resources);
+}
+
+/** On one of several shards. Throws SearchError. */
+export function* computePart(plan: Plan, source: Source, resources: Resources): Sliced<Part> {
+  const collected = yield* collect(plan, source, resources);
+  if ("groups" in collected) return { total: collected.total, rows: yield* collected.groups.states() };
+  yield* forEachInSlices(collected.rows, resources.budget, (row) => collected.loadLate(row, resources));
+  return collected;
 }
 
 /** Changes the rows of `parts`. Throws SearchError. */
-export function mergeParts(plan: Plan, parts: readonly Part[], resources: Resources): AggregateResult {
-  const { first, isNearest, rest } = plan;
-  let rows = parts.flatMap((part) => part.rows);
-  if (first.kind === "sort") rows = sorted(first, rows, resources);
+export function* mergeParts(plan: Plan, parts: readonly Part[], resources: Resources): Sliced<PendingResult> {
+  const { first, isNearest } = plan;
+  let rows = ([] as Row[]).concat(...parts.map((part) => part.rows));
+  if (first.kind === "sort") rows = yield* sorted(first, rows, resources);
   else {
     const groups = new Groups(first, resources);
-    for (const row of rows) groups.merge(row);
-    rows = groups.results();
+    for (const row of rows) yield* groups.merge(row);
+    rows = yield* groups.results();
   }
-  let total =
+  const total =
     first.kind === "group" || isNearest ? rows.length : parts.reduce((sum, part) => sum + part.total, 0);
-  for (const step of rest) {
-    rows = runStep(step, rows, resources);
+  return yield* runRest(plan, { total, rows }, resources);
+}
+
+/** The rows in `[from, to)`, whose memory is accounted for anew. Throws SearchError. */
+export function* completeRows(
+  { complete, rows, total }: PendingResult,
+  resources: Resources,
+  { from, to } = { from: 0, to: rows.length },
+): Sliced<AggregateResult> {
+  resources.releaseAll();
+  return {
+    total,
+    rows: yield* mapInSlices(rows.slice(from, to), resources.budget, (row) => complete(row, resources)),
+  };
+}
+
+function* collect({ first, inputs, leading }: Plan, source: Source, resources: Resources): Sliced<Collected> {
+  const { budget } = resources;
+  const readers = inputs.map((input) => ({
+    use: input.use,
+    column: input.column,
+    ...source.readerOf(input),
+  }));
+  const early = readers.filter(({ use }) => use === "shard");
+  const collector =
+    first.kind === "group" ? new Groups(first, resources) : bestOf<DocumentRow>(first, resources);
+  const loads = early.some((reader) => "fromDocument" in reader);
+  const usesKeys = loads || (first.kind === "group" ? first.usesOrder : first.count > 0);
+  let total = 0;
+  yield* source.forEach((document) => {
+    budget.spend(30 + 10 * early.length);
+    const key = usesKeys ? source.keyOf(document) : "";
+    const loaded = loads ? source.stored.load(key, budget) : null;
+    const cells: Cell[] = [];
+    for (const reader of early)
+      cells[reader.column] =
+        "fromIndex" in reader ? reader.fromIndex(document) : reader.fromDocument(loaded!, budget);
+    if (!passes(leading, cells, resources)) return;
+    total++;
+    collector.add({ order: key, cells, document });
+  });
+  if (collector instanceof Groups) return { total, groups: collector };
+  const rows = yield* collector.sorted(budget);
+  const late = readers.filter(({ use }) => use !== "shard");
+  for (const reader of late)
+    if ("fromIndex" in reader)
+      yield* forEachInSlices(rows, budget, ({ cells, document }) => {
+        resources.hold(bytesOf((cells[reader.column] = reader.fromIndex(document))));
+      });
+  return {
+    total,
+    rows,
+    loadLate: lateLoaderOf(
+      source.stored,
+      late.filter((reader) => "fromDocument" in reader),
+    ),
+  };
+}
+
+function lateLoaderOf(
+  stored: StoredDocuments,
+  readers: readonly (Extract<Reader, { fromDocument: unknown }> & { readonly column: number })[],
+): LateLoader {
+  return ({ cells, order }, resources) => {
+    if (readers.length === 0) return;
+    const document = stored.load(order as string, resources.budget);
+    for (const { column, fromDocument } of readers)
+      resources.hold(bytesOf((cells[column] = fromDocument(document, resources.budget))));
+  };
+}
+
+/** The result does not keep the row's cells in memory, and leaves the row as it was. */
+function completerOf(
+  plan: Plan,
+  loadLate: LateLoader | null,
+  steps: readonly RowStep[],
+): PendingResult["complete"] {
+  return ({ cells: known, order }, resources) => {
+    const { heldBytes } = resources;
+    const cells = known.slice();
+    loadLate?.({ cells, order }, resources);
+    passes(steps, cells, resources);
+    resources.release(resources.heldBytes - heldBytes);
+    return outputOf(plan, cells, resources);
+  };
+}
+
+function* runRest(
+  plan: Plan,
+  { rows, total }: Pick<PendingResult, "rows" | "total">,
+  resources: Resources,
+): Sliced<PendingResult> {
+  for (const step of plan.rest) {
+    rows = yield* runStep(step, rows, resources);
     if (step.kind === "filter" || step.kind === "group") total = rows.length;
   }
-  resources.releaseAll();
-  return { total, rows: rows.map(({ cells }) => outputOf(plan, cells, resources)) };
+  return { total, rows, complete: completerOf(plan, null, []) };
 }
 
 /** Runs the steps on one row; false if a filter drops it. */
@@ -102,27 +221,31 @@ function passes(steps: readonly RowStep[], cells: Cell[], resources: Resources):
   return isKept;
 }
 
-function runStep(step: Step, rows: Row[], resources: Resources): Row[] {
-  if (step.kind === "filter")
-    return rows.filter(({ cells }) => isTrue(step.expression(cells, resources.budget)));
-  if (step.kind === "apply") {
-    for (const { cells } of rows)
-      resources.hold(bytesOf((cells[step.column] = step.expression(cells, resources.budget))));
-    return rows;
+function* runStep(step: Step, rows: Row[], resources: Resources): Sliced<Row[]> {
+  const { budget } = resources;
+  if (step.kind === "filter" || step.kind === "apply") {
+    const kept: Row[] = [];
+    yield* forEachInSlices(rows, budget, (row) => {
+      const value = step.expression(row.cells, budget);
+      if (step.kind === "apply") resources.hold(bytesOf((row.cells[step.column] = value)));
+      if (step.kind === "apply" || isTrue(value)) kept.push(row);
+    });
+    return kept;
   }
   // Both kinds of step account again for what they keep.
   resources.releaseAll();
-  if (step.kind === "sort") return sorted(step, rows, resources);
+  if (step.kind === "sort") return yield* sorted(step, rows, resources);
   const groups = new Groups(step, resources);
-  for (const row of rows) groups.add(row);
-  return groups.results();
+  yield* forEachInSlices(rows, budget, (row) => groups.add(row));
+  return yield* groups.results();
 }
 
-function sorted(step: SortStep, rows: readonly Row[], resources: Resources): Row[] {
+function* sorted(step: SortStep, rows: readonly Row[], resources: Resources): Sliced<Row[]> {
   const best = bestOf(step, resources);
-  for (const row of rows) best.add(row);
-  const kept = best.sorted().slice(step.offset);
-  for (const [at, row] of kept.entries()) row.order = at;
+  yield* forEachInSlices(rows, resources.budget, (row) => best.add(row));
+  const kept = (yield* best.sorted(resources.budget)).slice(step.offset);
+  let position = 0;
+  yield* forEachInSlices(kept, resources.budget, (row) => void (row.order = position++));
   return kept;
 }
 
@@ -137,7 +260,15 @@ function bestOf<Item extends Row>({ count, keys, offset }: SortStep, resources: 
     return compareCells(one.order, other.order);
   };
   const rowBytes = ({ cells, order }: Item): number => bytesOf(cells) + bytesOf(order);
-  return new Best({ count: count === 0 ? 0 : offset + count, compare, bytesOf: rowBytes }, resources);
+  return new Best<Item>({
+    count: count === 0 ? 0 : offset + count,
+    compare,
+    kept(row, keptCount) {
+      checkRowCount(keptCount);
+      resources.hold(rowBytes(row));
+    },
+    dropped: (row) => resources.release(rowBytes(row)),
+  });
 }
 
 function outputOf({ contentColumn, outputs }: Plan, cells: readonly Cell[], resources: Resources): Value[] {
@@ -147,7 +278,7 @@ function outputOf({ contentColumn, outputs }: Plan, cells: readonly Cell[], reso
   if (isList(content))
     for (let at = 0; at < content.length; at += 2)
       if (!outputs.has(content[at] as string)) output.push(content[at]!, content[at + 1]!);
-  resources.budget.spend(outputs.size);
+  resources.budget.spend(10 * outputs.size);
   resources.hold(bytesOf(output));
   return output;
 }

@@ -1,9 +1,10 @@
 // The reducers of GROUPBY. Each has a state that can be merged with another, so shards send one state for each group and no rows. No result
 // depends on the order in which rows or states arrive, apart from the rounding of sums.
 
+import { type Sliced, sortInSlices } from "../../base/slices.ts";
 import { type Arguments, badArguments, shown } from "../arguments.ts";
 import { notSupported, SearchError } from "../limits.ts";
-import { Best } from "./best.ts";
+import { Best } from "../best.ts";
 import { type Resources, sampleSizeMax } from "./resources.ts";
 import {
   bytesOf,
@@ -23,6 +24,8 @@ export interface Accumulator {
   state(): readonly Value[];
   /** Takes the `state` of another accumulator of the same reducer. */
   merge(state: readonly Value[]): void;
+  /** To be called before `result`. Only for a state that is a list of any length, whose elements can be merged one by one. */
+  prepare?(): Sliced;
   result(): Value;
 }
 
@@ -192,6 +195,7 @@ class Distinct implements Accumulator {
   readonly #scalars = new Set<Value>();
   /** By their encoding. */
   #lists: Map<string, Value> | null = null;
+  #sorted: readonly Value[] = [];
 
   constructor(column: number, isListed: boolean, resources: Resources) {
     this.#column = column;
@@ -213,12 +217,17 @@ class Distinct implements Accumulator {
     for (const value of state) this.#take(value);
   }
 
-  result(): Value {
-    if (!this.#isListed) return this.#scalars.size + (this.#lists?.size ?? 0);
-    return this.state().sort((one, other) => {
-      this.#resources.budget.spend(bytesOf(one) >>> 2);
+  *prepare(): Sliced {
+    const { budget } = this.#resources;
+    if (!this.#isListed) return;
+    this.#sorted = yield* sortInSlices(this.state(), budget, (one, other) => {
+      budget.spend(bytesOf(one) >>> 2);
       return compareCells(one, other);
     });
+  }
+
+  result(): Value {
+    return this.#isListed ? this.#sorted : this.#scalars.size + (this.#lists?.size ?? 0);
   }
 
   #take(value: Value): void {
@@ -237,7 +246,7 @@ class Quantile implements Accumulator {
   readonly #column: number;
   readonly #fraction: number;
   readonly #resources: Resources;
-  readonly #values: number[] = [];
+  #values: number[] = [];
 
   constructor(column: number, fraction: number, resources: Resources) {
     this.#column = column;
@@ -260,10 +269,12 @@ class Quantile implements Accumulator {
     });
   }
 
+  *prepare(): Sliced {
+    this.#values = yield* sortInSlices(this.#values, this.#resources.budget, compareCells);
+  }
+
   result(): Value {
-    const { length } = this.#values;
-    this.#resources.budget.spend(10 * length);
-    return Float64Array.from(this.#values).sort()[Math.max(0, Math.ceil(this.#fraction * length) - 1)] ?? NaN;
+    return this.#values[Math.max(0, Math.ceil(this.#fraction * this.#values.length) - 1)] ?? NaN;
   }
 }
 
@@ -312,6 +323,8 @@ class FirstValue implements Accumulator {
 
 type Drawn = readonly [lot: number, value: Value];
 
+const compareLots = ([one]: Drawn, [other]: Drawn): number => one - other;
+
 /** Each value draws a random number, and those with the smallest are the sample. */
 class Sample implements Accumulator {
   readonly #column: number;
@@ -321,7 +334,12 @@ class Sample implements Accumulator {
   constructor(column: number, count: number, resources: Resources) {
     this.#column = column;
     this.#resources = resources;
-    this.#best = new Best<Drawn>({ count, compare: ([one], [other]) => one - other, bytesOf }, resources);
+    this.#best = new Best<Drawn>({
+      count,
+      compare: compareLots,
+      kept: (drawn) => resources.hold(bytesOf(drawn)),
+      dropped: (drawn) => resources.release(bytesOf(drawn)),
+    });
   }
 
   add({ cells }: Row): void {
@@ -330,7 +348,7 @@ class Sample implements Accumulator {
   }
 
   state(): readonly Drawn[] {
-    return this.#best.sorted();
+    return this.#best.items.toSorted(compareLots);
   }
 
   merge(state: readonly Value[]): void {

@@ -4,6 +4,7 @@ import type { Budget } from "../../base/budget.ts";
 import type { Random } from "../../base/random.ts";
 import { resultBytesMax, resultCountMax, SearchError } from "../limits.ts";
 import { type Cell, encodeCells } from "./values.ts";
+import { mapInSlices, type Sliced } from "../../base/slices.ts";
 
 /** APPLY, FILTER, GROUPBY, SORTBY and LIMIT. */
 export const stepCountMax = 256;
@@ -20,7 +21,7 @@ export const sampleSizeMax = 1000;
 export class Resources {
   readonly budget: Budget;
   readonly random: Random;
-  #heldBytes = 0;
+  heldBytes = 0;
 
   constructor(budget: Budget, random: Random) {
     this.budget = budget;
@@ -30,18 +31,18 @@ export class Resources {
   /** Accounts for memory that stays in use. Throws SearchError or BudgetError. */
   hold(bytes: number): void {
     this.budget.spend(bytes >>> 4);
-    this.#heldBytes += bytes;
-    if (this.#heldBytes > resultBytesMax) throw tooLarge(`${resultBytesMax / 1024 / 1024} MB`);
+    this.heldBytes += bytes;
+    if (this.heldBytes > resultBytesMax) throw tooLarge(`${resultBytesMax / 1024 / 1024} MB`);
     this.budget.reserve(bytes);
   }
 
   release(bytes: number): void {
-    this.#heldBytes -= bytes;
+    this.heldBytes -= bytes;
     this.budget.release(bytes);
   }
 
   releaseAll(): void {
-    this.release(this.#heldBytes);
+    this.release(this.heldBytes);
   }
 }
 
@@ -51,10 +52,11 @@ export function checkRowCount(count: number): void {
 }
 
 /** For another node or a cursor. The limit applies again, because escapes make binary values longer. Throws SearchError. */
-export function encodeRows(rows: readonly (readonly Cell[])[]): string[] {
+export function encodeRows(rows: readonly (readonly Cell[])[], budget: Budget): Sliced<string[]> {
   let bytes = 0;
-  return rows.map((row) => {
+  return mapInSlices(rows, budget, (row) => {
     const text = encodeCells(row);
+    budget.spend(100 + (text.length >>> 1));
     if ((bytes += text.length) > resultBytesMax)
       throw new SearchError(
         `ERR a shard's part of a result, and a cursor, are limited to ${resultBytesMax / 1024 / 1024} MB: use LIMIT, or load fewer fields`,

@@ -1,13 +1,15 @@
 // What each type of field implements. Documents are dense ids from 1 on. A document keeps its id while its key exists, and the id is used
 // again after that.
 
+import type { Sliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
 import { SearchError } from "../limits.ts";
 import type { MatchContext, Matcher } from "../query/matcher.ts";
 import type { FieldNode, TextNode } from "../query/syntax.ts";
 import type { Field } from "../schema.ts";
+import type { Transferable } from "../storage/image.ts";
 
-export interface FieldIndex {
+export interface FieldIndex extends Transferable {
   /** Its memory. */
   readonly bytes: number;
   /** Its entries: pairs of a document and a term, a number, a position or a vector. */
@@ -20,7 +22,7 @@ export interface FieldIndex {
   /** The document may have nothing in this field. */
   remove(document: number): void;
   /** `node` is of the kind that belongs to the field's type. Throws SearchError. */
-  match(node: FieldNode | TextNode, context: MatchContext): Matcher;
+  match(node: FieldNode | TextNode, context: MatchContext): Sliced<Matcher>;
 }
 
 /** The values with each array replaced by its elements, and without nulls. */

@@ -2,6 +2,7 @@
 
 import { assert } from "../../base/assert.ts";
 import { arcsine, cosine, sine } from "../../base/numbers/trigonometry.ts";
+import { type Sliced, unsliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
 import { numberOf } from "../arguments.ts";
 import type { MatchContext, Matcher } from "../query/matcher.ts";
@@ -11,6 +12,7 @@ import { FloatColumn } from "../storage/columns.ts";
 import { OrderedNumbers } from "../storage/ordered-numbers.ts";
 import { elementsOf, type FieldIndex, invalidValue } from "./field-index.ts";
 import { rangeMatcher } from "./numeric-index.ts";
+import type { Image } from "../storage/image.ts";
 
 /** Redis' values. */
 const earthRadiusMetres = 6372797.560856;
@@ -62,7 +64,7 @@ export class GeoIndex implements FieldIndex {
     this.#latitudes.set(document, []);
   }
 
-  match(node: FieldNode | TextNode, context: MatchContext): Matcher {
+  match(node: FieldNode | TextNode, context: MatchContext): Sliced<Matcher> {
     assert(node.kind === "circle", "a circle for a GEO field");
     // A little more, so that rounding leaves the decision to the distance.
     const degrees = node.radiusMetres / earthRadiusMetres / radiansPerDegree + 1e-9;
@@ -75,7 +77,12 @@ export class GeoIndex implements FieldIndex {
     const isInside = (entry: number): boolean =>
       metresBetween(node, this.#longitudes.get(entry), this.#latitudes.values.get(entry)) <=
       node.radiusMetres;
-    return rangeMatcher(this.#latitudes, band, isInside, context);
+    return unsliced(rangeMatcher(this.#latitudes, band, isInside, context));
+  }
+
+  transfer(image: Image): void {
+    this.#latitudes.transfer(image);
+    this.#longitudes.transfer(image);
   }
 }
 

@@ -1,6 +1,7 @@
 // NUMERIC fields, as doubles.
 
 import { assert } from "../../base/assert.ts";
+import { type Sliced, unsliced } from "../../base/slices.ts";
 import { isNumber, type Json, numericOf } from "../../values/json/json.ts";
 import { numberOf } from "../arguments.ts";
 import { distinct, type MatchContext, type Matcher } from "../query/matcher.ts";
@@ -8,6 +9,10 @@ import type { FieldNode, NumberRange, TextNode } from "../query/syntax.ts";
 import type { Field, Schema } from "../schema.ts";
 import { OrderedNumbers } from "../storage/ordered-numbers.ts";
 import { elementsOf, type FieldIndex, invalidValue } from "./field-index.ts";
+import type { Image } from "../storage/image.ts";
+
+/** For the distance of a position. */
+const stepsPerTest = 30;
 
 /** A range takes O(log N) to find. */
 export class NumericIndex implements FieldIndex {
@@ -48,9 +53,13 @@ export class NumericIndex implements FieldIndex {
     this.#numbers.set(document, []);
   }
 
-  match(node: FieldNode | TextNode, context: MatchContext): Matcher {
+  match(node: FieldNode | TextNode, context: MatchContext): Sliced<Matcher> {
     assert(node.kind === "range", "a range for a NUMERIC field");
-    return rangeMatcher(this.#numbers, node, null, context);
+    return unsliced(rangeMatcher(this.#numbers, node, null, context));
+  }
+
+  transfer(image: Image): void {
+    this.#numbers.transfer(image);
   }
 }
 
@@ -81,8 +90,8 @@ export function rangeMatcher(
     estimate,
     forEach(visit) {
       const visitOnce = distinct(context, estimate, visit);
-      ordered.forEach(from, to, (entry) => {
-        context.budget.spend(1);
+      return ordered.forEach(from, to, context.budget, (entry) => {
+        if (test !== null) context.budget.spend(stepsPerTest);
         if (test === null || test(entry)) visitOnce(documents.get(entry));
       });
     },

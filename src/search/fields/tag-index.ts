@@ -1,6 +1,7 @@
 // TAG fields: values that match as a whole.
 
 import { assert } from "../../base/assert.ts";
+import type { Sliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
 import { SearchError } from "../limits.ts";
 import type { MatchContext, Matcher } from "../query/matcher.ts";
@@ -10,6 +11,7 @@ import { Postings } from "../storage/postings.ts";
 import { lowerCase } from "../words.ts";
 import { elementsOf, type FieldIndex, invalidValue } from "./field-index.ts";
 import { addTerms, termsMatcher } from "./terms.ts";
+import type { Image } from "../storage/image.ts";
 
 /** Tags are kept in lower case unless the field is CASESENSITIVE. */
 export class TagIndex implements FieldIndex {
@@ -48,15 +50,19 @@ export class TagIndex implements FieldIndex {
     this.postings.set(document, []);
   }
 
-  match(node: FieldNode | TextNode, context: MatchContext): Matcher {
+  *match(node: FieldNode | TextNode, context: MatchContext): Sliced<Matcher> {
     assert(node.kind === "tags", "a tag list for a TAG field");
     const terms = new Set<number>();
     for (const pattern of node.patterns) {
       if (pattern.text === "") checkIndexesEmpty(this.#field);
       const text = this.#keepsCase ? pattern.text : lowerCase(pattern.text);
-      addTerms(terms, this.postings, { ...pattern, text }, context);
+      yield* addTerms(terms, this.postings, { ...pattern, text }, context);
     }
     return termsMatcher(this.postings, terms, null, context);
+  }
+
+  transfer(image: Image): void {
+    this.postings.transfer(image);
   }
 }
 

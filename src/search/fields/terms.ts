@@ -1,6 +1,7 @@
 // What TAG and TEXT fields have in common: finding the terms that a pattern stands for, and the documents that have one of them.
 
 import type { Budget } from "../../base/budget.ts";
+import type { Sliced } from "../../base/slices.ts";
 import { shown } from "../arguments.ts";
 import { expansionsMax, SearchError } from "../limits.ts";
 import { distinct, type MatchContext, type Matcher, nothing } from "../query/matcher.ts";
@@ -12,12 +13,12 @@ import { charactersOf } from "../words.ts";
 const stepsPerTerm = 10;
 
 /** Adds the terms that fit the pattern. A prefix takes O(its terms), and the other kinds O(all terms of the field). */
-export function addTerms(
+export function* addTerms(
   terms: Set<number>,
   postings: Postings,
   pattern: Pattern,
   context: MatchContext,
-): void {
+): Sliced {
   const { budget } = context;
   const { dictionary, ordered } = postings;
   const { text } = pattern;
@@ -36,13 +37,14 @@ export function addTerms(
   } else if (pattern.kind === "prefix") {
     const isBefore = (term: number): boolean => dictionary.texts.compareWith(term, text) < 0;
     const end = ordered.find((term) => isBefore(term) || dictionary.texts.get(term).startsWith(text));
-    ordered.forEach(ordered.find(isBefore), end, add);
+    yield* ordered.forEach(ordered.find(isBefore), end, budget, add);
   } else {
     const fits = testOf(pattern, budget);
     for (let term = 1; term < dictionary.idLimit; term++) {
       const length = dictionary.texts.lengthOf(term);
       budget.spend(stepsPerTerm + length);
       if (length > 0 && fits(dictionary.texts.get(term))) add(term);
+      if (budget.isSliceOver) yield;
     }
   }
 }
@@ -72,12 +74,9 @@ export function termsMatcher(
   };
   return {
     estimate,
-    forEach(visit) {
+    *forEach(visit) {
       const visitOnce = only === 0 ? distinct(context, estimate, visit) : visit;
-      for (const term of terms) {
-        budget.spend(postings.countOf(term));
-        postings.forEachDocument(term, visitOnce);
-      }
+      for (const term of terms) yield* postings.forEachInSlices(term, budget, visitOnce);
     },
     has: (document) => occurrences(document, 1) > 0,
     score: weight === null ? null : (document) => weight * occurrences(document, Infinity),

@@ -2,6 +2,7 @@
 // from here is a frequency, which the executor turns into BM25.
 
 import { assert } from "../../base/assert.ts";
+import type { Sliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
 import { filtered, intersection, type MatchContext, type Matcher, nothing } from "../query/matcher.ts";
 import type { FieldNode, TextNode } from "../query/syntax.ts";
@@ -10,6 +11,7 @@ import { Postings } from "../storage/postings.ts";
 import { appendWords, lowerCase, stemOf } from "../words.ts";
 import { elementsOf, type FieldIndex, invalidValue } from "./field-index.ts";
 import { addTerms, termsMatcher } from "./terms.ts";
+import type { Image } from "../storage/image.ts";
 
 /** Keeps the order of words, for phrases. */
 export class TextIndex implements FieldIndex {
@@ -53,18 +55,23 @@ export class TextIndex implements FieldIndex {
     this.postings.set(document, []);
   }
 
-  match(node: FieldNode | TextNode, context: MatchContext): Matcher {
+  *match(node: FieldNode | TextNode, context: MatchContext): Sliced<Matcher> {
     if (node.kind === "phrase") return this.#phrase(node.text, context);
     assert(node.kind === "word", "a word or a phrase for a TEXT field");
     const text = lowerCase(node.pattern.text);
     const terms = new Set<number>();
-    addTerms(terms, this.postings, { ...node.pattern, text }, context);
+    yield* addTerms(terms, this.postings, { ...node.pattern, text }, context);
     if (node.pattern.kind === "exact" && !context.isVerbatim && !this.#field.flags.has("NOSTEM")) {
       const stem = stemOf(text);
-      addTerms(terms, this.postings, { kind: "exact", text: stem }, context);
+      yield* addTerms(terms, this.postings, { kind: "exact", text: stem }, context);
       this.#stems.forEachDocument(this.#stems.dictionary.idOf(stem), (term) => terms.add(term));
     }
     return termsMatcher(this.postings, terms, this.#field.weight, context);
+  }
+
+  transfer(image: Image): void {
+    this.postings.transfer(image);
+    this.#stems.transfer(image);
   }
 
   #phrase(text: string, context: MatchContext): Matcher {

@@ -1,6 +1,7 @@
 // A VECTOR field: turns the values of documents and the parameters of queries into vectors for a `VectorIndex`.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import type { Sliced } from "../../base/slices.ts";
 import { isNumber, type Json, numericOf } from "../../values/json/json.ts";
 import { badArguments, numberOf, shown } from "../arguments.ts";
 import { notSupported, SearchError } from "../limits.ts";
@@ -10,18 +11,20 @@ import { graphDefaults, type Schema, type VectorField } from "../schema.ts";
 import { type Neighbour, VectorIndex } from "../vectors/vector-index.ts";
 import type { Vector } from "../vectors/vector-store.ts";
 import { type FieldIndex, invalidValue } from "./field-index.ts";
+import type { Image } from "../storage/image.ts";
+import type { Generations } from "../storage/generations.ts";
 
 export class VectorFieldIndex implements FieldIndex {
   readonly vectors: VectorIndex;
   readonly #field: VectorField;
   readonly #keyType: Schema["keyType"];
 
-  constructor(field: VectorField, keyType: Schema["keyType"]) {
+  constructor(field: VectorField, keyType: Schema["keyType"], generations: Generations) {
     const { algorithm, dimensions, elementType, metric, tuning } = field;
     const m = tuning.get("M") ?? graphDefaults.M;
     const efConstruction = Math.max(m, tuning.get("EF_CONSTRUCTION") ?? graphDefaults.EF_CONSTRUCTION);
     const graph = algorithm === "HNSW" ? { m, efConstruction } : null;
-    this.vectors = new VectorIndex({ type: elementType, dimensions, metric }, graph);
+    this.vectors = new VectorIndex({ type: elementType, dimensions, metric }, graph, generations);
     this.#field = field;
     this.#keyType = keyType;
   }
@@ -46,7 +49,7 @@ export class VectorFieldIndex implements FieldIndex {
     this.vectors.remove(document);
   }
 
-  match(node: FieldNode | TextNode, { budget, distances }: MatchContext): Matcher {
+  *match(node: FieldNode | TextNode, { budget, distances }: MatchContext): Sliced<Matcher> {
     if (node.kind !== "vector-range") return nothing;
     if (node.radius < 0)
       throw new SearchError(
@@ -57,12 +60,12 @@ export class VectorFieldIndex implements FieldIndex {
       // The search is exact, which is what the largest EPSILON asks for.
       if ((numberOf(text) ?? 0) <= 0) throw badArguments(name, "Value is outside acceptable bounds");
     }
-    const found = byDocument(this.vectors.within(this.#queryIn(node.vector), node.radius, budget));
+    const found = yield* this.vectors.within(this.#queryIn(node.vector), node.radius, budget);
     if (node.distanceName !== null) distances.set(node.distanceName, found);
-    return listed(found);
+    return listed(found, budget);
   }
 
-  nearest(knn: Knn, among: Matcher | null, { budget }: MatchContext): readonly Neighbour[] {
+  nearest(knn: Knn, among: Matcher | null, { budget }: MatchContext): Sliced<Neighbour[]> {
     const { algorithm, tuning } = this.#field;
     let ef = tuning.get("EF_RUNTIME") ?? graphDefaults.EF_RUNTIME;
     let isExact = false;
@@ -74,6 +77,10 @@ export class VectorFieldIndex implements FieldIndex {
       else throw notSupported(`the attribute ${shown(name)} of a KNN query on a ${algorithm} field`);
     }
     return this.vectors.nearest(this.#queryIn(knn.vector), { count: knn.count, ef, among, isExact, budget });
+  }
+
+  transfer(image: Image): void {
+    this.vectors.transfer(image);
   }
 
   #vectorIn(value: Json): Vector {
@@ -112,10 +119,6 @@ export class VectorFieldIndex implements FieldIndex {
 function isAllFinite(vector: Vector): boolean {
   for (let at = 0; at < vector.length; at++) if (!Number.isFinite(vector[at])) return false;
   return true;
-}
-
-function byDocument(neighbours: readonly Neighbour[]): Map<number, number> {
-  return new Map(neighbours.map(({ document, distance }) => [document, distance]));
 }
 
 function positive(name: string, text: string): number {

@@ -1,6 +1,7 @@
 // Finds the documents of a query: turns its syntax tree into matchers, by the schema.
 
 import { unreachable } from "../../base/assert.ts";
+import { forEachInSlices, type Sliced, sortInSlices } from "../../base/slices.ts";
 import { shown } from "../arguments.ts";
 import type { FieldIndex } from "../fields/field-index.ts";
 import { checkIndexesEmpty } from "../fields/tag-index.ts";
@@ -48,21 +49,25 @@ const typeOfNode: Readonly<Record<FieldNode["kind"], Field["type"]>> = {
 };
 
 /** Throws SearchError, and so may the methods of the result. */
-export function findMatches(view: IndexView, { filter, knn }: Query, options: QueryOptions): Matches {
+export function* findMatches(
+  view: IndexView,
+  { filter, knn }: Query,
+  options: QueryOptions,
+): Sliced<Matches> {
   const { all, contents, isVisible } = view;
   const planner = new Planner(view, options);
   const textFields = [...contents.fields.values()].filter(
     ({ field }) => field.type === "TEXT" && (options.textFields?.includes(field.name) ?? true),
   );
-  let matcher = planner.plan(filter, textFields) ?? nothing;
+  let matcher = (yield* planner.plan(filter, textFields)) ?? nothing;
   if (options.keys != null) {
     const documents = new Set(options.keys.map((key) => contents.keys.idOf(key)));
     documents.delete(0);
-    matcher = intersection([listed(documents), matcher], planner);
+    matcher = intersection([listed(documents, view.budget), matcher], planner);
   }
   if (isVisible !== null) matcher = filtered(matcher, isVisible);
   const { score } = matcher;
-  const { forEach } = knn === null ? matcher : planner.nearest(knn, matcher === all ? null : matcher);
+  const { forEach } = knn === null ? matcher : yield* planner.nearest(knn, matcher === all ? null : matcher);
   return {
     forEach,
     distances: planner.distances,
@@ -88,35 +93,43 @@ class Planner implements MatchContext {
   }
 
   /** Null for a part that has only stop words: it is left out. */
-  plan(node: QueryNode, textFields: readonly IndexedField[]): Matcher | null {
+  *plan(node: QueryNode, textFields: readonly IndexedField[]): Sliced<Matcher | null> {
+    this.budget.spend(100);
+    if (this.budget.isSliceOver) yield;
     const { all } = this.#view;
     switch (node.kind) {
       case "all":
         return all;
       case "word":
       case "phrase":
-        return this.#text(node, textFields);
+        return yield* this.#text(node, textFields);
       case "tags":
       case "range":
       case "circle":
-      case "vector-range":
-        return this.#indexOf(node, typeOfNode[node.kind])?.match(node, this) ?? nothing;
+      case "vector-range": {
+        const index = this.#indexOf(node, typeOfNode[node.kind]);
+        return index === null ? nothing : yield* index.match(node, this);
+      }
       case "missing":
         return this.#missing(node);
       case "and":
       case "or": {
-        const parts = node.children.flatMap((child) => this.plan(child, textFields) ?? []);
+        const parts: Matcher[] = [];
+        for (const child of node.children) {
+          const part = yield* this.plan(child, textFields);
+          if (part !== null) parts.push(part);
+        }
         if (parts.length === 0) return null;
         return node.kind === "and" ? intersection(parts, this) : union(parts, this);
       }
       case "in-fields":
-        return this.plan(node.child, [
+        return yield* this.plan(node.child, [
           ...new Set(node.fields.flatMap((name) => this.#fieldOf(name, "TEXT") ?? [])),
         ]);
       case "not":
       case "optional":
       case "weighted": {
-        const child = this.plan(node.child, textFields);
+        const child = yield* this.plan(node.child, textFields);
         if (child === null) return null;
         const { score } = child;
         if (node.kind === "not") return filtered(all, (document) => !child.has(document));
@@ -129,28 +142,34 @@ class Planner implements MatchContext {
     }
   }
 
-  nearest(knn: Knn, filter: Matcher | null): Matcher {
+  *nearest(knn: Knn, filter: Matcher | null): Sliced<Matcher> {
+    const { budget } = this;
     const { texts } = this.#view.contents.keys;
     const index = this.#indexOf(knn, "VECTOR");
-    const nearest = (index instanceof VectorFieldIndex ? index.nearest(knn, filter, this) : [])
-      .toSorted((one, other) => one.distance - other.distance || texts.compare(one.document, other.document))
-      .slice(0, knn.count);
-    const distances = new Map(nearest.map(({ document, distance }) => [document, distance]));
+    const nearest = yield* sortInSlices(
+      index instanceof VectorFieldIndex ? yield* index.nearest(knn, filter, this) : [],
+      budget,
+      (one, other) => one.distance - other.distance || texts.compare(one.document, other.document),
+    );
+    const distances = new Map<number, number>();
+    yield* forEachInSlices(nearest.slice(0, knn.count), budget, ({ document, distance }) => {
+      budget.spend(10);
+      distances.set(document, distance);
+    });
     this.distances.set(knn.distanceName!, distances);
-    return listed(distances);
+    return listed(distances, budget);
   }
 
   /** All forms of a word in all fields count as one term of BM25. */
-  #text(node: TextNode, fields: readonly IndexedField[]): Matcher | null {
+  *#text(node: TextNode, fields: readonly IndexedField[]): Sliced<Matcher | null> {
     const { keys, lengths, schema, totalLength } = this.#view.contents;
     if ((node.kind === "word" ? node.pattern.text : node.text) === "") {
       if (fields.length === 1) checkIndexesEmpty(fields[0]!.field);
     } else if (isOnlyStopWords(node, schema.stopWords)) return null;
     this.budget.spend(100 * fields.length);
-    const found = union(
-      fields.map(({ index }) => index?.match(node, this) ?? nothing),
-      this,
-    );
+    const parts: Matcher[] = [];
+    for (const { index } of fields) if (index !== null) parts.push(yield* index.match(node, this));
+    const found = union(parts, this);
     const frequencyOf = found.score;
     if (frequencyOf === null) return found;
     const count = Math.min(keys.size, found.estimate);

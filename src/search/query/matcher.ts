@@ -2,6 +2,7 @@
 // that part's size and not the size of the index.
 
 import type { Budget } from "../../base/budget.ts";
+import { forEachInSlices, type Sliced, unsliced } from "../../base/slices.ts";
 
 export type Visit = (document: number) => void;
 
@@ -9,7 +10,7 @@ export interface Matcher {
   /** At least the number of its documents. */
   readonly estimate: number;
   /** Visits each of its documents once, in any order. */
-  forEach(visit: Visit): void;
+  forEach(visit: Visit): Sliced;
   /** `document` is one of the index. */
   has(document: number): boolean;
   /** The score of one of its documents; null if all have 0. */
@@ -29,7 +30,12 @@ export interface MatchContext {
   readonly distances: Map<string, ReadonlyMap<number, number>>;
 }
 
-export const nothing: Matcher = { estimate: 0, forEach: () => undefined, has: () => false, score: null };
+export const nothing: Matcher = {
+  estimate: 0,
+  forEach: () => unsliced(undefined),
+  has: () => false,
+  score: null,
+};
 
 /** Below this many documents a Set is cheaper than a bit for each id. */
 const bitsEstimateMin = 256;
@@ -92,9 +98,9 @@ export function union(all: readonly Matcher[], context: MatchContext): Matcher {
   };
   return {
     estimate,
-    forEach(visit) {
+    *forEach(visit) {
       const visitOnce = distinct(context, estimate, visit);
-      for (const part of parts) part.forEach(visitOnce);
+      for (const part of parts) yield* part.forEach(visitOnce);
     },
     has(document) {
       context.budget.spend(parts.length);
@@ -119,12 +125,13 @@ export function filtered(whole: Matcher, test: (document: number) => boolean): M
 }
 
 /** The documents in a set, or the keys of a map. */
-export function listed(documents: ReadonlySet<number> | ReadonlyMap<number, number>): Matcher {
+export function listed(
+  documents: ReadonlySet<number> | ReadonlyMap<number, number>,
+  budget: Budget,
+): Matcher {
   return {
     estimate: documents.size,
-    forEach(visit) {
-      for (const document of documents.keys()) visit(document);
-    },
+    forEach: (visit) => forEachInSlices(documents.keys(), budget, visit),
     has: (document) => documents.has(document),
     score: null,
   };

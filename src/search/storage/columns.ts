@@ -1,17 +1,26 @@
 // Arrays of numbers that grow by pages, so that growth never copies much and the garbage collector sees few objects. Every element is 0
 // until it is set. There are two classes so that each method sees one kind of typed array.
+//
+// A page that an image has seen is copied before it is changed: `#writable` has an empty array in its place.
 
-const pageBits = 15;
+import type { Image, Page } from "./image.ts";
+
+/** Pages of 32 or 64 kB. After a fork, indexing one document can copy a hundred of them. */
+const pageBits = 13;
 const pageMask = (1 << pageBits) - 1;
 
-/** A page starts small and doubles: most indexes have few documents. */
-function lengthFor(offset: number): number {
-  return Math.max(16, 1 << (32 - Math.clz32(offset)));
+const noInts = new Int32Array(0);
+const noFloats = new Float64Array(0);
+
+/** The first page starts small and doubles: most indexes have few documents. */
+function lengthFor(index: number, old: Page): number {
+  return index > pageMask ? pageMask + 1 : Math.max(16, old.length, 1 << (32 - Math.clz32(index)));
 }
 
 /** Signed 32-bit integers. */
 export class IntColumn {
-  readonly #pages: Int32Array[] = [];
+  #pages: Int32Array[] = [];
+  #writable: Int32Array[] = [];
   bytes = 0;
 
   get(index: number): number {
@@ -22,23 +31,32 @@ export class IntColumn {
   }
 
   set(index: number, value: number): void {
-    const pages = this.#pages;
+    const writable = this.#writable;
     const at = index >>> pageBits;
-    if (at >= pages.length || (index & pageMask) >= pages[at]!.length) {
-      if (value === 0) return;
-      while (pages.length <= at) pages.push(new Int32Array(0));
-      const page = new Int32Array(at > 0 ? pageMask + 1 : lengthFor(index));
+    if (at >= writable.length || (index & pageMask) >= writable[at]!.length) {
+      if (value === this.get(index)) return;
+      const pages = this.#pages;
+      while (pages.length <= at) pages.push(noInts);
+      while (writable.length <= at) writable.push(noInts);
+      const page = new Int32Array(lengthFor(index, pages[at]!));
       page.set(pages[at]!);
       this.bytes += page.byteLength - pages[at]!.byteLength;
-      pages[at] = page;
+      pages[at] = writable[at] = page;
     }
-    pages[at]![index & pageMask] = value;
+    writable[at]![index & pageMask] = value;
+  }
+
+  transfer(image: Image): void {
+    this.#pages = image.pages(this.#pages);
+    this.#writable = [];
+    this.bytes = image.number(this.bytes);
   }
 }
 
 /** Doubles. */
 export class FloatColumn {
-  readonly #pages: Float64Array[] = [];
+  #pages: Float64Array[] = [];
+  #writable: Float64Array[] = [];
   bytes = 0;
 
   get(index: number): number {
@@ -49,16 +67,24 @@ export class FloatColumn {
   }
 
   set(index: number, value: number): void {
-    const pages = this.#pages;
+    const writable = this.#writable;
     const at = index >>> pageBits;
-    if (at >= pages.length || (index & pageMask) >= pages[at]!.length) {
-      if (value === 0) return;
-      while (pages.length <= at) pages.push(new Float64Array(0));
-      const page = new Float64Array(at > 0 ? pageMask + 1 : lengthFor(index));
+    if (at >= writable.length || (index & pageMask) >= writable[at]!.length) {
+      if (value === this.get(index)) return;
+      const pages = this.#pages;
+      while (pages.length <= at) pages.push(noFloats);
+      while (writable.length <= at) writable.push(noFloats);
+      const page = new Float64Array(lengthFor(index, pages[at]!));
       page.set(pages[at]!);
       this.bytes += page.byteLength - pages[at]!.byteLength;
-      pages[at] = page;
+      pages[at] = writable[at] = page;
     }
-    pages[at]![index & pageMask] = value;
+    writable[at]![index & pageMask] = value;
+  }
+
+  transfer(image: Image): void {
+    this.#pages = image.pages(this.#pages);
+    this.#writable = [];
+    this.bytes = image.number(this.bytes);
   }
 }

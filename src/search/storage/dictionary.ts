@@ -1,9 +1,10 @@
 // Gives byte strings dense ids from 1 on, and uses the ids of removed ones again. The hash table grows by one bucket at a time (linear
 // hashing), so no operation takes long, and nothing is on the heap.
 
-import { hashOf } from "../../values/collections/string-hash.ts";
+import { hashSeed, seededHashOf } from "../../values/collections/string-hash.ts";
 import { IntColumn } from "./columns.ts";
 import { TextColumn } from "./text-column.ts";
+import type { Image } from "./image.ts";
 
 /** Operations take O(length of the text). */
 export class Dictionary {
@@ -15,6 +16,7 @@ export class Dictionary {
   /** The next id in the same bucket, or the next free id. */
   readonly #next = new IntColumn();
   readonly #hashes = new IntColumn();
+  #seed = hashSeed();
   #firstFree = 0;
   #bucketCount = 1;
   /** The smallest `2^n - 1` that covers all buckets. */
@@ -30,7 +32,7 @@ export class Dictionary {
 
   /** 0 for a text that is not there. */
   idOf(text: string): number {
-    const hash = hashOf(text) | 0;
+    const hash = seededHashOf(text, this.#seed);
     let id = this.#buckets.get(this.#bucketOf(hash));
     while (id !== 0 && (this.#hashes.get(id) !== hash || this.texts.compareWith(id, text) !== 0))
       id = this.#next.get(id);
@@ -42,7 +44,7 @@ export class Dictionary {
     const id = this.#firstFree === 0 ? this.idLimit++ : this.#firstFree;
     this.#firstFree = this.#firstFree === 0 ? 0 : this.#next.get(id);
     this.texts.set(id, text);
-    this.#hashes.set(id, hashOf(text) | 0);
+    this.#hashes.set(id, seededHashOf(text, this.#seed));
     this.#link(id);
     if (++this.size > this.#bucketCount) this.#addBucket();
     return id;
@@ -61,6 +63,16 @@ export class Dictionary {
     next.set(id, this.#firstFree);
     this.#firstFree = id;
     this.size--;
+  }
+
+  transfer(image: Image): void {
+    for (const part of [this.texts, this.#buckets, this.#next, this.#hashes]) part.transfer(image);
+    this.#seed = image.number(this.#seed);
+    this.size = image.number(this.size);
+    this.idLimit = image.number(this.idLimit);
+    this.#firstFree = image.number(this.#firstFree);
+    this.#bucketCount = image.number(this.#bucketCount);
+    this.#mask = image.number(this.#mask);
   }
 
   #bucketOf(hash: number): number {

@@ -1,10 +1,16 @@
 // Ids in an order that their owner defines: a list of sorted blocks. Adding and removing take a binary search and a move within one block.
 
+import type { Budget } from "../../base/budget.ts";
+import type { Sliced } from "../../base/slices.ts";
+import type { Image } from "./image.ts";
+
 const blockLength = 512;
 
 interface Block {
   ids: Int32Array;
   count: number;
+  /** An image has seen `ids`, which have to be copied before a change. */
+  isShared: boolean;
 }
 
 /** A place in the order, valid until the next change. */
@@ -16,7 +22,7 @@ export interface Place {
 /** Up to some tens of millions. */
 export class OrderedIds {
   /** Only a sole block can be empty. */
-  readonly #blocks: Block[] = [{ ids: new Int32Array(8), count: 0 }];
+  #blocks: Block[] = [{ ids: new Int32Array(8), count: 0, isShared: false }];
   readonly #compare: (id: number, other: number) => number;
   /** What `add` or `remove` looks for. */
   #sought = 0;
@@ -34,7 +40,7 @@ export class OrderedIds {
   add(id: number): void {
     this.#sought = id;
     const place = this.find(this.#isBeforeSought);
-    const block = this.#blocks[place.block]!;
+    const block = this.#writable(place.block);
     block.ids.copyWithin(place.offset + 1, place.offset, block.count++);
     block.ids[place.offset] = id;
     if (block.count < block.ids.length) return;
@@ -46,7 +52,7 @@ export class OrderedIds {
     }
     block.count = blockLength / 2;
     ids.set(block.ids.subarray(block.count));
-    this.#blocks.splice(place.block + 1, 0, { ids, count: block.count });
+    this.#blocks.splice(place.block + 1, 0, { ids, count: block.count, isShared: false });
   }
 
   /** `id` must be inside. */
@@ -54,14 +60,14 @@ export class OrderedIds {
     this.#sought = id;
     const place = this.find(this.#isBeforeSought);
     const blocks = this.#blocks;
-    const block = blocks[place.block]!;
+    const block = this.#writable(place.block);
     block.ids.copyWithin(place.offset, place.offset + 1, block.count--);
     if (blocks.length === 1) return;
     const at = Math.max(0, place.block - 1);
     const left = blocks[at]!;
     const right = blocks[at + 1]!;
     if (block.count > 0 && left.count + right.count > blockLength / 2) return;
-    left.ids.set(right.ids.subarray(0, right.count), left.count);
+    this.#writable(at).ids.set(right.ids.subarray(0, right.count), left.count);
     left.count += right.count;
     blocks.splice(at + 1, 1);
   }
@@ -94,11 +100,28 @@ export class OrderedIds {
   }
 
   /** Visits the ids in `[from, to)`. */
-  forEach(from: Place, to: Place, visit: (id: number) => void): void {
+  *forEach(from: Place, to: Place, budget: Budget, visit: (id: number) => void): Sliced {
     for (let at = from.block; at <= to.block; at++) {
       const { ids, count } = this.#blocks[at]!;
       const end = at === to.block ? to.offset : count;
-      for (let offset = at === from.block ? from.offset : 0; offset < end; offset++) visit(ids[offset]!);
+      for (let offset = at === from.block ? from.offset : 0; offset < end; offset++) {
+        budget.spend(4);
+        visit(ids[offset]!);
+        if (budget.isSliceOver) yield;
+      }
     }
+  }
+
+  transfer(image: Image): void {
+    const counts = image.numbers(this.#blocks.map(({ count }) => count));
+    const pages = image.pages(this.#blocks.map(({ ids }) => ids));
+    this.#blocks = pages.map((ids, at) => ({ ids, count: counts[at]!, isShared: true }));
+  }
+
+  #writable(at: number): Block {
+    const block = this.#blocks[at]!;
+    if (block.isShared) block.ids = block.ids.slice();
+    block.isShared = false;
+    return block;
   }
 }

@@ -3,6 +3,7 @@
 import { FloatColumn, IntColumn } from "./columns.ts";
 import { OrderedIds } from "./ordered-ids.ts";
 import { Runs } from "./runs.ts";
+import type { Image } from "./image.ts";
 
 /** Of one field. */
 export class OrderedNumbers {
@@ -41,5 +42,10 @@ export class OrderedNumbers {
     }
     this.count += numbers.length - oldLength;
     return start;
+  }
+
+  transfer(image: Image): void {
+    for (const part of [this.values, this.documents, this.runs, this.ordered]) part.transfer(image);
+    this.count = image.number(this.count);
   }
 }

@@ -4,10 +4,13 @@
 //
 //   posting:   term | document | previous in the list | next in the list        16 bytes, in four columns
 
+import type { Budget } from "../../base/budget.ts";
+import type { Sliced } from "../../base/slices.ts";
 import { IntColumn } from "./columns.ts";
 import { Dictionary } from "./dictionary.ts";
 import { OrderedIds } from "./ordered-ids.ts";
 import { Runs } from "./runs.ts";
+import type { Image, Transferable } from "./image.ts";
 
 /** In `previous`: the posting is in no list. */
 const unlisted = -1;
@@ -42,9 +45,12 @@ export class Postings {
   }
 
   get bytes(): number {
+    return this.#parts.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  get #parts(): readonly (Transferable & { readonly bytes: number })[] {
     const lists = [this.#documents, this.#previous, this.#next, this.#heads, this.#counts];
-    const parts = [this.dictionary, this.ordered, this.terms, this.runs, ...lists];
-    return parts.reduce((sum, { bytes }) => sum + bytes, 0);
+    return [this.dictionary, this.ordered, this.terms, this.runs, ...lists];
   }
 
   /** How many documents have the term. */
@@ -56,6 +62,25 @@ export class Postings {
   forEachDocument(term: number, visit: (document: number) => void): void {
     for (let posting = this.#heads.get(term); posting !== 0; posting = this.#next.get(posting))
       visit(this.#documents.get(posting));
+  }
+
+  /** The same for a query. */
+  *forEachInSlices(term: number, budget: Budget, visit: (document: number) => void): Sliced {
+    for (let posting = this.#heads.get(term); posting !== 0; posting = this.#next.get(posting)) {
+      budget.spend(4);
+      visit(this.#documents.get(posting));
+      if (budget.isSliceOver) yield;
+    }
+  }
+
+  /** Whether a document that has the term passes `test`. */
+  *someDocument(term: number, budget: Budget, test: (document: number) => boolean): Sliced<boolean> {
+    for (let posting = this.#heads.get(term); posting !== 0; posting = this.#next.get(posting)) {
+      budget.spend(4);
+      if (test(this.#documents.get(posting))) return true;
+      if (budget.isSliceOver) yield;
+    }
+    return false;
   }
 
   /** Replaces the terms of a document; null is a gap. */
@@ -72,6 +97,11 @@ export class Postings {
       this.ordered.remove(term);
       this.dictionary.remove(term);
     }
+  }
+
+  transfer(image: Image): void {
+    for (const part of this.#parts) part.transfer(image);
+    this.recordCount = image.number(this.recordCount);
   }
 
   #termOf(text: string | null): number {

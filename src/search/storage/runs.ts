@@ -2,13 +2,14 @@
 // is used again for its class, so updates take no more memory than the largest number of runs that each class has had.
 
 import { IntColumn } from "./columns.ts";
+import type { Image } from "./image.ts";
 
 /** All operations are O(1). */
 export class Runs {
   readonly #starts = new IntColumn();
   readonly #lengths = new IntColumn();
   /** The first free run of each capacity. */
-  readonly #free = new Map<number, number>();
+  #free = new Map<number, number>();
   readonly #links: IntColumn;
   /** Place 0 stands for none. */
   #end = 1;
@@ -50,6 +51,17 @@ export class Runs {
     }
     this.#starts.set(id, start);
     return start;
+  }
+
+  /** Without the column of the links. */
+  transfer(image: Image): void {
+    this.#starts.transfer(image);
+    this.#lengths.transfer(image);
+    this.#end = image.number(this.#end);
+    const starts = image.numbers([...this.#free.values()]);
+    this.#free = new Map(
+      image.numbers([...this.#free.keys()]).map((capacity, at) => [capacity, starts[at]!]),
+    );
   }
 }
 

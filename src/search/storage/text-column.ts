@@ -2,6 +2,7 @@
 
 import { IntColumn } from "./columns.ts";
 import { Runs } from "./runs.ts";
+import type { Image } from "./image.ts";
 
 const scratch = Buffer.allocUnsafeSlow(1024);
 
@@ -65,6 +66,10 @@ export class TextColumn {
       if (own !== other) return own >>> 0 < other >>> 0 ? -1 : 1;
     }
     return length - otherLength;
+  }
+
+  transfer(image: Image): void {
+    for (const part of [this.#quads, this.#runs, this.#lengths]) part.transfer(image);
   }
 }
 

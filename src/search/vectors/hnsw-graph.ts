@@ -7,6 +7,7 @@
 import { SeededRandom } from "../../base/random.ts";
 import { type Found, SlotHeap } from "./slot-heap.ts";
 import type { VectorStore } from "./vector-store.ts";
+import type { Image } from "../storage/image.ts";
 
 export interface GraphOptions {
   /** Edges of a node on each level; twice as many on level 0. At least 2. */
@@ -26,8 +27,8 @@ export class HnswGraph {
   readonly #efConstruction: number;
   readonly #random = new SeededRandom(1);
   /** A list is its length, then the slots. Those of level 0 are in pages; a node's higher ones follow each other. */
-  readonly #pages: Int32Array[] = [];
-  readonly #upper = new Map<number, Int32Array>();
+  #pages: Int32Array[] = [];
+  #upper = new Map<number, Int32Array>();
   /** By slot: its highest level. */
   #levels = new Int8Array(0);
   /** By slot: the number of the last search that has met it. */
@@ -103,6 +104,18 @@ export class HnswGraph {
   /** Up to `ef` accepted slots near the store's query, the nearest first. */
   search(ef: number, accepts: ((slot: number) => boolean) | null): Found[] {
     return this.size === 0 ? [] : this.#explore(this.#descend(0), 0, ef, accepts);
+  }
+
+  /** A recorded graph must not change until it has been written. */
+  transfer(image: Image): void {
+    this.size = image.number(this.size);
+    this.#entry = image.number(this.#entry);
+    this.#pages = image.pages(this.#pages);
+    const lists = image.pages([...this.#upper.values()]);
+    this.#upper = new Map(image.numbers([...this.#upper.keys()]).map((slot, at) => [slot, lists[at]!]));
+    const length = image.number(this.#levels.length);
+    if (image.isRestoring) [this.#levels, this.#visits] = [new Int8Array(length), new Uint32Array(length)];
+    image.region(() => new Uint8Array(this.#levels.buffer));
   }
 
   /** The node nearest to the query that a greedy walk finds on the levels above `level`. */

@@ -3,6 +3,7 @@
 
 import { blockBytes, type ElementType } from "./kernels.ts";
 import { type Elements, VectorBank } from "./vector-bank.ts";
+import type { Image } from "../storage/image.ts";
 
 /** L2 is the squared Euclidean distance, IP one minus the inner product, and COSINE the same for vectors of length 1. */
 export type Metric = "L2" | "IP" | "COSINE";
@@ -47,10 +48,7 @@ export class VectorStore {
 
   /** `slot` has been used before, or is the next one after all that have. */
   put(slot: number, vector: Vector): void {
-    const bank = (this.#banks[slot >>> this.#bankBits] ??= new VectorBank(
-      this.#space.type,
-      this.#isL2 ? "squares" : "products",
-    ));
+    const bank = this.#bankAt(slot >>> this.#bankBits);
     const place = this.#placeOf(slot);
     bank.reserve((place + 1) * this.#strideBytes);
     this.#write(bank, place, vector);
@@ -91,6 +89,21 @@ export class VectorStore {
       return this.#distance(bank, this.#placeOf(one), this.#placeOf(other));
     this.#copy(other, bank, 1);
     return this.#distance(bank, this.#placeOf(one), 1);
+  }
+
+  /** With the slots below `slotCount`. */
+  transfer(image: Image, slotCount: number): void {
+    for (let first = 0; first < slotCount; first += this.#slotMask + 1) {
+      const bank = this.#bankAt(first >>> this.#bankBits);
+      const from = reservedPlaces * this.#strideBytes;
+      const bytes = Math.min(slotCount - first, this.#slotMask + 1) * this.#strideBytes;
+      bank.reserve(from + bytes);
+      image.region(() => new Uint8Array(bank.elements.buffer, from, bytes));
+    }
+  }
+
+  #bankAt(at: number): VectorBank {
+    return (this.#banks[at] ??= new VectorBank(this.#space.type, this.#isL2 ? "squares" : "products"));
   }
 
   #distance(bank: VectorBank, onePlace: number, otherPlace: number): number {

@@ -55,7 +55,8 @@ export class ClientWait {
   /** The node has taken `request`. */
   began(request: Request): void {
     const { command, args } = request;
-    if (command.isAwaitedHere === true || command.waits?.(args) === true) this.#request = request;
+    const answersLater = command.queriedIndex !== undefined || command.waits?.(args) === true;
+    if (command.isAwaitedHere === true || answersLater) this.#request = request;
   }
 
   /** The request waits for a key. */

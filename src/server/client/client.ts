@@ -33,6 +33,7 @@ import { describeClient } from "./describe-client.ts";
 import { Inbox } from "./inbox.ts";
 import { PipelinedTransactions } from "./pipelined-transactions.ts";
 import { type ClientSocket, endpointOf } from "./peer-connection.ts";
+import type { Remainder } from "../../engine/ports/continuation.ts";
 
 const noArguments: readonly string[] = [];
 
@@ -218,8 +219,8 @@ export class Client implements ClientPort, Requester {
   }
 
   /** Answers a command by what the leader has answered in its place. */
-  answerForwarded(forwarded: Forwarded, encoded: Uint8Array): void {
-    if (!this.isClosed) forwarded.answer(this.#host.contextFor(this), encoded);
+  answerForwarded(forwarded: Forwarded, encoded: Uint8Array, remainder: Remainder | null): void {
+    if (!this.isClosed) forwarded.answer(this.#host.contextFor(this), encoded, remainder);
   }
 
   /** A forwarded command was surely not executed: it is dispatched anew, before anything else. */

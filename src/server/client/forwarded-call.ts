@@ -6,6 +6,7 @@ import type { LaterReply } from "../../engine/ports/client-port.ts";
 import type { Request, Requester } from "../../node/requests/request.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Client } from "./client.ts";
+import type { Remainder } from "../../engine/ports/continuation.ts";
 
 /** What the client has sent. */
 export interface SentCommand {
@@ -29,6 +30,7 @@ export class ForwardedCall implements Requester {
   /** To be told when no answer is to come any more. */
   readonly #ended: (call: ForwardedCall) => void;
   #later: LaterReply | null = null;
+  #remainder: Remainder | null = null;
 
   constructor(client: Client, sent: SentCommand, forwarded: Forwarded, ended: (call: ForwardedCall) => void) {
     this.#ended = ended;
@@ -62,6 +64,10 @@ export class ForwardedCall implements Requester {
     this.#client.inbox.began(request);
   }
 
+  keep(remainder: Remainder): void {
+    this.#remainder = remainder;
+  }
+
   answered(request: Request): void {
     this.#answer(this.reply.takeAll(), { request, isFromHere: true });
   }
@@ -86,7 +92,13 @@ export class ForwardedCall implements Requester {
     const queued = [...transaction.queued];
     const failed = encoded[0] === errorMark;
     if (!done.isFromHere) inbox.recordTransaction(queued);
-    this.#later?.answer(() => this.#client.answerForwarded(this.#forwarded, encoded));
+    this.#later?.answer(() => {
+      const remainder = this.#remainder;
+      this.#remainder = null;
+      this.#client.answerForwarded(this.#forwarded, encoded, remainder);
+    });
+    // The client has gone.
+    this.#remainder?.close();
     this.#client.account.ranInstead(this.#sent, done.request, { isFromHere: done.isFromHere, failed });
     inbox.answered(done.request, done.isFromHere);
   }

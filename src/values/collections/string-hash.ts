@@ -23,7 +23,12 @@ export function hashSeed(): number {
 /** 32 bits, signed. */
 export function hashOf(text: ByteString): number {
   if (typeof text !== "string") return hashOfBytes(text.bytes, text.from, text.from + text.length);
-  let hash = seed ^ text.length;
+  return seededHashOf(text, seed);
+}
+
+/** For a table that outlives the process, and keeps the seed that it began with. */
+export function seededHashOf(text: string, from: number): number {
+  let hash = from ^ text.length;
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), fnvPrime);
   return finished(hash);
 }

@@ -1,6 +1,8 @@
 // HNSW beside the vector sets of Redis 8.8 with their default 8-bit quantization: recall@10 and queries per second of CPU time. Each
 // server is measured at several `ef`, and its rate at a recall of 0.95 is interpolated.
 
+import { Budget } from "../../../src/base/budget.ts";
+import { completed } from "../../../src/base/slices.ts";
 import { VectorIndex } from "../../../src/search/vectors/vector-index.ts";
 import { realServers } from "../../differential/targets/real-servers.ts";
 import { clusteredVectors } from "../../search/vectors/clustered-vectors.ts";
@@ -131,11 +133,13 @@ function exactNeighbours(
 ): ReadonlySet<string>[] {
   const flat = new VectorIndex({ type: "FLOAT32", dimensions, metric: "COSINE" }, null);
   for (const [id, vector] of vectors.entries()) flat.add(id, vector);
-  const budget = { spend: (): void => undefined };
+  const budget = new Budget();
   return queries.map(
     (query) =>
       new Set(
-        flat.nearest(query, { count, ef: 0, among: null, budget }).map(({ document }) => `v${document}`),
+        completed(flat.nearest(query, { count, ef: 0, among: null, budget })).map(
+          ({ document }) => `v${document}`,
+        ),
       ),
   );
 }

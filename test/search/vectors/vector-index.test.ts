@@ -1,6 +1,8 @@
 // Vector searches beside plain arithmetic on all vectors.
 
 import { expect, test } from "bun:test";
+import { Budget } from "../../../src/base/budget.ts";
+import { completed } from "../../../src/base/slices.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { listed } from "../../../src/search/query/matcher.ts";
 import { VectorIndex } from "../../../src/search/vectors/vector-index.ts";
@@ -15,15 +17,17 @@ const distances = {
   COSINE: (one, other) => 1 - dot(one, other) / Math.sqrt(dot(one, one) * dot(other, other)),
 };
 const documentsOf = (neighbours) => neighbours.map(({ document }) => document);
-const budget = { spend: () => undefined };
-const evenBelow = (count) => listed(new Set(Array.from({ length: count / 2 }, (_, at) => 2 * at)));
+const budget = new Budget();
+const byDistance = (one, other) => one.distance - other.distance;
+const nearestIn = (index, query, options) => completed(index.nearest(query, options)).toSorted(byDistance);
+const evenBelow = (count) => listed(new Set(Array.from({ length: count / 2 }, (_, at) => 2 * at)), budget);
 
 test.each(["FLOAT32", "FLOAT64"].flatMap((type) => Object.keys(distances).map((metric) => [type, metric])))(
   "FLAT on %s with %s equals a plain scan, over several banks",
   (type, metric) => {
     for (const dimensions of [3, 16, 37]) {
       const space = { type, metric, dimensions };
-      const index = new VectorIndex(space, null, new VectorStore(space, 8192));
+      const index = new VectorIndex(space, null, undefined, new VectorStore(space, 8192));
       const next = clusteredVectors(dimensions, 3);
       const all = new Map();
       for (let count = 0; count < 400; count++) {
@@ -39,11 +43,13 @@ test.each(["FLOAT32", "FLOAT64"].flatMap((type) => Object.keys(distances).map((m
           distance: Math.min(...own.map((each) => distances[metric](each, query))),
         }))
         .toSorted((one, other) => one.distance - other.distance);
-      const found = index.nearest(query, { count: 10, ef: 0, among: null, budget });
+      const found = nearestIn(index, query, { count: 10, ef: 0, among: null, budget });
       expect(documentsOf(found)).toEqual(documentsOf(expected.slice(0, 10)));
       expect(found[9].distance).toBeCloseTo(expected[9].distance, 3);
       const radius = (expected[19].distance + expected[20].distance) / 2;
-      expect(documentsOf(index.within(query, radius, budget))).toEqual(documentsOf(expected.slice(0, 20)));
+      expect(new Set(completed(index.within(query, radius, budget)).keys())).toEqual(
+        new Set(documentsOf(expected.slice(0, 20))),
+      );
     }
   },
 );
@@ -53,7 +59,7 @@ test("an exact search returns all documents that tie for the last place", () => 
   for (const [document, element] of [3, 3, 2, 2, 0, 2, 5].entries())
     index.add(document, Float32Array.of(element));
   expect(
-    documentsOf(index.nearest(Float32Array.of(0), { count: 2, ef: 0, among: null, budget })).toSorted(),
+    documentsOf(nearestIn(index, Float32Array.of(0), { count: 2, ef: 0, among: null, budget })).toSorted(),
   ).toEqual([2, 3, 4, 5]);
 });
 
@@ -63,6 +69,7 @@ test("HNSW keeps its recall while it is behind, with a filter, and after all vec
   const index = new VectorIndex(
     space,
     { m: 8, efConstruction: 60 },
+    undefined,
     new VectorStore(space, sized({ quick: 2 ** 16, long: 2 ** 20 })),
   );
   const next = clusteredVectors(space.dimensions, 10);
@@ -71,7 +78,7 @@ test("HNSW keeps its recall while it is behind, with a filter, and after all vec
     let hits = 0;
     for (const query of Array.from({ length: 50 }, next)) {
       const [found, exact] = [false, true].map((isExact) =>
-        documentsOf(index.nearest(query, { count: 10, ef: among ? 25 : 50, among, isExact, budget })),
+        documentsOf(nearestIn(index, query, { count: 10, ef: among ? 25 : 50, among, isExact, budget })),
       );
       hits += found.filter((document) => exact.includes(document)).length;
     }
@@ -94,9 +101,9 @@ test("HNSW keeps its recall while it is behind, with a filter, and after all vec
   expect(index.memoryBytes).toBeLessThan(1.5 * memoryBytes);
   for (let document = 3; document < count; document++) index.remove(document);
   while (index.maintain());
-  expect(documentsOf(index.nearest(next(), { count: 10, ef: 10, among: null, budget })).toSorted()).toEqual([
-    0, 1, 2,
-  ]);
+  expect(
+    documentsOf(nearestIn(index, next(), { count: 10, ef: 10, among: null, budget })).toSorted(),
+  ).toEqual([0, 1, 2]);
 });
 
 test.each(["FLOAT32", "FLOAT64"])(

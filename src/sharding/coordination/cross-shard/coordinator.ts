@@ -18,7 +18,7 @@ import {
   type SlottedCall,
   usesNamedKeysOnly,
 } from "../../../engine/slots/ownership.ts";
-import { shardReads } from "../../../commands/search/shard-reads.ts";
+import { shardReadOf } from "../../../commands/search/shard-reads.ts";
 import { usesAllShards } from "../../../engine/shard-facts.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../../resp/errors.ts";
@@ -187,6 +187,7 @@ export class Coordinator {
   #sessionOf(requester: SessionClient, reported: ReportedCall): Session {
     return {
       ...this.#options,
+      slices: this.#options.member.replica.reads.queries.slices,
       requester,
       reported,
       counts: this.counts,
@@ -257,7 +258,7 @@ function* runOne(session: Session, request: Request, blocking: Blocking): Task<s
   if (!(yield* knowsOwnersFor(session, [request]))) return errorReply(crossShardErrors.notExecuted);
   if (command.managesScripts === true) return yield* runScriptCommand(session, command.name, args);
   if (sortsByPatterns(request, session.layout().pins)) return yield* runSort(session, request);
-  if (shardReads.has(command.name)) return yield* readIndex(session, request);
+  if (shardReadOf(command.name) !== undefined) return yield* readIndex(session, request);
   const reader = command.readsEachSlot && allKeysReaders[command.readsEachSlot];
   const isOnOneShard = pinnedDatabaseOf({ watched: [], calls: [request] }, session.layout().pins) !== null;
   if (reader !== undefined && !isOnOneShard) return yield* reader(session, request);

@@ -14,14 +14,16 @@ import type { ConflictQueue } from "./conflict-queue.ts";
 import type { ScriptPlaces } from "./scripts.ts";
 import type { ShardCall, ShardCalls, ShardReply } from "../shard-calls.ts";
 import type { CrossShardCounts } from "./status.ts";
+import type { SliceScheduler } from "../../../base/slice-scheduler.ts";
 
 /** What a session needs to know of the client. */
-export interface SessionClient extends Pick<Requester, "hasGone" | "isClosed" | "noTouch" | "user"> {
+export interface SessionClient extends Pick<Requester, "hasGone" | "isClosed" | "keep" | "noTouch" | "user"> {
   readonly reply: { readonly protocol: 2 | 3 };
 }
 
 export interface Session extends Pick<ShardEnvironment, "clock" | "commands" | "config" | "random"> {
   readonly calls: ShardCalls;
+  readonly slices: SliceScheduler;
   readonly requester: SessionClient;
   /** The client's command. */
   readonly reported: ReportedCall;

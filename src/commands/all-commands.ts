@@ -9,6 +9,7 @@ import { bitCombinationCommands } from "./bitmaps/combining.ts";
 import { bitFieldCommands } from "./bitmaps/fields.ts";
 import { bitSearchCommands } from "./bitmaps/searching.ts";
 import { singleBitCommands } from "./bitmaps/single-bits.ts";
+import { bloomCommands } from "./bloom/commands.ts";
 import { clientCommands } from "./client/container.ts";
 import { clusterCommands } from "./cluster/container.ts";
 import { clusterScanCommands } from "./cluster/scan.ts";
@@ -116,6 +117,7 @@ import { streamRangeCommands } from "./streams/ranges.ts";
 import { streamReadingCommands } from "./streams/reading.ts";
 import { streamReleaseCommands } from "./streams/release.ts";
 import { streamSettingsCommands } from "./streams/settings.ts";
+import { suggestionCommands } from "./suggestions/commands.ts";
 import { counterCommands } from "./strings/counters.ts";
 import { setCombinationCommands } from "./sets/combinations.ts";
 import { setListingCommands } from "./sets/listing.ts";
@@ -150,6 +152,8 @@ export const allCommands: readonly Command[] = [
   ...jsonScalarCommands,
   ...jsonArrayCommands,
   ...jsonInspectionCommands,
+  ...bloomCommands,
+  ...suggestionCommands,
   ...searchDefinitionCommands,
   ftSearchCommand,
   ftAggregateCommand,

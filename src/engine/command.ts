@@ -37,6 +37,7 @@ export const commandFlags = [
 export type CommandFlag = (typeof commandFlags)[number];
 
 export type CommandGroup =
+  | "bf"
   | "bitmap"
   | "cluster"
   | "connection"
@@ -56,6 +57,7 @@ export type CommandGroup =
   | "sorted-set"
   | "stream"
   | "string"
+  | "suggestion"
   | "transactions";
 
 /** Redis' key specifications (7.0): where the search begins, how keys are found from there, what happens to them. */

@@ -5,6 +5,7 @@ import type { LevelRules } from "../base/level-rules.ts";
 import type { Footprint } from "../sharding/state/lock-set.ts";
 import type { Pins } from "../sharding/state/pins.ts";
 import type { Value } from "../values/value.ts";
+import type { TypeRecord } from "../values/value-type.ts";
 import type { Invocation } from "./call-refusal.ts";
 import type { DataCommand } from "./command.ts";
 import type { Planner } from "./slots/conditions.ts";
@@ -65,10 +66,10 @@ export interface ShardFacts {
 
   /** One key gets a value that may be as large as those of its other keys. With "move", the source changes too. */
   readonly stores?: "copy" | "move";
-  /** About how many bytes it can add to its keys, if that is not the size of its arguments. `zerosOf` counts the padding before an offset. */
-  addedBytes?(args: readonly string[], argumentBytes: number, zerosOf: (offset: number) => number): number;
-  /** For a command outside the group `json` that takes a value from its arguments: whether that value is a JSON document. */
-  storesDocument?(args: readonly string[]): boolean;
+  /** About how many bytes it can add to its keys, if that is not the size of its arguments. */
+  addedBytes?(args: readonly string[], argumentBytes: number, growth: Growth): number;
+  /** For a command of no type's group that takes a value from its arguments: the value's type, if some shard may not have that. */
+  storedType?(args: readonly string[], level: number): TypeRecord | undefined;
 
   /**
    * For a command on several collections: the call that repeats its change on a copy of `key` alone. `value` is what the key holds after
@@ -77,6 +78,14 @@ export interface ShardFacts {
   replayOn?(call: Invocation, key: string, value: Value): readonly string[] | null;
   /** Its change of a collection depends on random numbers, so a replay needs the state of the generator. */
   readonly drawsRandom?: true;
+}
+
+/** What `ShardFacts.addedBytes` may ask. */
+export interface Growth {
+  /** The padding before an offset in a string. */
+  zerosOf(offset: number): number;
+  /** The value of the call's first key, before the call. */
+  value(): Value | undefined;
 }
 
 /** Whether the coordinator runs the command in every follower-mode: it changes all shards, or reads an index. */

@@ -2,7 +2,6 @@
 //
 //   form: 1   the value, as in an RDB file   version of the format: 2, lowest byte first   CRC-64 of all before: 8
 
-import { Budget } from "../base/budget.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import { featureLevel } from "../base/version.ts";
 import { isString, stringBytesMax, type Value } from "../values/value.ts";
@@ -26,6 +25,9 @@ const checksumBytes = 8;
  * the memory of every node, and again at each start, as it is in the log.
  */
 const unpackedBytesMax = 2 * stringBytesMax;
+
+/** What bounds the reading of a payload in a command. */
+export type PayloadLimits = Pick<RdbInput, "budget" | "checkMemory">;
 
 /** The payload for `value`; null when it would be longer than any argument may be, so that nobody could restore it. */
 export function dumpOf(value: Value, level: number = featureLevel): string | null {
@@ -81,20 +83,26 @@ export function laterValue(payload: Buffer): Value | null {
 export function restoredValue(
   payload: Buffer,
   level: number = featureLevel,
-  budget: Budget = new Budget(),
+  limits: Partial<PayloadLimits> = {},
 ): Value | null {
-  if (!rulesAt(level).readsRedis8Payloads) return valueIn(payload, valueFormats, level, budget);
+  if (!rulesAt(level).readsRedis8Payloads) return valueIn(payload, valueFormats, level, limits);
   const writer = versionIn(payload) < valkeyVersionMin ? "redis" : "valkey";
-  const value = valueIn(payload, payloadFormats[writer], level, budget);
+  const value = valueIn(payload, payloadFormats[writer], level, limits);
   return value !== null && recordOf(value).level <= level ? value : null;
 }
 
-function valueIn(payload: Buffer, formats: ValueFormats, level: number, budget: Budget): Value | null {
+function valueIn(
+  payload: Buffer,
+  formats: ValueFormats,
+  level: number,
+  limits: Partial<PayloadLimits>,
+): Value | null {
   const format = formats[payload[0]!];
   if (format === undefined) return null;
   const input = new RdbInput();
   input.level = level;
-  input.budget = budget;
+  input.budget = limits.budget ?? input.budget;
+  input.checkMemory = limits.checkMemory ?? input.checkMemory;
   input.unpackedBytesLeft = unpackedBytesMax;
   input.push(payload.subarray(1, -versionBytes - checksumBytes));
   input.end();

@@ -4,7 +4,8 @@ import { typeRecords } from "../values/table.ts";
 import type { RdbSource } from "../values/value-type.ts";
 import type { Writer } from "../values/rdb/opcodes.ts";
 import { redisArrayFormats } from "../values/rdb/array.ts";
-import { moduleFormats } from "../values/rdb/module.ts";
+import { moduleValueReader } from "../values/module-value.ts";
+import { moduleFormat } from "../values/rdb/module.ts";
 import type { ValueFormats } from "../values/rdb/value-format.ts";
 
 /** What RESTORE takes below feature level 10. */
@@ -23,5 +24,6 @@ export const fileFormats: Readonly<Record<Writer, ValueFormats>> = {
 };
 
 function formatsIn(source: RdbSource): ValueFormats {
-  return Object.assign({}, moduleFormats, ...typeRecords.map(({ rdb }) => rdb.readers(source)));
+  const moduleFormats = { [moduleFormat]: moduleValueReader(typeRecords) };
+  return Object.assign(moduleFormats, ...typeRecords.map(({ rdb }) => rdb.readers(source)));
 }

@@ -17,8 +17,8 @@ export const crossShardErrors = {
     "TRYAGAIN The command was not executed: the key kept changing while the keys of its patterns were looked up",
   replyLost: "TIMEOUT The command was committed, but a shard did not send its part of the reply",
   shardTooOld: "ERR a shard runs a vlot that has no cross-shard commands: upgrade all shards",
-  documentsRefused:
-    "ERR a JSON document cannot go to a shard that is not known to have feature level 14: upgrade all shards",
+  typeRefused: (noun: string, level: number): string =>
+    `ERR a ${noun} cannot go to a shard that is not known to have feature level ${level}: upgrade all shards`,
   needsAllKeys: `ERR a transaction or script that moves data between shards cannot use a command on all keys: send that command separately, or use a pinned database`,
   shardSilent: "TRYAGAIN The command was not executed: a shard did not answer in time",
   notOnAllShards:

@@ -1,6 +1,7 @@
 // All value types. To add one: write its class and its record in a folder beside this file, and add its name and its record here.
 
 import { type Value, type ValueType, valueType } from "./value.ts";
+import { bloomType } from "./bloom/record.ts";
 import { hashType } from "./hash/record.ts";
 import { jsonType } from "./json/record.ts";
 import { listType } from "./list/record.ts";
@@ -8,10 +9,12 @@ import { setType } from "./set/record.ts";
 import { sortedSetType } from "./sorted-set/record.ts";
 import { streamType } from "./stream/record.ts";
 import { stringType } from "./string/record.ts";
+import { suggestionsType } from "./suggestions/record.ts";
 import type { CollectionRecord, TypeRecord } from "./value-type.ts";
 
 /** As TYPE spells them, in lower case. */
-export type CollectionType = "list" | "set" | "hash" | "zset" | "stream" | "rejson-rl";
+export type CollectionType =
+  "list" | "set" | "hash" | "zset" | "stream" | "rejson-rl" | "mbbloom--" | "trietype0";
 
 /** Add new types at the end: snapshots identify the type that a blocked client waits for by its position. */
 export const collectionTypes: Readonly<Record<CollectionType, CollectionRecord>> = {
@@ -21,6 +24,8 @@ export const collectionTypes: Readonly<Record<CollectionType, CollectionRecord>>
   zset: sortedSetType,
   stream: streamType,
   "rejson-rl": jsonType,
+  "mbbloom--": bloomType,
+  trietype0: suggestionsType,
 };
 
 export const valueTypes: Readonly<Record<ValueType, TypeRecord>> = { string: stringType, ...collectionTypes };

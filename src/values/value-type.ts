@@ -4,6 +4,7 @@ import type { Collection, PartReader, PartSteps } from "./collections/collection
 import type { RawValue } from "./collections/raw-value.ts";
 import type { Value } from "./value.ts";
 import type { Writer } from "./rdb/opcodes.ts";
+import type { RdbInput, Steps } from "./rdb/rdb-input.ts";
 import type { Chunks, RdbOutput } from "./rdb/rdb-output.ts";
 import type { ValueFormats } from "./rdb/value-format.ts";
 import type { RedisDigest } from "./redis-digest.ts";
@@ -15,6 +16,10 @@ export interface TypeRecord<Typed extends Value = Value> {
   readonly level: number;
   /** As TYPE spells it, if that is not in lower case. */
   readonly shownName?: string;
+  /** What error replies call a value. Required of a type that some shard may not have. */
+  readonly noun?: string;
+  /** For a type that is a module's in Redis; `moduleValueFacts` derives `rdb` from it. */
+  readonly module?: ModuleCodec<Typed>;
   /** The groups of the commands that work on it, each with its ACL category without `@`. */
   readonly commandGroups: Readonly<Record<string, string>>;
   /** The letter of its events in notify-keyspace-events. */
@@ -67,6 +72,17 @@ export interface RdbCodec<Typed> {
   versionOf(value: Typed): number;
   write(output: RdbOutput, value: Typed): Chunks;
   readers(source: RdbSource): ValueFormats;
+}
+
+/** The parts of a value between its module's id and the end mark (rdb/module-parts.ts). */
+export interface ModuleCodec<Typed> {
+  /** The nine chars in the id, as TYPE spells them. */
+  readonly name: string;
+  /** Of the module's format. */
+  readonly versions: { readonly oldest: number; readonly written: number; readonly newest: number };
+  write(output: RdbOutput, value: Typed): Chunks;
+  /** Null for a value that is malformed or beyond the limits. It may stop after any part. */
+  read(input: RdbInput, version: number): Steps<Typed | null>;
 }
 
 /** Where a value is read from. Replicas must read the same from a payload, so accepting another format there needs a feature level. */

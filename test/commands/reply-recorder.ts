@@ -28,10 +28,10 @@ export class ReplyRecorder implements Reply {
 
   readonly #needsErrorCodes: boolean;
 
-  /** `group` is that of the command. As in Redis, most errors of the search commands have no code. */
+  /** `group` is that of the command. As in Redis, many errors of the search and Bloom filter commands have no code. */
   constructor(protocol: 2 | 3, group = "") {
     this.protocol = protocol;
-    this.#needsErrorCodes = group !== "search";
+    this.#needsErrorCodes = !["search", "suggestion", "bf"].includes(group);
   }
 
   /** The one reply recorded; fails unless the handler gave exactly one whole reply. */

@@ -77,6 +77,7 @@ test("MODULE says what there is instead", async () => {
   expect(await ask("MODULE", "LIST")).toEqual([
     ["name", "search", "ver", 21_000, "path", "", "args", []],
     ["name", "ReJSON", "ver", 20_800, "path", "", "args", []],
+    ["name", "bf", "ver", 20_800, "path", "", "args", []],
   ]);
   for (const args of [
     ["LOAD", "/x.so"],

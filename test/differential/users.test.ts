@@ -183,7 +183,7 @@ withRedis(
       ];
       const [ourNames, ourCommands] = (await ours.exchange(calls)).map(textsOf) as [string[], string[]];
       const [theirNames, theirCommands] = (await theirs.exchange(calls)).map(textsOf) as [string[], string[]];
-      expect(ourNames).toEqual([...theirNames, "json", "search", "raft"]);
+      expect(ourNames).toEqual([...theirNames, "json", "bloom", "search", "raft"]);
       for (const category of theirNames) {
         const ask = [["ACL", "CAT", category]];
         const [our = []] = (await ours.exchange(ask)).map(textsOf);

@@ -1,5 +1,7 @@
 // The size of the data, counted from the elements and with the formula's terms spelled out: it shares no counter with the keyspace.
 
+import { BloomFilter } from "../../src/values/bloom/bloom-filter.ts";
+import { SuggestionDictionary } from "../../src/values/suggestions/dictionary.ts";
 import { HashValue } from "../../src/values/hash/hash-value.ts";
 import { ListValue } from "../../src/values/list/list-value.ts";
 import { SetValue } from "../../src/values/set/set-value.ts";
@@ -30,6 +32,10 @@ export function recountValue(value: Value): number {
   if (isString(value)) return stringOf(value).length;
   if (value instanceof ListValue) return listBytes(value);
   if (value instanceof StreamValue) return streamBytes(value);
+  if (value instanceof BloomFilter)
+    return value.subFilters.reduce((sum, { bits }) => sum + 400 + bits.length, 100);
+  if (value instanceof SuggestionDictionary)
+    return value.oldestFirst().reduce((sum, { key, payload }) => sum + 220 + key.length + payload.length, 80);
   if (value instanceof SetValue && value.encoding === "intset") return integerSetBytes(value);
   const texts = partsOf(value)
     .flat()

@@ -32,6 +32,10 @@ const lines = [
   "XADD extended IDMP producer one * f 1",
   'JSON.SET document $ {"a":[1]}',
   `JSON.SET large-document $ [${words(4 * many, (at) => `${at},`).replaceAll(" ", "")}0]`,
+  "BF.INSERT filter CAPACITY 1 ITEMS a b",
+  "BF.RESERVE large-filter 0.01 200000",
+  "FT.SUGADD suggestions a 1 PAYLOAD p",
+  "FT.SUGADD suggestions B 2",
   "SET last v",
 ];
 

@@ -59,6 +59,14 @@ const kinds = {
     'JSON.SET k $ {"a":[1,2.5,"x",null],"b":{"c":true}}',
     'JSON.GET k $..*; JSON.ARRAPPEND k $.a #; JSON.DEL k $.b; JSON.NUMINCRBY k $..* 1; JSON.STRAPPEND k $..* "y"',
   ],
+  "Bloom filter": [
+    "BF.INSERT k CAPACITY 2 ITEMS a b c",
+    "BF.MADD k # x# y#; BF.MEXISTS k a #; BF.INFO k; BF.DEBUG k; BF.SCANDUMP k 0; BF.SCANDUMP k #",
+  ],
+  "suggestion dictionary": [
+    "FT.SUGADD k a1 1 PAYLOAD p; FT.SUGADD k A2 2.5; FT.SUGADD k b 3",
+    "FT.SUGGET k a FUZZY WITHSCORES WITHPAYLOADS; FT.SUGADD k a# 1 INCR; FT.SUGDEL k a#; FT.SUGLEN k",
+  ],
 };
 
 const argsOf = (line) => line.trim().split(/ +/);

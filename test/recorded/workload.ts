@@ -20,7 +20,9 @@ const aside = (line) => ({ aside: splitArguments(line) });
 export function workload({ seed, address, stopsScript }) {
   const random = new SeededRandom(seed);
   const generator = new CommandGenerator(
-    allCommands.filter(({ group }) => !["json", "search", "server", "cluster"].includes(group)),
+    allCommands.filter(
+      ({ group }) => !["json", "search", "bf", "suggestion", "server", "cluster"].includes(group),
+    ),
     seed,
   );
   return [

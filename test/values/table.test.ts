@@ -17,7 +17,9 @@ test("no two types share a snapshot form, an RDB format or a digest number", () 
     const formats = typeRecords.flatMap(({ rdb }) => Object.keys(rdb.readers({ kind: "file", writer })));
     expect(hasDuplicates(formats)).toBe(false);
   }
-  expect(hasDuplicates(typeRecords.map(({ digest }) => digest.typeNumber))).toBe(false);
+  expect(hasDuplicates(typeRecords.map(({ digest, module }) => module?.name ?? digest.typeNumber))).toBe(
+    false,
+  );
 });
 
 test.each(valueTypeNames)("no %s command writes below the type's feature level", (type) => {

@@ -38,24 +38,24 @@ const longDigits = 17;
 /** Enough for the digits of a double to tell whether those behind the 17th are exactly a half. */
 const exactDigits = 100;
 
-/** `value`, which is not NaN, as C's printf writes it for `%.17g`. */
-export function formatLongDigits(value: number): string {
+/** `value`, which is not NaN, as C's printf writes it for `%.17g`, or for another precision. */
+export function formatLongDigits(value: number, precision: number = longDigits): string {
   if (value === 0 || Math.abs(value) === Infinity) return formatDouble(value);
   const exact = Math.abs(value).toExponential(exactDigits);
   const digits = exact[0] + exact.slice(2, exactDigits + 2);
-  const rest = digits.slice(longDigits);
+  const rest = digits.slice(precision);
   const half = "5".padEnd(rest.length, "0");
-  let mantissa = BigInt(digits.slice(0, longDigits));
+  let mantissa = BigInt(digits.slice(0, precision));
   if (rest > half || (rest === half && mantissa % 2n === 1n)) mantissa += 1n;
   // The sum may have a digit more; it is a power of ten then.
   const text = mantissa.toString();
-  const exponent = Number(exact.slice(exact.indexOf("e") + 1)) + text.length - longDigits;
-  return (value < 0 ? "-" : "") + inGeneralForm(text.replace(/0+$/, ""), exponent);
+  const exponent = Number(exact.slice(exact.indexOf("e") + 1)) + text.length - precision;
+  return (value < 0 ? "-" : "") + inGeneralForm(text.replace(/0+$/, ""), exponent, precision);
 }
 
-/** `digits`, the first of which stands for 10^exponent, in the form that `%.17g` gives them. */
-function inGeneralForm(digits: string, exponent: number): string {
-  if (exponent < -4 || exponent >= longDigits) {
+/** `digits`, the first of which stands for 10^exponent, in the form that `%g` gives them. */
+function inGeneralForm(digits: string, exponent: number, precision: number): string {
+  if (exponent < -4 || exponent >= precision) {
     const mantissa = digits.length > 1 ? `${digits[0]}.${digits.slice(1)}` : digits;
     return `${mantissa}e${exponent < 0 ? "-" : "+"}${String(Math.abs(exponent)).padStart(2, "0")}`;
   }

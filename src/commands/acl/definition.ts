@@ -4,10 +4,10 @@
 // A build with new commands, in a cluster with older ones, must refuse rules that name them until all nodes know them: the older
 // ones would refuse what it has taken.
 
-import { rulesAt } from "../../base/level-rules.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
-import { documentsLevel, redis8Level } from "../../base/version.ts";
+import { levelOfCategory } from "../../engine/permissions/categories.ts";
+import { oldestLevel, redis8Level } from "../../base/version.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { DataCommand, Forwarded } from "../../engine/command.ts";
@@ -73,8 +73,9 @@ function laterCommandProblem(rules: readonly string[], commands: CommandTable, l
     rule.startsWith("(") ? rule.replace(/^\(|\)$/g, "").split(" ") : [rule],
   );
   for (const word of words) {
-    if (!rulesAt(level).hasDocuments && /^[+-]@(json|search)\)?$/i.test(word))
-      return errorFor.levelTooLow(word.slice(1), documentsLevel, level);
+    const category = /^[+-]@([a-z]+)\)?$/i.exec(word)?.[1]?.toLowerCase() ?? "";
+    if (levelOfCategory(category) > Math.max(level, oldestLevel))
+      return errorFor.levelTooLow(word.slice(1), levelOfCategory(category), level);
     const name = /^[+-]([^)]+)/.exec(word)?.[1]?.toLowerCase() ?? "";
     if (commands.isLaterThan(level, name) || commands.isLaterThan(level, name.split("|", 1)[0] ?? ""))
       return errorFor.levelTooLow(name, redis8Level, level);

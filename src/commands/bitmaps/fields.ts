@@ -6,6 +6,7 @@ import { editableBytes } from "../../values/string/string-bytes.ts";
 import { lengthOf, type StringBuffer } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import type { Growth } from "../../engine/shard-facts.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { oneKey } from "../../engine/key-specs.ts";
 import { findString, isStringEntry, keepBytes, readString } from "../strings/string-value.ts";
@@ -114,11 +115,7 @@ const bitfieldRo = {
 } as const satisfies DataCommand;
 
 /** An offset follows the subcommand and the type. With # it counts fields of that type. */
-function paddingBytesOf(
-  args: readonly string[],
-  _argumentBytes: number,
-  zerosOf: (offset: number) => number,
-): number {
+function paddingBytesOf(args: readonly string[], _argumentBytes: number, { zerosOf }: Growth): number {
   return args.reduce((most, arg, at) => {
     if (!/^(set|incrby)$/i.test(args[at - 2] ?? "")) return most;
     const bits = arg.startsWith("#") ? Number(arg.slice(1)) * Number(args[at - 1]!.slice(1)) : Number(arg);

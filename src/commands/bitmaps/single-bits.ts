@@ -28,7 +28,7 @@ const setbit = {
   work: editsString,
   keySpecs: [oneKey(1, "RW", "access", "update")],
   arguments: [key, offset, { name: "value", type: "integer" }],
-  addedBytes: (args, _argumentBytes, zerosOf) => zerosOf((Number(args[2]) || 0) / 8),
+  addedBytes: (args, _argumentBytes, { zerosOf }) => zerosOf((Number(args[2]) || 0) / 8),
   run: setBit,
 } as const satisfies DataCommand;
 

@@ -3,6 +3,10 @@
 import { bytesOf } from "../../base/byte-strings.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
+import { moduleNameInPayload } from "../../values/rdb/module.ts";
+import { collectionTypes, typeRecords } from "../../values/table.ts";
+import type { TypeRecord } from "../../values/value-type.ts";
+import { checkMemoryFor } from "../../engine/limits/memory-guard.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { dumpOf, isIntact, restoredValue } from "../../rdb/dump.ts";
 import { errors } from "../../resp/errors.ts";
@@ -66,7 +70,7 @@ const restore = {
     { name: "frequency", type: "integer", token: "FREQ", since: "5.0.0", optional: true },
   ],
   stores: "copy",
-  storesDocument: hasDocumentPayload,
+  storedType: moduleTypeIn,
   run(context, args) {
     const { db, reply, nowMs } = context;
     const options = readOptions(args);
@@ -81,7 +85,10 @@ const restore = {
     if (typeof deadlineMs === "string") return reply.error(deadlineMs);
     const payload = bytesOf(args[3] ?? "");
     if (!isIntact(payload, context.keyspace.level)) return reply.error(errors.payloadNotIntact);
-    const value = restoredValue(payload, context.keyspace.level, context.budget);
+    const value = restoredValue(payload, context.keyspace.level, {
+      budget: context.budget,
+      checkMemory: (bytes) => checkMemoryFor(context, bytes),
+    });
     if (value === null) return reply.error(errors.badDataFormat);
     if (value instanceof HashValue) value.expireFields(context.keyspace.dueMs);
     if (value instanceof HashValue && value.isSpent) {
@@ -112,11 +119,12 @@ const restoreAsking = {
   categories: ["keyspace", "dangerous"],
 } as const satisfies DataCommand;
 
-/** The first byte of a JSON document's DUMP. */
-const rdbModuleType = 7;
-
-function hasDocumentPayload(args: readonly string[]): boolean {
-  return args[3]?.charCodeAt(0) === rdbModuleType;
+/** The value of any module counts as a JSON document unless it is known to be of another type, as it did at feature level 14. */
+function moduleTypeIn(args: readonly string[], level: number): TypeRecord | undefined {
+  const name = moduleNameInPayload(args[3] ?? "");
+  if (name === null) return undefined;
+  const known = typeRecords.find((record) => record.module?.name === name && record.level <= level);
+  return known ?? collectionTypes["rejson-rl"];
 }
 
 export const serializationCommands: readonly Command[] = [dump, restore, restoreAsking];

@@ -66,7 +66,7 @@ const setrange = {
   work: editsString,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "offset", type: "integer" }, value],
-  addedBytes: (args, argumentBytes, zerosOf) => argumentBytes + zerosOf(Number(args[2]) || 0),
+  addedBytes: (args, argumentBytes, { zerosOf }) => argumentBytes + zerosOf(Number(args[2]) || 0),
   run: setRange,
 } as const satisfies DataCommand;
 

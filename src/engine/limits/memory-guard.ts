@@ -1,18 +1,23 @@
 // Enforces maxmemory while commands are applied, from replicated state alone, so that every replica refuses and evicts the same.
 //
 //   before a command   over the limit with nothing to evict: a command that needs memory is refused, as in Redis
+//   within a command   whose arguments state a size, such as BF.RESERVE: that size must fit before it is allocated
 //   within a script    or a transaction: it may pass the limit, as in Redis, until it has added its allowance
 //   after a command    far over the limit with keys to evict: as much is evicted at once as the command has added
 //
 // The constants decide the results of log entries: changing one needs a new feature level.
 
+import { BudgetError } from "../../base/budget.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import { evictDownTo } from "../../keyspace/immediate-eviction.ts";
 import type { ChangingCommand } from "../../keyspace/keyspace-observer.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { excessBytes, hasEvictableKeys } from "../../keyspace/memory-limit.ts";
+import { excessBytes, hasEvictableKeys, usedMemory } from "../../keyspace/memory-limit.ts";
+import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { DataCommand } from "../command.ts";
+import type { DataContext } from "../context.ts";
 
 const megabyte = 1024 * 1024;
 
@@ -75,4 +80,20 @@ export class MemoryGuard {
 /** Whether a command needs memory, by its flag. Scripts do not have it: they learn of a shortage by `Caller.noMemory`. */
 export function needsMemory({ command }: Pick<Invocation, "command">): boolean {
   return command.flags.includes("denyoom");
+}
+
+/**
+ * Throws BudgetError unless `addedBytes` more fit into maxmemory. Where other keys can be evicted, the value that they belong to must fit,
+ * which has `valueBytes` with them.
+ */
+export function checkMemoryFor(
+  { dbIndex, keyspace }: DataContext,
+  addedBytes: number,
+  valueBytes: number = addedBytes,
+): void {
+  const { limits } = keyspace;
+  // A slot migration repeats a command on its staged copy of a key, and the source has accepted that command.
+  if (limits.memoryBytes === 0 || dbIndex >= databaseCount) return;
+  const neededBytes = hasEvictableKeys(keyspace, limits) ? valueBytes : usedMemory(keyspace) + addedBytes;
+  if (neededBytes > limits.memoryBytes) throw new BudgetError(errors.outOfMemory);
 }

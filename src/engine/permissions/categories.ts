@@ -1,5 +1,6 @@
 // The ACL categories of a command, from its facts: COMMAND INFO and COMMAND LIST show them, permissions go by them.
 
+import { documentsLevel } from "../../base/version.ts";
 import { typeRecords } from "../../values/table.ts";
 import type { Command, CommandFlag, CommandGroup } from "../command.ts";
 
@@ -56,6 +57,12 @@ const byFlag: Readonly<Partial<Record<CommandFlag, readonly string[]>>> = {
   fast: ["fast"],
   blocking: ["blocking"],
 };
+
+/** The first feature level whose builds know the category; 0 for one that belongs to no value type, or is unknown. */
+export function levelOfCategory(name: string): number {
+  if (name === "search") return documentsLevel;
+  return typeRecords.find(({ commandGroups }) => Object.values(commandGroups).includes(name))?.level ?? 0;
+}
 
 const known = new WeakMap<Command, readonly string[]>();
 

@@ -1,7 +1,6 @@
 // The feature levels of other shards. From level 14 on, a shard tells the others its level by gossip, into their replicated settings. A
 // level never falls, so an outdated one only refuses too much.
 
-import { rulesAt } from "../../base/level-rules.ts";
 import type { ShardId } from "./slot-table.ts";
 import type { Shard } from "./shard.ts";
 
@@ -34,9 +33,4 @@ export function levelOfAllShards(known: KnownLevels): number {
   let lowest = known.level;
   for (const id of known.shard?.remoteShards.keys() ?? []) lowest = Math.min(lowest, levelOfShard(known, id));
   return lowest;
-}
-
-/** Whether another shard is known to support JSON documents. A shard that does not would halt on an entry that brings one. */
-export function takesDocuments(settings: ReadonlyMap<string, string>, id: ShardId): boolean {
-  return rulesAt(Number(settings.get(levelSettingOf(id)))).hasDocuments;
 }

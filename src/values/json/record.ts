@@ -3,14 +3,12 @@
 
 import type { Budget } from "../../base/budget.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
-import { uint64Of } from "../../base/numbers/uint64.ts";
 import { documentsLevel } from "../../base/version.ts";
 import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
 import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
-import { readBytes, readLength } from "../rdb/strings.ts";
-import { moduleIdOf, readModuleId, skipParts } from "../rdb/module.ts";
-import { LeftOut } from "../rdb/value-format.ts";
-import { type CollectionRecord, oldestRdbVersion } from "../value-type.ts";
+import { moduleValueFacts } from "../module-value.ts";
+import { readBytesPart, writeStringPart } from "../rdb/module-parts.ts";
+import type { CollectionRecord } from "../value-type.ts";
 import { decodeCbor } from "./cbor.ts";
 import { jsonPieces } from "./format.ts";
 import { JsonValue, packedBytesMax } from "./json-value.ts";
@@ -19,19 +17,15 @@ import { parseWithin } from "./parse.ts";
 import { Size } from "./sizes.ts";
 
 const snapshotForm = 32;
-const moduleFormat = 7;
-const moduleName = "ReJSON-RL";
 /** Every release of the module since 2.0 reads it. */
 const textVersion = 3;
 const cborVersion = 4;
-const stringPart = 5;
 const stepsPerByte = 1 / 2;
 
 export const jsonType: CollectionRecord<JsonValue> = {
   level: documentsLevel,
-  shownName: moduleName,
+  noun: "JSON document",
   commandGroups: { json: "json" },
-  eventClass: "d",
   otherEvents: ["json.del"],
   snapshot: {
     formOf: () => snapshotForm,
@@ -44,14 +38,12 @@ export const jsonType: CollectionRecord<JsonValue> = {
       },
     },
   },
-  rdb: {
-    formatOf: () => moduleFormat,
-    versionOf: () => oldestRdbVersion,
+  ...moduleValueFacts({
+    name: "ReJSON-RL",
+    versions: { oldest: 2, written: textVersion, newest: cborVersion },
     write: writeDocument,
-    readers: ({ kind }) => (kind === "old-payload" ? {} : { [moduleFormat]: readDocument }),
-  },
-  // The module adds nothing to Redis' digest.
-  digest: { typeNumber: 5, add: () => undefined },
+    read: readDocument,
+  }),
   costs: {
     copyObjects: ({ bytes }) => bytes * stepsPerByte,
     dump: ({ bytes }) => 2 * bytes * stepsPerByte,
@@ -61,24 +53,12 @@ export const jsonType: CollectionRecord<JsonValue> = {
 
 function* writeDocument(output: RdbOutput, document: JsonValue): Chunks {
   const pieces = [...jsonPieces(document.transientRoot)];
-  yield* output.uint64(uint64Of(moduleIdOf(moduleName, textVersion)));
-  yield* output.length(stringPart);
-  yield* output.length(pieces.reduce((sum, { length }) => sum + length, 0));
-  for (const piece of pieces) yield* output.text(piece);
-  yield* output.length(0);
+  const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
+  yield* writeStringPart(output, length, pieces);
 }
 
-/** Reads the value of any module. Values of other modules are skipped, and so are documents beyond vlot's limits. */
-function* readDocument(input: RdbInput): Steps<JsonValue | LeftOut> {
-  const { name, version } = yield* readModuleId(input);
-  if (name !== moduleName || version < 2 || version > cborVersion) {
-    yield* skipParts(input);
-    return new LeftOut(name);
-  }
-  if ((yield* readLength(input)) !== stringPart) throw input.damage("a JSON document", input.offset - 1);
-  const document = documentIn(yield* readBytes(input), version, input.budget);
-  yield* skipParts(input);
-  return document ?? new LeftOut(`${name} (malformed, or beyond the limits)`);
+function* readDocument(input: RdbInput, version: number): Steps<JsonValue | null> {
+  return documentIn(yield* readBytesPart(input), version, input.budget);
 }
 
 function documentIn(bytes: Buffer, version: number, budget: Budget): JsonValue | null {

@@ -1,15 +1,12 @@
 // Values of modules, and what modules keep beside their keys. Both are written so that they can be passed over by those
 // who do not have the module: an id, then parts until one of kind 0, each a length that says its kind, and its content.
 
+import { bytesOf } from "../../base/byte-strings.ts";
 import type { RdbInput, Steps } from "./rdb-input.ts";
 import { length64, readLength, skipString } from "./strings.ts";
-import { LeftOut, type ValueFormats } from "./value-format.ts";
 
-export const moduleFormats: ValueFormats = {
-  7: function* (input: RdbInput): Steps<LeftOut> {
-    return new LeftOut(yield* skipModuleData(input));
-  },
-};
+/** The number that precedes the value of any module. */
+export const moduleFormat = 7;
 
 const nameChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 const nameLength = 9;
@@ -70,6 +67,13 @@ export function* readModuleId(input: RdbInput): Steps<{ readonly name: string; r
     name: nameOf(id >> versionBits, nameLength),
     version: Number(BigInt.asUintN(Number(versionBits), id)),
   };
+}
+
+/** The name in the id of the module's value in a DUMP payload, which need not be intact; null for a value of another format. */
+export function moduleNameInPayload(payload: string): string | null {
+  if (payload.charCodeAt(0) !== moduleFormat) return null;
+  const id = bytesOf(payload.slice(2, 10).padEnd(8, "\0")).readBigUInt64BE();
+  return nameOf(id >> versionBits, nameLength);
 }
 
 /** The id that `readModuleId` reads. */

@@ -14,6 +14,7 @@ import { RdbError, shownKey } from "./rdb-error.ts";
 export type Steps<T> = Generator<null, T, void>;
 
 const noBytes = Buffer.alloc(0);
+const anyMemory = (): void => undefined;
 
 export class RdbInput {
   /** What is being read, for errors. */
@@ -32,6 +33,8 @@ export class RdbInput {
   unpackedBytesLeft = Infinity;
   /** For what takes more memory than its bytes: that of the command for RESTORE. */
   budget = new Budget();
+  /** To be called before a value of so many bytes is allocated on the word of a header. For RESTORE, it may throw BudgetError. */
+  checkMemory: (bytes: number) => void = anyMemory;
   readonly #checksum = new Crc64();
   #window: Buffer = noBytes;
   #position = 0;

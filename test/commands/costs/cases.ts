@@ -156,12 +156,38 @@ const documents = `
   COPY json new REPLACE | DUMP json | RESTORE new 0 <dump:json> REPLACE
 `;
 
+const filters = `
+  BF.ADD filter a | BF.ADD filter <bytes> | BF.MADD filter <members> | DEL new; BF.MADD new <members> | DEL new; BF.ADD new a
+  DEL new; BF.RESERVE new 0.001 100 | DEL new; BF.INSERT new CAPACITY 1 EXPANSION 1 ITEMS <members> | DEL new; BF.INSERT new CAPACITY 100000 ITEMS a
+  BF.EXISTS filter a | BF.EXISTS filter:chain a | BF.MEXISTS filter <members> | BF.CARD filter:chain | BF.INFO filter:chain | BF.DEBUG filter:chain
+  BF.SCANDUMP filter:chain 0 | BF.SCANDUMP filter 1 | BF.LOADCHUNK filter 9 abcdefgh
+  COPY filter:chain new REPLACE | DUMP filter | DUMP filter:chain | RESTORE new 0 <dump:filter> REPLACE | RESTORE new 0 <dump:filter:chain> REPLACE
+`;
+
+const suggestions = `
+  FT.SUGADD suggestions member:77 1 INCR | FT.SUGADD new a 1 PAYLOAD <bytes> | FT.SUGADD suggestions other 1; FT.SUGDEL suggestions other | FT.SUGLEN suggestions
+  FT.SUGGET suggestions m | FT.SUGGET suggestions member:12 FUZZY | FT.SUGGET suggestions m MAX <all> WITHSCORES
+  DUMP suggestions | RESTORE new 0 <dump:suggestions> REPLACE
+`;
+
 const others = `
   ! LPUSH short value | ! SET new value <bytes> | ! <bytes> | ! GET | ! FT.SEARCH index * | ! FT.AGGREGATE index * | PING | ECHO <bytes> | TIME
   [one pattern] GET short | [many patterns] GET short | [many patterns] ! GET none | [many patterns] ACL_CHECK_CMD GET short | ACL_CHECK_CMD GET <bytes>
 `;
 
-export const cases = [strings, hashes, sets, sortedSets, lists, streams, documents, keys, others]
+export const cases = [
+  strings,
+  hashes,
+  sets,
+  sortedSets,
+  lists,
+  streams,
+  documents,
+  filters,
+  suggestions,
+  keys,
+  others,
+]
   .flatMap((text) => text.split(/[|\n]/))
   .map((line) => line.trim())
   .filter((line) => line !== "");

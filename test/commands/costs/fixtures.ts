@@ -58,6 +58,11 @@ export const fixtures = {
   "zset:long": () => [["ZADD", "zset:long", ...range(count / 10, (at) => ["0", padded(at, 1000)])]],
   json: () => [["JSON.SET", "json", "$", jsonText(count)]],
   "json:small": () => [["JSON.SET", "json:small", "$", jsonText(20)]],
+  filter: () => [["BF.INSERT", "filter", "CAPACITY", `${100 * count}`, "ITEMS", ...members(count)]],
+  "filter:chain": () => [
+    ["BF.INSERT", "filter:chain", "CAPACITY", "1", "EXPANSION", "1", "ITEMS", ...members(200)],
+  ],
+  suggestions: () => members(count).map((name, at) => ["FT.SUGADD", "suggestions", name, `${1 + (at % 97)}`]),
   list: () => [["RPUSH", "list", ...range(count, (at) => `${(at * 7919) % count}`)]],
   "list:long": () => [["RPUSH", "list:long", ...members(10 * count)]],
   "list:equal": () => [["RPUSH", "list:equal", ...range(count, () => "same")]],

@@ -150,6 +150,25 @@ const workloads = {
       ]),
     ],
   },
+  "mbbloom--": {
+    fill: (key, all, large) => [
+      ["BF.INSERT", key, "CAPACITY", "10", "EXPANSION", "3000", "ITEMS", large, ...all],
+    ],
+    // A filter cannot shrink.
+    thin: (key) => [
+      ["BF.ADD", "small", "a"],
+      ["COPY", "small", key, "REPLACE"],
+    ],
+  },
+  trietype0: {
+    fill: (key, all, large) => [
+      ["FT.SUGADD", key, "large", "1", "PAYLOAD", large],
+      ...all.map((each) => ["FT.SUGADD", key, pick([each, each.toUpperCase()]), "1", "PAYLOAD", each]),
+      ["FT.SUGDEL", key, "large"],
+    ],
+    thin: (key, all) =>
+      most(all).flatMap((each) => [each, each.toUpperCase()].map((name) => ["FT.SUGDEL", key, name])),
+  },
 } satisfies Record<ValueType, object>;
 
 const target = new InProcessTarget();

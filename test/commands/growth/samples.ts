@@ -153,6 +153,13 @@ export const samples = {
   ...Object.fromEntries(
     ["append", "insert", "pop", "trim", "len", "index"].map((end) => [`json.arr${end} path`, path("a")]),
   ),
+  "bf error_rate": "0.01",
+  "bf error": "0.01",
+  "bf.loadchunk iterator": "3",
+  "bf data": sample("xy", {}),
+  "suggestion score": "1",
+  "suggestion prefix": sample("m", {}),
+  "suggestion max": all,
   "search index": "index",
   "ft.create index": "new",
   "ft.create option": sample(["SCORE", "1"], {
@@ -288,6 +295,7 @@ const transaction = {
 
 /** Calls that come before the measured one. `pick` takes the argument {@link picked} from the reply to the first of them. */
 export const preludes = {
+  "bf.reserve": { calls: () => [["FLUSHDB"]] },
   restore: dump,
   "restore-asking": dump,
   "function|restore": {
@@ -317,6 +325,8 @@ export const kindsByGroup = {
   geo: ["geo"],
   stream: ["stream"],
   json: ["rejson-rl"],
+  bf: ["mbbloom--"],
+  suggestion: ["trietype0"],
   search: ["search"],
   pubsub: ["pubsub"],
   scripting: ["script"],

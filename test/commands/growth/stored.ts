@@ -63,6 +63,14 @@ export const values = {
     depth: (key, n) =>
       document(key, [{ ...item(0), o: JSON.parse(nested(Math.min(n, 600), '{"o":', "1", "}")) }]),
   },
+  "mbbloom--": {
+    capacity: (key, n) => [["BF.INSERT", key, "CAPACITY", `${20 * n}`, "ITEMS", ...members(n)]],
+    elements: (key, n) => [["BF.INSERT", key, "CAPACITY", "4", "ITEMS", ...members(n)]],
+  },
+  trietype0: {
+    elements: (key, n) => members(n).map((name, at) => ["FT.SUGADD", key, name, `${1 + (at % 7)}`]),
+    "element length": (key, n) => [["FT.SUGADD", key, "m0", "1", "PAYLOAD", long(n)]],
+  },
   number: { length: (key) => [["SET", key, "1"]] },
   hyperloglog: {
     elements: (key, n) => [

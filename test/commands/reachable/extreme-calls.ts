@@ -31,7 +31,7 @@ const words = [
 const upperHalfOfNow = Buffer.of(0x8b, 1, 0, 0);
 
 /** An argument of these is a length or a count of picks: an extreme one takes gigabytes, as it does in Redis. */
-const sizedCommands = /^(set(range|bit)|bitfield|[hsz]rand|eval|fcall)/;
+const sizedCommands = /^(set(range|bit)|bitfield|[hsz]rand|eval|fcall|bf\.(reserve|insert))/;
 
 const keysByGroup = {
   string: ["a", "n"],
@@ -43,6 +43,8 @@ const keysByGroup = {
   "sorted-set": ["z1", "z2"],
   geo: ["g1", "g2"],
   stream: ["x1", "x2"],
+  bf: ["bf1", "bf2"],
+  suggestion: ["sug1", "sug2"],
   scripting: ["a"],
 };
 

@@ -20,7 +20,9 @@ import type { Entry } from "./effect-source.ts";
 const startMs = 4_102_444_800_000;
 const callsPerStream = 150;
 
-const writes = allCommands.filter(({ group }) => group !== "cluster").flatMap(writesOf);
+/** The servers that replay the effects have no modules. */
+const leftOut: ReadonlySet<string> = new Set(["cluster", "bf", "suggestion"]);
+const writes = allCommands.filter(({ group }) => !leftOut.has(group)).flatMap(writesOf);
 
 function writesOf(command: Command): Command[] {
   if (command.scope !== "container")

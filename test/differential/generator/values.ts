@@ -4,6 +4,7 @@ import type { ArgumentSpec, CommandGroup } from "../../../src/engine/command.ts"
 import { bytesOf, byteStringOf } from "../../../src/base/byte-strings.ts";
 import type { SeededRandom } from "../../../src/base/random.ts";
 import { laterValueFor } from "./later-calls.ts";
+import { moduleValueFor } from "./module-values.ts";
 import { scriptingValueFor } from "./script-texts.ts";
 import { streamValueFor } from "./stream-values.ts";
 import { checksumOf } from "../../rdb/rdb-bytes.ts";
@@ -265,6 +266,8 @@ export function valueFor(spec: ArgumentSpec, group: CommandGroup, random: Seeded
   const ofStream = group === "stream" ? streamValueFor(spec, random) : null;
   if (ofStream !== null && chance(random, 97)) return ofStream;
   if (spec.type !== "key" && chance(random, 6)) return anyValue(random);
+  const ofModule = moduleValueFor(group, spec.name, random);
+  if (ofModule !== null) return ofModule;
   const ofLater = group === "string" ? laterValueFor(spec.name, random) : null;
   if (ofLater !== null) return ofLater;
   const ofScripting = group === "scripting" ? scriptingValueFor(spec.name, random) : null;

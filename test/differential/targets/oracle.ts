@@ -15,7 +15,7 @@ const ofValkey: ReadonlySet<string> = new Set([
 ]);
 
 /** Redis has these commands in modules, which none of the servers here is built with. */
-export const moduleGroups: ReadonlySet<string> = new Set(["json", "search"]);
+export const moduleGroups: ReadonlySet<string> = new Set(["json", "search", "bf", "suggestion"]);
 
 /** Whether a version of Redis or Valkey is later than Redis 7.2. */
 export function isAfter72(since: string | undefined): boolean {

@@ -23,6 +23,7 @@ const writes = [
   "RPUSH Kl eN eN eN eN, LPUSH Km eN eN, LMOVE Kl Km LEFT RIGHT, RPOPLPUSH Km Kl, BLPOP Knone Kl 0, LREM Kl 1 eN",
   "XADD Kx * f N, XADD Ky MAXLEN 50 * f N, XREADGROUP GROUP g cN COUNT 1 STREAMS Kx Ky > >, XAUTOCLAIM Kx g cN 5 0 COUNT 2",
   "XCLAIM Ky g dN 0 1-N, XGROUP DELCONSUMER Kx g cN, XTRIM Kx MAXLEN ~ 20",
+  "BF.INSERT Kb CAPACITY 2 ITEMS aN bN cN, FT.SUGADD Kd sN N INCR PAYLOAD pN, FT.SUGDEL Kd sN",
   "SET KkN vN, SET KkN vN PX N, DEL KkN, PEXPIRE Kz 9999N, PERSIST Kz",
 ].flatMap((line) => line.split(", "));
 const script = ["EVAL", "redis.call('sadd', '{a}s', 'x' .. redis.call('spop', '{a}s'))", "0"];
@@ -145,7 +146,7 @@ test.each(seeds)("busy collections are copied once and then followed by their ch
   const migration = new Migration(seed);
   migration.finish();
   expect(migration.sent.filter((kind) => kind === "replay").length).toBeGreaterThan(5);
-  expect(migration.sent.filter((kind) => kind === "chunks").length).toBeLessThan(12);
+  expect(migration.sent.filter((kind) => kind === "chunks").length).toBeLessThan(14);
 });
 
 test.each(seeds)(
@@ -193,6 +194,18 @@ test("hashes, sets and sorted sets of many chunks are copied as they were, while
     ])
       migration.run(migration.source, line);
   });
+});
+
+test("a Bloom filter of many chunks is copied while it scales, also beyond the target's maxmemory", () => {
+  const migration = new Migration(3);
+  migration.run(migration.target, "RAFT.LIMITS 1 none 5000000000");
+  migration.run(migration.source, "BF.INSERT Kf CAPACITY 4 EXPANSION 30000 ITEMS a b c d e");
+  migration.run(migration.source, "BF.INSERT Kg CAPACITY 1 EXPANSION 1 ITEMS a b c d e");
+  let count = 0;
+  migration.finish(() => {
+    for (const key of ["Kf", "Kg"]) migration.run(migration.source, `BF.ADD ${key} item${count++}`);
+  });
+  expect(migration.target.keyspace.limits.memoryBytes).toBe(1);
 });
 
 test("a snapshot has the staged keys as they were when it began", () => {

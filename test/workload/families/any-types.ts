@@ -10,7 +10,7 @@ import type { LoadFamily } from "../family.ts";
 /** Those that keep to keys of their own; generic ones could remove what the other families work on. */
 const groups: ReadonlySet<CommandGroup> = new Set([
   ...(["list", "set", "hash", "sorted-set", "stream"] as const),
-  ...(["geo", "bitmap", "hyperloglog"] as const),
+  ...(["geo", "bitmap", "hyperloglog", "bf", "suggestion"] as const),
 ]);
 /** Whoever waits for a key may do so for ever. */
 const commands = allCommands.filter(

@@ -1,16 +1,17 @@
 // When data flow between the shards of a transaction, its home runs all of it. The other shards' keys are put into the home's
 // databases for that time, and removed again before any other command can see them.
 
-import { rulesAt } from "../../../base/level-rules.ts";
 import type { MissingKey } from "../../../engine/slots/missing-keys.ts";
 import type { StoredKey } from "../../../keyspace/key-entry.ts";
 import { mayHaveChanged } from "../../../keyspace/key-marks.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
-import { stringBytesMax } from "../../../values/value.ts";
+import { collectionTypeOfGroup } from "../../../values/table.ts";
+import { stringBytesMax, type Value } from "../../../values/value.ts";
+import type { TypeRecord } from "../../../values/value-type.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import type { Footprint } from "../../state/lock-set.ts";
 import { slotOfKey } from "../../state/pins.ts";
-import { takesDocuments } from "../../state/remote-levels.ts";
+import { levelOfShard } from "../../state/remote-levels.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { hasHiddenKeys } from "../../../engine/keys-of.ts";
 import {
@@ -23,12 +24,13 @@ import {
 import type { Ending, Gathered } from "./messages.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import {
-  hasDocument,
   piecesOf,
+  refusalOfTypes,
   sizeOfKeys,
   storePieces,
   tooLargeError,
   travelBytesMax,
+  typesOfKeys,
 } from "./travelling-values.ts";
 
 /** The home's changes to the keys of one other shard. */
@@ -42,12 +44,13 @@ export function hasPatternKeys({ isWhole }: Footprint, calls: readonly FoundCall
 }
 
 /** An estimate of the bytes that a write can add to its keys: its arguments, and the zeros before an offset. */
-function addedBytesOf({ command, args }: FoundCall, level: number): number {
+function addedBytesOf({ command, args }: FoundCall, keyspace: Keyspace, { dbIndex, key }: NamedKey): number {
   const argumentBytes = args.reduce((sum, { length }) => sum + length, 0);
   // The command itself refuses an offset beyond the longest string, with Redis' error.
   const zerosOf = (offset: number): number =>
-    rulesAt(level).refusesHugeOffsets && offset >= stringBytesMax ? 0 : offset;
-  return command.addedBytes?.(args, argumentBytes, zerosOf) ?? argumentBytes;
+    keyspace.rules.refusesHugeOffsets && offset >= stringBytesMax ? 0 : offset;
+  const value = (): Value | undefined => keyspace.db(dbIndex).peek(key, true)?.value;
+  return command.addedBytes?.(args, argumentBytes, { value, zerosOf }) ?? argumentBytes;
 }
 
 /** One run of a transaction at its home: `begin`, the calls, `changes`, `end`. */
@@ -59,8 +62,8 @@ export class Gathering {
   readonly #ownNames: ReadonlySet<string>;
   /** The version of each key of the other shards when it was put here, by `idOfKey`. */
   readonly #versions = new Map<string, number>();
-  /** The foreign keys whose shards cannot store JSON documents. */
-  readonly #withoutDocuments: ReadonlySet<string>;
+  /** The known feature level of each foreign key's shard, by `idOfKey`. */
+  readonly #levels: ReadonlyMap<string, number>;
   /** Keys with the same names that a slot migration has staged or left here. */
   readonly #displaced: Displaced[] = [];
   /** The sizes of the foreign keys that commands have written, except those of the last command. */
@@ -81,8 +84,11 @@ export class Gathering {
     this.#locked = locked;
     this.#calls = calls;
     this.#ownNames = new Set(locked.keys);
-    const older = gathered.filter(({ shardId }) => !takesDocuments(keyspace.settings, shardId));
-    this.#withoutDocuments = new Set(older.flatMap(({ keys }) => keys.map(idOfKey)));
+    this.#levels = new Map(
+      gathered.flatMap(({ keys, shardId }) =>
+        keys.map((key) => [idOfKey(key), levelOfShard(keyspace, shardId)]),
+      ),
+    );
   }
 
   begin(): void {
@@ -114,12 +120,16 @@ export class Gathering {
     const unknown = keys.find((key) => !this.#versions.has(idOfKey(key)) && !this.#isOwn(key));
     if (unknown !== undefined) return { ...unknown, reason: "not-declared" };
     if (foreign.length === 0 || !call.command.flags.includes("write")) return null;
-    if (foreign.some((key) => this.#withoutDocuments.has(idOfKey(key))) && this.#mayStoreDocument(call, keys))
-      return crossShardErrors.documentsRefused;
+    const lowestLevel = foreign.reduce(
+      (level, key) => Math.min(level, this.#levels.get(idOfKey(key))!),
+      Infinity,
+    );
+    const typeRefusal = refusalOfTypes(this.#storedTypes(call, keys), lowestLevel);
+    if (typeRefusal !== null) return typeRefusal;
     this.#measureWritten();
     this.#lastWritten = foreign;
     const copiedBytes = this.#isMeasuredBefore(call) ? sizeOfKeys(this.#keyspace, keys) : 0;
-    return this.#writtenBytes + copiedBytes + addedBytesOf(call, this.#keyspace.level) > travelBytesMax
+    return this.#writtenBytes + copiedBytes + addedBytesOf(call, this.#keyspace, keys[0]!) > travelBytesMax
       ? tooLargeError(this.#keyspace, this.#calls)
       : null;
   };
@@ -175,9 +185,11 @@ export class Gathering {
     );
   }
 
-  #mayStoreDocument({ command, args }: FoundCall, keys: readonly NamedKey[]): boolean {
-    if (command.storesDocument !== undefined) return command.storesDocument(args);
-    return command.group === "json" || (command.stores !== undefined && hasDocument(this.#keyspace, keys));
+  /** The types that a write may give to its keys. */
+  #storedTypes({ command, args }: FoundCall, keys: readonly NamedKey[]): readonly TypeRecord[] {
+    const type = command.storedType?.(args, this.#keyspace.level) ?? collectionTypeOfGroup(command.group);
+    const takesValues = command.stores !== undefined && command.storedType === undefined;
+    return [...(type === undefined ? [] : [type]), ...(takesValues ? typesOfKeys(this.#keyspace, keys) : [])];
   }
 
   #isMeasuredBefore({ command }: FoundCall): boolean {

@@ -4,11 +4,10 @@
 import { hasChanged } from "../../../engine/transactions/watch-tokens.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { isOutOfMemory } from "../../../keyspace/memory-limit.ts";
-import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errors } from "../../../resp/errors.ts";
 import { noReply } from "../../../resp/no-reply.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
-import { takesDocuments } from "../../state/remote-levels.ts";
+import { levelOfShard } from "../../state/remote-levels.ts";
 import type { Shard } from "../../state/shard.ts";
 import { startMsOf, transactionAgeMsMax } from "../../state/transactions.ts";
 import { HashValue } from "../../../values/hash/hash-value.ts";
@@ -18,7 +17,7 @@ import { foundCalls, lockedNamesOf, namedKeysOf } from "../../../engine/slots/fo
 import { type Prepare, type Prepared, preparedTexts, readPrepare, writePartCalls } from "./messages.ts";
 import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
 import { type NamedKey, TextWriter } from "../../../engine/slots/text-lists.ts";
-import { hasDocument, piecesOf, sizeOfKeys } from "./travelling-values.ts";
+import { piecesOf, refusalOfTypes, sizeOfKeys, typesOfKeys } from "./travelling-values.ts";
 
 export const prepareCommand: DataCommand = {
   ...entryFacts,
@@ -50,8 +49,11 @@ function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string
   if (keyspace.following !== null) return errors.following;
   const fenced = prepare.isWhole ? fencedSlotOf(shard) : null;
   if (fenced !== null) return shardErrors.slotMigrating(fenced);
-  const mayGetDocuments = prepare.home === shard.id || takesDocuments(keyspace.settings, prepare.home);
-  if (!mayGetDocuments && hasDocument(keyspace, prepare.sent)) return crossShardErrors.documentsRefused;
+  const typeRefusal = refusalOfTypes(
+    typesOfKeys(keyspace, prepare.sent),
+    levelOfShard(keyspace, prepare.home),
+  );
+  if (typeRefusal !== null && prepare.home !== shard.id) return typeRefusal;
   const isFull = caller.noMemory || isOutOfMemory(keyspace, keyspace.limits);
   return refusalOfOpening(context, prepare) ?? (prepare.needsMemory && isFull ? errors.outOfMemory : null);
 }

@@ -1,9 +1,12 @@
 // Values on their way between the shards of a transaction, in the encoding of slot migrations.
 
+import { crossShardLevel } from "../../../base/version.ts";
 import { prefixToPin } from "../../../engine/slots/missing-keys.ts";
 import { type FoundCall, namedKeysOf } from "../../../engine/slots/named-keys.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
+import { valueTypes } from "../../../values/table.ts";
+import type { TypeRecord } from "../../../values/value-type.ts";
 import { ArrivedKeys, pieceKeysMax, pieceOf } from "../key-copies.ts";
 import type { Pieces } from "./messages.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
@@ -30,9 +33,18 @@ export function sizeOfKeys(keyspace: Keyspace, keys: readonly NamedKey[]): numbe
   return keys.reduce((sum, { dbIndex, key }) => sum + (keyspace.db(dbIndex).peek(key)?.recordBytes ?? 0), 0);
 }
 
-/** Whether one of the keys holds a JSON document. */
-export function hasDocument(keyspace: Keyspace, keys: readonly NamedKey[]): boolean {
-  return keys.some(({ dbIndex, key }) => keyspace.db(dbIndex).peek(key)?.type === "rejson-rl");
+/** The types of the keys that exist. */
+export function typesOfKeys(keyspace: Keyspace, keys: readonly NamedKey[]): readonly TypeRecord[] {
+  return keys.flatMap(({ dbIndex, key }) => {
+    const entry = keyspace.db(dbIndex).peek(key);
+    return entry === undefined ? [] : [valueTypes[entry.type]];
+  });
+}
+
+/** The error reply if a shard of this known feature level may lack one of the types: it would halt on an entry that brings such a value. */
+export function refusalOfTypes(types: readonly TypeRecord[], shardLevel: number): string | null {
+  const later = types.find(({ level }) => level > Math.max(shardLevel, crossShardLevel));
+  return later === undefined ? null : crossShardErrors.typeRefused(later.noun ?? "value", later.level);
 }
 
 /** Encodes the keys that exist; `keys` has no duplicates. */

@@ -1,0 +1,72 @@
+// What all Bloom filter commands have in common: their facts, their charge in scripts, and the check of a filter's size.
+
+import { BudgetError } from "../../base/budget.ts";
+import { copiedByte, scannedByte } from "../../base/step-costs.ts";
+import { guaranteesLevel } from "../../base/version.ts";
+import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
+import { checkMemoryFor } from "../../engine/limits/memory-guard.ts";
+import { plainWith, type Work } from "../../engine/limits/work.ts";
+import { BloomFilter, dataBytesFor, stepsPerSubFilter } from "../../values/bloom/bloom-filter.ts";
+import { bitBytesOf, filterBytesMax, type Header } from "../../values/bloom/sizing.ts";
+import { readCollection } from "../typed-entry.ts";
+import { bloomErrors } from "./errors.ts";
+
+export const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
+export const item: ArgumentSpec = { name: "item", type: "string" };
+
+/** What is not the same for all of them. */
+type BloomCommand = Pick<
+  DataCommand,
+  "arguments" | "arity" | "complexity" | "flags" | "name" | "run" | "summary"
+> &
+  Partial<Pick<DataCommand, "addedBytes" | "categories" | "since">>;
+
+/** An item is hashed twice, and the bits that it visits are counted by the budget. New bits are charged as if they were allocated at once. */
+const work: Work = plainWith({
+  perCall: 80,
+  perArgument: 20,
+  perArgumentByte: 2 * scannedByte,
+  perReplyByte: 2 * copiedByte,
+  before(call) {
+    call.saved = call.db.dataBytes;
+    return 0;
+  },
+  after: (call) => call.context.budget.spentSteps + Math.max(0, call.db.dataBytes - call.saved) * copiedByte,
+});
+
+/** The whole definition. A write that has changed its key does the same on a Redis replica, because vlot's own limits refuse it as a whole. */
+export function bloomCommand(facts: BloomCommand): DataCommand {
+  const isWrite = facts.flags.includes("write");
+  return {
+    scope: "data",
+    group: "bf",
+    since: "1.0.0",
+    level: guaranteesLevel,
+    keySpecs: [isWrite ? oneKey(1, "RW", "insert") : oneKey(1, "RO", "access")],
+    work,
+    ...(isWrite && { effects: "as-called" }),
+    ...facts,
+  };
+}
+
+/** For a command that only reads; null after an error reply, also without the key. */
+export function existingFilter(context: DataContext, name: string): BloomFilter | null {
+  const entry = readCollection(context, name, BloomFilter);
+  if (entry === undefined) context.reply.error(bloomErrors.notFound);
+  return entry?.value ?? null;
+}
+
+/** A filter that is not stored yet. Throws BudgetError if it would be too large. */
+export function newFilter(context: DataContext, header: Header): BloomFilter {
+  checkSize(context, header, dataBytesFor(header));
+  context.budget.spend(stepsPerSubFilter);
+  return BloomFilter.of(header);
+}
+
+/** Throws BudgetError unless a filter with this header, which adds `addedBytes` to the data, is within its limit and maxmemory. */
+export function checkSize(context: DataContext, header: Header, addedBytes: number): void {
+  if (bitBytesOf(header) > filterBytesMax) throw new BudgetError(bloomErrors.tooLarge);
+  checkMemoryFor(context, addedBytes, dataBytesFor(header));
+}

@@ -1,0 +1,81 @@
+// BF.SCANDUMP and BF.LOADCHUNK: a filter in chunks that vlot and RedisBloom load (values/bloom/chunks.ts).
+
+import { bytesOf } from "../../base/byte-strings.ts";
+import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { BloomFilter } from "../../values/bloom/bloom-filter.ts";
+import { chunkAfter, headerIterator, placeOfByte } from "../../values/bloom/chunks.ts";
+import { decodeHeader, encodeHeader } from "../../values/bloom/header.ts";
+import { bitBytesOf, isSound } from "../../values/bloom/sizing.ts";
+import { findCollection } from "../typed-entry.ts";
+import { integerOf } from "./creation-options.ts";
+import { bloomCommand, existingFilter, key, newFilter } from "./definition.ts";
+import { bloomErrors } from "./errors.ts";
+
+const iteratorArgument: ArgumentSpec = { name: "iterator", type: "integer" };
+const complexity = "O(N) where N is the size of the chunk";
+const stepsPerSubFilterInHeader = 150;
+
+const scanDump = bloomCommand({
+  name: "bf.scandump",
+  summary: "Returns the next chunk of a Bloom filter for BF.LOADCHUNK.",
+  complexity,
+  arity: 3,
+  // Not "fast" as in RedisBloom: a reply may have 16 MB.
+  flags: ["readonly"],
+  arguments: [key, iteratorArgument],
+  run(context, args) {
+    const { budget, reply } = context;
+    const filter = existingFilter(context, args[1]!);
+    if (filter === null) return;
+    const iterator = integerOf(args[2]!);
+    if (Number.isNaN(iterator)) return reply.error(bloomErrors.scanIterator);
+    budget.spend(filter.subFilters.length * stepsPerSubFilterInHeader);
+    const chunk = iterator === 0 ? encodeHeader(filter) : chunkAfter(filter, iterator);
+    reply.array(2);
+    reply.integer(iterator === 0 ? headerIterator : chunk === "" ? 0 : iterator + chunk.length);
+    reply.bulk(chunk);
+  },
+});
+
+const loadChunk = bloomCommand({
+  name: "bf.loadchunk",
+  summary: "Creates a Bloom filter from the first chunk of BF.SCANDUMP, or fills it with a later one.",
+  complexity,
+  arity: 4,
+  flags: ["write", "denyoom"],
+  arguments: [key, iteratorArgument, { name: "data", type: "string" }],
+  addedBytes(args) {
+    const header = integerOf(args[2]!) === headerIterator ? decodeHeader(args[3]!) : null;
+    return header === null ? 0 : bitBytesOf(header);
+  },
+  run(context, [, name = "", iteratorText = "", chunk = ""]) {
+    const { budget, db, reply } = context;
+    const iterator = integerOf(iteratorText);
+    if (Number.isNaN(iterator)) return reply.error(bloomErrors.loadIterator);
+    const entry = findCollection(context, name, BloomFilter);
+    if (entry === null) return;
+    if (entry === undefined)
+      return iterator === headerIterator
+        ? loadHeader(context, name, chunk)
+        : reply.error(bloomErrors.notFound);
+    if (iterator <= 0 || iterator < chunk.length) return reply.error(bloomErrors.badData);
+    budget.spend(entry.value.subFilters.length);
+    const place = placeOfByte(entry.value, iterator - chunk.length);
+    if (place === null) return reply.error(bloomErrors.badOffset);
+    if (chunk.length > place.bits.length - place.offset) return reply.error(bloomErrors.chunkTooLong);
+    place.bits.write(place.offset, bytesOf(chunk));
+    db.changed(entry);
+    reply.ok();
+  },
+});
+
+export const transferCommands: readonly DataCommand[] = [scanDump, loadChunk];
+
+function loadHeader(context: DataContext, name: string, chunk: string): void {
+  const header = decodeHeader(chunk);
+  if (header === null || !isSound(header)) return context.reply.error(bloomErrors.badData);
+  context.budget.spend(header.subFilters.length * stepsPerSubFilterInHeader);
+  context.db.set(name, newFilter(context, header));
+  context.reply.ok();
+}

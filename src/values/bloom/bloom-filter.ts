@@ -1,0 +1,180 @@
+// The Bloom filter of a key: a chain of sub-filters (sizing.ts), of which only the last one takes items.
+
+import type { Budget } from "../../base/budget.ts";
+import { bytesOf } from "../../base/byte-strings.ts";
+import {
+  type Collection,
+  more,
+  type PartReader,
+  type PartSteps,
+  type PartWriter,
+} from "../collections/collection.ts";
+import { decodeHeader, encodeHeader } from "./header.ts";
+import { pageBytes } from "./paged-bits.ts";
+import { bitBytesOf, filterBytesMax, type Header, nextShape, optionBits, subFiltersMax } from "./sizing.ts";
+import { ItemHash, SubFilter } from "./sub-filter.ts";
+
+/** The objects of a filter and of each sub-filter, as `dataBytes` counts them. */
+const filterObjectBytes = 100;
+const subFilterObjectBytes = 400;
+/** For the logarithm and the objects of a new sub-filter. */
+export const stepsPerSubFilter = 3000;
+/** A bit that may have to be cleared again, in an array that grows. */
+const undoBytesPerBit = 16;
+
+/** What became of an item. After "full", no further item is tried. "unscalable": no sub-filter can follow the last one. */
+export type Outcome = "added" | "present" | "full" | "unscalable";
+
+/** Throws BudgetError unless a filter may grow to `header`, which adds `addedBytes` to the data. */
+export type GrowthCheck = (header: Header, addedBytes: number) => void;
+
+const hash = new ItemHash();
+
+/** The `dataBytes` of a filter with this header. */
+export function dataBytesFor(header: Header): number {
+  return filterObjectBytes + header.subFilters.length * subFilterObjectBytes + bitBytesOf(header);
+}
+
+/** A filter is its own header. */
+export class BloomFilter implements Collection, Header {
+  options = 0;
+  expansion = 0;
+  subFilters: SubFilter[] = [];
+  #dataBytes = 0;
+
+  /** A filter whose bits are all 0. `header` is within the limit on the size. O(pages). */
+  static of(header: Header): BloomFilter {
+    return BloomFilter.from(
+      header,
+      header.subFilters.map(({ count, shape }) => new SubFilter(shape, count)),
+    );
+  }
+
+  /** `subFilters` belong to the filter from now on. */
+  static from({ expansion, options }: Header, subFilters: SubFilter[]): BloomFilter {
+    const filter = new BloomFilter();
+    filter.options = options;
+    filter.expansion = expansion;
+    filter.#use(subFilters);
+    return filter;
+  }
+
+  /** Reads what `write` wrote. */
+  static *read(first: PartReader): PartSteps<BloomFilter> {
+    let reader = yield* more(first);
+    const header = decodeHeader(reader.text());
+    if (header === null || bitBytesOf(header) > filterBytesMax)
+      throw reader.damage("a Bloom filter's header");
+    const filter = BloomFilter.of(header);
+    reader = yield* more(reader);
+    reader.integer("count of a Bloom filter's pages", filter.size, filter.size);
+    for (const { bits } of filter.subFilters) {
+      for (let at = 0; at < bits.length; at += pageBytes) {
+        reader = yield* more(reader);
+        const page = bytesOf(reader.text());
+        if (page.length !== Math.min(pageBytes, bits.length - at))
+          throw reader.damage("a Bloom filter's page");
+        bits.write(at, page);
+      }
+    }
+    return filter;
+  }
+
+  get type(): "mbbloom--" {
+    return "mbbloom--";
+  }
+
+  get encoding(): "raw" {
+    return "raw";
+  }
+
+  /** The count of its pages, which is what a copy costs. */
+  get size(): number {
+    return this.subFilters.reduce((sum, { shape }) => sum + Math.ceil(shape.bytes / pageBytes), 0);
+  }
+
+  get isSpent(): boolean {
+    return false;
+  }
+
+  get dataBytes(): number {
+    return this.#dataBytes;
+  }
+
+  get isScaling(): boolean {
+    return (this.options & optionBits.nonScaling) === 0;
+  }
+
+  /** Whether the item may have been added. Throws BudgetError. */
+  has(item: string, budget: Budget): boolean {
+    hash.compute(item, (this.options & optionBits.wideHash) !== 0);
+    for (let at = this.subFilters.length - 1; at >= 0; at--)
+      if (this.subFilters[at]!.has(hash, budget)) return true;
+    return false;
+  }
+
+  /** Adds the items in order. If it throws BudgetError, the filter is as before. */
+  addAll(items: readonly string[], budget: Budget, checkGrowth: GrowthCheck): Outcome[] {
+    const { subFilters, dataBytes } = this;
+    const last = subFilters.at(-1)!;
+    const { count } = last;
+    const changedBits: number[] = [];
+    const outcomes: Outcome[] = [];
+    try {
+      for (const item of items) {
+        const outcome = this.has(item, budget) ? "present" : this.#makeRoom(budget, checkGrowth, dataBytes);
+        outcomes.push(outcome);
+        if (outcome === "full") break;
+        if (outcome !== "added") continue;
+        const target = this.subFilters.at(-1)!;
+        if (target === last) budget.reserve(last.shape.hashes * undoBytesPerBit);
+        target.add(hash, budget, target === last ? changedBits : null);
+      }
+    } catch (error) {
+      for (const bit of changedBits) last.bits.flip(bit);
+      last.count = count;
+      this.#use(subFilters);
+      throw error;
+    }
+    return outcomes;
+  }
+
+  copy(): BloomFilter {
+    return BloomFilter.from(
+      this,
+      this.subFilters.map((each) => each.copy()),
+    );
+  }
+
+  /** Its header, the count of its pages, and each page. */
+  *write(writer: PartWriter): Generator<void, void, void> {
+    writer.text(encodeHeader(this));
+    writer.number(this.size);
+    for (const { bits } of this.subFilters) {
+      for (const page of bits.texts()) {
+        writer.text(page);
+        yield;
+      }
+    }
+  }
+
+  /** "added" if the last sub-filter can take an item afterwards. `countedBytes` is the filter's size as the keyspace knows it. */
+  #makeRoom(budget: Budget, checkGrowth: GrowthCheck, countedBytes: number): Outcome {
+    const { expansion, options, subFilters } = this;
+    const last = subFilters.at(-1)!;
+    if (last.count < last.shape.capacity) return "added";
+    if (!this.isScaling) return "full";
+    budget.spend(stepsPerSubFilter);
+    const shape = nextShape(last.shape, this);
+    if (shape === null || subFilters.length === subFiltersMax) return "unscalable";
+    const grown = { expansion, options, subFilters: [...subFilters, { shape, count: 0 }] };
+    checkGrowth(grown, dataBytesFor(grown) - countedBytes);
+    this.#use([...subFilters, new SubFilter(shape)]);
+    return "added";
+  }
+
+  #use(subFilters: SubFilter[]): void {
+    this.subFilters = subFilters;
+    this.#dataBytes = dataBytesFor(this);
+  }
+}

@@ -1,0 +1,113 @@
+// The Bloom filter type's record in the table of value types. In RDB files and DUMP payloads a filter is a value of RedisBloom, with these
+// parts:
+//
+//   items, sub-filters, options, expansion (from version 4 on)
+//   for each   capacity, error rate, hashes, bits per item, bits, exponent, the bits as a string, items
+
+import { copiedByte, scannedByte } from "../../base/step-costs.ts";
+import { guaranteesLevel } from "../../base/version.ts";
+import type { Args } from "../command-text.ts";
+import { moduleValueFacts } from "../module-value.ts";
+import {
+  readBytesPart,
+  readDoublePart,
+  readUnsignedPart,
+  writeDoublePart,
+  writeStringPart,
+  writeUnsignedPart,
+} from "../rdb/module-parts.ts";
+import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
+import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
+import type { CollectionRecord } from "../value-type.ts";
+import { BloomFilter, dataBytesFor } from "./bloom-filter.ts";
+import { chunkAfter, headerIterator } from "./chunks.ts";
+import { encodeHeader, itemCountOf } from "./header.ts";
+import { PagedBits } from "./paged-bits.ts";
+import { bitBytesOf, filterBytesMax, isSound, subFiltersMax } from "./sizing.ts";
+import { SubFilter } from "./sub-filter.ts";
+
+const snapshotForm = 36;
+const expansionVersion = 4;
+const stepsPerCopiedSubFilter = 100;
+const stepsPerDumpedSubFilter = 600;
+
+export const bloomType: CollectionRecord<BloomFilter> = {
+  level: guaranteesLevel,
+  noun: "Bloom filter",
+  commandGroups: { bf: "bloom" },
+  ...moduleValueFacts({
+    name: "MBbloom--",
+    versions: { oldest: 2, written: expansionVersion, newest: expansionVersion },
+    write: writeFilter,
+    read: readFilter,
+  }),
+  snapshot: {
+    formOf: () => snapshotForm,
+    readers: { [snapshotForm]: (reader) => BloomFilter.read(reader) },
+    layouts: {
+      *[snapshotForm](value) {
+        yield* value.take("t");
+        yield* value.repeated("t");
+      },
+    },
+  },
+  costs: {
+    copyObjects: ({ subFilters }) => subFilters.length * stepsPerCopiedSubFilter,
+    dump: ({ dataBytes, subFilters }) => dataBytes * copiedByte + subFilters.length * stepsPerDumpedSubFilter,
+    restore: ({ dataBytes, subFilters }) =>
+      dataBytes * scannedByte + subFilters.length * stepsPerDumpedSubFilter,
+  },
+  *elementCommands(key, filter): Iterable<Args> {
+    let iterator = headerIterator;
+    for (let chunk = encodeHeader(filter); chunk !== ""; iterator += chunk.length) {
+      yield ["BF.LOADCHUNK", key, String(iterator), chunk];
+      chunk = chunkAfter(filter, iterator);
+    }
+  },
+};
+
+function* writeFilter(output: RdbOutput, filter: BloomFilter): Chunks {
+  for (const number of [itemCountOf(filter), filter.subFilters.length, filter.options, filter.expansion])
+    yield* writeUnsignedPart(output, number);
+  for (const { bits, count, shape } of filter.subFilters) {
+    yield* writeUnsignedPart(output, shape.capacity);
+    yield* writeDoublePart(output, shape.errorRate);
+    yield* writeUnsignedPart(output, shape.hashes);
+    yield* writeDoublePart(output, shape.bitsPerItem);
+    yield* writeUnsignedPart(output, 8 * shape.bytes);
+    yield* writeUnsignedPart(output, shape.exponent);
+    yield* writeStringPart(output, shape.bytes, bits.texts());
+    yield* writeUnsignedPart(output, count);
+  }
+}
+
+/** Each sub-filter is checked before its bits are read. */
+function* readFilter(input: RdbInput, version: number): Steps<BloomFilter | null> {
+  const itemCount = yield* readUnsignedPart(input);
+  const length = yield* readUnsignedPart(input);
+  const options = yield* readUnsignedPart(input);
+  const expansion = version >= expansionVersion ? yield* readUnsignedPart(input) : 2;
+  if (length > subFiltersMax) return null;
+  const subFilters: SubFilter[] = [];
+  while (subFilters.length < length) {
+    const shape = {
+      capacity: yield* readUnsignedPart(input),
+      errorRate: yield* readDoublePart(input),
+      hashes: yield* readUnsignedPart(input),
+      bitsPerItem: yield* readDoublePart(input),
+      bytes: (yield* readUnsignedPart(input)) / 8,
+      exponent: yield* readUnsignedPart(input),
+    };
+    const added = { options, expansion, subFilters: [{ shape, count: 0 }] };
+    const grown = { ...added, subFilters: [...subFilters, ...added.subFilters] };
+    if (!isSound(added) || bitBytesOf(grown) > filterBytesMax) return null;
+    input.checkMemory(dataBytesFor(grown));
+    const bytes = yield* readBytesPart(input);
+    if (bytes.length !== shape.bytes) return null;
+    const bits = new PagedBits(shape.bytes);
+    bits.write(0, bytes);
+    subFilters.push(new SubFilter(shape, yield* readUnsignedPart(input), bits));
+  }
+  const header = { options, expansion, subFilters };
+  return isSound(header) && itemCountOf(header) === itemCount ? BloomFilter.from(header, subFilters) : null;
+}

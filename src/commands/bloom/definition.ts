@@ -25,7 +25,7 @@ type BloomCommand = Pick<
 
 /** An item is hashed twice, and the bits that it visits are counted by the budget. New bits are charged as if they were allocated at once. */
 const work: Work = plainWith({
-  perCall: 80,
+  perCall: 200,
   perArgument: 20,
   perArgumentByte: 2 * scannedByte,
   perReplyByte: 2 * copiedByte,

@@ -19,17 +19,17 @@ import {
 import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
 import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
 import type { CollectionRecord } from "../value-type.ts";
-import { BloomFilter, dataBytesFor } from "./bloom-filter.ts";
+import { BloomFilter } from "./bloom-filter.ts";
 import { chunkAfter, headerIterator } from "./chunks.ts";
 import { encodeHeader, itemCountOf } from "./header.ts";
 import { PagedBits } from "./paged-bits.ts";
-import { bitBytesOf, filterBytesMax, isSound, subFiltersMax } from "./sizing.ts";
+import { filterBytesMax, isSound, subFiltersMax } from "./sizing.ts";
 import { SubFilter } from "./sub-filter.ts";
 
 const snapshotForm = 36;
 const expansionVersion = 4;
 const stepsPerCopiedSubFilter = 100;
-const stepsPerDumpedSubFilter = 600;
+const stepsPerDumpedSubFilter = 1200;
 
 export const bloomType: CollectionRecord<BloomFilter> = {
   level: guaranteesLevel,
@@ -89,6 +89,7 @@ function* readFilter(input: RdbInput, version: number): Steps<BloomFilter | null
   const expansion = version >= expansionVersion ? yield* readUnsignedPart(input) : 2;
   if (length > subFiltersMax) return null;
   const subFilters: SubFilter[] = [];
+  let bitBytes = 0;
   while (subFilters.length < length) {
     const shape = {
       capacity: yield* readUnsignedPart(input),
@@ -98,10 +99,10 @@ function* readFilter(input: RdbInput, version: number): Steps<BloomFilter | null
       bytes: (yield* readUnsignedPart(input)) / 8,
       exponent: yield* readUnsignedPart(input),
     };
-    const added = { options, expansion, subFilters: [{ shape, count: 0 }] };
-    const grown = { ...added, subFilters: [...subFilters, ...added.subFilters] };
-    if (!isSound(added) || bitBytesOf(grown) > filterBytesMax) return null;
-    input.checkMemory(dataBytesFor(grown));
+    bitBytes += shape.bytes;
+    if (bitBytes > filterBytesMax || !isSound({ options, expansion, subFilters: [{ shape, count: 0 }] }))
+      return null;
+    input.checkMemory(bitBytes);
     const bytes = yield* readBytesPart(input);
     if (bytes.length !== shape.bytes) return null;
     const bits = new PagedBits(shape.bytes);

@@ -12,7 +12,7 @@ import type { Suggestion, TrieNode } from "./trie.ts";
 const exactScore = 2 ** 31;
 /** e^(-2 × edits). */
 const editFactors = [1, 0.1353352832366127];
-const stepsPerCandidate = 30;
+const stepsPerCandidate = 50;
 const bytesPerCandidate = 64;
 const noRow: readonly number[] = [];
 

@@ -28,7 +28,7 @@ const payloadsVersion = 1;
 const countsVersion = 2;
 const stepsPerDumpedSuggestion = 150;
 const stepsPerComparison = 5;
-const stepsPerRestoredSuggestion = 700;
+const stepsPerRestoredSuggestion = 2000;
 
 export const suggestionsType: CollectionRecord<SuggestionDictionary> = {
   level: guaranteesLevel,

@@ -35,8 +35,8 @@ test.each(groups.filter((group) => group !== "scripting"))(
     for (let round = 0; round < rounds; round++) {
       const calls = Array.from({ length: 60 }, () => extremeCalls.next());
       const runs = [
-        [reloaded(replica), () => new ReplyRecorder(2)],
-        [reloaded(replica), () => new ReplyRecorder(3)],
+        [reloaded(replica), () => new ReplyRecorder(2, group)],
+        [reloaded(replica), () => new ReplyRecorder(3, group)],
         [replica, () => noReply],
       ];
       const [resp2, resp3, unread] = runs.map(([each, newReply]) => {

@@ -115,6 +115,10 @@ export const ruleLevels = {
   budgetsWrites: 15,
   /** The size of the data includes the overhead of JSON trees. */
   countsOverhead: 15,
+  /** A follower answers a query for a leader whose index is incomplete, and nodes publish that they are building an index. */
+  delegatesQueries: 15,
+  /** The number of indexes is limited by that of all their fields, and not to 256. */
+  allowsManyIndexes: 15,
   /** A pipeline commits on several shards at once. */
   commitsPipelines: 15,
   /** Published messages are relayed to other shards once, and in order. */

@@ -87,6 +87,7 @@ import { feedCommands } from "./feeds/container.ts";
 import { spreadingCommands } from "../sharding/entries/spreading.ts";
 import { introductionCommands } from "./raft/introduction.ts";
 import { shardGroupCommands } from "./raft/shard-group.ts";
+import { delegatedQueryCommand } from "./search/delegation.ts";
 import { relayCommands } from "./raft/relay.ts";
 import { definitionEntryCommands } from "../sharding/entries/definition-entries.ts";
 import { shardEntryCommands } from "../sharding/entries/shard-entries.ts";
@@ -237,6 +238,7 @@ export const allCommands: readonly Command[] = [
   ...shardedClusterEntryCommands,
   ...takeoverEntryCommands,
   ...relayCommands,
+  delegatedQueryCommand,
   ...crossShardCommands,
   pinCheckCommand,
   prefixCheckCommand,

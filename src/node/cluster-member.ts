@@ -26,7 +26,7 @@ import { LeaderLimits } from "./leader-limits.ts";
 import { CatchUp } from "./followers/catch-up.ts";
 import { FollowerReads } from "./followers/follower-reads.ts";
 import { IdleCheckpoint } from "./replica/idle-checkpoint.ts";
-import type { Indexing } from "./indexing.ts";
+import type { Indexing } from "./search/indexing.ts";
 import { LogRoom } from "./replica/log-room.ts";
 import type { ClusterMemberOptions, MemberDisposition } from "./member-options.ts";
 import {
@@ -59,6 +59,7 @@ import { Ticks } from "./ticks.ts";
 import type { UnheardAnswers } from "./requests/unheard-answers.ts";
 import { WriteTrace } from "./requests/write-trace.ts";
 import { queryDefaultsOf } from "../engine/query-defaults.ts";
+import { FollowerQueries } from "./search/follower-queries.ts";
 
 export class ClusterMember {
   readonly id: NodeId;
@@ -80,6 +81,7 @@ export class ClusterMember {
   readonly staleReads: StaleReads;
   readonly sharding: Sharding;
   readonly indexing: Indexing;
+  readonly followerQueries: FollowerQueries;
   readonly trace: WriteTrace;
   readonly readIndexService: ReadIndexService;
   readonly ticks: Ticks;
@@ -127,10 +129,9 @@ export class ClusterMember {
     this.exchange = new SnapshotExchange({ ...options, snapshots: files.snapshots, member: this });
     this.transport = newTransport(this, options, linkOptions);
     this.stoppedScripts = new StoppedScripts(options);
+    this.followerQueries = new FollowerQueries({ ...options, clusterId, member: this });
     this.replica = this.#newReplica(room);
     const { stateMachine } = this.replica;
-    stateMachine.kept = this.blocked.kept;
-    stateMachine.kept.restored(stateMachine.appliedIndex);
     this.#dataLoading = new DataLoading({ clock, files, raft: this.raft, stateMachine });
     this.ticks = new Ticks({ ...options, member: this, look: () => this.#reactions.tick() });
     this.indexing = newIndexing(this, options);
@@ -195,7 +196,9 @@ export class ClusterMember {
       stoppedScripts: this.stoppedScripts,
     };
     const stateMachine = new StateMachine(commands, execution);
+    stateMachine.kept = blocked.kept;
     stateMachine.backlogBytes = config.watch("repl-backlog-size");
+    stateMachine.kept.restored(stateMachine.appliedIndex);
     return new Replica({
       ...this.#options,
       ...files,
@@ -204,6 +207,7 @@ export class ClusterMember {
       blocked,
       stateMachine,
       guard: new ApplyGuard({ ...this.#options, raft: this.raft, stateMachine }),
+      askFollowers: (request, done) => this.followerQueries.ask(request, done),
       holdsWrites: () => this.compactor.holdsWrites,
       trace: this.trace,
       send: this.trace.sending((message) => this.#send(message)),
@@ -237,6 +241,7 @@ export class ClusterMember {
     this.archiver?.stop();
     this.sharding.stop();
     this.indexing.stop();
+    this.followerQueries.stop();
     this.compactor.stop();
     this.#relocation.stop();
     this.replica.stop();
@@ -292,7 +297,11 @@ export class ClusterMember {
   /** The part of `writeRefusal` that does not depend on shards. */
   limitRefusal(request: Request): string | null {
     const { keyspace } = this.replica.stateMachine;
-    return this.limits.refusalOf(request) ?? this.stoppedScripts.refusalOf(request, keyspace);
+    return (
+      this.limits.refusalOf(request) ??
+      this.indexing.refusalOf(request) ??
+      this.stoppedScripts.refusalOf(request, keyspace)
+    );
   }
 
   /** The feature level at which the cluster runs. */

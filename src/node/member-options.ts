@@ -10,12 +10,18 @@ import type { NodeFiles } from "../storage/data-directory.ts";
 import type { Disk } from "../storage/disk/disk.ts";
 import type { ApplyMarkerStore } from "../storage/notes/apply-marker.ts";
 import type { SnapshotSize } from "../storage/snapshots/snapshot-file.ts";
-import type { IndexMemoryOptions } from "./index-memory.ts";
+import type { IndexMemoryOptions } from "./search/index-memory.ts";
 import type { Advertised } from "./membership/relocation.ts";
 import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
+import type { SliceSchedulerOptions } from "../base/slice-scheduler.ts";
+import type { IndexFilesOptions } from "./search/index-files.ts";
 
 export interface ClusterMemberOptions
-  extends ShardEnvironment, Pick<IndexMemoryOptions, "indexMarker" | "machineBytes"> {
+  extends
+    ShardEnvironment,
+    Pick<IndexMemoryOptions, "indexMarker" | "machineBytes">,
+    Pick<IndexFilesOptions, "savedChangesMin">,
+    Pick<SliceSchedulerOptions, "sliceStepsMax"> {
   /** Speaks for this node while it is busy; none in a simulated world, where no work takes time. */
   readonly heartbeats?: HeartbeatThread | undefined;
   readonly disk: Disk;

@@ -6,7 +6,7 @@ import type { TransportOptions } from "../peer/transport-options.ts";
 import { Transport } from "../peer/transport.ts";
 import { noNode } from "../raft/types.ts";
 import { Archiver } from "./archiving/archiver.ts";
-import { Indexing } from "./indexing.ts";
+import { Indexing } from "./search/indexing.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { membershipStateOf, peerListenerOf } from "./peer-listener.ts";
 import { ProxyOrigin } from "./followers/proxy-origin.ts";
@@ -14,6 +14,7 @@ import { ProxyTarget } from "./followers/proxy-target.ts";
 import { UnheardAnswers } from "./requests/unheard-answers.ts";
 import { allowedLevel } from "./membership/feature-level.ts";
 import type { ClusterMember } from "./cluster-member.ts";
+import { IndexFiles } from "./search/index-files.ts";
 
 /** The first request id is drawn below this, which leaves enough ids for the lifetime of a process. */
 const requestIdsMax = 2 ** 48;
@@ -126,8 +127,11 @@ function proxyStandingOf(member: ClusterMember): "serve" | "wait" | "refuse" {
 
 /** The upkeep of the member's search indexes. */
 export function newIndexing(member: ClusterMember, options: ClusterMemberOptions): Indexing {
+  const wake = (): void => options.clock.endOfTurn(() => member.isStopped || member.indexing.poll());
   return new Indexing({
     ...options,
+    indexFiles: new IndexFiles({ ...options, member, wake }),
+    completenessChanged: (isIncomplete) => member.ownSettings.setBuilding(isIncomplete),
     keyspace: () => member.replica.stateMachine.keyspace,
     offerHeld: () => {
       member.proxyTarget.standingChanged();

@@ -15,7 +15,15 @@ import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
 
 export interface ClusterNodeOptions extends Pick<
   ClusterMemberOptions,
-  "applyMarker" | "archive" | "executedFor" | "indexMarker" | "machineBytes" | "migrationLimits" | "siblings"
+  | "applyMarker"
+  | "archive"
+  | "executedFor"
+  | "indexMarker"
+  | "machineBytes"
+  | "migrationLimits"
+  | "savedChangesMin"
+  | "siblings"
+  | "sliceStepsMax"
 > {
   readonly config: Config;
   readonly clock: Clock;

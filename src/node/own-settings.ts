@@ -1,5 +1,5 @@
 // What this node keeps in the replicated settings under a name of its own, because all nodes have to know it: the address that it
-// announces to clients, its leader-priority, and the end of its CLIENT PAUSE.
+// announces to clients, its leader-priority, whether it is building a search index, and the end of its CLIENT PAUSE.
 // It writes a value whenever the applied state has another one, so the value is right again after a restart.
 // Builds from feature level 5 on store settings whose names they do not know, and ignore them.
 
@@ -9,7 +9,7 @@ import { announcementPrefix, formatAnnounced } from "../sharding/state/client-ad
 import type { ClusterMember } from "./cluster-member.ts";
 import { announcedOf, announcingOptions } from "./configured.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
-import { prioritySettingOf } from "./membership/leader-priority.ts";
+import { buildingSettingOf, prioritySettingOf } from "./membership/leader-priority.ts";
 import { type LeadingMember, ownClientOf, writeAs } from "./requests/own-call.ts";
 
 type PublishingMember = Pick<
@@ -43,6 +43,7 @@ export class OwnSettings {
     };
     this.#options = options;
     this.#wanted.set(pauseSettingOf(nodeId), "");
+    this.#wanted.set(buildingSettingOf(nodeId), "");
     announce();
     for (const name of [...announcingOptions, "leader-priority"] as const) {
       options.config.onChange(name, () => {
@@ -57,6 +58,13 @@ export class OwnSettings {
     const { member } = this.#options;
     const isKnown = untilMs > 0 && member.rules.pausesExpiry;
     this.#wanted.set(pauseSettingOf(member.id), isKnown ? String(Math.ceil(untilMs)) : "");
+    this.poll();
+  }
+
+  /** As `Indexing.isIncomplete`. */
+  setBuilding(isBuilding: boolean): void {
+    const { member } = this.#options;
+    this.#wanted.set(buildingSettingOf(member.id), isBuilding && member.rules.delegatesQueries ? "yes" : "");
     this.poll();
   }
 

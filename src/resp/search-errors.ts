@@ -26,6 +26,8 @@ export const searchErrors = {
   shardTooOld: "ERR a shard runs below the feature level that has indexes: upgrade all shards",
   shardSilent: "TRYAGAIN a shard did not answer in time, or is still building the index: see vlot doctor",
   definitionsDiffer: "TRYAGAIN the shards do not have the same definition of the index yet",
+  indexesFull: (limitBytes: number, cause: string): string =>
+    `OOM command not allowed on an indexed key: the search indexes are near ${Math.floor(limitBytes)} bytes, ${cause}. Delete documents, drop an index, or raise search-max-memory`,
   tooManyQueries: (countMax: number): string =>
     `TRYAGAIN the node is running ${countMax} long queries, which is its limit, and none has ended in time`,
   abandoned: "ERR the query was stopped because its client has disconnected",

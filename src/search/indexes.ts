@@ -6,6 +6,7 @@ import type { Definitions } from "../keyspace/definitions.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { schemaOf } from "./schema.ts";
 import { SearchIndex } from "./search-index.ts";
+import { leaveBytes } from "../keyspace/left-behind.ts";
 
 const byKeyspace = new WeakMap<Keyspace, Indexes>();
 
@@ -23,11 +24,17 @@ export function resolveName(definitions: Definitions, name: string): string | un
   return target !== undefined && definitions.get("index", target) !== undefined ? target : undefined;
 }
 
-/** Get it from `indexesOf`. */
+/** Get it from `indexesOf`. A change of a key takes O(different lengths of prefixes + indexes that cover it). */
 export class Indexes implements ChangeSubscriber {
+  /** Replaced when a definition changes. */
   all: readonly SearchIndex[] = [];
+  /** At least those that have keys to index or changes for a graph. Whoever does that work takes them out. */
+  readonly working = new Set<SearchIndex>();
   readonly #keyspace: Keyspace;
-  #byName = new Map<string, SearchIndex>();
+  readonly #byName = new Map<string, SearchIndex>();
+  readonly #byPrefix = new Map<string, Set<SearchIndex>>();
+  /** How many prefixes have each length. */
+  readonly #prefixCounts = new Map<number, number>();
   #revision = 0;
 
   constructor(keyspace: Keyspace) {
@@ -35,40 +42,108 @@ export class Indexes implements ChangeSubscriber {
   }
 
   get bytes(): number {
-    return this.all.reduce((sum, { contents }) => sum + contents.bytes, 0);
+    return this.all.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
   /** By its name or an alias. */
   find(name: string): SearchIndex | undefined {
     const resolved = resolveName(this.#keyspace.definitions, name);
-    return resolved === undefined ? undefined : this.#byName.get(resolved);
+    return resolved === undefined ? undefined : this.named(resolved);
   }
 
-  /** An index whose definition has changed starts empty. When one is dropped, there may be memory for the suspended ones. */
+  named(name: string): SearchIndex | undefined {
+    return this.#byName.get(name);
+  }
+
+  /** Whether `test` holds for an index that covers the key. It may be asked twice about one index. */
+  someCovering(key: string, test: (index: SearchIndex, key: string) => boolean): boolean {
+    for (const length of this.#prefixCounts.keys()) {
+      const indexes = length > key.length ? undefined : this.#byPrefix.get(key.slice(0, length));
+      if (indexes !== undefined) for (const index of indexes) if (test(index, key)) return true;
+    }
+    return false;
+  }
+
+  /** An index whose definition has changed starts empty. When one is dropped, there may be memory for the suspended ones. O(indexes). */
   followDefinitions(): void {
     const keyspace = this.#keyspace;
-    const revision = keyspace.definitions.revision("index");
+    const { definitions } = keyspace;
+    const revision = definitions.revision("index");
     if (revision === this.#revision) return;
     this.#revision = revision;
-    this.all = [...keyspace.definitions.entries("index")].flatMap(([name, definition]) => {
-      const known = this.#byName.get(name);
-      if (known?.definition === definition) return known;
-      const schema = schemaOf(definition);
-      return schema === null ? [] : new SearchIndex(name, definition, schema, keyspace.db(0));
-    });
-    if (this.all.length < this.#byName.size) for (const index of this.all) index.resume();
-    this.#byName = new Map(this.all.map((index) => [index.name, index]));
+    const oldCount = this.all.length;
+    for (const index of this.all)
+      if (definitions.get("index", index.name) !== index.definition) this.#remove(index);
+    if (this.#byName.size < definitions.count("index"))
+      for (const [name, definition] of definitions.entries("index")) {
+        const schema = this.#byName.has(name) ? null : schemaOf(definition);
+        if (schema !== null) this.#add(new SearchIndex(name, definition, schema, keyspace.db(0)));
+      }
+    this.all = [...this.#byName.values()];
+    if (this.all.length < oldCount) this.resume();
     keyspace.changes.subscribe("indexes", this.all.length > 0 ? this : null);
   }
 
+  /** The keyspace has replaced that of `older`, by a snapshot of the same log. Indexes that both define keep their contents. */
+  continueFrom(older: Indexes): void {
+    for (const { awaitsContents, contents, definition, name } of older.all) {
+      const index = this.named(name);
+      if (index?.definition === definition && !awaitsContents) index.startFrom(contents);
+    }
+  }
+
+  /** Those that are suspended are built again. */
+  resume(): void {
+    for (const index of this.all) {
+      if (index.suspension === null) continue;
+      index.rebuild();
+      this.working.add(index);
+    }
+  }
+
   /** Indexes cover database 0 only. */
-  keyChanged({ dbIndex, key }: ChangeEvent): void {
-    if (dbIndex !== 0) return;
-    const { all } = this;
-    for (let at = 0; at < all.length; at++) all[at]!.keyChanged(key);
+  keyChanged(event: ChangeEvent): void {
+    if (event.dbIndex === 0) this.someCovering(event.key, this.#record);
   }
 
   databaseChanged(dbIndex: number): void {
-    if (dbIndex === 0) for (const index of this.all) index.rebuild();
+    if (dbIndex !== 0) return;
+    for (const index of this.all) {
+      index.rebuild();
+      this.working.add(index);
+    }
+  }
+
+  readonly #record = (index: SearchIndex, key: string): boolean => {
+    index.keyChanged(key);
+    this.working.add(index);
+    return false;
+  };
+
+  #add(index: SearchIndex): void {
+    this.#byName.set(index.name, index);
+    this.working.add(index);
+    for (const prefix of index.schema.prefixes) {
+      if (!this.#byPrefix.has(prefix)) this.#count(prefix, 1);
+      this.#byPrefix.set(prefix, (this.#byPrefix.get(prefix) ?? new Set<SearchIndex>()).add(index));
+    }
+  }
+
+  #remove(index: SearchIndex): void {
+    this.#byName.delete(index.name);
+    this.working.delete(index);
+    leaveBytes(index.bytes);
+    for (const prefix of index.schema.prefixes) {
+      const others = this.#byPrefix.get(prefix);
+      if (others?.delete(index) !== true || others.size > 0) continue;
+      this.#byPrefix.delete(prefix);
+      this.#count(prefix, -1);
+    }
+  }
+
+  #count({ length }: string, change: number): void {
+    const count = (this.#prefixCounts.get(length) ?? 0) + change;
+    if (count === 0) this.#prefixCounts.delete(length);
+    else this.#prefixCounts.set(length, count);
   }
 }

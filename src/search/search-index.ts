@@ -22,6 +22,10 @@ export class SearchIndex {
   readonly schema: Schema;
   /** Complete only while `isCurrent`. Contents that a query has retained stay as they are: they are replaced by a fork. */
   contents: IndexContents;
+  /** Of `contents`, after the last work on them. */
+  bytes = 0;
+  /** Documents that were indexed or removed, and changes of graphs. */
+  changeCount = 0;
   /** Queries on this node. */
   useCount = 0;
   indexingMs = 0;
@@ -55,7 +59,7 @@ export class SearchIndex {
   }
 
   get isBuilding(): boolean {
-    return this.#cursor !== null || this.#scanned.length > 0;
+    return this.#cursor !== null || this.#scanned.length > 0 || this.awaitsContents;
   }
 
   get isCurrent(): boolean {
@@ -84,8 +88,9 @@ export class SearchIndex {
     return changedMs + (this.indexingMs - this.#buildStartMs) / Math.max(0.01, this.progress);
   }
 
+  /** `key` has one of the prefixes. */
   keyChanged(key: string): void {
-    if (this.suspension !== null || this.awaitsContents || !coversKey(this.schema, key)) return;
+    if (this.suspension !== null || this.awaitsContents) return;
     if (this.#changed.size < changedKeysMax) this.#changed.add(key);
     else this.rebuild();
   }
@@ -105,20 +110,17 @@ export class SearchIndex {
   /** `contents` have the same definition, and are those of an earlier state of this keyspace's log. */
   startFrom(contents: IndexContents): void {
     this.contents = contents;
+    this.bytes = contents.keys.idLimit > 1 ? contents.bytes : 0;
     this.awaitsContents = false;
     this.rebuild();
   }
 
-  /** Drops the contents, and does nothing until `resume` or `rebuild`. */
+  /** Drops the contents, and does nothing until `rebuild`. */
   suspend(cause: string): void {
-    leaveBytes(this.contents.bytes);
+    leaveBytes(this.bytes);
     this.startFrom(new IndexContents(this.schema));
     this.#cursor = null;
     this.suspension = cause;
-  }
-
-  resume(): void {
-    if (this.suspension !== null) this.rebuild();
   }
 
   /** Works until it is current, the clock shows `untilMs`, or `countMax` keys are done. To be called between commands or by a read. */
@@ -138,9 +140,22 @@ export class SearchIndex {
       nowMs = monotonicMs();
     }
     this.indexingMs += nowMs - startMs;
+    this.#recordChanges(indexedCount);
     if (indexedCount > 0) this.msPerKey += ((nowMs - startMs) / indexedCount - this.msPerKey) / 4;
     const inheritedCount = wasBuilding ? Infinity : Math.max(0, this.inheritedCount - indexedCount / 2);
     this.inheritedCount = Math.min(inheritedCount, this.#changed.size);
+  }
+
+  /** Changes the HNSW graphs until the clock shows `untilMs`, or `countMax` times. */
+  maintainGraphs(monotonicMs: () => number, untilMs: number, countMax: number): void {
+    let count = 0;
+    while (count < countMax && monotonicMs() < untilMs && this.contents.maintainGraphs()) count++;
+    this.#recordChanges(count);
+  }
+
+  #recordChanges(count: number): void {
+    this.changeCount += count;
+    if (count > 0) this.bytes = this.contents.bytes;
   }
 
   /** False if it has only passed some keys that need no work. */

@@ -8,6 +8,7 @@
 //     log/              the Raft log (log.ts)
 //     users             who might log in here last, once there are users of ACL (users-note.ts)
 //     snapshots/        the state up to where the log begins, once it has been compacted (snapshot-store.ts)
+//     indexes/          a cache of the search indexes; it may be deleted (search/index-file.ts)
 //   node.new/         the same, being made: never used, removed at the next start
 //   promise           before that: which node it has promised to join (founder-promise.ts)
 //   replacement       the files in `node/` are damaged: by which new node this one is to be replaced (replacement-note.ts)
@@ -61,6 +62,7 @@ import { UsersFile } from "./notes/users-note.ts";
 
 export const lockName: string = "LOCK";
 export const nodeName: string = "node";
+export const indexesName: string = "indexes";
 export const unfinishedName: string = "node.new";
 
 export interface DataDirectoryOptions {
@@ -87,6 +89,8 @@ export interface NodeFiles {
   readonly log: Log;
   readonly snapshots: SnapshotStore;
   readonly users: UsersFile;
+  /** The directory need not exist. */
+  readonly indexesPath: string;
   /** What opening the log found and did. */
   readonly recovery: RecoveryReport;
 }
@@ -414,7 +418,15 @@ export class DataDirectory {
           log.termAt(log.lastIndex),
         );
       }
-      this.#files = { identity, hardState, log, snapshots, users, recovery };
+      this.#files = {
+        identity,
+        hardState,
+        log,
+        snapshots,
+        users,
+        indexesPath: `${this.#nodePath}/${indexesName}`,
+        recovery,
+      };
       // All that was claimed is there.
       hardState.claim(0);
       return this.#files;

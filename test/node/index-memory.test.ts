@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { Config } from "../../src/config/config.ts";
-import { IndexMemory } from "../../src/node/index-memory.ts";
+import { IndexMemory } from "../../src/node/search/index-memory.ts";
 import { IndexContents } from "../../src/search/index-contents.ts";
 import { indexesOf } from "../../src/search/indexes.ts";
 import { IndexMarkerFile } from "../../src/storage/notes/index-marker.ts";

@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { transactionArgs } from "../../src/engine/transactions/codec.ts";
-import { Indexing } from "../../src/node/indexing.ts";
+import { Indexing } from "../../src/node/search/indexing.ts";
 import { NodeState } from "./node-state.ts";
 import { Config } from "../../src/config/config.ts";
 

@@ -3,7 +3,16 @@
 import type { Address } from "../../config/option.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 
+/** A command with `queriedIndex` that a client has sent to another node. */
+export interface DelegatedQuery {
+  readonly args: readonly string[];
+  readonly user: string;
+  readonly protocol: 2 | 3;
+}
+
 export interface CallsPort {
+  /** Runs the query on this node's own index. `done` gets the encoded reply, or null if this node is behind. */
+  answerQuery(query: DelegatedQuery, done: (encoded: string | null) => void): void;
   /**
    * Gives the write `args` as this node, through the leader if that is another, for a command that cannot be forwarded. `done` gets
    * the error reply, or null when it has answered otherwise; without a leader at once.

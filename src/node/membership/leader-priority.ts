@@ -27,6 +27,7 @@ export interface LeaderPriorityOptions {
     readonly raft: Raft;
     readonly replica: ReplicaState;
     readonly isLoading: boolean;
+    readonly indexing: { readonly isIncomplete: boolean };
     readonly leader: Member | undefined;
     memberOf(id: NodeId): Member | undefined;
     wake(): void;
@@ -53,22 +54,37 @@ export function prioritySettingOf(id: NodeId): string {
   return `leader-priority:${id}`;
 }
 
+/** The name of the setting that is not empty while a node is building a search index. */
+export function buildingSettingOf(id: NodeId): string {
+  return `building-index:${id}`;
+}
+
 /** As the node has published it; 0 if it has not. */
 export function priorityOf(settings: ReadonlyMap<string, string>, id: NodeId): number {
   return Number(settings.get(prioritySettingOf(id)) ?? "") || 0;
 }
 
-/** The voter with the highest priority among those that could lead now; `noNode` if they all have the same, or there is none. */
+/**
+ * Among the voters that could lead now, one with complete search indexes, and then with the highest priority. `noNode` if they are all
+ * alike, or there is none.
+ */
 export function preferredSuccessor(raft: Raft, settings: ReadonlyMap<string, string>, nowMs: number): NodeId {
   if (!rulesAt(levelOf(raft.membership)).hasMemberRoles) return noNode;
   const able = raft
     .peers()
     .filter(({ voting, full, state }) => voting && !full && state === "replicate")
     .filter(({ heardMs }) => nowMs - heardMs <= 2 * raft.heartbeatIntervalMs)
-    .map(({ id, matchIndex }) => ({ id, matchIndex, priority: priorityOf(settings, id) }))
-    .toSorted((one, other) => other.priority - one.priority || other.matchIndex - one.matchIndex);
+    .toSorted(
+      (one, other) => compareFitness(settings, one.id, other.id) || other.matchIndex - one.matchIndex,
+    );
   const [best] = able;
-  return best === undefined || best.priority === able.at(-1)?.priority ? noNode : best.id;
+  return best === undefined || compareFitness(settings, best.id, able.at(-1)!.id) === 0 ? noNode : best.id;
+}
+
+/** Negative if `one` is the better leader. */
+function compareFitness(settings: ReadonlyMap<string, string>, one: NodeId, other: NodeId): number {
+  const building = (id: NodeId): number => Number((settings.get(buildingSettingOf(id)) ?? "") !== "");
+  return building(one) - building(other) || priorityOf(settings, other) - priorityOf(settings, one);
 }
 
 /** One for each member. */
@@ -113,6 +129,7 @@ export class LeaderPriority {
     const { member } = this.#options;
     const { raft, replica } = member;
     if (this.#isWithdrawn || member.isLoading || member.memberOf(member.id)?.voting !== true) return false;
+    if (member.indexing.isIncomplete) return false;
     if (raft.leaderId === noNode || replica.guard.halt !== null || replica.isDiskFull) return false;
     if (raft.commitIndex - replica.stateMachine.appliedIndex > unappliedMax) return false;
     const timeoutMs = this.#options.config.get("election-timeout");

@@ -1,7 +1,7 @@
 // Sends commands on behalf of local commands: to this node's shard, to other nodes, or to another server.
 
 import type { Address } from "../../config/option.ts";
-import type { CallsPort, SentElsewhere } from "../../engine/ports/calls-port.ts";
+import type { CallsPort, DelegatedQuery, SentElsewhere } from "../../engine/ports/calls-port.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { askLeader, type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
@@ -17,13 +17,22 @@ interface NodeCallsOptions extends CallingNode {
 /** Only a member of a cluster may ask its leader. */
 export class NodeCalls implements CallsPort {
   readonly #node: CommandTaker;
-  readonly #source: MemberSource<"leader">;
+  readonly #source: MemberSource<"followerQueries" | "leader">;
   readonly #options: NodeCallsOptions;
 
-  constructor(node: CommandTaker, source: MemberSource<"leader">, options: NodeCallsOptions) {
+  constructor(
+    node: CommandTaker,
+    source: MemberSource<"followerQueries" | "leader">,
+    options: NodeCallsOptions,
+  ) {
     this.#node = node;
     this.#source = source;
     this.#options = options;
+  }
+
+  answerQuery(query: DelegatedQuery, done: (encoded: string | null) => void): void {
+    if (this.#source.member === null) done(null);
+    else this.#source.wakeMember().followerQueries.answer(query, done);
   }
 
   write(args: readonly string[], done: Done): void {

@@ -17,6 +17,7 @@ import {
 } from "./check-snapshots.ts";
 import {
   hardStatePath,
+  indexesName,
   lockName,
   nodeName,
   snapshotsPath,
@@ -158,7 +159,7 @@ class DirectoryCheck {
       findings.addError(hardStateOutdated(hardStatePath(path), hardState.currentTerm, log.lastTerm));
     }
     for (const name of names) {
-      if (![identityName, hardStateName, logName, snapshotsName, usersName].includes(name))
+      if (![identityName, hardStateName, logName, snapshotsName, usersName, indexesName].includes(name))
         this.#noteOther(`${path}/${name}`);
     }
     const founding = identity === null ? null : foundingMembership(identity, hardState?.level ?? 1);

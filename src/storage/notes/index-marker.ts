@@ -1,5 +1,5 @@
 // The index marker exists while a node builds large search indexes, so that the next start knows that the process died in a build, and at
-// what size (node/index-memory.ts). Like the apply marker, it is overwritten in place, never synced, and void after a reboot.
+// what size (node/search/index-memory.ts). Like the apply marker, it is overwritten in place, never synced, and void after a reboot.
 //
 //   offset  size
 //        0     8  bytes of all indexes, IEEE double

@@ -1,13 +1,15 @@
-// Keeps search indexes from killing their node. Above a limit, indexes are suspended: they free their memory, and fail queries with an
-// error that says why. The limit is `search-max-memory`, or what the machine has left; it is lowered after two consecutive crashes during a build.
+// Keeps search indexes from killing their node. Near a limit, a leader refuses writes that add to them. Above it, indexes are suspended:
+// they free their memory, and queries go to other nodes or fail with an error that says why. The limit is `search-max-memory`, or what the
+// machine has left; it is lowered after two consecutive crashes during a build.
 
-import type { Logger } from "../base/logger.ts";
-import { escapedBytes } from "../base/byte-strings.ts";
-import type { Config } from "../config/config.ts";
-import type { Keyspace } from "../keyspace/keyspace.ts";
-import { indexesOf } from "../search/indexes.ts";
-import type { SearchIndex } from "../search/search-index.ts";
-import type { IndexMarkerFile } from "../storage/notes/index-marker.ts";
+import type { Logger } from "../../base/logger.ts";
+import { escapedBytes } from "../../base/byte-strings.ts";
+import type { Config } from "../../config/config.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { type Indexes, indexesOf } from "../../search/indexes.ts";
+import type { SearchIndex } from "../../search/search-index.ts";
+import type { IndexMarkerFile } from "../../storage/notes/index-marker.ts";
+import { searchErrors } from "../../resp/search-errors.ts";
 
 export interface IndexMemoryOptions {
   readonly config: Config;
@@ -23,6 +25,8 @@ const megabyte = 1024 * 1024;
 const processBytes = 128 * megabyte;
 /** Smaller indexes are never the cause of a lack of memory. */
 const harmlessBytes = 16 * megabyte;
+/** Of the limit. The rest is for writes that are under way or in scripts, and for the graphs of vectors that are stored already. */
+const refusedShare = 0.8;
 const deathsMax = 2;
 /** The share of the indexes' size at the crash that becomes the new limit. */
 const survivableShare = 3 / 4;
@@ -31,6 +35,8 @@ const graphBacklogMax = 10_000;
 
 /** One for each member. */
 export class IndexMemory {
+  /** The error reply to writes that add to an index; null while there is memory for them. */
+  refusal: string | null = null;
   readonly #options: IndexMemoryOptions;
   readonly #reported = new WeakSet<SearchIndex>();
   #deathCount: number;
@@ -52,16 +58,16 @@ export class IndexMemory {
   }
 
   /** Resumes all indexes if `search-max-memory` has changed, and then returns true. Cheap. */
-  followOption(all: readonly SearchIndex[]): boolean {
+  followOption(indexes: Indexes): boolean {
     const configuredBytes = this.#options.config.get("search-max-memory");
     if (configuredBytes === this.#configuredBytes) return false;
     this.#configuredBytes = configuredBytes;
     this.#survivableBytes = Infinity;
-    for (const index of all) index.resume();
+    indexes.resume();
     return true;
   }
 
-  /** To be called after each step of indexing. O(fields). */
+  /** To be called after each step of indexing. O(indexes). */
   check(keyspace: Keyspace): void {
     const indexes = indexesOf(keyspace);
     const { limitBytes, cause } = this.#limitFor(keyspace);
@@ -72,7 +78,16 @@ export class IndexMemory {
       index.suspend(`the indexes need more than ${Math.floor(limitBytes)} bytes, ${cause}`);
     }
     for (const index of indexes.all) this.#report(index);
-    this.#mark(indexes.all.some(isBeingBuilt), bytes);
+    const isFull =
+      bytes > refusedShare * limitBytes &&
+      indexes.all.reduce((sum, index) => sum + usedBytesOf(index), 0) > refusedShare * limitBytes;
+    this.#refuse(isFull ? searchErrors.indexesFull(limitBytes, cause) : null);
+    this.#mark([...indexes.working].some(isBeingBuilt), bytes);
+  }
+
+  /** How much more the indexes may take. */
+  freeBytes(keyspace: Keyspace): number {
+    return this.#limitFor(keyspace).limitBytes - indexesOf(keyspace).bytes;
   }
 
   #limitFor({ dataBytes }: Keyspace): { readonly limitBytes: number; readonly cause: string } {
@@ -86,6 +101,14 @@ export class IndexMemory {
           };
     if (usual.limitBytes <= this.#survivableBytes) return usual;
     return { limitBytes: this.#survivableBytes, cause: "and the node has died twice while it built them" };
+  }
+
+  #refuse(refusal: string | null): void {
+    if (refusal !== null && this.refusal === null)
+      this.#options.logger.warning(
+        "The search indexes are near their memory limit: as a leader, this node refuses writes to indexed keys. Delete documents, drop an index, or raise search-max-memory.",
+      );
+    this.refusal = refusal;
   }
 
   #report(index: SearchIndex): void {
@@ -107,15 +130,19 @@ export class IndexMemory {
   }
 }
 
-function isBeingBuilt({ contents, isBuilding }: SearchIndex): boolean {
+/** Whether the index cannot answer queries yet, or its vectors only slowly. */
+export function isBeingBuilt({ contents, isBuilding }: SearchIndex): boolean {
   return isBuilding || contents.graphBacklog > graphBacklogMax;
+}
+
+/** Without the memory of deleted documents, which new ones take. */
+function usedBytesOf({ bytes, contents: { keys } }: SearchIndex): number {
+  return (bytes * keys.size) / Math.max(1, keys.idLimit - 1);
 }
 
 /** The largest of those that are being built, since complete ones are in use; or else the largest of all. */
 function toSuspend(all: readonly SearchIndex[]): SearchIndex | undefined {
   const active = all.filter(({ contents, suspension }) => suspension === null && contents.keys.idLimit > 1);
   const building = active.filter(({ isBuilding }) => isBuilding);
-  return (building.length > 0 ? building : active)
-    .toSorted((one, other) => one.contents.bytes - other.contents.bytes)
-    .at(-1);
+  return (building.length > 0 ? building : active).toSorted((one, other) => one.bytes - other.bytes).at(-1);
 }

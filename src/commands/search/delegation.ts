@@ -1,0 +1,41 @@
+// RAFT.QUERY: a leader has a follower answer a query on an index that the leader has not completed (node/search/follower-queries.ts).
+//
+//   request   RAFT.QUERY cluster-id protocol user command argument …
+//   reply     the encoded reply as a bulk string, or null if this node cannot answer
+
+import type { LocalCommand } from "../../engine/command.ts";
+import type { DelegatedQuery } from "../../engine/ports/calls-port.ts";
+import { errors } from "../../resp/errors.ts";
+import { raftFacts } from "../raft/facts.ts";
+import { mayBeNode } from "../raft/known-nodes.ts";
+
+export const delegatedQueryCommand: LocalCommand = {
+  ...raftFacts,
+  name: "raft.query",
+  since: "0.15.0",
+  summary: "Internal: answers a query in the place of the leader.",
+  complexity: "As the command in it.",
+  internal: true,
+  isAllowedForNodes: true,
+  flags: [...raftFacts.flags, "no_multi"],
+  arity: -7,
+  arguments: [
+    { name: "cluster-id", type: "string" },
+    { name: "protocol", type: "integer" },
+    { name: "user", type: "string" },
+    { name: "argument", type: "string", multiple: true },
+  ],
+  run({ client, cluster, config, reply }, [, clusterId, protocol, user = "", ...args]) {
+    if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+    if (clusterId !== cluster.clusterId) return reply.nil();
+    const later = client.answerLater();
+    cluster.calls.answerQuery({ args, user, protocol: protocol === "3" ? 3 : 2 }, (encoded) =>
+      later.answer((out) => (encoded === null ? out.nil() : out.bulk(encoded))),
+    );
+  },
+};
+
+/** The request for a follower. */
+export function queryArgs(clusterId: string, { args, protocol, user }: DelegatedQuery): readonly string[] {
+  return [delegatedQueryCommand.name, clusterId, String(protocol), user, ...args];
+}

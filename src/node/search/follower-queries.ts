@@ -1,0 +1,147 @@
+// A leader whose index is not complete has a follower answer the query, by RAFT.QUERY. The follower first catches up with the leader, as for
+// its own clients' reads, and declines unless it can answer at once.
+
+import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
+import type { DelegatedQuery } from "../../engine/ports/calls-port.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import { queryArgs } from "../../commands/search/delegation.ts";
+import { type NodeId, noNode } from "../../raft/types.ts";
+import { ReplyBuffer } from "../../resp/reply-buffer.ts";
+import type { ClusterMember } from "../cluster-member.ts";
+import { ConnectionPool } from "../requests/connection-pool.ts";
+import { type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
+import { readBegan } from "../requests/pending-work.ts";
+import { Request, type Requester } from "../requests/request.ts";
+import { callerOf } from "../requests/write-admission.ts";
+
+export interface FollowerQueriesOptions extends CallingNode {
+  readonly commands: CommandTable;
+  readonly clusterId: string;
+  readonly member: Pick<
+    ClusterMember,
+    "catchUp" | "indexing" | "isLoading" | "isStopped" | "memberOf" | "raft" | "replica" | "rules"
+  >;
+}
+
+/** Idle connections are closed after at most this time. */
+const idleMs = 5000;
+
+/** One for each member. */
+export class FollowerQueries {
+  /** Queries that followers have answered for this node. */
+  delegatedCount = 0;
+  readonly #options: FollowerQueriesOptions;
+  readonly #pool = new ConnectionPool();
+  #isClosingSoon = false;
+  /** It is asked first. */
+  #lastHelperId: NodeId = noNode;
+
+  constructor(options: FollowerQueriesOptions) {
+    this.#options = options;
+  }
+
+  stop(): void {
+    this.#pool.close();
+  }
+
+  /** As `OpenQueriesOptions.askFollowers`. */
+  ask({ args, requester }: Request, done: (encoded: Uint8Array | null) => void): boolean {
+    const { clock, clusterId, member } = this.#options;
+    const { raft } = member;
+    if (raft.role !== "leader" || !member.rules.delegatesQueries) return false;
+    const nowMs = clock.monotonicMs();
+    const ids = raft
+      .peers()
+      .filter(
+        ({ heardMs, state }) => state === "replicate" && nowMs - heardMs <= 3 * raft.heartbeatIntervalMs,
+      )
+      .map(({ id }) => id)
+      .toSorted((one, other) => Number(other === this.#lastHelperId) - Number(one === this.#lastHelperId));
+    if (ids.length === 0) return false;
+    this.#askEach(
+      ids,
+      queryArgs(clusterId, { args, user: requester.user, protocol: requester.reply.protocol }),
+      done,
+    );
+    return true;
+  }
+
+  /** As `CallsPort.answerQuery`. */
+  answer({ args, protocol, user }: DelegatedQuery, done: (encoded: string | null) => void): void {
+    const { clock, commands, member } = this.#options;
+    const found = commands.lookup(args);
+    const command = found.kind === "command" && found.command.scope === "data" ? found.command : null;
+    if (command?.queriedIndex === undefined) return done(null);
+    const requester = new DelegatedCall(user, done);
+    const request = new Request(requester, command, args, 0, false);
+    requester.reply.protocol = protocol;
+    if (command.runsOthers === true) request.caller = callerOf(user, request, false);
+    const canAnswer = (): boolean =>
+      !member.isLoading &&
+      !member.indexing.isBehindFor(request) &&
+      !member.replica.stateMachine.isLocked(request);
+    const caughtUp = (hasCaughtUp: boolean): void => {
+      if (!hasCaughtUp || !canAnswer()) return done(null);
+      readBegan(requester);
+      if (member.replica.reads.queries.begin(request, clock.wallMs())) requester.answered();
+    };
+    if (!canAnswer() || !member.catchUp.wait(caughtUp)) done(null);
+  }
+
+  #askEach(
+    [id, ...others]: readonly NodeId[],
+    args: readonly string[],
+    done: (encoded: Uint8Array | null) => void,
+  ): void {
+    const { clock, member } = this.#options;
+    const address = id === undefined ? undefined : member.memberOf(id);
+    if (address === undefined) return clock.endOfTurn(() => done(null));
+    callNode(this.#options, { address, args, pool: this.#pool }, (answer) => {
+      const reply = replyOf(answer);
+      if (member.isStopped) return;
+      this.#closeSoon();
+      if (reply?.kind !== "bulk") return this.#askEach(others, args, done);
+      this.#lastHelperId = id!;
+      this.delegatedCount++;
+      done(bytesOf(reply.text));
+    });
+  }
+
+  #closeSoon(): void {
+    if (this.#isClosingSoon) return;
+    this.#isClosingSoon = true;
+    this.#options.clock.after(idleMs, () => {
+      this.#isClosingSoon = false;
+      this.#pool.close();
+    });
+  }
+}
+
+class DelegatedCall implements Requester {
+  readonly reply = new ReplyBuffer();
+  readonly user: string;
+  readonly noTouch = true;
+  readonly isClosed = false;
+  pendingReads = 0;
+  pendingWrites = 0;
+  batchNumber = 0;
+  pendingProxied = 0;
+  readonly #done: (encoded: string | null) => void;
+
+  constructor(user: string, done: (encoded: string | null) => void) {
+    this.user = user;
+    this.#done = done;
+  }
+
+  answered(): void {
+    this.#done(byteStringOf(this.reply.takeAll()));
+  }
+
+  takeBack(): void {
+    this.#done(null);
+  }
+
+  answeredByLeader(): void {
+    this.#done(null);
+  }
+}

@@ -1,0 +1,236 @@
+// Keeps this node's search indexes up to date, in short steps between other work, and says which commands have to wait for them.
+//
+// A query runs only on an index that has all changes, and waits for that by itself (replica/open-queries.ts). A transaction cannot, so it is
+// held here. Writes to indexed keys are held while the indexes are far behind, which bounds what a query waits for.
+
+import type { Clock, Timer } from "../../base/clock.ts";
+import { type Invocation, refusalOfCalls } from "../../engine/call-refusal.ts";
+import { foundCalls, isTransaction } from "../../engine/slots/footprint.ts";
+import { keysTouched } from "../../engine/slots/ownership.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import { transactionOf } from "../../engine/transactions/codec.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { hasFencedSlots } from "../../search/index-view.ts";
+import { type Indexes, indexesOf } from "../../search/indexes.ts";
+import { indexingBacklogMsMax } from "../../search/limits.ts";
+import type { SearchIndex } from "../../search/search-index.ts";
+import { IndexMemory, type IndexMemoryOptions, isBeingBuilt } from "./index-memory.ts";
+import type { Request, Requester } from "../requests/request.ts";
+import { needsMemory } from "../../engine/limits/memory-guard.ts";
+import type { IndexFiles } from "./index-files.ts";
+
+export interface IndexingOptions extends IndexMemoryOptions {
+  readonly clock: Clock;
+  readonly commands: CommandTable;
+  /** The current keyspace. */
+  readonly keyspace: () => Keyspace;
+  /** Offers all commands that are held again. */
+  readonly offerHeld: () => void;
+  /** Left out where nothing is kept across restarts. */
+  readonly indexFiles?: Pick<IndexFiles, "changed" | "hasFiles" | "poll" | "stop">;
+  /** Is told when `isIncomplete` changes. */
+  readonly completenessChanged?: (isIncomplete: boolean) => void;
+}
+
+const stepMs = 4;
+const keysPerStepMax = 4000;
+const graphChangesPerStepMax = 200;
+/** A shorter build does not make a node unfit to lead. */
+const longBuildMs = 2000;
+const none: readonly string[] = [];
+
+/** One for each member. */
+export class Indexing {
+  /** Whether the last call of `holds` held its command. That wait has its own limit, and ends without an error. */
+  isHolding = false;
+  readonly #options: IndexingOptions;
+  readonly #memory: IndexMemory;
+  readonly #heldSinceMs = new WeakMap<Requester, number>();
+  #timer: Timer | null = null;
+  /** Whether any index existed at the last poll. */
+  isActive = false;
+  /** An index has been being built for some time, so another node would be the better leader. */
+  isIncomplete = false;
+  #isAwaited = false;
+  /** Writes that were let through since the last poll, and may not have been applied. */
+  #admittedCount = 0;
+  /** Indexes take turns. */
+  #turn = 0;
+  #indexes: Indexes | null = null;
+  /** `Indexes.all` when the memory was last checked. */
+  #checked: readonly SearchIndex[] = [];
+  /** Since when some index has been being built; Infinity while none is. */
+  #buildingSinceMs = Infinity;
+  #isStopped = false;
+
+  constructor(options: IndexingOptions) {
+    this.#options = options;
+    this.#memory = new IndexMemory(options);
+    options.config.onChange("search-max-memory", () => this.poll());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#memory.stop();
+    this.#options.indexFiles?.stop();
+  }
+
+  /** To be called when entries have been applied, and periodically. */
+  poll(): void {
+    const { indexFiles, keyspace } = this.#options;
+    const isNeeded = this.isActive || this.#isAwaited || indexFiles?.hasFiles === true;
+    if (!isNeeded && keyspace().definitions.count("index") === 0) return;
+    this.#admittedCount = 0;
+    this.#continue();
+  }
+
+  /** Whether a leader must hold the request. The wait ends before a follower that has forwarded the request would time out. */
+  holds(request: Request): boolean {
+    this.isHolding = false;
+    if (!this.isActive || request.command.queriedIndex !== undefined) return false;
+    const { requester, isWrite } = request;
+    if (
+      isWrite ? this.#isBehindForWrite(request) : this.#isBehindForRead(request, requester.pendingWrites > 0)
+    ) {
+      const nowMs = this.#options.clock.monotonicMs();
+      const sinceMs = this.#heldSinceMs.get(requester) ?? nowMs;
+      this.#heldSinceMs.set(requester, sinceMs);
+      this.isHolding = nowMs - sinceMs < this.#options.config.get("proxy-response-timeout") / 2;
+    }
+    if (this.isHolding) this.#isAwaited = true;
+    else this.#heldSinceMs.delete(requester);
+    if (isWrite && !this.isHolding) this.#admittedCount++;
+    return this.isHolding;
+  }
+
+  /** The error reply to a write that would add to indexes which are at their memory limit; null for any other. */
+  refusalOf(write: Invocation): string | null {
+    const { refusal } = this.#memory;
+    if (refusal === null) return null;
+    return refusalOfCalls(
+      write,
+      this.#options.commands,
+      refusal,
+      (call) => needsMemory(call) && this.#changesIndex(call, ({ suspension }) => suspension === null),
+    );
+  }
+
+  /** Whether a follower has to leave the read to the leader. */
+  isBehindFor(read: Invocation): boolean {
+    if (!this.isActive && read.command.queriedIndex === undefined) return false;
+    const isSuspended = (name: string): boolean =>
+      typeof indexesOf(this.#options.keyspace()).find(name)?.suspension === "string";
+    return this.#isBehindForRead(read, false) || this.#queriedNames(read).some(isSuspended);
+  }
+
+  #queriedNames(read: Invocation): readonly string[] {
+    if (!isTransaction(read)) return read.command.queriedIndex === undefined ? none : namesIn([read]);
+    return namesIn(foundCalls(this.#options.commands, transactionOf(read.args)?.calls ?? []));
+  }
+
+  /** `followsWrites`: open writes of the same requester may create the index, or change many keys. */
+  #isBehindForRead(read: Invocation, followsWrites: boolean): boolean {
+    const { keyspace } = this.#options;
+    return this.#queriedNames(read).some((name) => {
+      if (followsWrites) return true;
+      const index = indexesOf(keyspace()).find(name);
+      return (
+        index !== undefined &&
+        (index.isBuilding || index.backlogMs > indexingBacklogMsMax || hasFencedSlots(keyspace()))
+      );
+    });
+  }
+
+  #isBehindForWrite(write: Request): boolean {
+    // The steps of migrations and cross-shard transactions hold locks that others wait for.
+    if (write.command.internal === true && !isTransaction(write)) return false;
+    return this.#changesIndex(write, this.#isFarBehind);
+  }
+
+  /** Whether writes have to wait for the index. They never wait for a build, or for the changes that it has left. */
+  readonly #isFarBehind = ({
+    changedCount,
+    inheritedCount,
+    isBuilding,
+    msPerKey,
+    suspension,
+  }: SearchIndex): boolean =>
+    !isBuilding &&
+    suspension === null &&
+    (changedCount - inheritedCount + this.#admittedCount) * msPerKey > indexingBacklogMsMax;
+
+  /** Whether a key of the write is covered by an index for which `test` holds. */
+  #changesIndex({ args, command }: Invocation, test: (index: SearchIndex) => boolean): boolean {
+    const { commands, keyspace } = this.#options;
+    const indexes = indexesOf(keyspace());
+    for (const key of keysTouched(commands, command, args)) if (indexes.someCovering(key, test)) return true;
+    return false;
+  }
+
+  /** Those of the current keyspace, with the contents that they can start from. */
+  #currentIndexes(): Indexes {
+    const indexes = indexesOf(this.#options.keyspace());
+    if (this.#indexes !== null && this.#indexes !== indexes) indexes.continueFrom(this.#indexes);
+    this.#indexes = indexes;
+    this.#options.indexFiles?.poll(indexes, this.#freeBytes);
+    return indexes;
+  }
+
+  readonly #freeBytes = (): number => this.#memory.freeBytes(this.#options.keyspace());
+
+  #continue(): void {
+    const { clock, completenessChanged } = this.#options;
+    const indexes = this.#currentIndexes();
+    this.isActive = indexes.all.length > 0;
+    let isDue = this.#memory.followOption(indexes) || indexes.all !== this.#checked;
+    let isBuilding = false;
+    for (const index of indexes.working) {
+      // One that a query has brought up to date has to be accounted for too.
+      isDue ||= canWork(index) || !hasWork(index);
+      isBuilding ||= isBeingBuilt(index);
+    }
+    if (this.#timer === null && !this.#isStopped && isDue) this.#timer = clock.after(0, this.#step);
+    this.#buildingSinceMs = isBuilding ? Math.min(this.#buildingSinceMs, clock.monotonicMs()) : Infinity;
+    const isIncomplete = isBuilding && clock.monotonicMs() - this.#buildingSinceMs >= longBuildMs;
+    if (isIncomplete !== this.isIncomplete) completenessChanged?.((this.isIncomplete = isIncomplete));
+    if (!this.#isAwaited) return;
+    this.#isAwaited = false;
+    this.#options.offerHeld();
+  }
+
+  readonly #step = (): void => {
+    const { clock, indexFiles, keyspace } = this.#options;
+    const monotonicMs = (): number => clock.monotonicMs();
+    const indexes = this.#currentIndexes();
+    const waiting = [...indexes.working].filter(canWork);
+    const untilMs = monotonicMs() + stepMs;
+    const takeTurns = (work: (index: SearchIndex) => void): void => {
+      for (let count = 0; count < waiting.length && monotonicMs() < untilMs; count++)
+        work(waiting[this.#turn++ % waiting.length]!);
+    };
+    takeTurns((index) => index.advance(monotonicMs, untilMs, keysPerStepMax));
+    // Graphs get the time that is left: no query waits for them.
+    takeTurns((index) => index.maintainGraphs(monotonicMs, untilMs, graphChangesPerStepMax));
+    this.#memory.check(keyspace());
+    this.#checked = indexes.all;
+    for (const index of indexes.working) if (!hasWork(index)) indexes.working.delete(index);
+    indexFiles?.changed();
+    this.#timer = null;
+    this.#continue();
+  };
+}
+
+function namesIn(calls: readonly Invocation[]): readonly string[] {
+  return calls.flatMap(({ command, args }) => command.queriedIndex?.(args) ?? []);
+}
+
+function hasWork({ contents, hasKeysToIndex }: SearchIndex): boolean {
+  return hasKeysToIndex || contents.graphBacklog > 0;
+}
+
+function canWork({ awaitsContents, contents, hasKeysToIndex }: SearchIndex): boolean {
+  return (
+    !awaitsContents && (hasKeysToIndex || (contents.graphBacklog > 0 && !contents.generations.isBeingSaved))
+  );
+}

@@ -117,6 +117,8 @@ export const ruleLevels = {
   countsOverhead: 15,
   /** A follower answers a query for a leader whose index is incomplete, and nodes publish that they are building an index. */
   delegatesQueries: 15,
+  /** The coordinator of a query tells the shards its default dialect and timeout. */
+  passesQueryDefaults: 15,
   /** The number of indexes is limited by that of all their fields, and not to 256. */
   allowsManyIndexes: 15,
   /** A pipeline commits on several shards at once. */

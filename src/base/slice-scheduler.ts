@@ -2,7 +2,7 @@
 // are. The one that has had the least time runs next, so a short query does not wait for long ones.
 
 import type { Budget } from "./budget.ts";
-import type { Clock, Timer } from "./clock.ts";
+import type { Clock } from "./clock.ts";
 import type { Sliced } from "./slices.ts";
 
 export interface SlicedJob<Result> {
@@ -16,8 +16,8 @@ export interface SlicedJob<Result> {
 }
 
 export interface SliceSchedulerOptions {
-  readonly clock: Pick<Clock, "after" | "monotonicMs">;
-  /** Ends a slice before its time is up. For simulations, whose clock stands still during a slice. */
+  readonly clock: Pick<Clock, "after" | "endOfTurn" | "monotonicMs">;
+  /** For simulations, whose clock stands still during a slice: a slice has so many steps, and takes a millisecond. */
   readonly sliceStepsMax?: number | undefined;
 }
 
@@ -30,7 +30,7 @@ export class SliceScheduler {
   readonly monotonicMs = (): number => this.#clock.monotonicMs();
   /** Oldest first. */
   readonly #jobs = new Set<SlicedJob<unknown>>();
-  #timer: Timer | null = null;
+  #isScheduled = false;
   /** A job that began since the last step has used a whole slice, so further new ones get as little as possible. */
   #isTurnUsed = false;
   #isStopped = false;
@@ -56,16 +56,18 @@ export class SliceScheduler {
   /** No job continues, or hears of that. */
   stop(): void {
     this.#isStopped = true;
-    this.#timer?.cancel();
   }
 
   #schedule(): void {
-    if (this.#timer === null && !this.#isStopped && this.#jobs.size > 0)
-      this.#timer = this.#clock.after(0, this.#step);
+    if (this.#isScheduled || this.#jobs.size === 0) return;
+    this.#isScheduled = true;
+    if (this.#stepsMax === Infinity) this.#clock.endOfTurn(this.#step);
+    else this.#clock.after(1, this.#step);
   }
 
   readonly #step = (): void => {
-    this.#timer = null;
+    if (this.#isStopped) return;
+    this.#isScheduled = false;
     this.#isTurnUsed = false;
     for (const job of this.#jobs) {
       if (!job.isAbandoned()) continue;

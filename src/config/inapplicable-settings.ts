@@ -1,6 +1,7 @@
 // What configurations say that has no place here, by the reason. `inapplicable.ts` says what the kinds mean.
 
 import type { InapplicableGroup } from "./inapplicable.ts";
+import { inapplicableSearchGroups } from "./search-settings.ts";
 
 export const inapplicableGroups: readonly InapplicableGroup[] = [
   {
@@ -264,6 +265,12 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
     kind: "ignored",
     why: "vlot loads no modules, and needs none: RedisRaft's commands and options are built in",
     settings: { loadmodule: "", "enable-module-command": "no" },
+  },
+  ...inapplicableSearchGroups,
+  {
+    kind: "fixed",
+    why: "a Bloom filter that is created implicitly has Redis' default size on every node: use BF.RESERVE or BF.INSERT for another",
+    settings: { "bf-error-rate": "0.01", "bf-expansion-factor": "2", "bf-initial-size": "100" },
   },
   {
     kind: "ignored",

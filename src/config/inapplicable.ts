@@ -57,14 +57,26 @@ export const inapplicable: () => ReadonlyMap<string, Inapplicable> = lazily(
 );
 
 /** What options of modules begin with that are part of Redis 8. */
-const modulePrefixes = /^(?:search|ts|bf|cf)-/;
+const modulePrefixes = /^(?:search|ts|bf|cf)-/i;
 
 /** The one that `name` means, with or without `raft.` where it was RedisRaft's. */
 export function findInapplicable(name: string): Inapplicable | undefined {
   const lower = name.toLowerCase();
   const bare = lower.startsWith(raftPrefix) ? lower.slice(raftPrefix.length) : lower;
   if (bare !== lower && !raftNames.has(bare)) return undefined;
-  return inapplicable().get(bare) ?? (modulePrefixes.test(bare) ? optionOfModule(bare) : undefined);
+  return inapplicable().get(bare);
+}
+
+/** For any other option of a module. A configuration may have it at the start, but CONFIG SET does not know it. */
+export function optionOfModule(name: string): Inapplicable | undefined {
+  if (!modulePrefixes.test(name)) return undefined;
+  return {
+    name: name.toLowerCase(),
+    kind: "kept",
+    value: "",
+    usual: [""],
+    why: "vlot has no such option, and loads no modules",
+  };
 }
 
 /** Whether `text` is the value that counts here, in whatever notation. */
@@ -75,10 +87,6 @@ export function isInForce({ value }: Inapplicable, text: string): boolean {
 /** Whether nobody needs to be told that `text` has no effect. */
 export function isUsual({ usual }: Inapplicable, text: string): boolean {
   return usual.some((known) => isSame(known, text));
-}
-
-function optionOfModule(name: string): Inapplicable {
-  return { name, kind: "ignored", value: "", usual: [""], why: "vlot loads no modules" };
 }
 
 // `64mb` is 67108864, and `No` is no.

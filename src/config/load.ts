@@ -13,7 +13,13 @@ import {
   readConfigurationFile,
 } from "./configuration-file.ts";
 import { collectFlags, splitCommandLine } from "./flags.ts";
-import { findInapplicable, type Inapplicable, inapplicable, isUsual } from "./inapplicable.ts";
+import {
+  findInapplicable,
+  type Inapplicable,
+  inapplicable,
+  isUsual,
+  optionOfModule,
+} from "./inapplicable.ts";
 import type { OptionRow } from "./option.ts";
 import { withPort } from "./parse-value.ts";
 import {
@@ -241,7 +247,7 @@ class Loader {
       this.#users.add(name, { place: at.place, args });
       return true;
     }
-    const other = findInapplicable(name);
+    const other = findInapplicable(name) ?? optionOfModule(name);
     if (other === undefined) return false;
     this.#passedOver.set(other.name, { other, text: args.join(" "), blame: at.blame });
     return true;

@@ -299,7 +299,7 @@ export const vlotOptions = [
     max: Number.MAX_SAFE_INTEGER,
     default: "0",
     when: "runtime",
-    help: "Maximum memory of all search indexes on this node. Above it, the node suspends indexes: they take no memory, and queries on them fail. 0 means the memory of the machine or container, less the data and 128 MB. A change resumes suspended indexes.",
+    help: "Maximum memory of all search indexes on this node. At 80 % of it, a leader refuses writes that add to an index. Above it, the node suspends indexes: they take no memory, and other nodes answer their queries. 0 means the memory of the machine or container, less the data and 128 MB. A change resumes suspended indexes.",
   },
   {
     name: "slowlog-log-waiting-longer-than",

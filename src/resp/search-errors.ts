@@ -36,9 +36,8 @@ export const searchErrors = {
   unknownCursor: "Cursor does not exist",
   tooManyCursors: (countMax: number, bytesMax: number): string =>
     `ERR a node is limited to ${countMax} cursors with ${bytesMax / 1024 / 1024} MB: read them to their end, or use FT.CURSOR DEL`,
-  unknownSetting: (name: string): string => `ERR the setting ${shortened(name, 128)} is not supported`,
-  fixedSetting: (name: string, value: string): string =>
-    `ERR the setting ${name} is fixed at ${value}: a query can choose its own DIALECT and TIMEOUT`,
+  unknownSetting: (name: string): string =>
+    `ERR Invalid option: the setting ${shortened(name, 128)} is not supported`,
   tooMany: (what: string, countMax: number): string => `ERR a cluster is limited to ${countMax} ${what}`,
   nameTooLong: (bytesMax: number): string =>
     `ERR the name of an index or alias is limited to ${bytesMax} bytes`,

@@ -6,8 +6,11 @@ import type { Budget, BudgetLimits } from "../base/budget.ts";
 export class SearchError extends Error {}
 
 // These decide the results of log entries: changing one needs a new feature level.
-export const indexCountMax = 256;
-export const aliasCountMax = 1024;
+/** Before feature level 15, and since. */
+export const indexCountMax = { old: 256, new: 65_536 } as const;
+export const aliasCountMax = { old: 1024, new: 65_536 } as const;
+/** Of all indexes together, which is also what the old limits allow. An empty field takes up to 5 kB on each node. */
+export const allFieldsMax = 256 * 1024;
 export const fieldCountMax = 1024;
 export const prefixCountMax = 256;
 export const nameBytesMax = 1024;

@@ -64,6 +64,7 @@ export class Server implements ServerPort, ClientHost {
   readonly slices = new SliceScheduler({
     clock: {
       after: (delayMs, callback) => this.clock.after(delayMs, callback),
+      endOfTurn: (callback) => this.clock.endOfTurn(callback),
       monotonicMs: () => this.clock.monotonicMs(),
     },
   });

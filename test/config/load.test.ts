@@ -224,11 +224,12 @@ test("a setting as servers have it when nobody says anything needs no word", () 
     "repl-diskless-sync no",
     "lazyfree-lazy-user-del yes",
     "appendonly no",
-    "search-timeout 500",
+    "search-workers 0",
+    "ts-num-threads 8",
     "oom-score-adj-values 0 200 801",
   ].join("\n");
   expect(served(["v.conf"], { "v.conf": text }).warnings).toEqual([
-    "no effect: search-timeout (vlot loads no modules)",
+    "no effect: ts-num-threads (vlot has no such option, and loads no modules)",
     "no effect: oom-score-adj-values (vlot's process model differs from that of Redis)",
   ]);
 });

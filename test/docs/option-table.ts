@@ -3,6 +3,7 @@
 import { placeholder, rangeOf } from "../../src/config/help.ts";
 import { optionGroups, type OptionRow } from "../../src/config/option.ts";
 import { options } from "../../src/config/options.ts";
+import { inapplicableGroups } from "../../src/config/inapplicable-settings.ts";
 /** The tables of all options for docs/configuration.md, in Markdown. */
 export function optionTable(): string {
   const parts = optionGroups.map((group) => {
@@ -23,6 +24,25 @@ export function optionTable(): string {
     ].join("\n");
   });
   return parts.join("\n");
+}
+
+const outcomes = {
+  ignored: "stored",
+  kept: "accepted",
+  fixed: "refused",
+  refused: "refused, also at the start",
+};
+
+/** The options of other servers that have no effect. */
+export function inapplicableTable(): string {
+  const rows = inapplicableGroups.map(({ kind, settings, why }) => {
+    const names = Object.entries(settings).map(([name, values]) => {
+      const value = typeof values === "string" ? values : values[0];
+      return kind === "ignored" || value === "" ? `\`${name}\`` : `\`${name} ${value}\``;
+    });
+    return `| ${why} | ${outcomes[kind]} | ${names.join(", ")} |`;
+  });
+  return ["| reason | another value is | options |", "| --- | --- | --- |", ...rows, ""].join("\n");
 }
 
 function typeOf(row: OptionRow): string {

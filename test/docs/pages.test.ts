@@ -6,7 +6,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { differencesTable } from "../differential/comparison/expected-differences.ts";
 import { readPages, root } from "./pages.ts";
-import { optionTable } from "./option-table.ts";
+import { inapplicableTable, optionTable } from "./option-table.ts";
 
 const pages = readPages();
 const isUpdating = process.env["UPDATE_DOCS"] === "1";
@@ -41,6 +41,7 @@ test("README.md can be read to its end", () => {
 
 test.each([
   ["docs/configuration.md", "options", optionTable],
+  ["docs/configuration.md", "inapplicable", inapplicableTable],
   ["docs/differences.md", "differences", differencesTable],
 ])("%s holds the table of %s", (path, name, table) => {
   const text = pages.find((page) => page.path === path)?.text ?? "";

@@ -39,7 +39,7 @@ function build({ keyspace }, options, deadlyBytes = Infinity) {
     memory.check(keyspace);
   }
   const suspended = indexes.all.filter(({ suspension }) => suspension !== null).map(({ name }) => name);
-  expect(warnings.map((text) => /"(.)"/.exec(text)[1]).sort()).toEqual(suspended);
+  expect(warnings.flatMap((text) => /^Suspended .*?"(.)"/.exec(text)?.[1] ?? []).sort()).toEqual(suspended);
   return suspended;
 }
 
@@ -64,10 +64,10 @@ test("after two deaths in a build, the third process stays below that size, and 
   expect([disk.list("/data"), run("next boot")]).toEqual([[], "died"]);
 });
 
-test("a follower leaves a suspended index to the leader, and builds it again when the limit is raised", () => {
+test("a node with a complete index answers for those that have suspended it, and it is built again when the limit is raised", () => {
   const world = new VirtualWorld({ seed: 1, machines: 3, settings: { "follower-mode": "standalone" } });
   world.formCluster();
-  const [leader, follower] = ["n1", "n2"].map((name) => new Talk(world, name));
+  const [leader, follower, third] = ["n1", "n2", "n3"].map((name) => new Talk(world, name));
   const query = "FT.SEARCH books @t:word NOCONTENT";
   const limit = (talk, size) => {
     talk.ask(`CONFIG SET search-max-memory ${size}`);
@@ -78,8 +78,45 @@ test("a follower leaves a suspended index to the leader, and builds it again whe
   world.run(100);
   expect([limit(follower, 1), ...follower.ask(query)]).toEqual(['"books"', "[1, one]"]);
   expect([limit(leader, 1), ...leader.ask("HSET two t word", "DEL one")]).toEqual(['"books"', "1", "1"]);
+  expect([...leader.ask(query), ...follower.ask(query), limit(third, 1)]).toEqual([
+    "[1, two]",
+    "[1, two]",
+    '"books"',
+  ]);
   expect(follower.ask(query)[0]).toContain("the limit of search-max-memory");
   expect(follower.ask("FT.INFO books")[0]).toContain("indexing, 0, percent_indexed, 0,");
   expect([limit(follower, 0), ...follower.ask(query)]).toEqual(["", "[1, two]"]);
   expect(leader.ask("CONFIG SET search-max-memory 0", query)).toEqual(["OK", "[1, two]"]);
+});
+
+const write = (id) => `HSET doc:${id} t "${Array.from({ length: 40 }, (_, at) => `w${id}x${at}`).join(" ")}"`;
+
+test("near the limit, writes that add to an index are refused, until documents are deleted", () => {
+  const world = new VirtualWorld({
+    seed: 1,
+    machines: 3,
+    settings: { "follower-mode": "proxy", "search-max-memory": "1mb" },
+  });
+  world.formCluster();
+  const follower = new Talk(world, "n2");
+  follower.ask("FT.CREATE books PREFIX 1 doc: SCHEMA t TEXT NOSTEM");
+  let count = 0;
+  for (; count < 1000 && follower.ask(write(count))[0] === "1"; count++) world.run(2);
+  expect(count).toBeWithin(100, 400);
+  const [refusal, other, , , discarded] = follower.ask(
+    write(count),
+    "HSET other t x",
+    "MULTI",
+    write(count),
+    "EXEC",
+  );
+  expect([refusal.slice(0, 42), other, discarded.slice(0, 10)]).toEqual([
+    "-OOM command not allowed on an indexed key",
+    "1",
+    "-EXECABORT",
+  ]);
+  expect(follower.ask("FT.SEARCH books * LIMIT 0 0")).toEqual([`[${count}]`]);
+  follower.ask(...Array.from({ length: 100 }, (_, id) => `DEL doc:${id}`));
+  world.run(100);
+  expect(follower.ask(write(count))).toEqual(["1"]);
 });

@@ -40,8 +40,34 @@ export class NodeState {
       this.pass(0);
       this.#execution.run(call, this.#reply);
     } else this.#execution.read(call, this.#reply, { nowMs: this.nowMs });
-    const parser = new ReplyParser();
-    parser.push(this.#reply.takeAll());
-    return plain(parser.next());
+    return takeValue(this.#reply);
   };
+
+  /** Runs the first slice of a query, and returns a function that runs the next one. That gives undefined, and at last the reply. */
+  begin(args, sliceSteps) {
+    const reply = new ReplyBuffer();
+    const job = {};
+    const continuation = {
+      leave: null,
+      run: (budget, work) => Object.assign(job, { budget, work: work(reply) }),
+    };
+    const call = { command: commands.lookup(args).command, args, dbIndex: 0, caller: nobody };
+    this.#execution.read(call, reply, { nowMs: this.nowMs, continuation });
+    const runSlice = () => {
+      job.budget.beginSlice(() => 0, 1, sliceSteps);
+      job.step = job.work.next();
+      job.budget.endSlice();
+    };
+    runSlice();
+    return () => {
+      if (!job.step.done) return void runSlice();
+      return job.step.value === null ? takeValue(reply) : `-${job.step.value}`;
+    };
+  }
+}
+
+function takeValue(reply) {
+  const parser = new ReplyParser();
+  parser.push(reply.takeAll());
+  return plain(parser.next());
 }

@@ -131,10 +131,25 @@ test("what is beyond a limit is refused, and nothing is answered in part", () =>
   expect(search("*9*", "TIMEOUT", "5")).toStartWith("-Timeout limit was reached");
   for (let at = 0; at < 300; at++) node.ask(["HSET", `more${at}`, "n", "1"]);
   expect(search("*")).toStartWith("-TRYAGAIN the index i is still being built or updated");
-  const replies = Array.from({ length: 256 }, (_, at) =>
-    node.ask(["FT.CREATE", `i${at}`, "SCHEMA", "a", "TAG"]),
-  );
-  expect(replies.slice(-2)).toEqual(["OK", "-ERR a cluster is limited to 256 indexes"]);
+});
+
+test("there can be many indexes, up to a limit on all their fields; below feature level 15 only 256", () => {
+  const node = nodeWith(0);
+  const create = (name, fields) =>
+    node.ask(["FT.CREATE", name, "PREFIX", "1", `${name}:`, "SCHEMA", ...fields]);
+  for (let at = 0; at < 255; at++) expect(create(`i${at}`, ["a", "TAG"])).toBe("OK");
+  node.keyspace.level = 14;
+  expect(create("more", ["a", "TAG"])).toBe("-ERR a cluster is limited to 256 indexes");
+  node.keyspace.level = 15;
+  expect([create("more", ["a", "TAG"]), node.ask(["HSET", "more:1", "a", "x"])]).toEqual(["OK", 1]);
+  expect(["more", "i1"].map((name) => node.ask(["FT.SEARCH", name, "@a:{x}", "NOCONTENT"]))).toEqual([
+    [1, "more:1"],
+    [0],
+  ]);
+  const wide = Array.from({ length: 1024 }, (_, at) => [`f${at}`, "TAG"]).flat();
+  for (let at = 0; at < 255; at++)
+    node.keyspace.definitions.set("index", `w${at}`, JSON.stringify([["SCHEMA", ...wide]]));
+  expect(create("wide", wide)).toBe("-ERR a cluster is limited to 262144 fields in all indexes");
 });
 
 test("a document with an invalid value is left out, and FT.INFO names it", () => {

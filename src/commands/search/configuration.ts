@@ -1,20 +1,11 @@
-// FT.CONFIG. The settings are fixed: a query chooses its own DIALECT and TIMEOUT.
+// FT.CONFIG: the options that begin with `search-`, by the names that the search module had for them before Redis 8.
 
 import { documentsLevel } from "../../base/version.ts";
+import { searchOptionOf, searchPrefix, searchSettingsOf } from "../../config/search-settings.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import { expansionsMax, resultCountMax } from "../../search/limits.ts";
 import type { Command, LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
-
-const settings: ReadonlyMap<string, string> = new Map([
-  ["DEFAULT_DIALECT", "1"],
-  ["MAXEXPANSIONS", String(expansionsMax)],
-  ["MAXPREFIXEXPANSIONS", String(expansionsMax)],
-  ["MAXSEARCHRESULTS", String(resultCountMax)],
-  ["MINPREFIX", "1"],
-  ["ON_TIMEOUT", "fail"],
-  ["TIMEOUT", "5000"],
-]);
+import { forwardedSet, runSetOnAllShards } from "../server/settings.ts";
 
 const facts = {
   since: "1.0.0",
@@ -32,8 +23,12 @@ const get: LocalCommand = {
   arity: 3,
   flags: ["noscript"],
   arguments: [{ name: "option", type: "string" }],
-  run({ reply }, [, , wanted = ""]) {
-    const found = [...settings].filter(([name]) => wanted === "*" || name === wanted.toUpperCase());
+  readsReplicated: () => true,
+  run({ config, reply }, [, , wanted = ""]) {
+    const found = config
+      .getMatching([`${searchPrefix}*`])
+      .flatMap(([option, value]) => searchSettingsOf(option).map((name) => [name, value] as const))
+      .filter(([name]) => wanted === "*" || name === wanted.toUpperCase());
     if (reply.protocol === 3) reply.map(found.length);
     else reply.array(found.length);
     for (const [name, value] of found) {
@@ -45,17 +40,20 @@ const get: LocalCommand = {
 };
 
 const set: LocalCommand = {
-  ...get,
+  ...facts,
+  scope: "local",
   name: "set",
-  summary: "Accepts the value that a setting has, and refuses any other.",
+  summary: "Changes a setting of queries.",
   arity: 4,
   flags: ["admin", "noscript"],
   arguments: [...get.arguments, { name: "value", type: "string" }],
-  run({ reply }, [, , name = "", value = ""]) {
-    const fixed = settings.get(name.toUpperCase());
-    if (fixed === undefined) reply.error(searchErrors.unknownSetting(name));
-    else if (fixed === value.toLowerCase()) reply.ok();
-    else reply.error(searchErrors.fixedSetting(name.toUpperCase(), fixed));
+  forward: (context, [, , name = "", value = ""]) =>
+    context.cluster.shards === null ? forwardedSet(context, [searchOptionOf(name), value]) : null,
+  run(context, [, , name = "", value = ""]) {
+    const option = searchOptionOf(name);
+    if (/[*?[]/.test(option) || context.config.getMatching([option]).length === 0)
+      return context.reply.error(searchErrors.unknownSetting(name));
+    runSetOnAllShards(context, [option, value], context.cluster.shards);
   },
 };
 
@@ -67,7 +65,7 @@ const help = helpSubcommand({
     "GET <option>",
     "    Return a setting of queries, or all for *.",
     "SET <option> <value>",
-    "    Succeed if the setting has this value. Settings cannot be changed.",
+    "    Change a setting, as CONFIG SET does for the options that begin with search-.",
   ],
 });
 

@@ -6,10 +6,8 @@ import { Arguments } from "../../search/arguments.ts";
 import { hasType } from "../../search/document.ts";
 import { resolveName } from "../../search/indexes.ts";
 import {
-  aliasCountMax,
   dropDeletedKeysMax,
   dropVisitedKeysMax,
-  indexCountMax,
   nameBytesMax,
   notSupported,
   SearchError,
@@ -21,6 +19,7 @@ import type { DataContext } from "../../engine/context.ts";
 import { indexArgument } from "./access.ts";
 import { type Change, definitionCommand } from "./definition-changes.ts";
 import { checkChange } from "./permissions.ts";
+import { checkCount, checkFieldCount } from "./definition-limits.ts";
 
 const alias: ArgumentSpec = { name: "alias", type: "string" };
 const fields: ArgumentSpec = { name: "field", type: "string", multiple: true };
@@ -46,8 +45,8 @@ const create = definitionCommand({
     checkName(name);
     const definition = definitionOf(args);
     checkChange(context, ["ft.create", name], schemaOf(definition)!);
-    if (definitions.count("index") >= indexCountMax)
-      throw new SearchError(searchErrors.tooMany("indexes", indexCountMax));
+    checkCount(context.keyspace, "index");
+    checkFieldCount(definitions, name, definition);
     return { texts: [{ kind: "index", name, text: definition }] };
   },
 });
@@ -72,6 +71,7 @@ const alter = definitionCommand({
     if (words.take("SKIPINITIALSCAN")) throw notSupported("the option SKIPINITIALSCAN");
     if (!words.take("SCHEMA") || !words.take("ADD")) throw words.unknown();
     const text = definitionOf(args.slice(4), definitions.get("index", name));
+    checkFieldCount(definitions, name, text);
     return { texts: [{ kind: "index", name, text }] };
   },
 });
@@ -192,8 +192,7 @@ function aliasChange(context: DataContext, args: readonly string[], mayReplace: 
   if (isAlias(definitions, name)) {
     if (!mayReplace) throw new SearchError(searchErrors.aliasExists);
     definedIndex(context, args, name);
-  } else if (definitions.count("alias") >= aliasCountMax)
-    throw new SearchError(searchErrors.tooMany("aliases", aliasCountMax));
+  } else checkCount(context.keyspace, "alias");
   return { texts: [{ kind: "alias", name, text: target }] };
 }
 

@@ -74,7 +74,7 @@ export function queryCommand({ parse, ...facts }: QueryCommand): DataCommand {
 }
 
 /** A query that cannot run in slices stops all other work, so it gets less time unless it asks for more. */
-export function defaultsFor({ continuation, queryDefaults }: DataContext): QueryDefaults {
+function defaultsFor({ continuation, queryDefaults }: DataContext): QueryDefaults {
   if (continuation !== null) return queryDefaults;
   return { ...queryDefaults, timeoutMs: Math.min(queryDefaults.timeoutMs, unslicedTimeoutMs) };
 }

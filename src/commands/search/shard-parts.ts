@@ -1,8 +1,10 @@
 // RAFT.SEARCH: one shard's part of a command that reads an index. Like RAFT.KEYS it names the slots that its answer covers, so that the
 // coordinator counts each document once while slots migrate.
 //
-//   request   RAFT.SEARCH 0 slots command argument …
+//   request   RAFT.SEARCH 0 slots [defaults] command argument …
 //   reply     covered slots, the index's name and definition, record …
+//
+// `defaults` is the coordinator's `QueryDefaults` as JSON, so that all shards read the query alike. Feature level 14 has only the built-in ones.
 
 import type { Budget } from "../../base/budget.ts";
 import { completed, mapInSlices, type Sliced } from "../../base/slices.ts";
@@ -25,17 +27,27 @@ import { type PartWriter, shardReadOf } from "./shard-reads.ts";
 
 export interface SearchPart {
   readonly slots: readonly SlotRange[];
-  /** Equal for two shards that have read the same index with the same definition and default dialect. */
+  /** Equal for two shards that have read the same index with the same definition. */
   readonly version: string;
   /** Encoded; they can be read once. */
   readonly records: Iterable<string>;
 }
 
-const commandAt = 3;
+const defaultsAt = 3;
 
 /** The request for a shard that stands for a client's command `args` on the `wanted` slots. */
-export function searchPartArgs(wanted: readonly SlotRange[], args: readonly string[]): readonly string[] {
-  return [searchPartCommand.name, "0", formatSlots(wanted), ...args];
+export function searchPartArgs(
+  wanted: readonly SlotRange[],
+  args: readonly string[],
+  defaults: QueryDefaults | null = null,
+): readonly string[] {
+  return [
+    searchPartCommand.name,
+    "0",
+    formatSlots(wanted),
+    ...(defaults === null ? [] : [JSON.stringify(defaults)]),
+    ...args,
+  ];
 }
 
 /** Decodes a shard's reply, which is no error. */
@@ -52,11 +64,6 @@ export function recordsOf({ records }: SearchPart, budget: Budget): Sliced<Recor
   });
 }
 
-/** Whether the shard has parsed the query in the dialect of `defaults`, if it names none. */
-export function hasDefaults({ version }: SearchPart, defaults: QueryDefaults): boolean {
-  return version === "" || version.endsWith(`]${dialectMarkOf(defaults)}`);
-}
-
 export const searchPartCommand: DataCommand = {
   ...readFacts,
   name: "raft.search",
@@ -68,13 +75,20 @@ export const searchPartCommand: DataCommand = {
   runsOthers: true,
   usedKeys: () => ({ keys: [], isWhole: true }),
   // FT.INFO does not wait for an index that is being built.
-  queriedIndex: (args) => (args[commandAt]!.toLowerCase() === "ft.info" ? undefined : args[commandAt + 1]),
+  queriedIndex(all) {
+    const [name = "", index] = all.slice(commandAtIn(all));
+    return name.toLowerCase() === "ft.info" ? undefined : index;
+  },
   run: answeringErrors((context, all) => {
     const { commands, dbIndex, keyspace, reply } = context;
     const { shard } = keyspace;
-    const args = all.slice(commandAt);
+    const args = all.slice(commandAtIn(all));
+    const defaults =
+      commandAtIn(all) === defaultsAt
+        ? builtInQueryDefaults
+        : (JSON.parse(all[defaultsAt]!) as QueryDefaults);
     const wanted = parseSlots(all[2]!);
-    const read = shardReadOf(args[0]!.toLowerCase());
+    const read = shardReadOf(args[0]?.toLowerCase() ?? "");
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
     if (wanted === null || read === undefined || commands.lookup(args).kind === "error")
       return reply.error(errors.syntax);
@@ -88,10 +102,15 @@ export const searchPartCommand: DataCommand = {
       yield* writeTexts(head.concat(yield* encodeRows(records, to.budget)), to);
     };
     // A shard without slots may not have the definition yet.
-    const records = covered.length === 0 ? [] : read.part(context, args, slotFlagsOf(covered), write);
+    const records =
+      covered.length === 0 ? [] : read.part(context, { args, defaults, slots: slotFlagsOf(covered) }, write);
     if (records !== null) completed(write(records, context));
   }),
 };
+
+function commandAtIn(args: readonly string[]): number {
+  return defaultsAt + Number(args[defaultsAt]!.startsWith("{"));
+}
 
 /** Both lists are in ascending order. Ranges that touch are joined. */
 function intersection(one: readonly SlotRange[], other: readonly SlotRange[]): readonly SlotRange[] {
@@ -107,15 +126,7 @@ function intersection(one: readonly SlotRange[], other: readonly SlotRange[]): r
   return ranges;
 }
 
-function versionOf(
-  { keyspace: { definitions }, queryDefaults }: DataContext,
-  given: string | undefined,
-): string {
+function versionOf({ keyspace: { definitions } }: DataContext, given: string | undefined): string {
   const name = given === undefined ? undefined : resolveName(definitions, given);
-  return name === undefined ? "" : `${name} ${definitions.get("index", name)}${dialectMarkOf(queryDefaults)}`;
-}
-
-/** Empty for the only default of feature level 14. */
-function dialectMarkOf({ dialect }: QueryDefaults): string {
-  return dialect === builtInQueryDefaults.dialect ? "" : ` ${dialect}`;
+  return name === undefined ? "" : `${name} ${definitions.get("index", name)}`;
 }

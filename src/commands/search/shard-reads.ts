@@ -9,12 +9,18 @@ import { limitQueryTime } from "../../search/limits.ts";
 import { schemaOf } from "../../search/schema.ts";
 import { findIndex } from "./access.ts";
 import { figuresOf, type IndexFigures, indexNamesFor, writeIndexInfo } from "./inspection.ts";
-import { defaultsFor, queryParsers, type Records, type ReplyContext, runQuery } from "./queries.ts";
+import { queryParsers, type Records, type ReplyContext, runQuery } from "./queries.ts";
 import { writeUnion } from "./tag-values.ts";
 
 export interface MergeContext extends ReplyContext {
   readonly defaults: QueryDefaults;
   readonly monotonicMs: () => number;
+}
+
+export interface PartCall {
+  readonly args: readonly string[];
+  readonly defaults: QueryDefaults;
+  readonly slots: SlotFlags;
 }
 
 /** Writes the reply of one shard. */
@@ -23,14 +29,14 @@ export type PartWriter = (records: Records, context: Pick<ReplyContext, "budget"
 /** `args` are the client's. Both methods throw as those of `IndexQuery`. */
 export interface ShardRead {
   /** Returns the records, or null if they go to `write` now or later. */
-  part(context: DataContext, args: readonly string[], slots: SlotFlags, write: PartWriter): Records | null;
+  part(context: DataContext, call: PartCall, write: PartWriter): Records | null;
   /** There is at least one part. */
   merge(context: MergeContext, args: readonly string[], parts: readonly Records[]): Sliced;
 }
 
 const query: ShardRead = {
-  part(context, args, slots, write) {
-    const parsed = queryParsers.get(args[0]!.toLowerCase())!(args, defaultsFor(context));
+  part(context, { args, defaults, slots }, write) {
+    const parsed = queryParsers.get(args[0]!.toLowerCase())!(args, defaults);
     runQuery(context, { args, slots, timeoutMs: parsed.timeoutMs }, function* (view, to) {
       yield* write(yield* parsed.part(view, to), to);
     });
@@ -44,7 +50,7 @@ const query: ShardRead = {
 };
 
 const info: ShardRead = {
-  part(context, args, slots) {
+  part(context, { args, slots }) {
     const index = findIndex(context, args, searchErrors.unknownIndex);
     const figures = figuresOf(context, index, slots);
     const { key, message } = index.contents.lastFailure ?? {};

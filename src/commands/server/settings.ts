@@ -12,6 +12,7 @@ import type { Command, DataCommand, Forwarded } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { shardsFor } from "./other-shards.ts";
 import { outcomeLater } from "../outcome-later.ts";
+import type { ShardsPort } from "../../engine/ports/shards-port.ts";
 
 /**
  * `RAFT.SETTINGS SET { name text } …` and `RAFT.SETTINGS RESET name …`, the names and texts being those of the option table.
@@ -108,9 +109,12 @@ export function runSet(
 }
 
 /** As `runSet`. For a client whose commands cover several shards, cluster-wide options are set on each of them. */
-export function runSetOnAllShards(context: LocalContext, given: readonly string[]): void {
+export function runSetOnAllShards(
+  context: LocalContext,
+  given: readonly string[],
+  shards: ShardsPort | null = shardsFor(context),
+): void {
   const { client, config } = context;
-  const shards = shardsFor(context);
   const planned = shards === null ? "" : config.plan(given);
   if (shards === null || typeof planned === "string" || planned.shared.length === 0)
     return runSet(context, given);

@@ -79,9 +79,12 @@ export class FollowerReads {
   /** Takes a request of a follower's client, to be answered here or by the leader; false when it may not go yet. */
   submit(request: Request): boolean {
     const { command, requester } = request;
-    // What may wait for a key, or stands for another command, is the leader's business.
+    // What may wait for a key or an index, or stands for another command, is the leader's business.
     const isForLeader =
-      request.isWrite || command.internal === true || command.waits?.(request.args) === true;
+      request.isWrite ||
+      command.internal === true ||
+      command.waits?.(request.args) === true ||
+      this.#member.indexing.isBehindFor(request);
     if (!isForLeader && this.answersReadsOf(requester)) {
       this.submitReads(request);
       return true;

@@ -136,7 +136,7 @@ export class VirtualProcess implements Station {
       commands,
       featureLevel: options.featureLevel,
       migrationLimits: options.seed % 3 === 0 ? undefined : tinyMigrationLimits,
-      sliceStepsMax: options.seed % 4 === 0 ? undefined : 200,
+      sliceStepsMax: 200,
       savedChangesMin: 3,
       siblings: options.siblings && siblingsAt(options.siblings),
       archive: store?.archiveFor(this),

@@ -11,19 +11,18 @@ import { errorReply } from "../../../engine/slots/encoded-replies.ts";
 import type { FoundCall } from "../../../engine/slots/footprint.ts";
 import { type Records, withErrorReply } from "../../../commands/search/queries.ts";
 import {
-  hasDefaults,
   recordsOf,
   type SearchPart,
   searchPartArgs,
   searchPartOf,
 } from "../../../commands/search/shard-parts.ts";
 import { shardReadOf } from "../../../commands/search/shard-reads.ts";
-import { queryDefaultsOf } from "../../../engine/query-defaults.ts";
+import { builtInQueryDefaults, type QueryDefaults, queryDefaultsOf } from "../../../engine/query-defaults.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { ReplyBuffer } from "../../../resp/reply-buffer.ts";
 import { searchErrors } from "../../../resp/search-errors.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
-import { levelOfShard } from "../../state/remote-levels.ts";
+import { levelOfAllShards, levelOfShard } from "../../state/remote-levels.ts";
 import { readEachSlot } from "./all-keys.ts";
 import { timeoutAtOf, pause, type Session } from "./session.ts";
 
@@ -33,31 +32,37 @@ const retryMs = 10;
 export function* readIndex(session: Session, call: FoundCall): Task<string> {
   const untilMs = timeoutAtOf(session);
   const monotonicMs = (): number => session.clock.monotonicMs();
+  const { passesQueryDefaults } = rulesAt(levelOfAllShards(session.keyspace()));
+  const defaults = passesQueryDefaults ? queryDefaultsOf(session.config) : null;
+  const argsOf: typeof searchPartArgs = (wanted, args) => searchPartArgs(wanted, args, defaults);
   for (; ; yield* pause(session, retryMs)) {
-    const parts = yield* readEachSlot(session, call, { argsOf: searchPartArgs, resultOf: searchPartOf });
+    const parts = yield* readEachSlot(session, call, { argsOf, resultOf: searchPartOf });
     if (typeof parts === "string" && isUpgrading(session)) return errorReply(searchErrors.shardTooOld);
     if (parts === errorReply(crossShardErrors.shardTooOld)) return errorReply(searchErrors.shardTooOld);
     if (parts === errorReply(crossShardErrors.notExecuted)) return errorReply(searchErrors.shardSilent);
     if (typeof parts === "string") return parts;
     const covering = parts.filter(({ slots }) => slots.length > 0);
     if (covering.length === 0) return errorReply(shardErrors.slotNotServed);
-    const defaults = queryDefaultsOf(session.config);
-    // A definition, an alias or the default dialect has changed between two answers.
-    if (covering.some((part) => part.version !== covering[0]!.version || !hasDefaults(part, defaults))) {
+    // A definition or an alias has changed between two answers.
+    if (covering.some(({ version }) => version !== covering[0]!.version)) {
       if (monotonicMs() >= untilMs) return errorReply(searchErrors.definitionsDiffer);
       session.counts.retries++;
       continue;
     }
-    return yield* merge(session, call, covering);
+    return yield* merge(session, call, covering, defaults ?? builtInQueryDefaults);
   }
 }
 
-function* merge(session: Session, { args, command }: FoundCall, parts: readonly SearchPart[]): Task<string> {
-  const { clock, config, random, requester, slices } = session;
+function* merge(
+  session: Session,
+  { args, command }: FoundCall,
+  parts: readonly SearchPart[],
+  defaults: QueryDefaults,
+): Task<string> {
+  const { clock, random, requester, slices } = session;
   const reply = new ReplyBuffer();
   reply.protocol = requester.reply.protocol;
   const budget = new Budget(budgetLimitsOf(session.keyspace().limits));
-  const defaults = queryDefaultsOf(config);
   function* work(): Sliced {
     const records: Records[] = [];
     for (const part of parts) records.push(yield* recordsOf(part, budget));

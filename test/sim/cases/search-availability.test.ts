@@ -1,0 +1,142 @@
+// Search through restarts and failovers: index files, followers that answer for their leader, long queries, and settings.
+
+import { expect, test } from "bun:test";
+import { indexesOf } from "../../../src/search/indexes.ts";
+import { dataPath } from "../world/virtual-process.ts";
+import { VirtualWorld } from "../world/virtual-world.ts";
+import { Talk } from "./talk.ts";
+
+const count = 'FT.SEARCH i "@n:[0 +inf]" LIMIT 0 0';
+const directory = `${dataPath}/node/indexes`;
+
+/** With 300 documents, which every node has saved. */
+function newWorld(settings = {}) {
+  const world = new VirtualWorld({
+    seed: 1,
+    machines: 3,
+    settings: { "follower-mode": "proxy", ...settings },
+  });
+  world.formCluster();
+  new Talk(world, "n1").ask(
+    "FT.CREATE i PREFIX 1 k SCHEMA n NUMERIC",
+    `EVAL "for n = 1, 300 do redis.call('HSET', 'k' .. n, 'n', n, 'other', 'old') end" 0`,
+  );
+  world.run(3000);
+  return world;
+}
+
+const indexOn = (world, name) => indexesOf(world.machine(name).process.node.keyspace).named("i");
+
+/** Keeps the node's index from being built, as if that took very long. */
+function stall(world, name) {
+  indexOn(world, name).awaitsContents = true;
+  indexesOf(world.machine(name).process.node.keyspace).working.add(indexOn(world, name));
+}
+
+test("after a restart, only the keys that have changed since the file are indexed", () => {
+  const world = newWorld();
+  world.machine("n3").kill();
+  new Talk(world, "n1").ask("DEL k1 k2", "HSET k3 n -1", "HSET k301 n 1");
+  for (const name of ["n1", "n2"]) world.machine(name).kill();
+  world.settle();
+  for (const name of ["n1", "n2", "n3"]) {
+    expect(new Talk(world, name).ask(count)).toEqual(["[298]"]);
+    world.run(100);
+    expect([indexOn(world, name).isCurrent, indexOn(world, name).changeCount]).toEqual([true, 4]);
+  }
+  new Talk(world, "n1").ask("FT.DROPINDEX i");
+  world.run(3000);
+  expect(world.machine("n3").disk.list(directory)).toEqual([]);
+});
+
+test.each([
+  ["corrupt", (file) => file.write(Uint8Array.of(7, 7), file.sizeBytes - 100)],
+  ["another node's", (file, other) => file.write(other, 0)],
+])("an index is built again if its file is %s", (_, change) => {
+  const world = newWorld();
+  const { disk } = world.machine("n3");
+  const path = `${directory}/${disk.list(directory)[0]}`;
+  const file = disk.open(path);
+  change(file, world.machine("n2").disk.read(path));
+  file.sync();
+  file.close();
+  world.machine("n3").kill();
+  world.settle();
+  world.run(100);
+  expect([indexOn(world, "n3").changeCount, indexOn(world, "n3").contents.keys.size]).toEqual([300, 300]);
+});
+
+test("a follower answers for a leader that is still building, with the client's protocol and permissions", () => {
+  const world = newWorld();
+  new Talk(world, "n1").ask("ACL SETUSER ann on nopass ~other:* +@all");
+  for (const name of ["n1", "n2"]) stall(world, name);
+  for (const [at, name] of ["n1", "n2"].entries()) {
+    const talk = new Talk(world, name);
+    expect(talk.ask(`DEL k${at + 1}`, count, "PING")).toEqual(["1", `[${299 - at}]`, "PONG"]);
+    expect(talk.ask("HELLO 3", count)[1]).toContain("total_results");
+    expect(talk.ask("FT.AGGREGATE i * LOAD 1 n WITHCURSOR COUNT 1")[0]).toContain("extra_attributes");
+    expect(talk.ask("AUTH ann x", count)[1]).toStartWith("-NOPERM");
+  }
+  stall(world, "n3");
+  expect(new Talk(world, "n2").ask(count)[0]).toStartWith("-TRYAGAIN the index i is still being built");
+});
+
+test.each([
+  ["n2", "n3"],
+  ["n3", "n2"],
+])("leadership goes to the node with a complete index, not to %s", (building, complete) => {
+  const world = newWorld();
+  stall(world, building);
+  world.run(10_000);
+  expect(new Talk(world, "n1").ask("RAFT.TRANSFER_LEADER")).toEqual(["OK"]);
+  world.run(500);
+  expect(world.leader.name).toBe(complete);
+});
+
+test.each([["n1"], ["n2"], ["n3", "READONLY"]].map((talk) => [talk]))(
+  "other clients are served during a query on %j, and its own later commands wait",
+  (talker) => {
+    const world = newWorld();
+    const [reader, writer] = [new Talk(world, ...talker), new Talk(world, "n1")];
+    const { queries } = world.machine(talker[0]).process.node.member.replica.reads;
+    reader.send("FT.AGGREGATE i * LOAD 1 other GROUPBY 1 @other REDUCE COUNT 0 AS c", "PING", "EXISTS k1");
+    world.runUntil("a running query", () => queries.slices.count === 1);
+    expect([...writer.ask("HSET k300 other new", "DEL k299"), queries.slices.count]).toEqual(["0", "1", 1]);
+    expect(reader.ask()).toEqual(["[1, [other, old, c, 300]]", "PONG", "1"]);
+  },
+);
+
+test("a cursor reads the documents as they were, when its pages are read", () => {
+  const world = newWorld();
+  const talk = new Talk(world, "n2");
+  const [first] = talk.ask("FT.AGGREGATE i * LOAD 1 other SORTBY 2 @n ASC MAX 3 WITHCURSOR COUNT 1");
+  const read = `FT.CURSOR READ i ${/(\d+)\]$/.exec(first)[1]}`;
+  expect(talk.ask("HSET k2 other new", "DEL k3", read)[2]).toContain("[other, old, n, 2]");
+  expect(talk.ask(read, read)).toEqual([
+    "[[300, [other, old, n, 3]], 0]",
+    expect.stringContaining("Cursor not found"),
+  ]);
+});
+
+test("the default dialect and timeout are set on all nodes, and other settings are not accepted silently", () => {
+  const world = newWorld();
+  const [second, third] = ["n2", "n3"].map((name) => new Talk(world, name));
+  const query = "FT.SEARCH i @n>=$p PARAMS 2 p 300 NOCONTENT";
+  expect(third.ask(query)[0]).toContain("Syntax error");
+  expect(second.ask("CONFIG SET search-default-dialect 2", "FT.CONFIG SET timeout 700")).toEqual([
+    "OK",
+    "OK",
+  ]);
+  expect(third.ask(query, "CONFIG GET search-timeout", "FT.CONFIG GET DEFAULT_DIALECT")).toEqual([
+    "[1, k300]",
+    "[search-timeout, 700]",
+    "[[DEFAULT_DIALECT, 2]]",
+  ]);
+  const refused = [
+    "CONFIG SET search-nonsense 1",
+    "FT.CONFIG SET NONSENSE 1",
+    "FT.CONFIG SET DEFAULT_DIALECT 9",
+    "FT.CONFIG SET ON_TIMEOUT return",
+  ];
+  expect(third.ask(...refused).map((reply) => reply.slice(0, 4))).toEqual(refused.map(() => "-ERR"));
+});

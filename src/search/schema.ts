@@ -4,15 +4,8 @@
 import { parsePath } from "../values/json/path-syntax.ts";
 import { JsonError } from "../values/json/json.ts";
 import { Arguments, badArguments, shown } from "./arguments.ts";
-import {
-  definitionBytesMax,
-  fieldCountMax,
-  graphLimits,
-  notSupported,
-  prefixCountMax,
-  SearchError,
-  vectorDimensionsMax,
-} from "./limits.ts";
+import { definitionBytesMax, fieldCountMax, notSupported, prefixCountMax, SearchError } from "./limits.ts";
+import { parseVector, type VectorField } from "./vectors/vector-field.ts";
 import { defaultStopWords, lowerCase } from "./words.ts";
 
 export interface Schema {
@@ -28,7 +21,7 @@ export interface Schema {
 
 export type FieldFlag = (typeof fieldFlags)[Field["type"]][number];
 
-interface FieldBase {
+export interface FieldBase {
   /** The field of a hash, or a JSONPath. */
   readonly identifier: string;
   /** What queries call it. */
@@ -47,16 +40,6 @@ export interface TagField extends FieldBase {
   readonly separator: string;
 }
 
-export interface VectorField extends FieldBase {
-  readonly type: "VECTOR";
-  readonly algorithm: "FLAT" | "HNSW";
-  readonly elementType: "FLOAT32" | "FLOAT64";
-  readonly dimensions: number;
-  readonly metric: "L2" | "IP" | "COSINE";
-  /** The other attributes that were given, such as M and EF_RUNTIME, by their names in upper case. */
-  readonly tuning: ReadonlyMap<string, number>;
-}
-
 export type Field =
   | TextField
   | TagField
@@ -72,14 +55,6 @@ const fieldFlags = {
   GEO: commonFlags,
   VECTOR: ["INDEXMISSING"],
 } as const;
-
-const vectorTuning = {
-  FLAT: ["INITIAL_CAP", "BLOCK_SIZE"],
-  HNSW: ["INITIAL_CAP", "BLOCK_SIZE", "M", "EF_CONSTRUCTION", "EF_RUNTIME", "EPSILON"],
-};
-
-/** Redis' defaults for HNSW. */
-export const graphDefaults = { M: 16, EF_CONSTRUCTION: 200, EF_RUNTIME: 10 } as const;
 
 const unsupportedOptions = new Set(
   "FILTER LANGUAGE_FIELD PAYLOAD_FIELD TEMPORARY NOOFFSETS NOFIELDS NOFREQS SKIPINITIALSCAN INDEXALL ASYNC".split(
@@ -184,7 +159,7 @@ function parseField(args: Arguments, keyType: Schema["keyType"]): Field {
   if (type === undefined) throw new SearchError(`Invalid field type for field \`${shown(name)}\``);
   const flags = new Set<FieldFlag>();
   const base = { identifier, name, flags };
-  const vector = type === "VECTOR" ? parseVector(args, base) : null;
+  const vector = type === "VECTOR" ? parseVector(args, base, refuse) : null;
   let weight = 1;
   let separator = keyType === "HASH" ? "," : "";
   for (;;) {
@@ -210,34 +185,6 @@ function separatorOf(text: string): string {
   throw new SearchError(`Tag separator must be a single character. Got \`${shown(text)}\``);
 }
 
-function parseVector(outer: Arguments, base: FieldBase): VectorField {
-  const algorithm = oneOf("the vector algorithm", outer.text("VECTOR"), ["FLAT", "HNSW"]);
-  const args = new Arguments(outer.list("vector similarity number of parameters"));
-  let elementType: VectorField["elementType"] | null = null;
-  let metric: VectorField["metric"] | null = null;
-  let dimensions: number | null = null;
-  const tuning = new Map<string, number>();
-  while (!args.isAtEnd) {
-    const name = args.keyword;
-    if (args.take("TYPE")) elementType = oneOf("the vector type", args.text(name), ["FLOAT32", "FLOAT64"]);
-    else if (args.take("DISTANCE_METRIC")) metric = oneOf(name, args.text(name), ["L2", "IP", "COSINE"]);
-    else if (args.take("DIM")) dimensions = args.count(name);
-    else if (vectorTuning[algorithm].includes(name) && args.take(name))
-      tuning.set(name, name === "EPSILON" ? args.number(name) : args.count(name));
-    else throw notSupported(`the ${algorithm} attribute ${shown(name)}`);
-  }
-  if (elementType === null || metric === null || dimensions === null)
-    throw new SearchError(
-      `Missing mandatory parameter: cannot create ${algorithm} index without specifying TYPE, DIM and DISTANCE_METRIC`,
-    );
-  if (dimensions < 1 || dimensions > vectorDimensionsMax)
-    throw badArguments("DIM", `Value is not between 1 and ${vectorDimensionsMax}`);
-  for (const [name, { min, max }] of Object.entries(graphLimits))
-    if ((tuning.get(name) ?? min) < min || (tuning.get(name) ?? max) > max)
-      throw badArguments(name, `Value is not between ${min} and ${max}`);
-  return { ...base, type: "VECTOR", algorithm, elementType, dimensions, metric, tuning };
-}
-
 function oneOf<const Choice extends string>(what: string, text: string, choices: readonly Choice[]): Choice {
   const choice = choices.find((each) => each === text.toUpperCase());
   if (choice !== undefined) return choice;
@@ -251,4 +198,8 @@ function checkPath(path: string): void {
     if (!(error instanceof JsonError)) throw error;
     throw new SearchError(`Invalid JSONPath '${shown(path)}': ${error.message.replace(/^ERR /, "")}`);
   }
+}
+
+function refuse(option: string): void {
+  throw notSupported(option);
 }

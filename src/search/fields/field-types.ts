@@ -16,7 +16,5 @@ export function newFieldIndex(field: Field, schema: Schema, generations: Generat
   if (field.flags.has("NOINDEX")) return null;
   if (field.type === "TEXT") return new TextIndex(field, schema.stopWords);
   if (field.type === "TAG") return new TagIndex(field);
-  return field.type === "GEO"
-    ? new GeoIndex(field)
-    : new VectorFieldIndex(field, schema.keyType, generations);
+  return field.type === "GEO" ? new GeoIndex(field) : new VectorFieldIndex(field, schema, generations);
 }

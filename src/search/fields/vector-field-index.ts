@@ -1,32 +1,36 @@
 // A VECTOR field: turns the values of documents and the parameters of queries into vectors for a `VectorIndex`.
 
-import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { Sliced } from "../../base/slices.ts";
 import { isNumber, type Json, numericOf } from "../../values/json/json.ts";
-import { badArguments, numberOf, shown } from "../arguments.ts";
-import { notSupported, SearchError } from "../limits.ts";
+import { shown } from "../arguments.ts";
+import { SearchError } from "../limits.ts";
 import { listed, type MatchContext, type Matcher, nothing } from "../query/matcher.ts";
 import type { FieldNode, Knn, TextNode } from "../query/syntax.ts";
-import { graphDefaults, type Schema, type VectorField } from "../schema.ts";
-import { type Neighbour, VectorIndex } from "../vectors/vector-index.ts";
-import type { Vector } from "../vectors/vector-store.ts";
-import { type FieldIndex, invalidValue } from "./field-index.ts";
-import type { Image } from "../storage/image.ts";
+import { invalidOption, vectorQueryError } from "../query/vector-clauses.ts";
+import type { Schema } from "../schema.ts";
 import type { Generations } from "../storage/generations.ts";
+import type { Image } from "../storage/image.ts";
+import { elementTypes, type Vector } from "../vectors/element-types.ts";
+import { graphDefaults, type VectorField } from "../vectors/vector-field.ts";
+import { type Neighbour, VectorIndex } from "../vectors/vector-index.ts";
+import { type FieldIndex, invalidValue } from "./field-index.ts";
+
+/** For the blob that is being read. */
+const blob = { bytes: Buffer.alloc(0), view: new DataView(new ArrayBuffer(0)) };
 
 export class VectorFieldIndex implements FieldIndex {
   readonly vectors: VectorIndex;
   readonly #field: VectorField;
-  readonly #keyType: Schema["keyType"];
+  readonly #schema: Schema;
 
-  constructor(field: VectorField, keyType: Schema["keyType"], generations: Generations) {
+  constructor(field: VectorField, schema: Schema, generations: Generations) {
     const { algorithm, dimensions, elementType, metric, tuning } = field;
     const m = tuning.get("M") ?? graphDefaults.M;
     const efConstruction = Math.max(m, tuning.get("EF_CONSTRUCTION") ?? graphDefaults.EF_CONSTRUCTION);
     const graph = algorithm === "HNSW" ? { m, efConstruction } : null;
     this.vectors = new VectorIndex({ type: elementType, dimensions, metric }, graph, generations);
     this.#field = field;
-    this.#keyType = keyType;
+    this.#schema = schema;
   }
 
   get bytes(): number {
@@ -49,86 +53,97 @@ export class VectorFieldIndex implements FieldIndex {
     this.vectors.remove(document);
   }
 
-  *match(node: FieldNode | TextNode, { budget, distances }: MatchContext): Sliced<Matcher> {
+  *match(node: FieldNode | TextNode, context: MatchContext): Sliced<Matcher> {
     if (node.kind !== "vector-range") return nothing;
-    if (node.radius < 0)
-      throw new SearchError(
-        `Error parsing vector similarity query: negative radius (${node.radius}) given in a range query`,
-      );
-    for (const [name, text] of node.attributes) {
-      if (name !== "EPSILON") throw notSupported(`the attribute ${shown(name)} of a range query`);
-      // The search is exact, which is what the largest EPSILON asks for.
-      if ((numberOf(text) ?? 0) <= 0) throw badArguments(name, "Value is outside acceptable bounds");
-    }
-    const found = yield* this.vectors.within(this.#queryIn(node.vector), node.radius, budget);
+    const { budget, distances } = context;
+    const query = this.#queryIn(node.vector);
+    if (node.radius < 0) throw vectorQueryError(`negative radius (${node.radius}) given in a range query`);
+    if (node.distanceName !== null) this.#checkName(node.distanceName, context);
+    const found = yield* this.vectors.within(query, node.radius, budget);
     if (node.distanceName !== null) distances.set(node.distanceName, found);
     return listed(found, budget);
   }
 
-  nearest(knn: Knn, among: Matcher | null, { budget }: MatchContext): Sliced<Neighbour[]> {
+  nearest(knn: Knn, among: Matcher | null, context: MatchContext): Sliced<Neighbour[]> {
     const { algorithm, tuning } = this.#field;
-    let ef = tuning.get("EF_RUNTIME") ?? graphDefaults.EF_RUNTIME;
-    let isExact = false;
-    for (const [name, text] of knn.attributes) {
-      if (name === "HYBRID_POLICY") isExact = isExactPolicy(text);
-      else if (name === "EF_RUNTIME" && algorithm === "HNSW") ef = positive(name, text);
-      // The graph is searched until enough documents pass the filter, so there are no batches to size.
-      else if (name === "BATCH_SIZE") positive(name, text);
-      else throw notSupported(`the attribute ${shown(name)} of a KNN query on a ${algorithm} field`);
-    }
-    return this.vectors.nearest(this.#queryIn(knn.vector), { count: knn.count, ef, among, isExact, budget });
+    const { count, options } = knn;
+    const query = this.#queryIn(knn.vector);
+    if (options.ef !== null && algorithm !== "HNSW") throw invalidOption();
+    this.#checkName(knn.distanceName!, context);
+    const ef = options.ef ?? tuning.get("EF_RUNTIME") ?? graphDefaults.EF_RUNTIME;
+    return this.vectors.nearest(query, {
+      count,
+      ef,
+      among,
+      isExact: options.isExact,
+      budget: context.budget,
+    });
   }
 
   transfer(image: Image): void {
     this.vectors.transfer(image);
   }
 
+  #checkName(name: string, { distances }: MatchContext): void {
+    if (this.#schema.fields.has(name))
+      throw new SearchError(`SEARCH_INDEX_EXISTS Property \`${shown(name)}\` already exists in schema`);
+    if (distances.has(name))
+      throw new SearchError(`SEARCH_FIELD_DUP Property \`${shown(name)}\` specified more than once`);
+  }
+
+  get #blobBytes(): number {
+    return this.#field.dimensions * elementTypes[this.#field.elementType].bytes;
+  }
+
   #vectorIn(value: Json): Vector {
-    const vector = this.#newVector();
-    if (this.#keyType === "HASH" && typeof value === "string" && value.length === vector.byteLength)
-      Buffer.from(vector.buffer).write(value, "latin1");
-    else if (Array.isArray(value) && value.length === vector.length)
-      for (let at = 0; at < value.length; at++) {
+    const { dimensions, elementType } = this.#field;
+    let vector: Vector | null = null;
+    if (this.#schema.keyType === "HASH" && typeof value === "string") {
+      if (value.length !== this.#blobBytes)
+        throw new SearchError(
+          `SEARCH_VECTOR_BLOB_SIZE_MISMATCH Could not add vector with blob size ${value.length} (expected size ${this.#blobBytes})`,
+        );
+      vector = this.#decoded(value);
+    } else if (Array.isArray(value)) {
+      if (value.length !== dimensions)
+        throw new SearchError(
+          `SEARCH_VECTOR_LEN_BAD Invalid vector length. Expected ${dimensions}, got ${value.length}`,
+        );
+      const { nearest } = elementTypes[elementType];
+      vector = new Float64Array(dimensions);
+      for (let at = 0; at < dimensions; at++) {
         const element = value[at]!;
-        vector[at] = isNumber(element) ? Number(numericOf(element)) : NaN;
+        vector[at] = isNumber(element) ? nearest(Number(numericOf(element))) : NaN;
+        if (!Number.isFinite(vector[at]))
+          throw new SearchError(`SEARCH_GENERIC Invalid vector element at index ${at}`);
       }
-    else throw invalidValue(this.#field);
-    if (!isAllFinite(vector)) throw invalidValue(this.#field);
+    }
+    if (vector === null) throw invalidValue(this.#field);
     return vector;
   }
 
   #queryIn(bytes: string): Vector {
-    const vector = this.#newVector();
-    if (bytes.length !== vector.byteLength)
-      throw new SearchError(
-        `Error parsing vector similarity query: query vector blob size (${bytes.length}) does not match index's expected size (${vector.byteLength}).`,
+    if (bytes.length !== this.#blobBytes)
+      throw vectorQueryError(
+        `query vector blob size (${bytes.length}) does not match index's expected size (${this.#blobBytes}).`,
       );
-    Buffer.from(vector.buffer).write(bytes, "latin1");
-    if (isAllFinite(vector)) return vector;
-    throw new SearchError(
-      "Error parsing vector similarity query: the query vector has an infinite or NaN element",
-    );
+    const vector = this.#decoded(bytes);
+    if (vector === null) throw vectorQueryError("the query vector has an infinite or NaN element");
+    return vector;
   }
 
-  #newVector(): Vector {
-    const { dimensions, elementType } = this.#field;
-    return elementType === "FLOAT32" ? new Float32Array(dimensions) : new Float64Array(dimensions);
+  /** Null unless all elements are finite. */
+  #decoded(text: string): Vector | null {
+    const { bytes, get } = elementTypes[this.#field.elementType];
+    if (blob.bytes.length < text.length) {
+      blob.bytes = Buffer.from(new ArrayBuffer(text.length));
+      blob.view = new DataView(blob.bytes.buffer);
+    }
+    blob.bytes.write(text, "latin1");
+    const { view } = blob;
+    const vector = new Float64Array(this.#field.dimensions);
+    for (let at = 0; at < vector.length; at++)
+      if (!Number.isFinite((vector[at] = get(view, at * bytes)))) return null;
+    return vector;
   }
-}
-
-function isAllFinite(vector: Vector): boolean {
-  for (let at = 0; at < vector.length; at++) if (!Number.isFinite(vector[at])) return false;
-  return true;
-}
-
-function positive(name: string, text: string): number {
-  const value = parseSafeInteger(text);
-  if (value === null || value < 1) throw badArguments(name, "Value is outside acceptable bounds");
-  return value;
-}
-
-function isExactPolicy(text: string): boolean {
-  const policy = text.toUpperCase();
-  if (policy !== "ADHOC_BF" && policy !== "BATCHES") throw notSupported(`HYBRID_POLICY ${shown(text)}`);
-  return policy === "ADHOC_BF";
 }

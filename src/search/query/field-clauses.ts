@@ -1,10 +1,9 @@
-// Parses what follows a field name in braces or brackets: tag lists, ranges, circles and the vector clauses.
+// Parses what follows a field name in braces or brackets: tag lists, ranges and circles.
 
-import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { shown } from "../arguments.ts";
 import { notSupported, SearchError } from "../limits.ts";
 import type { Scanner } from "./scanner.ts";
-import type { Circle, FieldName, FieldNode, Knn, Pattern, QueryNode } from "./syntax.ts";
+import type { Circle, FieldName, FieldNode, Pattern, QueryNode } from "./syntax.ts";
 
 const metresPerUnit: ReadonlyMap<string, number> = new Map([
   ["m", 1],
@@ -37,13 +36,6 @@ export function parseTags(scanner: Scanner, name: FieldName): FieldNode {
 
 /** After `[`. */
 export function parseBrackets(scanner: Scanner, name: FieldName): FieldNode {
-  if (scanner.dialect > 1 && scanner.takeKeyword("VECTOR_RANGE")) {
-    const radius = scanner.number();
-    const vector = scanner.parameter();
-    scanner.expect("]");
-    const { distanceName, attributes } = withAttributes(null, new Map(), takeAttributes(scanner));
-    return { ...name, kind: "vector-range", radius, vector, distanceName, attributes };
-  }
   for (const relation of ["WITHIN", "CONTAINS", "INTERSECTS", "DISJOINT"])
     if (scanner.takeKeyword(relation)) throw notSupported(`the GEOSHAPE query ${relation}`);
   const excludesMin = scanner.take("(");
@@ -85,30 +77,9 @@ export function circleOf(longitude: number, latitude: number, radius: number, un
   return { longitude, latitude, radiusMetres: radius * metres };
 }
 
-/** After `=>[`. */
-export function parseKnn(scanner: Scanner): Knn {
-  if (!scanner.takeKeyword("KNN")) throw scanner.syntaxError();
-  const countText = scanner.value() ?? "";
-  const count = parseSafeInteger(countText);
-  if (count === null || count < 0) throw new SearchError(`Invalid K value \`${shown(countText)}\` for KNN`);
-  const name = parseFieldName(scanner);
-  const vector = scanner.parameter();
-  const inline = new Map<string, string>();
-  let alias: string | null = null;
-  while (!scanner.take("]")) {
-    const attribute = scanner.word()?.toUpperCase();
-    const value = scanner.value();
-    if (attribute === undefined || value === null) throw scanner.syntaxError();
-    if (attribute === "AS") alias = value;
-    else inline.set(attribute, value);
-  }
-  const { distanceName, attributes } = withAttributes(alias, inline, takeAttributes(scanner));
-  return { ...name, count, vector, attributes, distanceName: distanceName ?? `__${name.field}_score` };
-}
-
-/** `=>{$name: value; …}` by names in upper case; empty if that does not follow. */
-export function takeAttributes(scanner: Scanner): Map<string, string> {
-  const attributes = new Map<string, string>();
+/** `=>{$name: value; …}` with names in upper case; empty if that does not follow. */
+export function takeAttributes(scanner: Scanner): (readonly [name: string, value: string])[] {
+  const attributes: [string, string][] = [];
   const { offset } = scanner;
   if (!scanner.take("=>") || !scanner.take("{")) {
     scanner.offset = offset;
@@ -119,18 +90,7 @@ export function takeAttributes(scanner: Scanner): Map<string, string> {
     scanner.expect(":");
     const value = scanner.value();
     if (value === null || (!scanner.take(";") && scanner.peek() !== "}")) throw scanner.syntaxError();
-    attributes.set(name, value);
+    attributes.push([name, value]);
   }
   return attributes;
-}
-
-function withAttributes(
-  alias: string | null,
-  inline: ReadonlyMap<string, string>,
-  trailing: ReadonlyMap<string, string>,
-): Pick<Knn, "attributes" | "distanceName"> {
-  const attributes = new Map([...inline, ...trailing]);
-  const distanceName = attributes.get("YIELD_DISTANCE_AS") ?? alias;
-  attributes.delete("YIELD_DISTANCE_AS");
-  return { attributes, distanceName };
 }

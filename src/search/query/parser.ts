@@ -13,12 +13,12 @@ import {
   parseBrackets,
   parseComparison,
   parseFieldName,
-  parseKnn,
   parseTags,
   takeAttributes,
 } from "./field-clauses.ts";
 import { Scanner } from "./scanner.ts";
 import type { Query, QueryNode } from "./syntax.ts";
+import { parseKnn, parseVectorRange } from "./vector-clauses.ts";
 
 /** Throws SearchError. */
 export function parseQuery(text: string, dialect: number, parameters: ReadonlyMap<string, string>): Query {
@@ -136,7 +136,10 @@ class Parser {
     }
     scanner.expect(":");
     if (fields.length === 1 && scanner.take("{")) return this.#clause(parseTags(scanner, name));
-    if (fields.length === 1 && scanner.take("[")) return this.#clause(parseBrackets(scanner, name));
+    if (fields.length === 1 && scanner.take("[")) {
+      const isVector = !this.#isFirstDialect && scanner.takeKeyword("VECTOR_RANGE");
+      return this.#clause(isVector ? parseVectorRange(scanner, name) : parseBrackets(scanner, name));
+    }
     const child = this.#isFirstDialect ? this.#union(() => this.#unary()) : this.#unary();
     return { kind: "in-fields", fields, child };
   }

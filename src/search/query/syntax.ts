@@ -16,8 +16,14 @@ interface VectorClause extends FieldName {
   readonly vector: string;
   /** The name under which rows have the distance. A KNN always has one. */
   readonly distanceName: string | null;
-  /** The other attributes, such as EF_RUNTIME and EPSILON, by their names in upper case. The vector index refuses unknown ones. */
-  readonly attributes: ReadonlyMap<string, string>;
+  readonly options: VectorOptions;
+}
+
+export interface VectorOptions {
+  /** EF_RUNTIME; null for that of the field. */
+  readonly ef: number | null;
+  /** Every candidate is compared, even if there is a graph. */
+  readonly isExact: boolean;
 }
 
 export interface FieldName {

@@ -1,5 +1,8 @@
 // A binary heap of slots with the greatest key on top, in typed arrays.
 
+import type { Budget } from "../../base/budget.ts";
+import type { Sliced } from "../../base/slices.ts";
+
 export class SlotHeap {
   size = 0;
   #keys = new Float64Array(64);
@@ -29,10 +32,31 @@ export class SlotHeap {
   }
 
   pop(): void {
+    const size = --this.size;
+    this.#replaceTop(this.#keys[size]!, this.#slots[size]!);
+  }
+
+  /** Keeps the `sizeMax` least keys. */
+  offer(key: number, slot: number, sizeMax: number): void {
+    if (this.size < sizeMax) this.push(key, slot);
+    else if (key < this.topKey) this.#replaceTop(key, slot);
+  }
+
+  /** Empties it; the least key comes first. */
+  *takeAll(budget: Budget): Sliced<Found[]> {
+    const all: Found[] = [];
+    for (; this.size > 0; this.pop()) {
+      all.push({ slot: this.topSlot, distance: this.topKey });
+      budget.spend(30);
+      if (budget.isSliceOver) yield;
+    }
+    return all.toReversed();
+  }
+
+  #replaceTop(key: number, slot: number): void {
     const keys = this.#keys;
     const slots = this.#slots;
-    const size = --this.size;
-    const key = keys[size]!;
+    const { size } = this;
     let at = 0;
     for (let child = 1; child < size; child = 2 * at + 1) {
       if (child + 1 < size && keys[child + 1]! > keys[child]!) child++;
@@ -42,14 +66,7 @@ export class SlotHeap {
       at = child;
     }
     keys[at] = key;
-    slots[at] = slots[size]!;
-  }
-
-  /** Empties it; the least key comes first. */
-  takeAll(): Found[] {
-    const all: Found[] = [];
-    for (; this.size > 0; this.pop()) all.push({ slot: this.topSlot, distance: this.topKey });
-    return all.toReversed();
+    slots[at] = slot;
   }
 
   #grow(): void {

@@ -1,69 +1,75 @@
-// Consecutive places for vectors, and the kernel that compares two of them. Creating a WebAssembly memory can cost a full garbage
-// collection, so a small bank is a plain buffer: its two vectors are copied to a shared memory, for the same kernel and the same result.
+// Consecutive places for vectors, and the kernels that compare two of them. Creating a WebAssembly memory can cost a full garbage
+// collection, so a small bank is a plain buffer: its two vectors are copied to a common memory, for the same kernel and the same result.
+//
+// A large bank is a shared memory, because that grows in place. Of the other kind, the runtime copies all but the first few of a process
+// when they grow: 500 ms for 400 MB.
 
-import { type ElementType, type Kernel, kernelFor, type Sum } from "./kernels.ts";
-
-export type Elements = Float32Array | Float64Array;
+import type { ElementType } from "./element-types.ts";
+import { type Kernel, kernelFor, type Sum } from "./kernels.ts";
 
 const pageBytes = 65_536;
 const smallBytesMax = 4 * pageBytes;
+const growthBytesMax = 64 * pageBytes;
 
-interface Shared {
-  readonly kernel: Kernel;
-  readonly bytes: Uint8Array;
-}
+let common: { readonly memory: WebAssembly.Memory; readonly kernels: Map<string, Kernel> } | undefined;
 
-const sharedByKernel = new Map<string, Shared>();
-
+/** `reserve` replaces all public fields. */
 export class VectorBank {
-  /** Replaced by `reserve`. */
-  elements: Elements;
+  bytes: Uint8Array = new Uint8Array(0);
+  view: DataView = new DataView(this.bytes.buffer);
   kernel: Kernel;
+  /** The sum of products of INT8 elements. */
+  byteKernel: Kernel;
   readonly #type: ElementType;
   readonly #sum: Sum;
+  readonly #bytesMax: number;
   #memory: WebAssembly.Memory | null = null;
 
-  constructor(type: ElementType, sum: Sum) {
+  constructor(type: ElementType, sum: Sum, bytesMax: number) {
     this.#type = type;
     this.#sum = sum;
-    this.elements = this.#viewOf(new ArrayBuffer(0));
-    const shared = sharedFor(type, sum);
-    this.kernel = (one, other, bytes) => {
-      shared.bytes.set(new Uint8Array(this.elements.buffer, one, bytes), 0);
-      shared.bytes.set(new Uint8Array(this.elements.buffer, other, bytes), bytes);
-      return shared.kernel(0, bytes, bytes);
-    };
+    this.#bytesMax = bytesMax;
+    this.kernel = this.#copyingKernel(type, sum);
+    this.byteKernel = this.#copyingKernel("INT8", "products");
   }
 
-  /** Grows the bank to at least `bytes`, with zeros. */
-  reserve(bytes: number): void {
-    const old = this.elements;
-    const missingBytes = bytes - old.byteLength;
-    if (missingBytes <= 0) return;
+  /** Grows the bank to at least `size` bytes, with zeros. */
+  reserve(size: number): void {
+    const old = this.bytes;
+    if (size <= old.length) return;
     if (this.#memory !== null) {
-      this.#memory.grow(Math.ceil(Math.max(missingBytes, old.byteLength / 8) / pageBytes));
-      this.elements = this.#viewOf(this.#memory.buffer);
-      return;
+      const wanted = Math.min(this.#bytesMax, old.length + Math.min(old.length / 8, growthBytesMax));
+      this.#memory.grow(Math.ceil((Math.max(size, wanted) - old.length) / pageBytes));
+      return this.#use(this.#memory.buffer);
     }
-    if (bytes > smallBytesMax) {
-      this.#memory = new WebAssembly.Memory({ initial: Math.ceil(bytes / pageBytes) });
+    if (size > smallBytesMax) {
+      this.#memory = newMemory(size, this.#bytesMax);
       this.kernel = kernelFor(this.#memory, this.#type, this.#sum);
+      this.byteKernel = kernelFor(this.#memory, "INT8", "products");
     }
-    this.elements = this.#viewOf(this.#memory?.buffer ?? new ArrayBuffer(Math.min(2 * bytes, smallBytesMax)));
-    this.elements.set(old);
+    this.#use(this.#memory?.buffer ?? new ArrayBuffer(Math.min(2 * size, smallBytesMax)));
+    this.bytes.set(old);
   }
 
-  #viewOf(buffer: ArrayBuffer): Elements {
-    return this.#type === "FLOAT32" ? new Float32Array(buffer) : new Float64Array(buffer);
+  #use(buffer: ArrayBufferLike): void {
+    this.bytes = new Uint8Array(buffer);
+    this.view = new DataView(buffer);
+  }
+
+  #copyingKernel(type: ElementType, sum: Sum): Kernel {
+    common ??= { memory: newMemory(smallBytesMax, smallBytesMax), kernels: new Map() };
+    const kernel = common.kernels.get(`${type} ${sum}`) ?? kernelFor(common.memory, type, sum);
+    common.kernels.set(`${type} ${sum}`, kernel);
+    const target = new Uint8Array(common.memory.buffer);
+    return (one, other, size) => {
+      target.set(this.bytes.subarray(one, one + size), 0);
+      target.set(this.bytes.subarray(other, other + size), size);
+      return kernel(0, size, size);
+    };
   }
 }
 
-function sharedFor(type: ElementType, sum: Sum): Shared {
-  let shared = sharedByKernel.get(`${type} ${sum}`);
-  if (shared === undefined) {
-    const memory = new WebAssembly.Memory({ initial: smallBytesMax / pageBytes });
-    shared = { kernel: kernelFor(memory, type, sum), bytes: new Uint8Array(memory.buffer) };
-    sharedByKernel.set(`${type} ${sum}`, shared);
-  }
-  return shared;
+function newMemory(bytes: number, bytesMax: number): WebAssembly.Memory {
+  const [initial, maximum] = [Math.ceil(bytes / pageBytes), Math.ceil(bytesMax / pageBytes)];
+  return new WebAssembly.Memory({ initial, maximum, shared: true });
 }

@@ -5,15 +5,17 @@
 // Other work uses the store's query between two slices, so a search sets it again after each pause.
 
 import type { Budget } from "../../base/budget.ts";
-import { forEachInSlices, type Sliced } from "../../base/slices.ts";
+import type { Sliced } from "../../base/slices.ts";
 import type { Matcher } from "../query/matcher.ts";
 import { IntColumn } from "../storage/columns.ts";
 import { Generations } from "../storage/generations.ts";
 import type { Image } from "../storage/image.ts";
+import type { Vector } from "./element-types.ts";
+import type { VectorSpace } from "./exact-form.ts";
 import type { GraphOptions, HnswGraph } from "./hnsw-graph.ts";
 import { SlotHeap } from "./slot-heap.ts";
 import { VectorSlots } from "./vector-slots.ts";
-import { type Vector, type VectorSpace, VectorStore } from "./vector-store.ts";
+import { VectorStore } from "./vector-store.ts";
 
 export interface Neighbour {
   readonly document: number;
@@ -43,23 +45,19 @@ export class VectorIndex {
   /** Vectors; a document may have several. */
   size = 0;
   #slots: VectorSlots;
-  readonly #stepsPerDistance: number;
   /** By slot: its document, and that document's next slot. By document: its first slot. All are stored plus one, and 0 is none. */
   readonly #documents = new IntColumn();
   readonly #nextSlots = new IntColumn();
   readonly #firstSlots = new IntColumn();
-  /** That of the slots at the last change of this fork. A fork that has fallen behind cannot use the graph. */
-  #changeCount = 0;
 
   /** `graph` is null for FLAT. */
   constructor(
     space: VectorSpace,
     graph: GraphOptions | null,
     generations: Generations = new Generations(),
-    store: VectorStore = new VectorStore(space),
+    store: VectorStore = new VectorStore(space, graph !== null),
   ) {
     this.#slots = new VectorSlots(store, graph, generations);
-    this.#stepsPerDistance = 8 + (space.dimensions >>> 4);
   }
 
   get memoryBytes(): number {
@@ -84,7 +82,6 @@ export class VectorIndex {
     this.#documents.set(slot, document + 1);
     this.#nextSlots.set(slot, this.#firstSlots.get(document));
     this.#firstSlots.set(document, slot + 1);
-    this.#changeCount = this.#slots.changeCount;
     this.size++;
   }
 
@@ -96,7 +93,6 @@ export class VectorIndex {
       this.size--;
     }
     this.#firstSlots.set(document, 0);
-    this.#changeCount = this.#slots.changeCount;
   }
 
   /** As `VectorSlots.maintain`. */
@@ -104,19 +100,18 @@ export class VectorIndex {
     return this.#slots.maintain();
   }
 
-  /** The nearest documents in any order: `count` of them, or all that there are; more where the last has the same distance as others. */
+  /** Documents in any order, among which are the `count` nearest and all that are as near as the last of those. */
   *nearest(query: Vector, options: NearestOptions): Sliced<Neighbour[]> {
     const { among, count, isExact = false } = options;
-    const { changeCount, graph } = this.#slots;
+    const { graph } = this.#slots;
     if (count === 0 || this.size === 0) return [];
     const ef = Math.max(options.ef, count);
     const candidateCount = Math.min(this.size, among?.estimate ?? Infinity);
     // With a filter, the graph is searched further for each candidate that it accepts.
     const graphDistances = (ef * distancesPerCandidate * this.size) / Math.max(1, candidateCount);
-    const usesGraph = graph !== null && !isExact && changeCount === this.#changeCount;
-    if (usesGraph && candidateCount > Math.max(graphDistancesMin, graphDistances)) {
-      const found = yield* this.#from(query, this.#approximate(graph, { ...options, ef }));
-      if (found.length >= count) return found.slice(0, count);
+    if (graph !== null && !isExact && candidateCount > Math.max(graphDistancesMin, graphDistances)) {
+      const found = yield* this.#from(query, this.#approximate(graph, ef, options));
+      if (found.length >= count) return found;
     }
     return yield* this.#from(query, this.#exact(options));
   }
@@ -124,8 +119,9 @@ export class VectorIndex {
   /** The distances of all documents within `radius`. It compares every vector. */
   *within(query: Vector, radius: number, budget: Budget): Sliced<Map<number, number>> {
     const found = new Map<number, number>();
+    const distanceMax = this.#slots.store.rounded(radius);
     const visit = (document: number, distance: number): void => {
-      if (distance <= radius) found.set(document, distance);
+      if (distance <= distanceMax) found.set(document, distance);
     };
     yield* this.#from(query, this.#scan(null, budget, visit));
     return found;
@@ -135,7 +131,6 @@ export class VectorIndex {
     this.#slots = image.shared(this.#slots);
     for (const column of [this.#documents, this.#nextSlots, this.#firstSlots]) column.transfer(image);
     this.size = image.number(this.size);
-    this.#changeCount = this.#slots.changeCount;
   }
 
   /** Runs `search` with `query` as the store's. */
@@ -147,28 +142,31 @@ export class VectorIndex {
     }
   }
 
-  /** Nearest first. */
-  *#approximate(graph: HnswGraph, { among, budget, ef }: NearestOptions): Sliced<Neighbour[]> {
+  *#approximate(graph: HnswGraph, ef: number, { among, budget }: NearestOptions): Sliced<Neighbour[]> {
     const { store, unlinked } = this.#slots;
     const accepts = (slot: number): boolean => {
-      budget.spend(this.#stepsPerDistance);
       const document = this.#documents.get(slot) - 1;
       return document >= 0 && (among === null || among.has(document));
     };
-    let found = graph.search(ef, accepts);
-    if (unlinked.size > 0) {
-      const best = new SlotHeap();
-      for (const { distance, slot } of found) best.push(distance, slot);
-      yield* forEachInSlices([...unlinked], budget, (slot) => {
-        if (accepts(slot)) best.push(store.distanceTo(slot), slot);
-        if (best.size > ef) best.pop();
-      });
-      found = best.takeAll();
+    // These come first: a slot that leaves them during a pause is then in the graph.
+    const newest = unlinked.size === 0 ? null : new SlotHeap();
+    for (let end = unlinked.size; end > 0; end = Math.min(end - 1, unlinked.size)) {
+      const slot = unlinked.at(end - 1);
+      budget.spend(store.stepsPerDistance);
+      if (accepts(slot)) newest!.offer(store.estimateTo(slot), slot, ef);
+      if (budget.isSliceOver) yield;
     }
+    let candidates = yield* graph.search({ ef, accepts, budget });
+    if (newest !== null) candidates = candidates.concat(yield* newest.takeAll(budget));
     const seen = new Set<number>();
-    return found
-      .map(({ slot, distance }) => ({ document: this.#documents.get(slot) - 1, distance }))
-      .filter(({ document }) => seen.size < seen.add(document).size);
+    const found: Neighbour[] = [];
+    for (const { slot } of candidates) {
+      const document = this.#documents.get(slot) - 1;
+      if (seen.size < seen.add(document).size)
+        found.push({ document, distance: this.#distanceOf(document, budget) });
+      if (budget.isSliceOver) yield;
+    }
+    return found;
   }
 
   *#exact({ among, budget, count }: NearestOptions): Sliced<Neighbour[]> {
@@ -197,22 +195,26 @@ export class VectorIndex {
     budget: Budget,
     visit: (document: number, distance: number) => void,
   ): Sliced {
-    const { count, store } = this.#slots;
+    const { count } = this.#slots;
     const measure = (document: number): void => {
-      const first = this.#firstSlots.get(document) - 1;
-      if (first < 0) return;
-      let distance = Infinity;
-      for (let slot = first; slot >= 0; slot = this.#nextSlots.get(slot) - 1) {
-        budget.spend(this.#stepsPerDistance);
-        distance = Math.min(distance, store.distanceTo(slot));
-      }
-      visit(document, distance);
+      if (this.#firstSlots.get(document) > 0) visit(document, this.#distanceOf(document, budget));
     };
     if (among !== null) return yield* among.forEach(measure);
     for (let slot = 0; slot < count; slot++) {
       const document = this.#documents.get(slot) - 1;
       if (document >= 0 && this.#firstSlots.get(document) === slot + 1) measure(document);
+      else budget.spend(2);
       if (budget.isSliceOver) yield;
     }
+  }
+
+  #distanceOf(document: number, budget: Budget): number {
+    const { store } = this.#slots;
+    let distance = Infinity;
+    for (let slot = this.#firstSlots.get(document) - 1; slot >= 0; slot = this.#nextSlots.get(slot) - 1) {
+      budget.spend(store.stepsPerDistance);
+      distance = Math.min(distance, store.distanceTo(slot));
+    }
+    return distance;
   }
 }

@@ -1,11 +1,18 @@
-// The vectors of one field by slot, and their graph. All forks of an index share them, so a slot that was freed is used again only when no
-// query reads a fork that still has it. The graph is slow to change, so changes reach it later, in `maintain`.
+// The vectors of one field by slot, and their graph. All forks of an index share them, so a removed vector stays stored and findable while
+// a query reads a fork that still has it. The graph is slow to change, so changes reach it later, in `maintain`.
 
+import { Budget } from "../../base/budget.ts";
+import type { Sliced } from "../../base/slices.ts";
 import { IntColumn } from "../storage/columns.ts";
 import type { Generations } from "../storage/generations.ts";
 import type { Image } from "../storage/image.ts";
+import type { Vector } from "./element-types.ts";
 import { type GraphOptions, HnswGraph } from "./hnsw-graph.ts";
-import type { Vector, VectorStore } from "./vector-store.ts";
+import { SlotQueue, SlotSet } from "./slot-lists.ts";
+import type { VectorStore } from "./vector-store.ts";
+
+/** About 2 ms at most. With the default options, a whole change takes fewer. */
+const stepsPerMaintenance = 400_000;
 
 /** Slots are dense, from 0. */
 export class VectorSlots {
@@ -14,20 +21,17 @@ export class VectorSlots {
   readonly graph: HnswGraph | null;
   /** All slots are below it. */
   count = 0;
-  /** Of vectors that were added or removed since the process started. */
-  changeCount = 0;
-  /** Slots that the graph lacks. */
-  unlinked = new Set<number>();
+  /** Slots that the graph may lack. */
+  readonly unlinked: SlotSet = new SlotSet();
   readonly #generations: Generations;
-  /** Slots that the graph should no longer have. */
-  #removed: number[] = [];
-  #oldestUnlinked = this.unlinked.values();
-  /** A queue of the free slots. Here and in `#nextFree`, a slot is stored plus one, and 0 is none. */
-  #firstFree = 0;
-  #lastFree = 0;
-  readonly #nextFree = new IntColumn();
+  /** Slots that the newest fork does not have, but the graph or `unlinked` has. */
+  readonly #removed = new SlotQueue();
+  readonly #free = new SlotQueue();
   /** By slot: the first generation that does not have it. */
-  readonly #freedIn = new IntColumn();
+  readonly #removedIn = new IntColumn();
+  /** The change of the graph that is under way. Its slot stays in `unlinked` or `#removed` until it ends, so a file need not have it. */
+  #change: { readonly slot: number; readonly work: Sliced } | null = null;
+  readonly #budget = new Budget();
 
   constructor(store: VectorStore, graph: GraphOptions | null, generations: Generations) {
     this.store = store;
@@ -36,70 +40,80 @@ export class VectorSlots {
   }
 
   get memoryBytes(): number {
-    return (
-      this.store.memoryBytes + (this.graph?.memoryBytes ?? 0) + this.#nextFree.bytes + this.#freedIn.bytes
-    );
+    const listBytes = this.unlinked.bytes + this.#removed.bytes + this.#free.bytes + this.#removedIn.bytes;
+    return this.store.memoryBytes + (this.graph?.links.memoryBytes ?? 0) + listBytes;
   }
 
   /** How many changes the graph has yet to get. */
   get backlog(): number {
-    return this.unlinked.size + this.#removed.length;
+    return this.unlinked.size + this.#removed.size;
   }
 
   /** Returns the vector's slot. */
   add(vector: Vector): number {
     // Otherwise endless updates would need ever more slots.
-    if (this.#firstFree === 0 && this.#removed.length > this.count / 5 + 1000) this.maintain();
-    let slot = this.#firstFree - 1;
-    if (slot < 0 || this.#freedIn.get(slot) > this.#generations.oldestRead) slot = this.count++;
-    else this.#firstFree = this.#nextFree.get(slot);
+    if (this.#free.size === 0 && this.#removed.size > this.count / 5 + 1000) this.maintain();
+    const slot = this.#isFirstUnread(this.#free) ? this.#free.shift() : this.count++;
     this.store.put(slot, vector);
-    this.changeCount++;
     if (this.graph !== null) this.unlinked.add(slot);
     return slot;
   }
 
   remove(slot: number): void {
-    this.#freedIn.set(slot, this.#generations.newest);
-    this.changeCount++;
+    const { newest, oldestRead } = this.#generations;
+    this.#removedIn.set(slot, newest);
+    if (this.graph !== null && (this.graph.has(slot) || this.#change?.slot === slot || oldestRead < newest))
+      return this.#removed.push(slot);
     this.unlinked.delete(slot);
-    if (this.graph?.has(slot) === true) this.#removed.push(slot);
-    else this.#free(slot);
+    this.#free.push(slot);
   }
 
-  /** Makes one change to the graph, which takes about a millisecond; false if there is none that it can make now. */
+  /** Works on one change of the graph, until it is complete or for one slice; false if there is none that it can make now. */
   maintain(): boolean {
-    if (this.graph === null || this.backlog === 0 || this.#generations.isBeingSaved) return false;
-    const removed = this.#removed.pop();
-    if (removed !== undefined) {
-      this.graph.remove(removed);
-      this.#free(removed);
-      return true;
-    }
-    // The iterator is never asked beyond the end of the set, so it stays valid; a new one would pass over all deleted entries again.
-    const slot = this.#oldestUnlinked.next().value!;
-    this.unlinked.delete(slot);
-    this.graph.insert(slot);
+    if (this.graph === null || this.#generations.isBeingSaved) return false;
+    this.#change ??= this.#nextChange(this.graph);
+    if (this.#change === null) return false;
+    this.store.setQueryTo(this.#change.slot);
+    this.#budget.beginSlice(stoppedClock, Infinity, stepsPerMaintenance);
+    if (this.#change.work.next().done === true) this.#change = null;
+    this.#budget.endSlice();
     return true;
   }
 
   transfer(image: Image): void {
     this.count = image.number(this.count);
-    this.#firstFree = image.number(this.#firstFree);
-    this.#lastFree = image.number(this.#lastFree);
-    this.#removed = image.numbers(this.#removed);
-    const unlinked = image.numbers([...this.unlinked]);
-    if (image.isRestoring) this.#oldestUnlinked = (this.unlinked = new Set(unlinked)).values();
-    this.#nextFree.transfer(image);
-    this.#freedIn.transfer(image);
+    for (const part of [this.unlinked, this.#removed, this.#free, this.#removedIn]) part.transfer(image);
     this.store.transfer(image, this.count);
-    this.graph?.transfer(image);
+    this.graph?.links.transfer(image);
   }
 
-  #free(slot: number): void {
-    this.#nextFree.set(slot, 0);
-    if (this.#firstFree === 0) this.#firstFree = slot + 1;
-    else this.#nextFree.set(this.#lastFree - 1, slot + 1);
-    this.#lastFree = slot + 1;
+  #isFirstUnread(queue: SlotQueue): boolean {
+    return queue.size > 0 && this.#removedIn.get(queue.first) <= this.#generations.oldestRead;
   }
+
+  #nextChange(graph: HnswGraph): { readonly slot: number; readonly work: Sliced } | null {
+    if (this.#isFirstUnread(this.#removed))
+      return { slot: this.#removed.first, work: this.#unlinkFirst(graph) };
+    if (this.unlinked.size === 0) return null;
+    const slot = this.unlinked.at(this.unlinked.size - 1);
+    return { slot, work: this.#link(graph, slot) };
+  }
+
+  *#link(graph: HnswGraph, slot: number): Sliced {
+    // A file may have a node whose neighbours do not all point to it yet.
+    if (graph.has(slot)) yield* graph.remove(slot, this.#budget);
+    yield* graph.insert(slot, this.#budget);
+    this.unlinked.delete(slot);
+  }
+
+  *#unlinkFirst(graph: HnswGraph): Sliced {
+    const slot = this.#removed.first;
+    this.unlinked.delete(slot);
+    if (graph.has(slot)) yield* graph.remove(slot, this.#budget);
+    this.#free.push(this.#removed.shift());
+  }
+}
+
+function stoppedClock(): number {
+  return 0;
 }

@@ -1,60 +1,55 @@
-// The vectors of one field, by slot; and their distances as Redis defines them. A WebAssembly memory has at most 4 GB, so there
-// are several banks. Each begins with two places of its own: for the query, and for a vector of another bank.
+// The vectors of one field, by slot. A WebAssembly memory has at most 4 GB, so there are several banks. Each begins with two places of its
+// own: for the query, and for a vector of another bank. A place has the exact form of a vector, and may have its byte form after that.
 
-import { blockBytes, type ElementType } from "./kernels.ts";
-import { type Elements, VectorBank } from "./vector-bank.ts";
 import type { Image } from "../storage/image.ts";
-
-/** L2 is the squared Euclidean distance, IP one minus the inner product, and COSINE the same for vectors of length 1. */
-export type Metric = "L2" | "IP" | "COSINE";
-
-export interface VectorSpace {
-  readonly type: ElementType;
-  readonly dimensions: number;
-  readonly metric: Metric;
-}
-
-/** All elements are finite in the space's type, and there are as many as it has dimensions. */
-export type Vector = Elements;
+import { ByteForm } from "./byte-form.ts";
+import type { Vector } from "./element-types.ts";
+import { ExactForm, type VectorSpace } from "./exact-form.ts";
+import { VectorBank } from "./vector-bank.ts";
 
 const reservedPlaces = 2;
+const cacheLineBytes = 64;
+const touchedBytesMax = 1024;
 
+/** Whoever pauses must set the query again afterwards. */
 export class VectorStore {
+  /** What a budget is charged for one distance or estimate. */
+  readonly stepsPerDistance: number;
+  /** Keeps `touch` from being optimized away. */
+  touched = 0;
   readonly #space: VectorSpace;
-  /** Of a place, which is padded with zeros. */
-  readonly #strideBytes: number;
-  readonly #stride: number;
+  readonly #exact: ExactForm;
+  readonly #byteForm: ByteForm | null;
+  readonly #placeBytes: number;
   /** A bank has 2 to this power slots. */
   readonly #bankBits: number;
   readonly #slotMask: number;
-  readonly #isL2: boolean;
   readonly #banks: VectorBank[] = [];
-  /** Keeps `touch` from being optimized away. */
-  touched = 0;
 
-  constructor(space: VectorSpace, bankBytesMax: number = 2 ** 30) {
-    const elementBytes = space.type === "FLOAT32" ? 4 : 8;
+  /** Only a graph uses estimates. */
+  constructor(space: VectorSpace, hasEstimates: boolean, bankBytesMax: number = 2 ** 31 - 2 ** 20) {
     this.#space = space;
-    this.#strideBytes = Math.ceil((space.dimensions * elementBytes) / blockBytes) * blockBytes;
-    this.#stride = this.#strideBytes / elementBytes;
-    this.#bankBits = Math.floor(Math.log2(bankBytesMax / this.#strideBytes));
+    this.#exact = new ExactForm(space);
+    this.#byteForm = hasEstimates ? ByteForm.of(space) : null;
+    this.#placeBytes = this.#exact.bytes + (this.#byteForm?.bytes ?? 0);
+    this.#bankBits = Math.floor(Math.log2(bankBytesMax / this.#placeBytes));
     this.#slotMask = 2 ** this.#bankBits - 1;
-    this.#isL2 = space.metric === "L2";
+    this.stepsPerDistance = 16 + (this.#exact.bytes >>> 5);
   }
 
   get memoryBytes(): number {
-    return this.#banks.reduce((bytes, { elements }) => bytes + elements.byteLength, 0);
+    return this.#banks.reduce((sum, { bytes }) => sum + bytes.length, 0);
   }
 
   /** `slot` has been used before, or is the next one after all that have. */
   put(slot: number, vector: Vector): void {
     const bank = this.#bankAt(slot >>> this.#bankBits);
-    const place = this.#placeOf(slot);
-    bank.reserve((place + 1) * this.#strideBytes);
-    this.#write(bank, place, vector);
+    const address = this.#addressOf(slot);
+    bank.reserve(address + this.#placeBytes);
+    this.#write(bank, address, vector);
   }
 
-  /** Sets the vector that `distanceTo` measures from. */
+  /** Sets the vector that `distanceTo` and `estimateTo` measure from. */
   setQuery(vector: Vector): void {
     for (const bank of this.#banks) this.#write(bank, 0, vector);
   }
@@ -64,74 +59,86 @@ export class VectorStore {
     for (const bank of this.#banks) this.#copy(slot, bank, 0);
   }
 
-  /** Whether `put` with this vector would change nothing. It replaces the query. */
+  /** Whether `put` with this vector would change no distance. It replaces the query. */
   has(slot: number, vector: Vector): boolean {
     const bank = this.#banks[slot >>> this.#bankBits]!;
-    const from = this.#placeOf(slot) * this.#stride;
-    this.#write(bank, 0, vector);
-    for (let at = 0; at < vector.length; at++)
-      if (bank.elements[at] !== bank.elements[from + at]) return false;
-    return true;
+    const address = this.#addressOf(slot);
+    const { bytes } = this.#exact;
+    this.#exact.write(bank, 0, vector);
+    return Buffer.compare(bank.bytes.subarray(0, bytes), bank.bytes.subarray(address, address + bytes)) === 0;
   }
 
-  /** Starts to fetch a vector from main memory, so that the waits for several overlap. */
+  /** Starts to fetch what `estimateTo` reads from main memory, so that the waits for several vectors overlap. */
   touch(slot: number): void {
-    this.touched += this.#banks[slot >>> this.#bankBits]!.elements[this.#placeOf(slot) * this.#stride]!;
+    const { bytes } = this.#banks[slot >>> this.#bankBits]!;
+    const address = this.#addressOf(slot);
+    const from = this.#byteForm === null ? address : address + this.#exact.bytes;
+    const to = Math.min(address + this.#placeBytes, from + touchedBytesMax);
+    let bits = bytes[to - 1]!;
+    for (let at = from; at < to; at += cacheLineBytes) bits |= bytes[at]!;
+    this.touched |= bits;
   }
 
   distanceTo(slot: number): number {
-    return this.#distance(this.#banks[slot >>> this.#bankBits]!, 0, this.#placeOf(slot));
+    return this.#exact.distance(this.#banks[slot >>> this.#bankBits]!, 0, this.#addressOf(slot));
   }
 
-  distanceBetween(one: number, other: number): number {
+  /** A radius as it is compared with distances. */
+  rounded(radius: number): number {
+    return this.#exact.rounded(radius);
+  }
+
+  /** Near to `distanceTo`, and faster. */
+  estimateTo(slot: number): number {
+    return this.#estimate(this.#banks[slot >>> this.#bankBits]!, 0, this.#addressOf(slot));
+  }
+
+  estimateBetween(one: number, other: number): number {
     const bank = this.#banks[one >>> this.#bankBits]!;
     if (one >>> this.#bankBits === other >>> this.#bankBits)
-      return this.#distance(bank, this.#placeOf(one), this.#placeOf(other));
-    this.#copy(other, bank, 1);
-    return this.#distance(bank, this.#placeOf(one), 1);
+      return this.#estimate(bank, this.#addressOf(one), this.#addressOf(other));
+    this.#copy(other, bank, this.#placeBytes);
+    return this.#estimate(bank, this.#addressOf(one), this.#placeBytes);
   }
 
   /** With the slots below `slotCount`. */
   transfer(image: Image, slotCount: number): void {
     for (let first = 0; first < slotCount; first += this.#slotMask + 1) {
       const bank = this.#bankAt(first >>> this.#bankBits);
-      const from = reservedPlaces * this.#strideBytes;
-      const bytes = Math.min(slotCount - first, this.#slotMask + 1) * this.#strideBytes;
-      bank.reserve(from + bytes);
-      image.region(() => new Uint8Array(bank.elements.buffer, from, bytes));
+      const from = reservedPlaces * this.#placeBytes;
+      const to = from + Math.min(slotCount - first, this.#slotMask + 1) * this.#placeBytes;
+      bank.reserve(to);
+      image.region(() => bank.bytes.subarray(from, to));
     }
   }
 
   #bankAt(at: number): VectorBank {
-    return (this.#banks[at] ??= new VectorBank(this.#space.type, this.#isL2 ? "squares" : "products"));
+    const { metric, type } = this.#space;
+    const bytesMax = (reservedPlaces + this.#slotMask + 1) * this.#placeBytes;
+    return (this.#banks[at] ??= new VectorBank(type, metric === "L2" ? "squares" : "products", bytesMax));
   }
 
-  #distance(bank: VectorBank, onePlace: number, otherPlace: number): number {
-    const bytes = this.#strideBytes;
-    const sum = bank.kernel(onePlace * bytes, otherPlace * bytes, bytes);
-    // Products that overflow in both directions add up to NaN.
-    if (Number.isNaN(sum)) return Infinity;
-    return this.#isL2 ? sum : 1 - sum;
+  #estimate(bank: VectorBank, one: number, other: number): number {
+    const exact = this.#exact;
+    if (this.#byteForm === null) return exact.distance(bank, one, other);
+    const estimate = this.#byteForm.estimate(bank, one + exact.bytes, other + exact.bytes);
+    return Number.isNaN(estimate) ? exact.distance(bank, one, other) : estimate;
   }
 
-  #placeOf(slot: number): number {
-    return (slot & this.#slotMask) + reservedPlaces;
+  #addressOf(slot: number): number {
+    return ((slot & this.#slotMask) + reservedPlaces) * this.#placeBytes;
   }
 
-  #copy(slot: number, to: VectorBank, place: number): void {
-    const from = this.#placeOf(slot) * this.#stride;
-    to.elements.set(
-      this.#banks[slot >>> this.#bankBits]!.elements.subarray(from, from + this.#stride),
-      place * this.#stride,
+  #copy(slot: number, to: VectorBank, address: number): void {
+    const from = this.#addressOf(slot);
+    to.bytes.set(
+      this.#banks[slot >>> this.#bankBits]!.bytes.subarray(from, from + this.#placeBytes),
+      address,
     );
   }
 
-  #write({ elements }: VectorBank, place: number, vector: Vector): void {
-    const from = place * this.#stride;
-    if (this.#space.metric !== "COSINE") return elements.set(vector, from);
-    let squares = 0;
-    for (let at = 0; at < vector.length; at++) squares += vector[at]! * vector[at]!;
-    const length = Math.sqrt(squares) || 1;
-    for (let at = 0; at < vector.length; at++) elements[from + at] = vector[at]! / length;
+  #write(bank: VectorBank, address: number, vector: Vector): void {
+    this.#exact.write(bank, address, vector);
+    this.#byteForm?.write(bank, address + this.#exact.bytes, vector);
   }
 }

@@ -39,7 +39,8 @@ export const sections = {
   "distant-replica":
     "write latency with a non-voting replica 100 ms away; status 1 when it is a quarter more",
   json: "CPU time of JSON.SET and JSON.GET of one field beside HSET and HGET; status 1 when it is twice as much",
-  vectors: "HNSW beside the VSIM of Redis 8.8; status 1 when it has less than half the rate at equal recall",
+  vectors:
+    "HNSW beside the VSIM of Redis 8.8; status 1 when it has less than 0.8 of the rate at equal recall",
   nodes: "throughput as the cluster grows from one node to seven",
   failover: "how long writes wait when the leader is killed",
   restart: "how long a server that was killed takes to serve its data again",

@@ -21,7 +21,7 @@ const queryCount = 300;
 const count = 10;
 const efs = [10, 15, 20, 30, 50, 80];
 const wantedRecall = 0.95;
-const ratioMin = 0.5;
+const ratioMin = 0.8;
 const batchSize = 100;
 const patienceMs = 900_000;
 

@@ -63,10 +63,13 @@ test("invalid vectors, attributes and definitions are refused", () => {
   expect([infoOf(node, "num_docs"), infoOf(node, "hash_indexing_failures")]).toEqual([0, 3]);
   expect(search(node, "i", "*=>[KNN 1 @v $q]", "abc")).toContain("blob size (3) does not match");
   expect(search(node, "i", "*=>[KNN 1 @v $q]", blobOf([0, Infinity]))).toContain("infinite or NaN");
-  expect(search(node, "i", "*=>[KNN 1 @v $q EF_RUNTIME 5]", blob)).toContain("EF_RUNTIME");
-  expect(search(node, "i", "*=>[KNN 1 @v $q HYBRID_POLICY OTHER]", blob)).toContain("OTHER is not supported");
+  expect(search(node, "i", "*=>[KNN 1 @v $q EF_RUNTIME 5]", blob)).toContain("Invalid option");
+  expect(search(node, "i", "*=>[KNN 1 @v $q HYBRID_POLICY OTHER]", blob)).toContain("invalid hybrid policy");
   expect(search(node, "i", "@v:[VECTOR_RANGE -1 $q]", blob)).toContain("negative radius");
-  expect(search(node, "i", "@v:[VECTOR_RANGE 1 $q]=>{$SPEED: 1}", blob)).toContain("SPEED");
+  expect(search(node, "i", "@v:[VECTOR_RANGE 1 $q]=>{$SPEED: 1}", blob)).toContain("attribute speed");
+  expect(search(node, "i", "*=>[KNN 1 @v $q AS v]", blob)).toContain("`v` already exists in schema");
+  expect(search(node, "i", "*=>[KNN 1 @v $q AS a]=>{$YIELD_DISTANCE_AS: b}", blob)).toContain("twice");
+  expect(search(node, "i", "*=>[KNN 1 @v $q]=>{$SHARD_K_RATIO: 2}", blob)).toContain("at most 1 (got 2)");
 });
 
 test("a scan of vectors ends at the time limit", () => {

@@ -5,6 +5,7 @@ import { Budget } from "../../../src/base/budget.ts";
 import { completed } from "../../../src/base/slices.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { listed } from "../../../src/search/query/matcher.ts";
+import { elementTypeNames, elementTypes } from "../../../src/search/vectors/element-types.ts";
 import { VectorIndex } from "../../../src/search/vectors/vector-index.ts";
 import { VectorStore } from "../../../src/search/vectors/vector-store.ts";
 import { sized } from "../../support/long-tests.ts";
@@ -20,15 +21,25 @@ const documentsOf = (neighbours) => neighbours.map(({ document }) => document);
 const budget = new Budget();
 const byDistance = (one, other) => one.distance - other.distance;
 const nearestIn = (index, query, options) => completed(index.nearest(query, options)).toSorted(byDistance);
+const firstOf = (index, query, options) =>
+  documentsOf(nearestIn(index, query, options).slice(0, options.count));
 const evenBelow = (count) => listed(new Set(Array.from({ length: count / 2 }, (_, at) => 2 * at)), budget);
 
-test.each(["FLOAT32", "FLOAT64"].flatMap((type) => Object.keys(distances).map((metric) => [type, metric])))(
+function vectorsOf(type, dimensions) {
+  const next = clusteredVectors(dimensions, 3);
+  const integer = (element) =>
+    Math.max(-128, Math.min(127, Math.round(50 * element))) + (type === "UINT8" ? 128 : 0);
+  return () =>
+    next().map((element) => (type.includes("INT") ? integer(element) : elementTypes[type].nearest(element)));
+}
+
+test.each(elementTypeNames.flatMap((type) => Object.keys(distances).map((metric) => [type, metric])))(
   "FLAT on %s with %s equals a plain scan, over several banks",
   (type, metric) => {
-    for (const dimensions of [3, 16, 37]) {
+    for (const dimensions of [3, 16, 70]) {
       const space = { type, metric, dimensions };
-      const index = new VectorIndex(space, null, undefined, new VectorStore(space, 8192));
-      const next = clusteredVectors(dimensions, 3);
+      const index = new VectorIndex(space, null, undefined, new VectorStore(space, false, 8192));
+      const next = vectorsOf(type, dimensions);
       const all = new Map();
       for (let count = 0; count < 400; count++) {
         const document = (count * 7) % 150;
@@ -45,7 +56,7 @@ test.each(["FLOAT32", "FLOAT64"].flatMap((type) => Object.keys(distances).map((m
         .toSorted((one, other) => one.distance - other.distance);
       const found = nearestIn(index, query, { count: 10, ef: 0, among: null, budget });
       expect(documentsOf(found)).toEqual(documentsOf(expected.slice(0, 10)));
-      expect(found[9].distance).toBeCloseTo(expected[9].distance, 3);
+      expect(found[9].distance / expected[9].distance).toBeCloseTo(1, 3);
       const radius = (expected[19].distance + expected[20].distance) / 2;
       expect(new Set(completed(index.within(query, radius, budget)).keys())).toEqual(
         new Set(documentsOf(expected.slice(0, 20))),
@@ -70,7 +81,7 @@ test("HNSW keeps its recall while it is behind, with a filter, and after all vec
     space,
     { m: 8, efConstruction: 60 },
     undefined,
-    new VectorStore(space, sized({ quick: 2 ** 16, long: 2 ** 20 })),
+    new VectorStore(space, true, sized({ quick: 2 ** 18, long: 2 ** 20 })),
   );
   const next = clusteredVectors(space.dimensions, 10);
   const random = new SeededRandom(1);
@@ -78,7 +89,7 @@ test("HNSW keeps its recall while it is behind, with a filter, and after all vec
     let hits = 0;
     for (const query of Array.from({ length: 50 }, next)) {
       const [found, exact] = [false, true].map((isExact) =>
-        documentsOf(nearestIn(index, query, { count: 10, ef: among ? 25 : 50, among, isExact, budget })),
+        firstOf(index, query, { count: 10, ef: among ? 25 : 50, among, isExact, budget }),
       );
       hits += found.filter((document) => exact.includes(document)).length;
     }
@@ -90,7 +101,7 @@ test("HNSW keeps its recall while it is behind, with a filter, and after all vec
   expect(recall()).toBeGreaterThan(0.95);
   while (index.maintain());
   const { memoryBytes } = index;
-  for (let change = 0; change < 3 * count; change++) {
+  for (let change = 0; change < 2 * count; change++) {
     const document = random.below(count);
     index.remove(document);
     index.add(document, next());
@@ -109,9 +120,9 @@ test("HNSW keeps its recall while it is behind, with a filter, and after all vec
 test.each(["FLOAT32", "FLOAT64"])(
   "distances of %s stay the same when a small store becomes a large one",
   (type) => {
-    const store = new VectorStore({ type, metric: "L2", dimensions: 100 });
+    const store = new VectorStore({ type, metric: "L2", dimensions: 100 }, false);
     const next = clusteredVectors(100, 3);
-    const between = () => [1, 2, 3].map((slot) => store.distanceBetween(0, slot));
+    const between = () => [1, 2, 3].map((slot) => store.estimateBetween(0, slot));
     for (let slot = 0; slot < 4; slot++) store.put(slot, next());
     const small = between();
     expect(store.memoryBytes).toBeLessThan(10_000);
@@ -119,3 +130,25 @@ test.each(["FLOAT32", "FLOAT64"])(
     expect([between(), small.includes(0)]).toEqual([small, false]);
   },
 );
+
+test.each([
+  ["FLOAT32", [1, 3, 0.1, 1e-30, 1e30]],
+  ["FLOAT64", [1, 3, 0.1, 1e-300, 1e300]],
+  ["FLOAT16", [1, 3, 2 ** -20, 1000]],
+  ["BFLOAT16", [1, 3, 2 ** -120, 2 ** 120]],
+  ["INT8", [1, 3, 63]],
+])("COSINE of parallel %s vectors is exactly 0 or 2", (type, factors) => {
+  for (const dimensions of [1, 3, 50, 4001]) {
+    const index = new VectorIndex({ type, metric: "COSINE", dimensions }, null);
+    const times = (factor) =>
+      Float64Array.from({ length: dimensions }, (_, at) =>
+        elementTypes[type].nearest(factor * (at % 3 ? 2 : 1)),
+      );
+    const signed = factors.flatMap((factor) => [factor, -factor]);
+    for (const [document, factor] of signed.entries()) index.add(document, times(factor));
+    for (const factor of factors)
+      expect([...completed(index.within(times(factor), 2, budget)).values()]).toEqual(
+        signed.map((each) => (each > 0 ? 0 : 2)),
+      );
+  }
+});

@@ -16,6 +16,7 @@ import { millions } from "./parts/millions.ts";
 import { fourShards } from "./parts/four-shards.ts";
 import { largeMoves } from "./parts/large-moves.ts";
 import { moves } from "./parts/moves.ts";
+import { searchAvailability } from "./parts/search-availability.ts";
 import { indexes } from "./parts/indexes.ts";
 import { ownSlot } from "./parts/own-slot.ts";
 import { failover, restart } from "./parts/recovery.ts";
@@ -45,6 +46,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   "redis-replica": redisReplica,
   "distant-replica": distantReplica,
   json: jsonFields,
+  "search-availability": searchAvailability,
   vectors: vectorSearch,
   nodes,
   failover,

@@ -41,6 +41,8 @@ export const sections = {
   json: "CPU time of JSON.SET and JSON.GET of one field beside HSET and HGET; status 1 when it is twice as much",
   vectors:
     "HNSW beside the VSIM of Redis 8.8; status 1 when it has less than 0.8 of the rate at equal recall",
+  "search-availability":
+    "long queries and a restart with 200,000 documents; status 1 when a GET waits over 20 ms, or the index loads in over twice the time of the keys",
   nodes: "throughput as the cluster grows from one node to seven",
   failover: "how long writes wait when the leader is killed",
   restart: "how long a server that was killed takes to serve its data again",

@@ -22,6 +22,30 @@ export const pinsAndSearch: readonly Mutant[] = [
     ],
   },
   {
+    name: "query-loses-old-values",
+    summary: "a document that is deleted during a query is not kept for it",
+    histories: "shards",
+    edits: [
+      {
+        file: "keyspace/snapshots/past-values.ts",
+        find: "reader.#kept.set(key, (copy ??= copyOf(value)))",
+        replace: "reader.#kept.set(key, copyOf(value) && new (value.constructor)())",
+      },
+    ],
+  },
+  {
+    name: "index-file-keeps-deleted",
+    summary: "an index that starts from its file keeps the documents that were deleted since",
+    histories: "shards",
+    edits: [
+      {
+        file: "search/search-index.ts",
+        find: "this.#uncheckedDocument = this.contents.keys.idLimit - 1;",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "search-asks-once",
     summary: "a query leaves out the slots that no shard has answered for in the first round",
     histories: "shards",

@@ -1,6 +1,7 @@
 // A search index in a part of the sharded histories. Clients add and delete documents in slots that migrate, and query all of them. A query
-// must return each document once that existed throughout it, and none that did not exist at any time during it. A second index is
-// created and dropped all the time, so that the shards have to agree on definitions.
+// must return each document once that existed throughout it, with its content, and none that did not exist at any time during it. A second
+// index is created and dropped all the time, so that the shards have to agree on definitions. Queries take many slices, and the nodes save
+// their indexes after a few changes.
 
 import { assert } from "../../../src/base/assert.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
@@ -10,7 +11,8 @@ import { TrialClients } from "./trial-clients.ts";
 const searchEvery = 5;
 const documentsMax = 60;
 const schema = ["ON", "HASH", "PREFIX", "1", "doc:", "SCHEMA", "n", "NUMERIC"];
-const query = ["FT.SEARCH", "documents", "@n:[0 +inf]", "NOCONTENT", "LIMIT", "0", "1000"];
+const query = ["FT.SEARCH", "documents", "@n:[0 +inf]", "LIMIT", "0", "1000"];
+const keysIn = (reply) => reply.items.filter((_, at) => at % 2 === 1).map(textOf);
 
 export class SearchTrial {
   #world;
@@ -57,7 +59,7 @@ export class SearchTrial {
     const { args, ended } = this.#query();
     const reply = this.#clients.callUntil(args, /^\[/);
     ended({ kind: "answered", reply });
-    const found = reply.items.slice(1).map(textOf);
+    const found = keysIn(reply);
     assert(found.sort().join() === stored.sort().join(), `the documents ${stored} at rest, not ${found}`);
   }
 
@@ -98,7 +100,12 @@ export class SearchTrial {
   #checkResult(reply, before) {
     assert(reply.kind === "array", `a result of FT.SEARCH, not ${textOf(reply)}`);
     this.#queryCount++;
-    const [total, ...keys] = reply.items.map(textOf);
+    const [total, keys] = [textOf(reply.items[0]), keysIn(reply)];
+    for (const [at, key] of keys.entries())
+      assert(
+        textOf(reply.items[2 * at + 2]) === `[n, ${key.split("}")[1]}]`,
+        `the content of ${key} in ${textOf(reply)}`,
+      );
     const found = new Set(keys);
     assert(
       found.size === keys.length && Number(total) === keys.length,

@@ -57,6 +57,20 @@ const luaWithMeter: Bun.BunPlugin = {
   },
 };
 
+/** The sources name the stemmers' files by their place in a checkout too. */
+const stemmerFiles: Bun.BunPlugin = {
+  name: "stemmers",
+  setup(build) {
+    build.onResolve({ filter: /\/node_modules\/multilingual-stemmer\// }, ({ path }) => ({
+      path: join(
+        dirname(Bun.resolveSync("multilingual-stemmer", import.meta.dir)),
+        "browser",
+        basename(path),
+      ),
+    }));
+  },
+};
+
 /** The console's page comes along as texts. */
 const pageAsTexts: Bun.BunPlugin = {
   name: "page",
@@ -158,7 +172,7 @@ async function compile(entry: string, platform: Platform | null, file: string): 
       format: "esm",
       // An optional addon of msgpackr, which tries to load it and goes on without: the executable needs no file beside it.
       external: ["msgpackr-extract"],
-      plugins: [luaWithMeter, pageAsTexts],
+      plugins: [luaWithMeter, stemmerFiles, pageAsTexts],
       define: { VLOT_COMMIT: JSON.stringify(commit()) },
       compile: {
         ...(platform === null ? {} : { target: platforms[platform] }),

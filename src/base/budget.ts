@@ -53,6 +53,8 @@ export class Budget {
   #nextCheckSteps = 0;
   #time: TimeLimit | null = null;
   #untilMs = 0;
+  /** The last one, also after its end. */
+  #lastTime: TimeLimit | null = null;
 
   constructor(limits: BudgetLimits = noLimits) {
     this.#limits = limits;
@@ -67,6 +69,12 @@ export class Budget {
 
   get limits(): BudgetLimits {
     return this.#limits;
+  }
+
+  /** The time of the work since `limitTime`, which has been called. */
+  get timedMs(): number {
+    const { durationMs, monotonicMs } = this.#lastTime!;
+    return this.#workMs(monotonicMs()) - (this.#untilMs - durationMs);
   }
 
   /** To be called before each command. */
@@ -85,7 +93,7 @@ export class Budget {
 
   /** From now on the clock decides when the work ends. Not for a logged command. */
   limitTime(limit: TimeLimit): void {
-    this.#time = limit;
+    this.#time = this.#lastTime = limit;
     this.#untilMs = this.#workMs(limit.monotonicMs()) + limit.durationMs;
     this.#stepsMax = Infinity;
     this.#planCheck();

@@ -147,6 +147,8 @@ export const ruleLevels = {
   needsOneSelector: 15,
   /** Changing an index needs write access to its keys. */
   needsIndexWriteAccess: 15,
+  /** An index can have a filter, other languages and more options, and there are synonyms and dictionaries. */
+  extendsIndexes: 15,
   /** Feed entries have results, their order, their slots and marks for gaps. */
   completesFeedEntries: 15,
   /** Feeds are trimmed to their share of `maxmemory` by the size of their entries. */

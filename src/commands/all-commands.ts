@@ -83,6 +83,10 @@ import { searchDefinitionCommands } from "./search/definition.ts";
 import { ftConfigCommand } from "./search/configuration.ts";
 import { searchInspectionCommands } from "./search/inspection.ts";
 import { ftSearchCommand } from "./search/search.ts";
+import { explainCommands } from "./search/explain.ts";
+import { ftProfileCommand } from "./search/profile.ts";
+import { ftSpellCheckCommand } from "./search/spell-check.ts";
+import { wordListCommands } from "./search/word-lists.ts";
 import { feedCommands } from "./feeds/container.ts";
 import { spreadingCommands } from "../sharding/entries/spreading.ts";
 import { introductionCommands } from "./raft/introduction.ts";
@@ -162,6 +166,10 @@ export const allCommands: readonly Command[] = [
   indexCheckCommand,
   searchPartCommand,
   ...searchInspectionCommands,
+  ...explainCommands,
+  ftProfileCommand,
+  ftSpellCheckCommand,
+  ...wordListCommands,
   ftConfigCommand,
   ...hashFieldCommands,
   ...hashCounterCommands,

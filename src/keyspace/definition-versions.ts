@@ -15,6 +15,8 @@ export const sharedKinds = [
   "feed",
   "index",
   "alias",
+  "synonyms",
+  "dictionary",
 ] as const satisfies readonly DefinitionKind[];
 /** A kind of definition that all shards share. */
 export type SharedKind = (typeof sharedKinds)[number];

@@ -2,12 +2,12 @@
 // users of ACL. What a text means is the affair of those who define it; whoever needs a compiled form keeps that himself and
 // makes it anew when the revision of its kind has moved.
 
-import { documentsLevel, effectsLevel, oldestLevel } from "../base/version.ts";
+import { documentsLevel, effectsLevel, guaranteesLevel, oldestLevel } from "../base/version.ts";
 import { definitionBytes } from "../values/collections/data-size.ts";
 
 /** `script`: by SHA-1, the body; `library`: by name, the source; `user`: by name, the rules; `feed`: see feeds/feed.ts. */
 export type DefinitionKind = "script" | "library" | "user" | "feed" | SearchKind;
-/** `index`: by name, see search/schema.ts; `alias`: by name, the name of an index. */
+/** `index`: by name, see search/schema.ts; `alias`: by name, the name of an index; `synonyms`, `dictionary`: see search/text/word-lists.ts. */
 export type SearchKind = (typeof searchKinds)[number];
 
 /** The first feature level at which a cluster may have a definition of each kind. */
@@ -18,14 +18,19 @@ export const definitionLevels: Readonly<Record<DefinitionKind, number>> = {
   feed: effectsLevel,
   index: documentsLevel,
   alias: documentsLevel,
+  synonyms: guaranteesLevel,
+  dictionary: guaranteesLevel,
 };
 
 /** The kinds in the part `indexes` of a snapshot, in its order. */
-export const searchKinds = ["index", "alias"] as const;
+export const indexKinds = ["index", "alias"] as const;
+/** The same for the part `word-lists`. */
+export const wordListKinds = ["synonyms", "dictionary"] as const;
+export const searchKinds = [...indexKinds, ...wordListKinds] as const;
 
 /** Whether it is one of `searchKinds`. */
 export function isSearchKind(kind: DefinitionKind): kind is SearchKind {
-  return kind === "index" || kind === "alias";
+  return searchKinds.some((each) => each === kind);
 }
 
 /** The kinds in the part `definitions` of a snapshot, in its order. Change feeds have a part of their own. */
@@ -41,6 +46,8 @@ export class Definitions {
     feed: new Map(),
     index: new Map(),
     alias: new Map(),
+    synonyms: new Map(),
+    dictionary: new Map(),
   };
   readonly #revisions: Record<DefinitionKind, number> = {
     script: 0,
@@ -49,6 +56,8 @@ export class Definitions {
     feed: 0,
     index: 0,
     alias: 0,
+    synonyms: 0,
+    dictionary: 0,
   };
   #dataBytes = 0;
   /** How often `clear` was called; of this node alone. */

@@ -206,7 +206,7 @@ function searchStatusOf(keyspace: Keyspace): KeyspaceStatus["search"] {
     bytes,
     buildingCount: all.filter(({ isBuilding }) => isBuilding).length,
     changedKeyCount: all.reduce((sum, { changedCount }) => sum + changedCount, 0),
-    failureCount: all.reduce((sum, { contents }) => sum + contents.failureCount, 0),
+    failureCount: all.reduce((sum, { contents }) => sum + contents.failures.count, 0),
     suspendedNames: all.filter(({ suspension }) => suspension !== null).map(({ name }) => name),
   };
 }

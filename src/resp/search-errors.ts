@@ -1,16 +1,20 @@
-// Error replies of the search commands. Libraries match the texts about indexes that exist or do not, so those are Redis'.
+// Error replies of the search commands. They have the codes and texts of Redis 8.8. Libraries also match the older texts about indexes that
+// do not exist, so those are added.
 
 import { shortened } from "../base/byte-strings.ts";
 
 export const searchErrors = {
-  exists: "Index already exists",
-  unknownIndex: "Unknown index name",
-  // With a code, so that a name such as "MOVED 1 host:1" cannot become one.
-  noSuchIndex: (name: string): string => `ERR ${shortened(name, 128)}: no such index`,
-  aliasExists: "Alias already exists",
-  unknownAlias: "Alias does not exist",
-  aliasTarget: "Unknown index name (or name is an alias itself)",
-  aliasIsIndex: "Alias conflicts with an existing index name",
+  exists: "SEARCH_INDEX_EXISTS Index already exists",
+  // redis-om compares the whole reply.
+  nothingToDrop: "Unknown index name",
+  unknownIndex: (name: string): string =>
+    `SEARCH_INDEX_NOT_FOUND Index not found: ${shortened(name, 128)} (Unknown index name)`,
+  noSuchIndex: (name: string): string =>
+    `SEARCH_INDEX_NOT_FOUND Index not found: ${shortened(name, 128)}: no such index`,
+  aliasExists: "SEARCH_INDEX_EXISTS Alias already exists",
+  unknownAlias: "SEARCH_INDEX_NOT_FOUND Alias does not exist",
+  aliasTarget: "SEARCH_INDEX_NOT_FOUND Unknown index name (or name is an alias itself)",
+  aliasIsIndex: "SEARCH_ALIAS_CONFLICT Alias conflicts with an existing index name",
   otherDatabase: "Cannot create index on db != 0",
   noPermission: "NOPERM User does not have the required permissions to query the index",
   amongWrites:
@@ -39,8 +43,12 @@ export const searchErrors = {
   unknownSetting: (name: string): string =>
     `ERR Invalid option: the setting ${shortened(name, 128)} is not supported`,
   tooMany: (what: string, countMax: number): string => `ERR a cluster is limited to ${countMax} ${what}`,
+  listTooLarge: (bytesMax: number): string =>
+    `ERR a dictionary, and the synonyms of an index, are limited to ${bytesMax} bytes`,
+  synonymsNeedNoScan:
+    "ERR the option SKIPINITIALSCAN is not supported: leave it out, since synonyms apply to all documents without a scan",
   nameTooLong: (bytesMax: number): string =>
-    `ERR the name of an index or alias is limited to ${bytesMax} bytes`,
+    `ERR the name of an index, alias or dictionary is limited to ${bytesMax} bytes`,
   dropTooLarge: (keysMax: number, documentsMax: number): string =>
     `ERR DD is limited to ${documentsMax} documents among ${keysMax} keys: drop the index without DD, and delete its keys with SCAN and UNLINK`,
   resultTooLarge: (bytesMax: number): string =>

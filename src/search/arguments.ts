@@ -33,6 +33,10 @@ export class Arguments {
     return this.#at >= this.#args.length;
   }
 
+  get remainingCount(): number {
+    return Math.max(0, this.#args.length - this.#at);
+  }
+
   /** The next argument in upper case, which stays the next; "" at the end. */
   get keyword(): string {
     return this.#args[this.#at]?.toUpperCase() ?? "";
@@ -77,11 +81,13 @@ export class Arguments {
 
   /** The error for the next argument. */
   unknown(): SearchError {
-    return new SearchError(`Unknown argument \`${shown(this.#args[this.#at] ?? "")}\``);
+    return new SearchError(
+      `SEARCH_ARG_UNRECOGNIZED Unknown argument \`${shown(this.#args[this.#at] ?? "")}\``,
+    );
   }
 }
 
 /** In Redis' form. */
 export function badArguments(option: string, problem: string): SearchError {
-  return new SearchError(`Bad arguments for ${option}: ${problem}`);
+  return new SearchError(`SEARCH_PARSE_ARGS Bad arguments for ${option}: ${problem}`);
 }

@@ -20,6 +20,7 @@ import type { VectorIndex } from "./vectors/vector-index.ts";
 import { lowerCase } from "./words.ts";
 import { Generations } from "./storage/generations.ts";
 import { fork, type Image } from "./storage/image.ts";
+import { type Language, languageNamed, languages } from "./text/languages.ts";
 
 export interface IndexedField {
   readonly field: Field;
@@ -29,6 +30,15 @@ export interface IndexedField {
   /** For INDEXMISSING: 1 for each document without the field. */
   readonly missing: IntColumn | null;
 }
+
+/** How often documents could not be indexed on this node, and the last such case. */
+export interface Failures {
+  readonly count: number;
+  readonly key: string;
+  readonly message: string;
+}
+
+export const noFailures: Failures = { count: 0, key: "N/A", message: "N/A" };
 
 /** Of the document that is being indexed. */
 const budget = new Budget();
@@ -47,12 +57,16 @@ export class IndexContents {
   #slots = new IntColumn();
   /** The pinned prefixes by which `#slots` were computed. */
   #slotPins: Pick<Pins, "prefixes"> = noPins;
-  /** By document: the words in its TEXT fields. */
+  /** By document: the words in its TEXT fields, by their weights. */
   readonly lengths = new IntColumn();
   totalLength = 0;
-  /** How often a document could not be indexed on this node, and the last such case. */
-  failureCount = 0;
-  lastFailure: { readonly key: string; readonly message: string } | null = null;
+  failures = noFailures;
+  /** Those that a field has caused, by its name. */
+  fieldFailures = new Map<string, Failures>();
+  /** The field that is being indexed. */
+  #fieldName: string | null = null;
+  /** By document, with LANGUAGE_FIELD: its position in `languages`. */
+  readonly #languages = new IntColumn();
   readonly #scores = new FloatColumn();
   readonly #vectorIndexes: readonly VectorIndex[];
 
@@ -100,7 +114,7 @@ export class IndexContents {
   }
 
   get #columns(): readonly (FloatColumn | IntColumn)[] {
-    return [this.expiryTimesMs, this.#versions, this.#slots, this.lengths, this.#scores];
+    return [this.expiryTimesMs, this.#versions, this.#slots, this.lengths, this.#scores, this.#languages];
   }
 
   get bytes(): number {
@@ -115,6 +129,12 @@ export class IndexContents {
     return this.schema.scoreField === null ? this.schema.defaultScore : this.#scores.get(document);
   }
 
+  languageOf(document: number): Language {
+    return this.schema.languageField === null
+      ? this.schema.defaultLanguage
+      : languages[this.#languages.get(document)]!;
+  }
+
   /** Of the key as it was indexed; 0 if it is no document. */
   versionOf(key: string): number {
     return this.#versions.get(this.keys.idOf(key));
@@ -125,8 +145,8 @@ export class IndexContents {
     const forked = new IndexContents(this.schema);
     fork(this, forked);
     forked.generations.newest++;
-    forked.failureCount = this.failureCount;
-    forked.lastFailure = this.lastFailure;
+    forked.failures = this.failures;
+    forked.fieldFailures = this.fieldFailures;
     forked.#slotPins = this.#slotPins;
     return forked;
   }
@@ -153,36 +173,49 @@ export class IndexContents {
     }
     this.expiryTimesMs.set(document, entry.expireAtMs);
     this.#versions.set(document, entry.version);
+    this.#fieldName = null;
     try {
-      this.#setFields(document, source);
+      if (this.schema.filter?.accepts(key, source, budget) === false) this.#remove(document);
+      else this.#setFields(document, source);
     } catch (error) {
       if (!(error instanceof SearchError || error instanceof JsonError || error instanceof BudgetError))
         throw error;
-      this.failureCount++;
-      this.lastFailure = { key, message: error.message };
+      this.#recordFailure(key, error.message);
       this.#remove(document);
     }
   }
 
+  #recordFailure(key: string, message: string): void {
+    const name = this.#fieldName;
+    this.failures = { count: this.failures.count + 1, key, message };
+    if (name !== null)
+      this.fieldFailures.set(name, { count: (this.fieldFailures.get(name)?.count ?? 0) + 1, key, message });
+  }
+
   #setFields(document: number, source: Document): void {
-    const { defaultScore, keyType, scoreField } = this.schema;
+    const { defaultLanguage, defaultScore, keyType, languageField, scoreField } = this.schema;
+    const named = languageField === null ? null : source.select(languageField)[0];
+    const language = (typeof named === "string" && languageNamed(named)) || defaultLanguage;
+    if (languageField !== null) this.#languages.set(document, languages.indexOf(language));
     let bytes = 0;
     let length = 0;
     for (const { field, index, sortTexts, missing } of this.fields.values()) {
+      this.#fieldName = field.name;
       const selected = source.select(field.identifier);
       const values = selected.includes(null) ? selected.filter((value) => value !== null) : selected;
       for (let at = 0; at < values.length && bytes <= indexedBytesMax; at++) bytes += sizeOf(values[at]!);
       if (bytes > indexedBytesMax)
         throw new SearchError(`The indexed values of a document are limited to ${indexedBytesMax} bytes`);
       if (values.length === 0) index?.remove(document);
-      else index?.set(document, values);
-      if (index instanceof TextIndex) length += index.postings.runs.lengthOf(document);
+      else index?.set(document, values, language);
+      if (index instanceof TextIndex) length += index.lengthOf(document);
       missing?.set(document, selected.length === 0 ? 1 : 0);
       if (sortTexts === null) continue;
       const text = sortTextOf(field, values);
       if (text === null) sortTexts.remove(document);
       else sortTexts.set(document, text);
     }
+    this.#fieldName = null;
     this.#setLength(document, length);
     if (scoreField === null) return;
     const score = numberIn(source.select(scoreField)[0] ?? null, keyType);

@@ -10,8 +10,10 @@ import { NumericIndex } from "./fields/numeric-index.ts";
 import { type IndexContents, sortTextOf } from "./index-contents.ts";
 import { SearchError } from "./limits.ts";
 import type { Matcher } from "./query/matcher.ts";
+import type { Scored } from "./scoring/scored.ts";
 import type { SearchIndex } from "./search-index.ts";
 import { StoredDocuments } from "./stored-documents.ts";
+import { type Synonyms, synonymsOf } from "./text/word-lists.ts";
 
 /** Null for a document without the field. */
 export type SortKey = string | number | null;
@@ -23,19 +25,31 @@ export type SlotFlags = Uint8Array;
 export class IndexView {
   readonly contents: IndexContents;
   readonly stored: StoredDocuments;
+  readonly synonyms: Synonyms;
+  /** Their definitions, by name. */
+  readonly dictionaries: ReadonlyMap<string, string>;
   readonly budget: Budget;
   /** False for a key that has expired, is staged by an incoming slot migration, or has migrated away. Null if all are visible. */
   readonly isVisible: ((document: number) => boolean) | null;
   /** Every document, visible or not. */
   readonly all: Matcher;
+  /** Of the queries that have run on it. */
+  readonly plans: Scored[] = [];
   readonly #releaseContents: () => void;
 
   /** `index` must be current. */
-  constructor(keyspace: Keyspace, { contents }: SearchIndex, budget: Budget, slots: SlotFlags | null = null) {
+  constructor(
+    keyspace: Keyspace,
+    { contents, name }: SearchIndex,
+    budget: Budget,
+    slots: SlotFlags | null = null,
+  ) {
     const { keys } = contents;
     this.contents = contents;
     this.stored = new StoredDocuments(keyspace.db(0), contents.schema);
     this.#releaseContents = contents.generations.retain();
+    this.synonyms = synonymsOf(keyspace.definitions, name);
+    this.dictionaries = new Map(keyspace.definitions.entries("dictionary"));
     this.budget = budget;
     this.isVisible = visibilityOf(keyspace, contents, slots);
     this.all = {
@@ -48,7 +62,6 @@ export class IndexView {
         }
       },
       has: () => true,
-      score: null,
     };
   }
 
@@ -66,6 +79,12 @@ export class IndexView {
     return this.stored.load(this.keyOf(document), this.budget);
   }
 
+  /** Null if it has none. */
+  payloadOf(document: number): string | null {
+    const { payloadField } = this.contents.schema;
+    return payloadField === null ? null : this.load(document).text(payloadField, 1);
+  }
+
   /** What a name in a query stands for: the identifier of the field with that name, or else itself. */
   identifierOf(name: string): string {
     return this.contents.schema.fields.get(name)?.identifier ?? name;
@@ -74,7 +93,8 @@ export class IndexView {
   /** What documents are sorted by for a field of the schema. Loads them unless it is NUMERIC or SORTABLE. Throws SearchError. */
   sortKeysOf(name: string): (document: number) => SortKey {
     const indexed = this.contents.fields.get(name);
-    if (indexed === undefined) throw new SearchError(`Property \`${shown(name)}\` not loaded nor in schema`);
+    if (indexed === undefined)
+      throw new SearchError(`SEARCH_PROP_NOT_FOUND Property \`${shown(name)}\` not loaded nor in schema`);
     const { field, index, sortTexts } = indexed;
     if (index instanceof NumericIndex) return (document) => index.firstOf(document);
     if (sortTexts !== null)

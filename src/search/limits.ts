@@ -15,6 +15,9 @@ export const fieldCountMax = 1024;
 export const prefixCountMax = 256;
 export const nameBytesMax = 1024;
 export const definitionBytesMax = 256 * 1024;
+export const dictionaryCountMax = 256;
+/** Of a dictionary, and of the synonyms of an index. Each change encodes the whole list again. */
+export const wordListBytesMax = 1024 * 1024;
 export const vectorDimensionsMax = 32_768;
 /** They bound the time of one change to an HNSW graph, during which the node does nothing else. */
 export const graphLimits = { M: { min: 2, max: 128 }, EF_CONSTRUCTION: { min: 1, max: 2048 } } as const;

@@ -1,10 +1,13 @@
 // What an index covers. The replicated definition is a JSON array of lists: FT.CREATE's arguments after the name, then the fields of each
 // FT.ALTER. What this parser accepts decides the results of log entries, so it changes only with a feature level.
 
+import { type LevelRules, ruleLevels } from "../base/level-rules.ts";
 import { parsePath } from "../values/json/path-syntax.ts";
 import { JsonError } from "../values/json/json.ts";
-import { Arguments, badArguments, shown } from "./arguments.ts";
+import { Arguments, badArguments, numberOf, shown } from "./arguments.ts";
 import { definitionBytesMax, fieldCountMax, notSupported, prefixCountMax, SearchError } from "./limits.ts";
+import { IndexFilter } from "./index-filter.ts";
+import { type Language, languageNamed } from "./text/languages.ts";
 import { parseVector, type VectorField } from "./vectors/vector-field.ts";
 import { defaultStopWords, lowerCase } from "./words.ts";
 
@@ -12,13 +15,20 @@ export interface Schema {
   readonly keyType: "HASH" | "JSON";
   /** At least one; "" covers all keys. */
   readonly prefixes: readonly string[];
+  readonly filter: IndexFilter | null;
+  readonly defaultLanguage: Language;
+  readonly languageField: string | null;
   readonly defaultScore: number;
   readonly scoreField: string | null;
+  readonly payloadField: string | null;
+  /** `defaultStopWords` itself unless STOPWORDS was given. */
   readonly stopWords: ReadonlySet<string>;
+  readonly flags: ReadonlySet<IndexFlag>;
   /** By name, in the order of their definition. */
   readonly fields: ReadonlyMap<string, Field>;
 }
 
+export type IndexFlag = (typeof indexFlags)[number] | "INDEXALL";
 export type FieldFlag = (typeof fieldFlags)[Field["type"]][number];
 
 export interface FieldBase {
@@ -32,6 +42,8 @@ export interface FieldBase {
 export interface TextField extends FieldBase {
   readonly type: "TEXT";
   readonly weight: number;
+  /** Such as `dm:en`; null if words do not match by their sound. */
+  readonly phonetic: string | null;
 }
 
 export interface TagField extends FieldBase {
@@ -47,6 +59,8 @@ export type Field =
   | (FieldBase & { readonly type: "NUMERIC" })
   | (FieldBase & { readonly type: "GEO" });
 
+/** In the order of FT.INFO. */
+export const indexFlags = ["NOFREQS", "NOFIELDS", "NOOFFSETS", "NOHL", "MAXTEXTFIELDS"] as const;
 const commonFlags = ["SORTABLE", "UNF", "NOINDEX", "INDEXMISSING"] as const;
 const fieldFlags = {
   TEXT: [...commonFlags, "NOSTEM", "WITHSUFFIXTRIE", "INDEXEMPTY"],
@@ -56,20 +70,28 @@ const fieldFlags = {
   VECTOR: ["INDEXMISSING"],
 } as const;
 
-const unsupportedOptions = new Set(
-  "FILTER LANGUAGE_FIELD PAYLOAD_FIELD TEMPORARY NOOFFSETS NOFIELDS NOFREQS SKIPINITIALSCAN INDEXALL ASYNC".split(
-    " ",
-  ),
-);
+const unsupportedOptions = new Set(["TEMPORARY", "SKIPINITIALSCAN"]);
+/** The options of FT.CREATE that every feature level with indexes has, with LANGUAGE only as english. */
+const firstOptions = new Set("ON PREFIX LANGUAGE SCORE SCORE_FIELD STOPWORDS NOHL MAXTEXTFIELDS".split(" "));
 
 type ArgumentLists = readonly (readonly string[])[];
 
+/** Hears of each option that needs the rule `extendsIndexes`, and may refuse it by throwing SearchError. */
+export type ExtensionListener = (option: string) => void;
+
 /** The replicated text for FT.CREATE's arguments, or for the fields that FT.ALTER adds to `extended`. Throws SearchError. */
-export function definitionOf(args: readonly string[], extended: string = "[]"): string {
+export function definitionOf(
+  args: readonly string[],
+  extended: string,
+  { extendsIndexes }: LevelRules,
+): string {
   const lists = [...listsIn(extended), args];
   if (lists.flat().reduce((bytes, arg) => bytes + arg.length + 1, 0) > definitionBytesMax)
     throw new SearchError(`ERR the definition of an index is limited to ${definitionBytesMax} bytes`);
-  parseSchema(lists);
+  parseSchema(lists, (option) => {
+    if (!extendsIndexes)
+      throw new SearchError(`ERR ${option} needs feature level ${ruleLevels.extendsIndexes}`);
+  });
   return JSON.stringify(lists);
 }
 
@@ -91,7 +113,7 @@ function isTextList(list: unknown): list is string[] {
 /** Null for a text that `definitionOf` has not made. */
 export function schemaOf(definition: string): Schema | null {
   try {
-    return parseSchema(listsIn(definition));
+    return parseSchema(listsIn(definition), () => undefined);
   } catch (error) {
     if (error instanceof SearchError) return null;
     throw error;
@@ -104,85 +126,144 @@ export function coversKey({ prefixes }: Schema, key: string): boolean {
   return false;
 }
 
-/** The words of other languages would need other stemmers. */
-export function checkLanguage(language: string): void {
-  if (language.toLowerCase() !== "english") throw notSupported(`LANGUAGE ${shown(language)}`);
-}
+type IndexOptions = {
+  -readonly [Name in Exclude<keyof Schema, "fields" | "filter" | "flags">]: Schema[Name];
+} & {
+  filter: string | null;
+  readonly flags: Set<IndexFlag>;
+};
 
-function parseSchema([list = [], ...added]: ArgumentLists): Schema {
+function parseSchema([list = [], ...added]: ArgumentLists, uses: ExtensionListener): Schema {
   const args = new Arguments(list);
-  let keyType: Schema["keyType"] = "HASH";
-  let prefixes: string[] = [];
-  let defaultScore = 1;
-  let scoreField: string | null = null;
-  let stopWords = defaultStopWords;
+  const options: IndexOptions = {
+    keyType: "HASH",
+    prefixes: [],
+    filter: null,
+    defaultLanguage: "english",
+    languageField: null,
+    defaultScore: 1,
+    scoreField: null,
+    payloadField: null,
+    stopWords: defaultStopWords,
+    flags: new Set(),
+  };
   while (!args.take("SCHEMA")) {
-    if (args.isAtEnd) throw new SearchError("No schema found");
-    if (args.take("ON")) keyType = oneOf("ON", args.text("ON"), ["HASH", "JSON"]);
-    else if (args.take("PREFIX")) prefixes = args.list("PREFIX");
-    else if (args.take("LANGUAGE")) checkLanguage(args.text("LANGUAGE"));
-    else if (args.take("SCORE")) defaultScore = args.number("SCORE");
-    else if (args.take("SCORE_FIELD")) scoreField = args.text("SCORE_FIELD");
-    else if (args.take("STOPWORDS")) stopWords = new Set(args.list("STOPWORDS").map(lowerCase));
-    else if (unsupportedOptions.has(args.keyword)) throw notSupported(`the option ${args.keyword}`);
-    // Every index is as these two ask: without highlighting, and with no lower limit on TEXT fields.
-    else if (!args.take("NOHL") && !args.take("MAXTEXTFIELDS")) throw args.unknown();
+    if (args.isAtEnd) throw new SearchError("SEARCH_PARSE_ARGS No schema found");
+    const { keyword } = args;
+    takeOption(args, options);
+    if (!firstOptions.has(keyword)) uses(keyword);
+    if (options.defaultLanguage !== "english") uses(`LANGUAGE ${options.defaultLanguage}`);
   }
-  if (defaultScore < 0 || defaultScore > 1) throw new SearchError("Invalid score");
+  const { filter, flags, keyType, languageField, payloadField, prefixes, scoreField } = options;
+  if (options.defaultScore < 0 || options.defaultScore > 1)
+    throw new SearchError("SEARCH_ADD_ARGS Invalid score");
+  if (flags.has("NOFIELDS") && flags.has("MAXTEXTFIELDS"))
+    throw new SearchError("SEARCH_QUERY_BAD MAXTEXTFIELDS cannot be used with NOFIELDS");
   if (prefixes.length > prefixCountMax)
     throw new SearchError(`ERR an index is limited to ${prefixCountMax} prefixes`);
-  if (prefixes.length === 0) prefixes = [""];
-  if (keyType === "JSON" && scoreField !== null) checkPath(scoreField);
+  for (const path of [languageField, scoreField]) if (keyType === "JSON" && path !== null) checkPath(path);
+  if (keyType === "JSON" && payloadField !== null) throw notSupported("PAYLOAD_FIELD with JSON");
   const fields = new Map<string, Field>();
-  addFields(fields, args, keyType);
-  for (const each of added) addFields(fields, new Arguments(each), keyType);
-  return { keyType, prefixes, defaultScore, scoreField, stopWords, fields };
+  for (const each of [args, ...added.map((more) => new Arguments(more))])
+    addFields(fields, each, keyType, uses);
+  return {
+    ...options,
+    prefixes: prefixes.length === 0 ? [""] : prefixes,
+    filter: filter === null ? null : new IndexFilter(filter, fields),
+    fields,
+  };
 }
 
-function addFields(fields: Map<string, Field>, args: Arguments, keyType: Schema["keyType"]): void {
-  if (args.isAtEnd) throw new SearchError("Fields arguments are missing");
+function takeOption(args: Arguments, options: IndexOptions): void {
+  const { keyword } = args;
+  const flag = indexFlags.find((each) => args.take(each));
+  if (flag !== undefined) options.flags.add(flag);
+  else if (args.take("ON")) options.keyType = oneOf(keyword, args.text(keyword), ["HASH", "JSON"]);
+  else if (args.take("PREFIX")) options.prefixes = args.list(keyword);
+  else if (args.take("FILTER")) options.filter = args.text(keyword);
+  else if (args.take("LANGUAGE_FIELD")) options.languageField = args.text(keyword);
+  else if (args.take("SCORE")) options.defaultScore = numberOf(args.text(keyword)) ?? NaN;
+  else if (args.take("SCORE_FIELD")) options.scoreField = args.text(keyword);
+  else if (args.take("PAYLOAD_FIELD")) options.payloadField = args.text(keyword);
+  else if (args.take("STOPWORDS")) options.stopWords = new Set(args.list(keyword).map(lowerCase));
+  else if (args.take("LANGUAGE")) {
+    const language = languageNamed(args.text(keyword));
+    if (language === null) throw new SearchError("SEARCH_ADD_ARGS Invalid language");
+    options.defaultLanguage = language;
+  } else if (args.take("INDEXALL")) {
+    const value = args.text(keyword).toUpperCase();
+    if (value === "ENABLE") options.flags.add("INDEXALL");
+    else if (value !== "DISABLE")
+      throw new SearchError("SEARCH_ADD_ARGS Invalid argument for `INDEXALL`, use ENABLE/DISABLE");
+  } else if (unsupportedOptions.has(keyword)) throw notSupported(`the option ${keyword}`);
+  // Every index is as these two ask: built in the background, and without an order by score.
+  else if (!args.take("ASYNC") && !args.take("NOSCOREIDX")) throw args.unknown();
+  if (Number.isNaN(options.defaultScore)) throw new SearchError("SEARCH_ADD_ARGS Invalid score");
+}
+
+function addFields(
+  fields: Map<string, Field>,
+  args: Arguments,
+  keyType: Schema["keyType"],
+  uses: ExtensionListener,
+): void {
+  if (args.isAtEnd) throw new SearchError("SEARCH_PARSE_ARGS Fields arguments are missing");
   while (!args.isAtEnd) {
-    const field = parseField(args, keyType);
-    if (fields.has(field.name)) throw new SearchError(`Duplicate field in schema - ${shown(field.name)}`);
-    if (fields.size === fieldCountMax) throw new SearchError(`Schema is limited to ${fieldCountMax} fields`);
+    const field = parseField(args, keyType, uses);
+    if (fields.has(field.name))
+      throw new SearchError(`SEARCH_QUERY_BAD Duplicate field in schema - ${shown(field.name)}`);
+    if (fields.size === fieldCountMax)
+      throw new SearchError(`SEARCH_LIMIT_OVER Schema is limited to ${fieldCountMax} fields`);
     if (keyType === "JSON") checkPath(field.identifier);
     fields.set(field.name, field);
   }
 }
 
-function parseField(args: Arguments, keyType: Schema["keyType"]): Field {
+function parseField(args: Arguments, keyType: Schema["keyType"], uses: ExtensionListener): Field {
   const identifier = args.text("SCHEMA");
   const name = args.take("AS") ? args.text("AS") : identifier;
-  if (args.isAtEnd) throw new SearchError(`Field \`${shown(name)}\` does not have a type`);
+  if (args.isAtEnd) throw new SearchError(`SEARCH_PARSE_ARGS Field \`${shown(name)}\` does not have a type`);
   if (args.keyword === "GEOSHAPE") throw notSupported("the field type GEOSHAPE");
   const type = (["TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"] as const).find((each) => args.take(each));
-  if (type === undefined) throw new SearchError(`Invalid field type for field \`${shown(name)}\``);
+  if (type === undefined)
+    throw new SearchError(`SEARCH_PARSE_ARGS Invalid field type for field \`${shown(name)}\``);
   const flags = new Set<FieldFlag>();
   const base = { identifier, name, flags };
-  const vector = type === "VECTOR" ? parseVector(args, base, refuse) : null;
+  const vector = type === "VECTOR" ? parseVector(args, base, uses) : null;
   let weight = 1;
+  let phonetic: string | null = null;
   let separator = keyType === "HASH" ? "," : "";
   for (;;) {
     const flag = fieldFlags[type].find((each) => args.take(each));
     if (flag !== undefined) flags.add(flag);
     else if (type === "TEXT" && args.take("WEIGHT")) weight = args.number("WEIGHT");
-    else if (type === "TEXT" && args.take("PHONETIC")) throw notSupported("the option PHONETIC");
+    else if (type === "TEXT" && args.take("PHONETIC")) phonetic = phoneticOf(args.text("PHONETIC"));
     else if (type === "TAG" && args.take("SEPARATOR")) separator = separatorOf(args.text("SEPARATOR"));
     else break;
   }
+  if (phonetic !== null) uses("PHONETIC");
   // As in Redis.
-  if (keyType === "JSON" && flags.has("SORTABLE")) flags.add("UNF");
+  const keepsCase = keyType === "JSON" || type === "NUMERIC" || flags.has("CASESENSITIVE");
+  if (keepsCase && flags.has("SORTABLE")) flags.add("UNF");
   if (weight < 0 || weight === Infinity) throw badArguments("WEIGHT", "Value is outside acceptable bounds");
   if (flags.has("NOINDEX") && flags.has("INDEXMISSING"))
-    throw new SearchError(`Field \`${shown(name)}\` cannot be defined with both NOINDEX and INDEXMISSING`);
-  if (type === "TEXT") return { ...base, type, weight };
+    throw new SearchError(
+      `SEARCH_PARSE_ARGS Field cannot be defined with both \`NOINDEX\` and \`INDEXMISSING\` \`${shown(name)}\``,
+    );
+  if (type === "TEXT") return { ...base, type, weight, phonetic };
   if (type === "TAG") return { ...base, type, separator };
   return type === "VECTOR" ? vector! : { ...base, type };
 }
 
+/** As in Redis, the language does not change the codes. */
+function phoneticOf(matcher: string): string {
+  if (/^dm:(?:en|es|fr|pt)$/.test(matcher)) return matcher;
+  throw new SearchError("SEARCH_QUERY_BAD Matcher Format: PHONETIC takes dm:en, dm:es, dm:fr or dm:pt");
+}
+
 function separatorOf(text: string): string {
   if (text.length === 1) return text;
-  throw new SearchError(`Tag separator must be a single character. Got \`${shown(text)}\``);
+  throw new SearchError(`SEARCH_PARSE_ARGS Tag separator must be a single character. Got \`${shown(text)}\``);
 }
 
 function oneOf<const Choice extends string>(what: string, text: string, choices: readonly Choice[]): Choice {
@@ -198,8 +279,4 @@ function checkPath(path: string): void {
     if (!(error instanceof JsonError)) throw error;
     throw new SearchError(`Invalid JSONPath '${shown(path)}': ${error.message.replace(/^ERR /, "")}`);
   }
-}
-
-function refuse(option: string): void {
-  throw notSupported(option);
 }

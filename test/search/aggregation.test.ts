@@ -128,7 +128,10 @@ test("ADDSCORES gives the scores of FT.SEARCH, and a reducer without AS has Redi
   const score = node.ask(["FT.SEARCH", "h", "w2", "WITHSCORES", "NOCONTENT"])[2];
   expect(ask("h w2 ADDSCORES")).toEqual([1, ["__score", Number(score).toPrecision(12).replace(/0+$/, "")]]);
   expect(ask("h w2 SCORER TFIDF")).toEqual(ask("h w2"));
-  expect(ask("h w2 SCORER TFIDF ADDSCORES")).toBe("-ERR SCORER TFIDF is not supported");
+  expect(ask("h w2 SCORER TFIDF ADDSCORES")).toEqual([
+    1,
+    ["__score", node.ask(["FT.SEARCH", "h", "w2", "SCORER", "TFIDF", "WITHSCORES", "NOCONTENT"])[2]],
+  ]);
   expect([ask("h words")[0], ask("h words VERBATIM")[0]]).toEqual([12, 0]);
   expect(ask("h * GROUPBY 1 @g REDUCE sum 1 @n")).toEqual([1, ["g", null, "__generated_aliassumn", "78"]]);
 });

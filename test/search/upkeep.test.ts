@@ -92,7 +92,8 @@ test("scores are BM25 with k1 = 1.2 and b = 0.75", () => {
   const node = nodeWith(3, (at) => ["t", texts[at]]);
   const [, key, score] = node.ask(["FT.SEARCH", "i", "fox", "WITHSCORES", "NOCONTENT"]);
   const wanted = (Math.log(1 + 2.5 / 1.5) * 2 * 2.2) / (2 + 1.2 * (0.25 + (0.75 * 3) / (8 / 3)));
-  expect([key, Number(score)]).toEqual(["k0", expect.closeTo(wanted, 10)]);
+  // As in Redis, k1 has single precision.
+  expect([key, Number(score)]).toEqual(["k0", expect.closeTo(wanted, 7)]);
   expect(node.ask(["FT.SEARCH", "i", "dog", "NOCONTENT"])).toEqual([3, "k1", "k0", "k2"]);
 });
 

@@ -73,7 +73,16 @@ export const rooms: Readonly<Record<string, Room>> = {
   values: { rooms: ["base"], modules: ["re2js"] },
   rdb: { rooms: ["base", "keyspace", "values"], modules: [] },
   // Indexes and queries. It has no clock and writes no replies.
-  search: { rooms: ["base", "sharding/state", "keyspace", "values"], modules: ["porter2"] },
+  search: {
+    rooms: ["base", "sharding/state", "keyspace", "values"],
+    modules: [
+      "porter2",
+      "double-metaphone",
+      "node:fs",
+      "../../../node_modules/multilingual-stemmer/dist/browser/index.js",
+      "../../../node_modules/multilingual-stemmer/dist/browser/index_bg.wasm",
+    ],
+  },
   script: {
     rooms: ["base", ...platform],
     // The engine's binary, and the Lua that runs in it first.

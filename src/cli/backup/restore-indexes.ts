@@ -2,7 +2,6 @@
 
 import type { Definitions } from "../../keyspace/definitions.ts";
 import { shownKey } from "../../values/rdb/rdb-error.ts";
-import { searchErrors } from "../../resp/search-errors.ts";
 import { listsIn, schemaOf } from "../../search/schema.ts";
 import { mayOverlap } from "./key-patterns.ts";
 import { RefusalError, type RoutedClient } from "./routed-client.ts";
@@ -17,7 +16,7 @@ export interface SearchDefinition {
 }
 
 /** The replies to a command that has already taken effect. */
-const repeatedErrors = /^(Index already exists|Alias already exists|Duplicate field)/;
+const repeatedErrors = /^(SEARCH_\w+ )?(Index already exists|Alias already exists|Duplicate field)/;
 
 /** The indexes that can cover a key that matches `pattern`, each followed by its aliases. */
 export function searchDefinitionsFor(definitions: Definitions, pattern: string): readonly SearchDefinition[] {
@@ -27,6 +26,8 @@ export function searchDefinitionsFor(definitions: Definitions, pattern: string):
     const commands = listsIn(text).map((list, at) =>
       (at === 0 ? ["FT.CREATE", index] : ["FT.ALTER", index, "SCHEMA", "ADD"]).concat(list),
     );
+    for (const group of listsIn(definitions.get("synonyms", index) ?? "[]"))
+      commands.push(["FT.SYNUPDATE", index, ...group]);
     found.push({ title: `index ${shownKey(index)}`, name: index, commands });
     for (const [name, target] of definitions.entries("alias"))
       if (target === index)
@@ -40,7 +41,7 @@ export async function isUndefined(client: RoutedClient, { name }: SearchDefiniti
   const args = ["FT.INFO", name];
   const { reply } = await client.ask(name, args);
   if (reply.kind !== "error") return false;
-  if ([searchErrors.unknownIndex, searchErrors.noSuchIndex(name)].includes(reply.text)) return true;
+  if (/Unknown index name|no such index/.test(reply.text)) return true;
   throw new RefusalError(args, reply.text);
 }
 
@@ -49,7 +50,7 @@ export async function define(client: RoutedClient, { name, commands }: SearchDef
   for (const [at, args] of commands.entries()) {
     const { reply, isRepeated } = await client.ask(name, args);
     if (reply.kind !== "error" || (isRepeated && repeatedErrors.test(reply.text))) continue;
-    const advice = "The index lacks fields: drop it with FT.DROPINDEX before the next run.";
+    const advice = "The index lacks fields or synonyms: drop it with FT.DROPINDEX before the next run.";
     throw new RefusalError(args, reply.text, at === 0 ? undefined : advice);
   }
 }

@@ -15,7 +15,6 @@ import { notSupported, SearchError } from "../../search/limits.ts";
 import type { QueryOptions } from "../../search/query/executor.ts";
 import { parseQuery } from "../../search/query/parser.ts";
 import type { Query } from "../../search/query/syntax.ts";
-import { checkLanguage } from "../../search/schema.ts";
 import { type CursorOptions, cursorIdleMsMax, defaultPageRows } from "./open-cursors.ts";
 import { CommonQueryOptions } from "./query-options.ts";
 import { builtInQueryDefaults, type QueryDefaults } from "../../engine/query-defaults.ts";
@@ -50,12 +49,11 @@ export function parseAggregate(list: readonly string[], defaults: QueryDefaults)
   const bytes = clauses.reduce((sum, each) => sum + ("expression" in each ? each.expression.length : 0), 0);
   if (bytes > expressionBytesMax)
     throw new SearchError(`ERR the expressions of an aggregation are limited to ${expressionBytesMax} bytes`);
-  if (options.addsScores) common.checkScorer();
-  const { dialect, isVerbatim, parameters, timeoutMs } = common;
+  const { dialect, matching, parameters, timeoutMs } = common;
   const query = parseQuery(list[2]!, dialect, parameters);
   const plan = planAggregation({ ...options, query, parameters });
   const { cursor, loadsAll } = options;
-  return { indexName: list[1]!, query, dialect, isVerbatim, timeoutMs, loadsAll, plan, cursor };
+  return { ...matching, indexName: list[1]!, query, timeoutMs, loadsAll, plan, cursor };
 }
 
 /** `AggregateRequest.cursor`, which does not depend on the defaults. Throws SearchError. */
@@ -91,7 +89,6 @@ function takeOption(args: Arguments, options: Options): void {
   if (args.take("LOAD")) takeLoad(args, options);
   else if (args.take("ADDSCORES")) options.addsScores = true;
   else if (args.take("WITHCURSOR")) options.cursor = parseCursor(args);
-  else if (args.take("LANGUAGE")) checkLanguage(args.text("LANGUAGE"));
   else if (unsupportedOptions.has(args.keyword)) throw notSupported(`the option ${args.keyword}`);
   // The total is always exact.
   else if (!args.take("WITHCOUNT")) throw args.unknown();

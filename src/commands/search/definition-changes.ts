@@ -24,6 +24,8 @@ export interface Change {
   }[];
   /** Of database 0. */
   readonly deletedKeys?: readonly string[];
+  /** The reply, unless that is OK. */
+  readonly count?: number;
 }
 
 /** Changes nothing itself. Throws SearchError if the command is refused. */
@@ -49,8 +51,10 @@ export function definitionCommand({ changeOf, ...facts }: DefinitionCommand): Da
     changesAllShards: true,
     conditional: checkedOnAllShards,
     run(context, args) {
-      apply(context, changeOf(context, args));
-      context.reply.ok();
+      const change = changeOf(context, args);
+      apply(context, change);
+      if (change.count === undefined) context.reply.ok();
+      else context.reply.integer(change.count);
     },
   });
 }
@@ -87,18 +91,20 @@ export const indexCheckCommand: DataCommand = {
   arguments: [{ name: "argument", type: "string", multiple: true }],
   run: answeringErrors((context, [, ...args]) => {
     const changeOf = changesOf.get(args[0]!.toLowerCase());
-    if (changeOf === undefined || context.commands.lookup(args).kind === "error")
-      return context.reply.error(errors.syntax);
+    const found = context.commands.lookup(args);
+    if (changeOf === undefined || found.kind === "error") return context.reply.error(errors.syntax);
+    if ((found.command.level ?? 0) > context.keyspace.level)
+      return context.reply.error(searchErrors.shardTooOld);
     changeOf(context, args);
     context.reply.ok();
   }),
 };
 
-/** As in Redis, a flush of database 0 drops all indexes. Not if it empties only one of several shards: the definitions are those of all. */
+/** As in Redis, a flush of database 0 drops all indexes and dictionaries. Not if it empties only one of several shards: the definitions are those of all. */
 export function dropIndexesByFlush(context: DataContext): void {
   const { definitions } = context.keyspace;
-  if (definitions.count("index") === 0 || (context.part === null && !isOnlyShard(context.keyspace.shard)))
-    return;
+  const isEmpty = definitions.count("index") + definitions.count("dictionary") === 0;
+  if (isEmpty || (context.part === null && !isOnlyShard(context.keyspace.shard))) return;
   const texts = searchKinds.flatMap((kind) =>
     Array.from(definitions.entries(kind), ([name]) => ({ kind, name, text: null })),
   );

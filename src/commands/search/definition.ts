@@ -1,9 +1,11 @@
 // The commands that define indexes and aliases. They go through the log, and use replicated state only: never the contents of an index.
 
+import { guaranteesLevel } from "../../base/version.ts";
+import { errorFor } from "../../resp/errors.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { Arguments } from "../../search/arguments.ts";
-import { hasType } from "../../search/document.ts";
+import { Document, hasType } from "../../search/document.ts";
 import { resolveName } from "../../search/indexes.ts";
 import {
   dropDeletedKeysMax,
@@ -43,7 +45,7 @@ const create = definitionCommand({
     if (context.dbIndex !== 0) throw new SearchError(searchErrors.otherDatabase);
     if (resolveName(definitions, name) !== undefined) throw new SearchError(searchErrors.exists);
     checkName(name);
-    const definition = definitionOf(args);
+    const definition = definitionOf(args, "[]", context.keyspace.rules);
     checkChange(context, ["ft.create", name], schemaOf(definition)!);
     checkCount(context.keyspace, "index");
     checkFieldCount(definitions, name, definition);
@@ -70,40 +72,42 @@ const alter = definitionCommand({
     const words = new Arguments(args, 2);
     if (words.take("SKIPINITIALSCAN")) throw notSupported("the option SKIPINITIALSCAN");
     if (!words.take("SCHEMA") || !words.take("ADD")) throw words.unknown();
-    const text = definitionOf(args.slice(4), definitions.get("index", name));
+    const text = definitionOf(args.slice(4), definitions.get("index", name)!, context.keyspace.rules);
     checkFieldCount(definitions, name, text);
     return { texts: [{ kind: "index", name, text }] };
   },
 });
 
-const dropIndex = definitionCommand({
-  name: "ft.dropindex",
-  summary: "Deletes an index and its aliases, and with DD its documents.",
+const dropFacts = {
   since: "2.0.0",
-  complexity: "O(1), or with DD O(N) where N is the number of keys in database 0.",
+  complexity: "O(1), or with its documents O(N) where N is the number of keys in database 0.",
   arity: -2,
   flags: ["write", "noscript"],
   categories: ["dangerous"],
   effects: "result",
   event: "del",
+} as const;
+
+const dropIndex = definitionCommand({
+  ...dropFacts,
+  name: "ft.dropindex",
+  summary: "Deletes an index and its aliases, and with DD its documents.",
   arguments: [indexArgument, { name: "delete-documents", type: "pure-token", token: "DD", optional: true }],
   changesUnnamedKeys: (args) => args[2]?.toLowerCase() === "dd",
-  changeOf(context, args) {
-    const { definitions } = context.keyspace;
-    const { name, schema } = definedIndex(context, args, args[1]!);
-    const words = new Arguments(args, 2);
-    const deletesDocuments = words.take("DD");
-    // redis-py 5 sends an empty argument in the place of DD.
-    if (!words.isAtEnd && (args.length > 3 || args[2] !== "")) throw words.unknown();
-    const aliases = [...definitions.entries("alias")].filter(([, target]) => target === name);
-    return {
-      texts: [
-        ...aliases.map(([each]) => ({ kind: "alias" as const, name: each, text: null })),
-        { kind: "index", name, text: null },
-      ],
-      deletedKeys: deletesDocuments ? documentsToDelete(context, args, schema) : [],
-    };
-  },
+  changeOf: (context, args) => dropChange(context, args, "DD"),
+});
+
+const drop = definitionCommand({
+  ...dropFacts,
+  name: "ft.drop",
+  level: guaranteesLevel,
+  summary: "Deletes an index and its aliases, and without KEEPDOCS its documents.",
+  arguments: [
+    indexArgument,
+    { name: "keep-documents", type: "pure-token", token: "KEEPDOCS", optional: true },
+  ],
+  changesUnnamedKeys: (args) => args[2]?.toLowerCase() !== "keepdocs",
+  changeOf: (context, args) => dropChange(context, args, "KEEPDOCS"),
 });
 
 const aliasAdd = definitionCommand({
@@ -147,13 +151,14 @@ export const searchDefinitionCommands: readonly DataCommand[] = [
   create,
   alter,
   dropIndex,
+  drop,
   aliasAdd,
   aliasUpdate,
   aliasDelete,
 ];
 
 /** By its name or an alias. Throws SearchError unless it exists and the caller may run `call` on it. */
-function definedIndex(
+export function definedIndex(
   context: DataContext,
   call: readonly string[],
   given: string,
@@ -161,13 +166,41 @@ function definedIndex(
   const { definitions } = context.keyspace;
   const name = resolveName(definitions, given);
   const schema = name === undefined ? null : schemaOf(definitions.get("index", name)!);
-  if (name === undefined || schema === null) throw new SearchError(searchErrors.unknownIndex);
+  if (name === undefined || schema === null)
+    throw new SearchError(
+      call[0]!.toLowerCase() === "ft.dropindex"
+        ? searchErrors.nothingToDrop
+        : searchErrors.unknownIndex(given),
+    );
   checkChange(context, call, schema);
   return { name, schema };
 }
 
-/** This shard's keys with the index's type and one of its prefixes. Throws SearchError. */
+/** `option` is the command's only one. */
+function dropChange(context: DataContext, args: readonly string[], option: "DD" | "KEEPDOCS"): Change {
+  const { definitions } = context.keyspace;
+  const { name, schema } = definedIndex(context, args, args[1]!);
+  if (args.length > 3) throw new SearchError(errorFor.wrongArity(args[0]!.toLowerCase()));
+  const words = new Arguments(args, 2);
+  const deletesDocuments = words.take(option) === (option === "DD");
+  // redis-py sends an empty argument in the place of the option.
+  if (!words.isAtEnd && args[2] !== "") throw words.unknown();
+  const aliases = [...definitions.entries("alias")].filter(([, target]) => target === name);
+  return {
+    texts: [
+      ...aliases.map(([each]) => ({ kind: "alias" as const, name: each, text: null })),
+      ...(definitions.get("synonyms", name) === undefined
+        ? []
+        : [{ kind: "synonyms" as const, name, text: null }]),
+      { kind: "index", name, text: null },
+    ],
+    deletedKeys: deletesDocuments ? documentsToDelete(context, args, schema) : [],
+  };
+}
+
+/** This shard's keys that have the index's type and one of its prefixes, and pass its filter. Throws SearchError or BudgetError. */
 function documentsToDelete(context: DataContext, call: readonly string[], schema: Schema): string[] {
+  const { budget } = context;
   const { pins, shard } = context.keyspace;
   const database = context.keyspace.db(0);
   const tooLarge = searchErrors.dropTooLarge(dropVisitedKeysMax, dropDeletedKeysMax);
@@ -177,6 +210,8 @@ function documentsToDelete(context: DataContext, call: readonly string[], schema
   for (const entry of database.listing.entries()) {
     if (!hasType(entry, schema.keyType) || !coversKey(schema, entry.key)) continue;
     if (shard !== null && shard.standingOf(slotOfKey(pins, 0, entry.key)) !== "served") continue;
+    if (schema.filter?.accepts(entry.key, Document.of(entry, schema.keyType, budget)!, budget) === false)
+      continue;
     if (keys.push(entry.key) > dropDeletedKeysMax) throw new SearchError(tooLarge);
   }
   return keys;
@@ -201,6 +236,7 @@ function isAlias(definitions: Definitions, name: string): boolean {
   return (resolveName(definitions, name) ?? name) !== name;
 }
 
-function checkName(name: string): void {
+/** Throws SearchError. */
+export function checkName(name: string): void {
   if (name.length > nameBytesMax) throw new SearchError(searchErrors.nameTooLong(nameBytesMax));
 }

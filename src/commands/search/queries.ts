@@ -73,6 +73,21 @@ export function queryCommand({ parse, ...facts }: QueryCommand): DataCommand {
   });
 }
 
+/** A query whose answer on the only shard is the merge of its one part. */
+export function sharedQuery(
+  timeoutMs: number,
+  { merge, part }: Pick<IndexQuery, "merge" | "part">,
+): IndexQuery {
+  return {
+    timeoutMs,
+    part,
+    merge,
+    *answer(view, context) {
+      yield* merge([yield* part(view, context)], context);
+    },
+  };
+}
+
 /** A query that cannot run in slices stops all other work, so it gets less time unless it asks for more. */
 function defaultsFor({ continuation, queryDefaults }: DataContext): QueryDefaults {
   if (continuation !== null) return queryDefaults;

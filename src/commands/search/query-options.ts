@@ -1,50 +1,107 @@
 // The options that all commands with a query have.
 
 import type { QueryDefaults } from "../../engine/query-defaults.ts";
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { type Arguments, shown } from "../../search/arguments.ts";
 import { notSupported, SearchError, timeoutMsMax } from "../../search/limits.ts";
+import type { QueryOptions } from "../../search/query/executor.ts";
+import { expanders } from "../../search/query/expansion.ts";
+import { scorerNames } from "../../search/scoring/scorers.ts";
+import { languageNamed } from "../../search/text/languages.ts";
 
-const dialectMax = 3;
-const onlyScorer = "BM25STD";
+const dialectMax = 4;
+const tanhFactorMax = 10_000;
 
 /** They start with their defaults. */
 export class CommonQueryOptions {
-  dialect: number;
+  /** What decides the matches and their scores. */
+  readonly matching: { -readonly [Name in keyof QueryOptions]: QueryOptions[Name] };
   timeoutMs: number;
-  isVerbatim = false;
   readonly parameters = new Map<string, string>();
-  #scorer = onlyScorer;
 
   constructor({ dialect, timeoutMs }: QueryDefaults) {
-    this.dialect = dialect;
+    this.matching = { dialect };
     this.timeoutMs = Math.min(timeoutMs || timeoutMsMax, timeoutMsMax);
+  }
+
+  get dialect(): number {
+    return this.matching.dialect;
   }
 
   /** Reads the next option if it is one of these. Throws SearchError. */
   take(args: Arguments): boolean {
-    if (args.take("VERBATIM")) this.isVerbatim = true;
-    else if (args.take("TIMEOUT"))
-      this.timeoutMs = Math.min(args.count("TIMEOUT") || timeoutMsMax, timeoutMsMax);
-    else if (args.take("PARAMS")) this.#addParameters(args.list("PARAMS"));
-    else if (args.take("DIALECT")) {
-      this.dialect = args.count("DIALECT");
-      if (this.dialect < 1 || this.dialect > dialectMax) throw notSupported(`DIALECT ${this.dialect}`);
-    } else if (args.take("SCORER")) this.#scorer = args.text("SCORER");
-    else return false;
+    if (args.take("TIMEOUT")) {
+      const timeoutMs = integerAfter(args, "Need argument for TIMEOUT");
+      if (timeoutMs < 0) throw new SearchError("SEARCH_PARSE_ARGS TIMEOUT requires a non negative integer");
+      this.timeoutMs = Math.min(timeoutMs || timeoutMsMax, timeoutMsMax);
+    } else if (args.take("PARAMS")) this.#addParameters(args.list("PARAMS"));
+    else if (args.take("FORMAT")) {
+      if (args.isAtEnd) throw new SearchError("SEARCH_VALUE_BAD Need an argument for FORMAT");
+      if (!args.take("STRING")) throw notSupported(`FORMAT ${shown(args.keyword)}`);
+    } else if (args.take("DIALECT")) {
+      this.matching.dialect = integerAfter(args, "Need an argument for DIALECT");
+      if (this.dialect < 1 || this.dialect > dialectMax)
+        throw new SearchError(
+          `SEARCH_PARSE_ARGS DIALECT requires a non negative integer >=1 and <= ${dialectMax}`,
+        );
+    } else return this.#takeWordOption(args) || this.#takeScoreOption(args);
     return true;
   }
 
-  /** For a command that uses scores. redis-py names a scorer in every aggregation, also in those that use none. Throws SearchError. */
-  checkScorer(): void {
-    if (this.#scorer.toUpperCase() !== onlyScorer) throw notSupported(`SCORER ${shown(this.#scorer)}`);
+  #takeWordOption(args: Arguments): boolean {
+    const { matching } = this;
+    const { keyword } = args;
+    if (args.take("VERBATIM")) matching.isVerbatim = true;
+    else if (args.take("NOSTOPWORDS")) matching.keepsStopWords = true;
+    else if (args.take("INORDER")) matching.isInOrder = true;
+    else if (args.take("INKEYS")) matching.keys = args.list(keyword);
+    else if (args.take("EXPANDER")) matching.expander = oneOf(expanders, args.text(keyword), "expander");
+    else if (args.take("SLOP")) {
+      const slop = Math.trunc(args.number(keyword));
+      matching.slop = slop < 0 ? null : slop;
+    } else if (args.take("INFIELDS")) {
+      const names = args.list(keyword);
+      matching.textFields = names.length === 0 ? null : names;
+    } else if (args.take("LANGUAGE")) {
+      matching.language = languageNamed(args.text(keyword));
+      if (matching.language === null) throw new SearchError("SEARCH_QUERY_BAD No such language");
+    } else return false;
+    return true;
+  }
+
+  #takeScoreOption(args: Arguments): boolean {
+    const { matching } = this;
+    if (args.take("SCORER")) matching.scorer = oneOf(scorerNames, args.text("SCORER"), "scorer");
+    else if (args.take("PAYLOAD")) matching.payload = args.text("PAYLOAD");
+    else if (args.take("BM25STD_TANH_FACTOR")) {
+      matching.tanhFactor = integerAfter(args, "Need an argument for BM25STD_TANH_FACTOR");
+      if (matching.tanhFactor < 1 || matching.tanhFactor > tanhFactorMax)
+        throw new SearchError(
+          `SEARCH_PARSE_ARGS BM25STD_TANH_FACTOR must be between 1 and ${tanhFactorMax} inclusive`,
+        );
+    } else return false;
+    return true;
   }
 
   #addParameters(list: readonly string[]): void {
-    if (list.length % 2 !== 0) throw new SearchError("Parameters must be specified in PARAM VALUE pairs");
+    if (list.length % 2 !== 0)
+      throw new SearchError("SEARCH_ADD_ARGS Parameters must be specified in PARAM VALUE pairs");
     for (let at = 0; at < list.length; at += 2) {
       if (this.parameters.has(list[at]!))
-        throw new SearchError(`Duplicate parameter \`${shown(list[at]!)}\``);
+        throw new SearchError(`SEARCH_ADD_ARGS Duplicate parameter \`${shown(list[at]!)}\``);
       this.parameters.set(list[at]!, list[at + 1]!);
     }
   }
+}
+
+/** -1 if the next argument is no integer. */
+function integerAfter(args: Arguments, missingError: string): number {
+  if (args.isAtEnd) throw new SearchError(`SEARCH_PARSE_ARGS ${missingError}`);
+  return parseSafeInteger(args.text("")) ?? -1;
+}
+
+function oneOf<Name extends string>(names: readonly Name[], given: string, what: string): Name {
+  const name = names.find((each) => each === given.toUpperCase());
+  if (name === undefined) throw new SearchError(`SEARCH_QUERY_BAD No such ${what} ${shown(given)}`);
+  return name;
 }

@@ -15,7 +15,7 @@ export function* findPart(view: IndexView, request: SearchRequest): Sliced<Recor
   const { total, rows } = yield* findRows(view, { ...request, offset: 0, count: neededRowsOf(request) });
   const records = yield* mapInSlices(rows, view.budget, (row): readonly Cell[] => {
     view.budget.spend(10);
-    return [row.key, row.score, row.sortKey, row.distance, row.fields];
+    return [row.key, row.score, row.sortKey, row.distance, row.fields, row.explanation, row.payload];
   });
   return records.toSpliced(0, 0, [total]);
 }
@@ -66,12 +66,14 @@ function neededRowsOf({ count, offset, query: { knn }, sortBy }: SearchRequest):
 }
 
 function searchRowOf(record: readonly Cell[]): SearchRow {
-  const [key, score, sortKey, distance, fields] = record as [
+  const [key, score, sortKey, distance, fields, explanation = null, payload = null] = record as [
     string,
     number,
     SortKey,
     number | null,
     string[],
+    SearchRow["explanation"]?,
+    SearchRow["payload"]?,
   ];
-  return { key, score, sortKey, distance, fields };
+  return { key, score, sortKey, distance, fields, explanation, payload };
 }

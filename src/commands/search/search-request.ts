@@ -1,18 +1,12 @@
 // The arguments of FT.SEARCH. They are parsed without an index, so a node that only merges the rows of shards can do it too.
 
-import { Arguments, badArguments, numberOf } from "../../search/arguments.ts";
-import {
-  fieldCountMax,
-  notSupported,
-  queryClausesMax,
-  resultCountMax,
-  SearchError,
-} from "../../search/limits.ts";
+import { Arguments, numberOf, shown } from "../../search/arguments.ts";
+import { fieldCountMax, queryClausesMax, resultCountMax, SearchError } from "../../search/limits.ts";
 import type { QueryOptions } from "../../search/query/executor.ts";
 import { circleOf } from "../../search/query/field-clauses.ts";
 import { parseQuery } from "../../search/query/parser.ts";
 import type { Query, QueryNode } from "../../search/query/syntax.ts";
-import { checkLanguage } from "../../search/schema.ts";
+import { Excerpts } from "./excerpt-options.ts";
 import { CommonQueryOptions } from "./query-options.ts";
 import type { QueryDefaults } from "../../engine/query-defaults.ts";
 
@@ -27,23 +21,20 @@ interface SearchOptions {
   count: number;
   hasContent: boolean;
   hasScores: boolean;
+  explainsScores: boolean;
+  hasPayloads: boolean;
   hasSortKeys: boolean;
   /** Null for the whole document. */
   returned: readonly ReturnedField[] | null;
   /** Null for the order of scores. A KNN without SORTBY is sorted by its distance. */
   sortBy: { readonly name: string; readonly isDescending: boolean } | null;
-  keys: readonly string[] | null;
-  textFields: readonly string[] | null;
+  readonly excerpts: Excerpts;
 }
 
 export type SearchRequest = Readonly<SearchOptions> &
   QueryOptions & { readonly indexName: string; readonly query: Query; readonly timeoutMs: number };
 
-const unsupportedOptions = new Set(
-  "NOSTOPWORDS WITHPAYLOADS PAYLOAD SUMMARIZE HIGHLIGHT SLOP INORDER EXPANDER EXPLAINSCORE FORMAT WITHOUTCOUNT".split(
-    " ",
-  ),
-);
+const unsupportedOptions = new Set(["WITHRAWIDS", "ADDSCORES", "WITHCURSOR"]);
 
 /** `list` starts with the command's name. Throws SearchError. */
 export function parseSearch(list: readonly string[], defaults: QueryDefaults): SearchRequest {
@@ -55,31 +46,35 @@ export function parseSearch(list: readonly string[], defaults: QueryDefaults): S
     count: 10,
     hasContent: true,
     hasScores: false,
+    explainsScores: false,
+    hasPayloads: false,
     hasSortKeys: false,
     returned: null,
     sortBy: null,
-    keys: null,
-    textFields: null,
+    excerpts: new Excerpts(),
   };
   while (!args.isAtEnd) {
     if (args.take("FILTER")) filters.push(parseFilter(args));
     else if (args.take("GEOFILTER")) filters.push(parseGeoFilter(args));
-    else if (!common.take(args)) takeOption(args, options);
+    else if (!common.take(args) && !options.excerpts.take(args)) takeOption(args, options);
   }
   if (filters.length > queryClausesMax)
     throw new SearchError(`ERR a query is limited to ${queryClausesMax} clauses`);
   if (options.offset + options.count > resultCountMax)
-    throw new SearchError(`LIMIT exceeds maximum of ${resultCountMax}`);
+    throw new SearchError(
+      `SEARCH_LIMIT_OVER ${options.offset > resultCountMax ? "OFFSET" : "LIMIT"} exceeds maximum of ${resultCountMax}`,
+    );
+  if (options.explainsScores && !options.hasScores)
+    throw new SearchError("SEARCH_PARSE_ARGS EXPLAINSCORE must be accompanied with WITHSCORES");
   if (options.returned?.length === 0) options.hasContent = false;
-  common.checkScorer();
-  const { dialect, isVerbatim, parameters, timeoutMs } = common;
+  const { dialect, matching, parameters, timeoutMs } = common;
   const { filter, knn } = parseQuery(list[2]!, dialect, parameters);
   if (knn !== null) options.sortBy ??= { name: knn.distanceName!, isDescending: false };
   const query: Query = {
     filter: filters.length === 0 ? filter : { kind: "and", children: [filter, ...filters] },
     knn,
   };
-  return { ...options, indexName: list[1]!, query, dialect, isVerbatim, timeoutMs };
+  return { ...options, ...matching, indexName: list[1]!, query, timeoutMs };
 }
 
 function takeOption(args: Arguments, options: SearchOptions): void {
@@ -87,27 +82,38 @@ function takeOption(args: Arguments, options: SearchOptions): void {
   else if (args.take("WITHSCORES")) options.hasScores = true;
   else if (args.take("WITHSORTKEYS")) options.hasSortKeys = true;
   else if (args.take("RETURN")) options.returned = parseReturned(new Arguments(args.list("RETURN")));
-  else if (args.take("INKEYS")) options.keys = args.list("INKEYS");
-  else if (args.take("LANGUAGE")) checkLanguage(args.text("LANGUAGE"));
-  else if (args.take("INFIELDS")) {
-    const names = args.list("INFIELDS");
-    options.textFields = names.length === 0 ? null : names;
-  } else if (args.take("LIMIT")) {
-    options.offset = args.count("LIMIT");
-    options.count = args.count("LIMIT");
+  else if (args.take("EXPLAINSCORE")) options.explainsScores = true;
+  else if (args.take("WITHPAYLOADS")) options.hasPayloads = true;
+  else if (args.take("LIMIT")) {
+    if (args.remainingCount < 2) throw new SearchError("SEARCH_PARSE_ARGS LIMIT requires two arguments");
+    const [offset = "", count = ""] = [args.text("LIMIT"), args.text("LIMIT")];
+    if (!/^\d+ \d+$/.test(`${offset} ${count}`))
+      throw new SearchError("SEARCH_PARSE_ARGS LIMIT needs two numeric arguments");
+    options.offset = Number(offset);
+    options.count = Number(count);
   } else if (args.take("SORTBY")) {
+    if (options.sortBy !== null)
+      throw new SearchError("SEARCH_PARSE_ARGS Multiple SORTBY steps are not allowed");
+    if (args.isAtEnd) throw new SearchError("SEARCH_PARSE_ARGS Bad SORTBY arguments");
     const name = args.text("SORTBY").replace(/^@/, "");
     options.sortBy = { name, isDescending: !args.take("ASC") && args.take("DESC") };
-  } else if (unsupportedOptions.has(args.keyword)) throw notSupported(`the option ${args.keyword}`);
+    if (args.take("MAX")) throw new SearchError("SEARCH_PARSE_ARGS SORTBY MAX is not supported by FT.SEARCH");
+  } else if (unsupportedOptions.has(args.keyword))
+    throw new SearchError(`SEARCH_PARSE_ARGS ${args.keyword} is not supported on FT.SEARCH`);
   // The total is always exact.
-  else if (!args.take("WITHCOUNT")) throw args.unknown();
+  else if (!args.take("WITHCOUNT") && !args.take("WITHOUTCOUNT")) throw args.unknown();
 }
 
 function parseReturned(args: Arguments): ReturnedField[] {
   const returned = new Map<string, ReturnedField>();
   while (!args.isAtEnd) {
     const source = args.text("RETURN").replace(/^@/, "");
-    const name = args.take("AS") ? args.text("RETURN") : source;
+    const isRenamed = args.take("AS");
+    if (isRenamed && args.isAtEnd)
+      throw new SearchError("SEARCH_PARSE_ARGS RETURN path AS name - must be accompanied with NAME");
+    if (isRenamed && args.keyword === "AS")
+      throw new SearchError("SEARCH_PARSE_ARGS Alias for RETURN cannot be `AS`");
+    const name = isRenamed ? args.text("RETURN") : source;
     if (!returned.has(name)) returned.set(name, { source, name });
     if (returned.size > fieldCountMax)
       throw new SearchError(`ERR RETURN is limited to ${fieldCountMax} fields`);
@@ -116,25 +122,27 @@ function parseReturned(args: Arguments): ReturnedField[] {
 }
 
 function parseFilter(args: Arguments): QueryNode {
+  if (args.remainingCount < 3) throw new SearchError("SEARCH_PARSE_ARGS FILTER requires 3 arguments");
   const field = args.text("FILTER");
-  const bound = (): readonly [value: number, isExcluded: boolean] => {
+  const bound = (which: string): readonly [value: number, isExcluded: boolean] => {
     const text = args.text("FILTER");
     const value = numberOf(text.replace(/^\(/, ""));
-    if (value === null) throw badArguments("FILTER", "Could not convert argument to expected type");
+    if (value === null) throw new SearchError(`SEARCH_PARSE_ARGS Bad ${which} range: ${shown(text)}`);
     return [value, text.startsWith("(")];
   };
-  const [min, excludesMin] = bound();
-  const [max, excludesMax] = bound();
-  return { kind: "range", field, offset: 0, min, max, excludesMin, excludesMax };
+  const [min, excludesMin] = bound("lower");
+  const [max, excludesMax] = bound("upper");
+  return { kind: "range", field, offset: null, min, max, excludesMin, excludesMax };
 }
 
 function parseGeoFilter(args: Arguments): QueryNode {
+  if (args.remainingCount < 5) throw new SearchError("SEARCH_PARSE_ARGS GEOFILTER requires 5 arguments");
   const field = args.text("GEOFILTER");
-  const number = (): number => args.number("GEOFILTER");
-  return {
-    kind: "circle",
-    field,
-    offset: 0,
-    ...circleOf(number(), number(), number(), args.text("GEOFILTER")),
-  };
+  const circle = circleOf(
+    args.number("<lon>"),
+    args.number("<lat>"),
+    args.number("<radius>"),
+    args.text("GEOFILTER"),
+  );
+  return { kind: "circle", field, offset: null, ...circle };
 }

@@ -2,10 +2,13 @@
 
 import { mapInSlices, type Sliced } from "../../base/slices.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
+import { bytesOf } from "../../search/aggregation/values.ts";
 import { Best } from "../../search/best.ts";
 import type { IndexView, SortKey } from "../../search/index-view.ts";
 import { resultBytesMax, SearchError } from "../../search/limits.ts";
 import { findMatches, type Matches } from "../../search/query/executor.ts";
+import type { Explanation } from "../../search/scoring/scorers.ts";
+import { RowContent } from "./row-content.ts";
 import type { SearchRequest } from "./search-request.ts";
 
 /** What orders rows before their keys do. */
@@ -21,6 +24,9 @@ export interface SearchRow extends Rank {
   readonly distance: number | null;
   /** Names and values in turn; empty for NOCONTENT. */
   readonly fields: readonly string[];
+  /** Null unless they are requested. */
+  readonly explanation: Explanation | null;
+  readonly payload: string | null;
 }
 
 export interface SearchResult {
@@ -39,6 +45,7 @@ const overheadBytes = 16;
 /** The rows that the request's offset and count select. Throws SearchError or JsonError. */
 export function* findRows(view: IndexView, request: SearchRequest): Sliced<SearchResult> {
   const matches = yield* findMatches(view, request.query, request);
+  const content = new RowContent(view, matches, request);
   const { total, best } = yield* bestMatches(view, matches, request);
   const { knn } = request.query;
   const distances = knn === null ? undefined : matches.distances.get(knn.distanceName!);
@@ -48,16 +55,26 @@ export function* findRows(view: IndexView, request: SearchRequest): Sliced<Searc
     view.budget,
     ({ document, score, sortKey }): SearchRow => {
       const key = view.keyOf(document);
-      const fields = request.hasContent ? fieldsOf(view, matches, request, document) : [];
+      const fields = request.hasContent ? content.of(document) : [];
+      const explanation = request.explainsScores ? matches.explainScore(document) : null;
+      const payload = request.hasPayloads ? view.payloadOf(document) : null;
       const rowBytes = fields.reduce(
         (sum, text) => sum + text.length + overheadBytes,
-        key.length + overheadBytes,
+        key.length + bytesOf(explanation) + (payload?.length ?? 0),
       );
       view.budget.spend(rowBytes >>> 2);
       bytes += rowBytes + (request.hasSortKeys ? String(sortKey).length : 0);
       if (bytes > resultBytesMax) throw new SearchError(searchErrors.resultTooLarge(resultBytesMax));
       view.budget.reserve(rowBytes);
-      return { key, score, sortKey, distance: distances?.get(document) ?? null, fields };
+      return {
+        key,
+        score,
+        sortKey,
+        distance: distances?.get(document) ?? null,
+        fields,
+        explanation,
+        payload,
+      };
     },
   );
   return { total, rows };
@@ -106,43 +123,4 @@ function sortKeysOf(
   return distances === undefined
     ? view.sortKeysOf(sortBy.name)
     : (document) => distances.get(document) ?? null;
-}
-
-function fieldsOf(
-  view: IndexView,
-  { distances }: Matches,
-  request: SearchRequest,
-  document: number,
-): string[] {
-  const { dialect, returned, sortBy } = request;
-  const fields: string[] = [];
-  const isLoaded = returned === null || returned.some(({ source }) => !distances.has(source));
-  const loaded = isLoaded ? view.load(document) : null;
-  let bytes = 0;
-  const add = (source: string, name: string): void => {
-    const computed = distances.get(source);
-    const value =
-      computed === undefined ? loaded!.text(view.identifierOf(source), dialect) : computed.get(document);
-    view.budget.spend(20);
-    if (value == null) return;
-    const text = typeof value === "number" ? formatDistance(value) : value;
-    bytes += text.length;
-    if (bytes > resultBytesMax) throw new SearchError(searchErrors.resultTooLarge(resultBytesMax));
-    view.budget.spend(text.length >>> 2);
-    view.budget.borrow(bytes);
-    fields.push(name, text);
-  };
-  if (returned !== null) {
-    for (const { source, name } of returned) add(source, name);
-    return fields;
-  }
-  for (const name of distances.keys()) add(name, name);
-  // As in Redis, the field that is sorted by comes first, unless the document itself has it under that name.
-  if (sortBy !== null && view.identifierOf(sortBy.name) !== sortBy.name) add(sortBy.name, sortBy.name);
-  return fields.concat(loaded!.content(dialect));
-}
-
-/** With Redis' 12 significant digits. */
-export function formatDistance(distance: number): string {
-  return String(Number(distance.toPrecision(12)));
 }

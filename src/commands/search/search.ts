@@ -4,6 +4,7 @@ import { formatDouble } from "../../base/numbers/format-double.ts";
 import { forEachInSlices, type Sliced } from "../../base/slices.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { SortKey } from "../../search/index-view.ts";
+import type { Explanation } from "../../search/scoring/scorers.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import { indexArgument } from "./access.ts";
 import { type IndexQuery, queryCommand, type ReplyContext } from "./queries.ts";
@@ -51,7 +52,11 @@ function* writeSearchReply(
       write(row);
     });
   budget.endTimeLimit();
-  const extraCount = Number(request.hasScores) + Number(request.hasSortKeys) + Number(request.hasContent);
+  const extraCount =
+    Number(request.hasScores) +
+    Number(request.hasPayloads) +
+    Number(request.hasSortKeys) +
+    Number(request.hasContent);
   if (reply.protocol === 2) {
     reply.array(1 + rows.length * (1 + extraCount));
     reply.integer(total);
@@ -81,7 +86,14 @@ function writeRow(reply: Reply, request: SearchRequest, row: SearchRow, label: (
   reply.bulk(row.key);
   if (request.hasScores) {
     label("score");
+    if (row.explanation !== null) reply.array(2);
     reply.double(row.score);
+    if (row.explanation !== null) writeExplanation(reply, row.explanation);
+  }
+  if (request.hasPayloads) {
+    label("payload");
+    if (row.payload === null) reply.nil();
+    else reply.bulk(row.payload);
   }
   if (request.hasSortKeys) {
     label("sortkey");
@@ -91,6 +103,15 @@ function writeRow(reply: Reply, request: SearchRequest, row: SearchRow, label: (
   label("extra_attributes");
   reply.map(row.fields.length / 2);
   for (const text of row.fields) reply.bulk(text);
+}
+
+function writeExplanation(reply: Reply, explanation: Explanation): void {
+  if (typeof explanation === "string") return reply.bulk(explanation);
+  const [line, parts] = explanation;
+  reply.array(2);
+  reply.bulk(line);
+  reply.array(parts.length);
+  for (const part of parts) writeExplanation(reply, part);
 }
 
 function writeSortKey(reply: Reply, sortKey: SortKey): void {

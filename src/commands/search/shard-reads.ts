@@ -4,13 +4,16 @@ import { type Sliced, unsliced } from "../../base/slices.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { QueryDefaults } from "../../engine/query-defaults.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
+import { type Failures, noFailures } from "../../search/index-contents.ts";
 import type { SlotFlags } from "../../search/index-view.ts";
 import { limitQueryTime } from "../../search/limits.ts";
 import { schemaOf } from "../../search/schema.ts";
 import { findIndex } from "./access.ts";
-import { figuresOf, type IndexFigures, indexNamesFor, writeIndexInfo } from "./inspection.ts";
+import { type IndexFigures, writeIndexInfo } from "./index-info.ts";
+import { figuresOf, indexNamesFor } from "./inspection.ts";
 import { queryParsers, type Records, type ReplyContext, runQuery } from "./queries.ts";
 import { writeUnion } from "./tag-values.ts";
+import { dictionaryRecords } from "./word-lists.ts";
 
 export interface MergeContext extends ReplyContext {
   readonly defaults: QueryDefaults;
@@ -49,30 +52,65 @@ const query: ShardRead = {
   },
 };
 
+/** The name, the definition, the last failure, and the failures of fields. */
+type InfoHead = readonly [
+  string,
+  string,
+  (string | undefined)?,
+  (string | undefined)?,
+  (readonly [string, number, string, string])[]?,
+];
+
 const info: ShardRead = {
   part(context, { args, slots }) {
-    const index = findIndex(context, args, searchErrors.unknownIndex);
+    const index = findIndex(context, args, searchErrors.unknownIndex(args[1]!));
     const figures = figuresOf(context, index, slots);
-    const { key, message } = index.contents.lastFailure ?? {};
-    return [[index.name, index.definition, key, message], ...Object.entries<number>({ ...figures })];
+    const { failures, fieldFailures } = index.contents;
+    const last = failures.count === 0 ? undefined : failures;
+    const ofFields = Array.from(
+      fieldFailures,
+      ([name, each]) => [name, each.count, each.key, each.message] as const,
+    );
+    const head: InfoHead = [index.name, index.definition, last?.key, last?.message, ofFields];
+    return [head, ...Object.entries<number>({ ...figures })];
   },
   merge({ reply }, _args, parts) {
-    const heads = parts.map(([head]) => head as readonly [string, string, string?, string?]);
-    const [name, definition, key, message = ""] = heads.find((head) => head[2] !== undefined) ?? heads[0]!;
+    const heads = parts.map(([head]) => head as InfoHead);
+    const [name, definition, key = noFailures.key, message = noFailures.message] =
+      heads.find((head) => head[2] !== undefined) ?? heads[0]!;
     const sums: Partial<IndexFigures> = {};
     for (const [figure, value] of parts.flatMap((records) => records.slice(1)) as [
       keyof IndexFigures,
       number,
     ][])
       sums[figure] = (sums[figure] ?? 0) + value;
-    const contents = { lastFailure: key === undefined ? null : { key, message } };
-    writeIndexInfo(reply, { name, schema: schemaOf(definition)!, contents }, sums as IndexFigures);
+    const fieldFailures = new Map<string, Failures>();
+    for (const [field, count, lastKey, lastMessage] of heads.flatMap((head) => head[4] ?? []))
+      fieldFailures.set(field, {
+        count: count + (fieldFailures.get(field)?.count ?? 0),
+        key: lastKey,
+        message: lastMessage,
+      });
+    const failures = { count: sums.failures!, key, message };
+    writeIndexInfo(
+      reply,
+      { name, schema: schemaOf(definition)! },
+      { failures, fieldFailures },
+      sums as IndexFigures,
+    );
     return unsliced(undefined);
   },
 };
 
 const others = new Map<string, ShardRead>([
   ["ft.info", info],
+  [
+    "ft.dictdump",
+    {
+      part: (context, { args }) => dictionaryRecords(context, args),
+      merge: (context, _, parts) => writeUnion(parts.slice(0, 1), context),
+    },
+  ],
   [
     "ft._list",
     { part: (context) => [indexNamesFor(context)], merge: (context, _, parts) => writeUnion(parts, context) },

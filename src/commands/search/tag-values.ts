@@ -47,8 +47,8 @@ export function* writeUnion(parts: readonly Records[], context: ReplyContext): S
 /** In order. */
 function* tagValuesOf({ budget, contents, isVisible }: IndexView, fieldName: string): Sliced<string[]> {
   const indexed = contents.fields.get(fieldName);
-  if (indexed === undefined) throw new SearchError("No such field");
-  if (!(indexed.index instanceof TagIndex)) throw new SearchError("Not a tag field");
+  if (indexed === undefined) throw new SearchError("SEARCH_ATTR_BAD No such field");
+  if (!(indexed.index instanceof TagIndex)) throw new SearchError("SEARCH_ATTR_BAD Not a tag field");
   const { postings } = indexed.index;
   const { dictionary, ordered } = postings;
   const terms: number[] = [];

@@ -17,7 +17,7 @@ import {
 import { hasPins } from "../../sharding/state/pins.ts";
 import { areSameStreamSettings, defaultStreamSettings } from "../../values/stream/stream-settings.ts";
 import { databaseCount } from "../database-count.ts";
-import { searchKinds } from "../definitions.ts";
+import { indexKinds, wordListKinds } from "../definitions.ts";
 import { readFeeds, writeFeeds } from "../feeds/feeds-part.ts";
 import { areSameLimits, defaultLimits } from "../limits.ts";
 import { readLastMessages, writeLastMessages } from "./messages-part.ts";
@@ -73,9 +73,16 @@ export const stateParts: readonly StatePart[] = [
   {
     kind: "indexes",
     level: documentsLevel,
-    isPresent: ({ definitions }) => searchKinds.some((kind) => definitions.count(kind) > 0),
-    write: (keyspace, writer) => writeDefinitions(keyspace, writer, searchKinds),
-    read: (reader, keyspace) => readDefinitions(reader, keyspace, searchKinds),
+    isPresent: ({ definitions }) => indexKinds.some((kind) => definitions.count(kind) > 0),
+    write: (keyspace, writer) => writeDefinitions(keyspace, writer, indexKinds),
+    read: (reader, keyspace) => readDefinitions(reader, keyspace, indexKinds),
+  },
+  {
+    kind: "word-lists",
+    level: guaranteesLevel,
+    isPresent: ({ definitions }) => wordListKinds.some((kind) => definitions.count(kind) > 0),
+    write: (keyspace, writer) => writeDefinitions(keyspace, writer, wordListKinds),
+    read: (reader, keyspace) => readDefinitions(reader, keyspace, wordListKinds),
   },
   {
     kind: "settings",

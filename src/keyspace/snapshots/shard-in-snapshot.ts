@@ -19,7 +19,7 @@ export function pinsIn(chunks: Iterable<Uint8Array>): Pins {
 
 /** A keyspace with only the feeds, indexes and aliases of that state, and the versions of its definitions. Throws a SnapshotFormatError. */
 export function definitionsIn(chunks: Iterable<Uint8Array>): Keyspace {
-  return withParts(chunks, ["feeds", "indexes", "editions"]);
+  return withParts(chunks, ["feeds", "indexes", "word-lists", "editions"]);
 }
 
 function withParts(chunks: Iterable<Uint8Array>, kinds: readonly string[]): Keyspace {

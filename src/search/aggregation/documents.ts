@@ -93,7 +93,7 @@ function charged(cell: Cell, budget: Budget): Cell {
 }
 
 /** An integer that a double cannot hold stays a text. */
-function cellOf(value: Json | undefined, isNumeric: boolean): Cell {
+export function cellOf(value: Json | undefined, isNumeric: boolean): Cell {
   if (value === undefined || value === null) return value;
   if (typeof value === "string") return isNumeric ? (numberOf(value) ?? value) : value;
   if (typeof value === "boolean") return Number(value);

@@ -16,6 +16,8 @@ export interface Names {
   /** The column of a property. Throws SearchError. */
   columnOf(name: string): number;
   readonly parameters: ReadonlyMap<string, string>;
+  /** A comparison with a missing property is false, and not an error. */
+  readonly allowsMissing?: boolean;
 }
 
 interface Operator {
@@ -24,6 +26,7 @@ interface Operator {
 }
 
 const notStrength = 3;
+const comparisonStrength = 4;
 const signStrength = 8;
 
 const operators: ReadonlyMap<string, Operator> = new Map([
@@ -91,10 +94,18 @@ class Parser {
       const operator = operators.get(this.#token);
       if (operator === undefined || operator.strength <= strength) break;
       const isFromRight = this.#advance() === "^";
-      left = operator.combine(left, this.#expression(operator.strength - Number(isFromRight)));
+      left = this.#combined(operator, left, this.#expression(operator.strength - Number(isFromRight)));
     }
     this.#depth--;
     return left;
+  }
+
+  #combined({ combine, strength }: Operator, left: Expression, right: Expression): Expression {
+    const combined = combine(left, right);
+    const columns = [left, right].flatMap((operand) => this.#columns.get(operand) ?? []);
+    if (this.#names.allowsMissing !== true || strength !== comparisonStrength) return combined;
+    return (cells, budget) =>
+      columns.some((column) => cells[column] === undefined) ? 0 : combined(cells, budget);
   }
 
   #operand(): Expression {

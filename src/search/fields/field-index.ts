@@ -2,12 +2,13 @@
 // again after that.
 
 import type { Sliced } from "../../base/slices.ts";
-import type { Json } from "../../values/json/json.ts";
+import { isNumber, type Json } from "../../values/json/json.ts";
 import { SearchError } from "../limits.ts";
 import type { MatchContext, Matcher } from "../query/matcher.ts";
-import type { FieldNode, TextNode } from "../query/syntax.ts";
+import type { FieldNode } from "../query/syntax.ts";
 import type { Field } from "../schema.ts";
 import type { Transferable } from "../storage/image.ts";
+import type { Language } from "../text/languages.ts";
 
 export interface FieldIndex extends Transferable {
   /** Its memory. */
@@ -18,11 +19,11 @@ export interface FieldIndex extends Transferable {
    * Replaces what the document has in this field. `values` are the one string of a hash's field, or all that a JSONPath selects except
    * nulls: at least one. Throws SearchError if they do not fit the type; the document is then removed from all fields.
    */
-  set(document: number, values: readonly Json[]): void;
+  set(document: number, values: readonly Json[], language: Language): void;
   /** The document may have nothing in this field. */
   remove(document: number): void;
-  /** `node` is of the kind that belongs to the field's type. Throws SearchError. */
-  match(node: FieldNode | TextNode, context: MatchContext): Sliced<Matcher>;
+  /** Of a field without words or tags. `node` is of the kind that belongs to the field's type. Throws SearchError. */
+  match?(node: FieldNode, context: MatchContext): Sliced<Matcher>;
 }
 
 /** The values with each array replaced by its elements, and without nulls. */
@@ -31,7 +32,21 @@ export function elementsOf(values: readonly Json[]): readonly Json[] {
   return values.flatMap((value) => value).filter((value) => value !== null);
 }
 
-/** The error for a value that a field cannot index. */
-export function invalidValue({ name, type }: Field): SearchError {
-  return new SearchError(`Invalid value for the ${type} field \`${name}\``);
+/** The error for a value that a field cannot index. `value`, if it is given, is of the wrong JSON type, and is one of `elementsOf(values)`. */
+export function invalidValue(
+  { name, type }: Field,
+  values: readonly Json[] = [],
+  value: Json = null,
+): SearchError {
+  if (value === null)
+    return new SearchError(`SEARCH_VALUE_BAD Invalid value for the ${type} field \`${name}\``);
+  if (values.length > 1 || values[0] !== value)
+    return new SearchError(
+      `SEARCH_VALUE_BAD ${type === "NUMERIC" ? "NUMERIC fields can only contain numeric" : "TEXT/TAG fields can only contain strings"} or nulls`,
+    );
+  let problem = "Object type can represent only GEOMETRY fields";
+  if (typeof value === "string") problem = "String type can represent only TEXT, TAG, GEO or GEOMETRY field";
+  else if (typeof value === "boolean") problem = "Boolean type can be represent only TAG field";
+  else if (isNumber(value)) problem = "Numeric type can represent only NUMERIC field";
+  return new SearchError(`SEARCH_JSON_TYPE_INVALID Invalid JSON type: ${problem}`);
 }

@@ -14,7 +14,7 @@ export function newFieldIndex(field: Field, schema: Schema, generations: Generat
   // It also has the values to sort by.
   if (field.type === "NUMERIC") return new NumericIndex(field, schema.keyType);
   if (field.flags.has("NOINDEX")) return null;
-  if (field.type === "TEXT") return new TextIndex(field, schema.stopWords);
+  if (field.type === "TEXT") return new TextIndex(field, schema);
   if (field.type === "TAG") return new TagIndex(field);
   return field.type === "GEO" ? new GeoIndex(field) : new VectorFieldIndex(field, schema, generations);
 }

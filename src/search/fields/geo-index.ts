@@ -5,8 +5,9 @@ import { arcsine, cosine, sine } from "../../base/numbers/trigonometry.ts";
 import { type Sliced, unsliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
 import { numberOf } from "../arguments.ts";
+import { SearchError } from "../limits.ts";
 import type { MatchContext, Matcher } from "../query/matcher.ts";
-import type { Circle, FieldNode, TextNode } from "../query/syntax.ts";
+import type { Circle, FieldNode } from "../query/syntax.ts";
 import type { Field } from "../schema.ts";
 import { FloatColumn } from "../storage/columns.ts";
 import { OrderedNumbers } from "../storage/ordered-numbers.ts";
@@ -43,16 +44,15 @@ export class GeoIndex implements FieldIndex {
     const longitudes: number[] = [];
     const latitudes: number[] = [];
     for (const value of elementsOf(values)) {
-      const parts =
-        typeof value === "string" && value.length <= positionBytesMax ? value.trim().split(/ *[, ] */) : [];
+      if (typeof value !== "string") throw invalidValue(this.#field, values, value);
+      const parts = value.length <= positionBytesMax ? value.trim().split(/ *[, ] */) : [];
       const [longitude = null, latitude = null] = parts.length === 2 ? parts.map(numberOf) : [];
-      if (
-        longitude === null ||
-        latitude === null ||
-        Math.abs(longitude) > 180 ||
-        Math.abs(latitude) > latitudeMax
-      )
-        throw invalidValue(this.#field);
+      if (longitude === null || latitude === null)
+        throw new SearchError("SEARCH_PARSE_ARGS Invalid geo string");
+      if (Math.abs(longitude) > 180 || Math.abs(latitude) > latitudeMax)
+        throw new SearchError(
+          `SEARCH_GEO_COORDINATES_INVALID Invalid geo coordinates: ${longitude.toFixed(6)}, ${latitude.toFixed(6)}`,
+        );
       longitudes.push(longitude);
       latitudes.push(latitude);
     }
@@ -64,7 +64,7 @@ export class GeoIndex implements FieldIndex {
     this.#latitudes.set(document, []);
   }
 
-  match(node: FieldNode | TextNode, context: MatchContext): Sliced<Matcher> {
+  match(node: FieldNode, context: MatchContext): Sliced<Matcher> {
     assert(node.kind === "circle", "a circle for a GEO field");
     // A little more, so that rounding leaves the decision to the distance.
     const degrees = node.radiusMetres / earthRadiusMetres / radiansPerDegree + 1e-9;
@@ -88,7 +88,7 @@ export class GeoIndex implements FieldIndex {
 
 /** By the haversine formula. */
 export function metresBetween(
-  centre: Omit<Circle, "radiusMetres">,
+  centre: Pick<Circle, "latitude" | "longitude">,
   longitude: number,
   latitude: number,
 ): number {

@@ -3,9 +3,10 @@
 import { assert } from "../../base/assert.ts";
 import { type Sliced, unsliced } from "../../base/slices.ts";
 import { isNumber, type Json, numericOf } from "../../values/json/json.ts";
-import { numberOf } from "../arguments.ts";
+import { numberOf, shown } from "../arguments.ts";
+import { SearchError } from "../limits.ts";
 import { distinct, type MatchContext, type Matcher } from "../query/matcher.ts";
-import type { FieldNode, NumberRange, TextNode } from "../query/syntax.ts";
+import type { FieldNode, NumberRange } from "../query/syntax.ts";
 import type { Field, Schema } from "../schema.ts";
 import { OrderedNumbers } from "../storage/ordered-numbers.ts";
 import { elementsOf, type FieldIndex, invalidValue } from "./field-index.ts";
@@ -43,7 +44,11 @@ export class NumericIndex implements FieldIndex {
     const numbers: number[] = [];
     for (const value of elementsOf(values)) {
       const number = numberIn(value, this.#keyType);
-      if (number === null) throw invalidValue(this.#field);
+      if (number === null && this.#keyType === "HASH")
+        throw new SearchError(
+          `SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value: '${shown(value as string)}'`,
+        );
+      if (number === null) throw invalidValue(this.#field, values, value);
       numbers.push(number);
     }
     this.#numbers.set(document, numbers);
@@ -53,7 +58,7 @@ export class NumericIndex implements FieldIndex {
     this.#numbers.set(document, []);
   }
 
-  match(node: FieldNode | TextNode, context: MatchContext): Sliced<Matcher> {
+  match(node: FieldNode, context: MatchContext): Sliced<Matcher> {
     assert(node.kind === "range", "a range for a NUMERIC field");
     return unsliced(rangeMatcher(this.#numbers, node, null, context));
   }
@@ -103,6 +108,5 @@ export function rangeMatcher(
         if (!isBelow(entry) && isNotAbove(entry) && (test === null || test(entry))) return true;
       return false;
     },
-    score: null,
   };
 }

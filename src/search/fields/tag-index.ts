@@ -1,16 +1,15 @@
 // TAG fields: values that match as a whole.
 
-import { assert } from "../../base/assert.ts";
 import type { Sliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
 import { SearchError } from "../limits.ts";
-import type { MatchContext, Matcher } from "../query/matcher.ts";
-import type { FieldNode, TextNode } from "../query/syntax.ts";
+import type { MatchContext } from "../query/matcher.ts";
+import type { Pattern } from "../query/syntax.ts";
 import type { Field, TagField } from "../schema.ts";
 import { Postings } from "../storage/postings.ts";
 import { lowerCase } from "../words.ts";
 import { elementsOf, type FieldIndex, invalidValue } from "./field-index.ts";
-import { addTerms, termsMatcher } from "./terms.ts";
+import { addTerms } from "./terms.ts";
 import type { Image } from "../storage/image.ts";
 
 /** Tags are kept in lower case unless the field is CASESENSITIVE. */
@@ -36,7 +35,8 @@ export class TagIndex implements FieldIndex {
     const { flags, separator } = this.#field;
     const tags: string[] = [];
     for (const value of elementsOf(values)) {
-      if (typeof value !== "string" && typeof value !== "boolean") throw invalidValue(this.#field);
+      if (typeof value !== "string" && typeof value !== "boolean")
+        throw invalidValue(this.#field, values, value);
       const text = String(value);
       for (const part of separator === "" ? [text] : text.split(separator)) {
         const tag = separator === "" ? part : trimmed(part);
@@ -50,15 +50,13 @@ export class TagIndex implements FieldIndex {
     this.postings.set(document, []);
   }
 
-  *match(node: FieldNode | TextNode, context: MatchContext): Sliced<Matcher> {
-    assert(node.kind === "tags", "a tag list for a TAG field");
-    const terms = new Set<number>();
-    for (const pattern of node.patterns) {
-      if (pattern.text === "") checkIndexesEmpty(this.#field);
-      const text = this.#keepsCase ? pattern.text : lowerCase(pattern.text);
-      yield* addTerms(terms, this.postings, { ...pattern, text }, context);
-    }
-    return termsMatcher(this.postings, terms, null, context);
+  /** Those that fit the pattern. Throws SearchError. */
+  *tagsOf(pattern: Pattern, context: MatchContext): Sliced<ReadonlySet<number>> {
+    const tags = new Set<number>();
+    if (pattern.text === "") checkIndexesEmpty(this.#field);
+    const text = this.#keepsCase ? pattern.text : lowerCase(pattern.text);
+    yield* addTerms(tags, this.postings, { ...pattern, text }, context);
+    return tags;
   }
 
   transfer(image: Image): void {
@@ -69,7 +67,9 @@ export class TagIndex implements FieldIndex {
 /** Throws SearchError unless the field can be asked for empty strings. */
 export function checkIndexesEmpty({ flags }: Field): void {
   if (!flags.has("INDEXEMPTY"))
-    throw new SearchError("Use `INDEXEMPTY` in field creation in order to index and query for empty strings");
+    throw new SearchError(
+      "SEARCH_SYNTAX Use `INDEXEMPTY` in field creation in order to index and query for empty strings",
+    );
 }
 
 /** `String.trim` would also take the byte 0xa0 from the end of a UTF-8 character. */

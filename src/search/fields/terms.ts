@@ -4,7 +4,7 @@ import type { Budget } from "../../base/budget.ts";
 import type { Sliced } from "../../base/slices.ts";
 import { shown } from "../arguments.ts";
 import { expansionsMax, SearchError } from "../limits.ts";
-import { distinct, type MatchContext, type Matcher, nothing } from "../query/matcher.ts";
+import { distinct, type ListContext, type MatchContext, type Matcher, nothing } from "../query/matcher.ts";
 import type { Pattern } from "../query/syntax.ts";
 import type { Postings } from "../storage/postings.ts";
 import { charactersOf } from "../words.ts";
@@ -43,47 +43,31 @@ export function* addTerms(
     for (let term = 1; term < dictionary.idLimit; term++) {
       const length = dictionary.texts.lengthOf(term);
       budget.spend(stepsPerTerm + length);
-      if (length > 0 && fits(dictionary.texts.get(term))) add(term);
+      if (length >= 0 && fits(dictionary.texts.get(term))) add(term);
       if (budget.isSliceOver) yield;
     }
   }
 }
 
-/** The documents with one of the terms. Unless `weight` is null, the score is the number of occurrences times `weight`. */
-export function termsMatcher(
-  postings: Postings,
-  terms: ReadonlySet<number>,
-  weight: number | null,
-  context: MatchContext,
-): Matcher {
+/** The documents with one of the terms. */
+export function termsMatcher(postings: Postings, terms: ReadonlySet<number>, context: ListContext): Matcher {
   if (terms.size === 0) return nothing;
   const { budget } = context;
-  const [only = 0] = terms.size === 1 ? terms : [];
+  const counter = postings.counterOf(terms, budget);
   let estimate = 0;
   for (const term of terms) estimate += postings.countOf(term);
-  const occurrences = (document: number, countMax: number): number => {
-    const start = postings.runs.startOf(document);
-    const end = start + postings.runs.lengthOf(document);
-    budget.spend(1 + end - start);
-    let count = 0;
-    for (let posting = start; posting < end && count < countMax; posting++) {
-      const term = postings.terms.get(posting);
-      if (only === 0 ? terms.has(term) : term === only) count++;
-    }
-    return count;
-  };
   return {
     estimate,
     *forEach(visit) {
-      const visitOnce = only === 0 ? distinct(context, estimate, visit) : visit;
+      const visitOnce = terms.size > 1 ? distinct(context, estimate, visit) : visit;
       for (const term of terms) yield* postings.forEachInSlices(term, budget, visitOnce);
     },
-    has: (document) => occurrences(document, 1) > 0,
-    score: weight === null ? null : (document) => weight * occurrences(document, Infinity),
+    has: (document) => counter(document, 1) > 0,
   };
 }
 
-function testOf(pattern: Pattern, budget: Budget): (term: string) => boolean {
+/** For a pattern that is neither exact nor a prefix. */
+export function testOf(pattern: Pattern, budget: Budget): (term: string) => boolean {
   const { text } = pattern;
   if (pattern.kind === "suffix") return (term) => term.endsWith(text);
   if (pattern.kind === "infix") return (term) => term.includes(text);

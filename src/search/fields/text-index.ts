@@ -1,102 +1,151 @@
-// TEXT fields. Only the words themselves have postings: a second, small table says which words have which stem. The score of a matcher
-// from here is a frequency, which the executor turns into BM25.
+// TEXT fields. Only the words themselves have postings: a second, small table says which words have which stem or sound.
 
-import { assert } from "../../base/assert.ts";
-import type { Sliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
-import { filtered, intersection, type MatchContext, type Matcher, nothing } from "../query/matcher.ts";
-import type { FieldNode, TextNode } from "../query/syntax.ts";
-import type { TextField } from "../schema.ts";
-import { Postings } from "../storage/postings.ts";
-import { appendWords, lowerCase, stemOf } from "../words.ts";
-import { elementsOf, type FieldIndex, invalidValue } from "./field-index.ts";
-import { addTerms, termsMatcher } from "./terms.ts";
+import type { Schema, TextField } from "../schema.ts";
+import { IntColumn } from "../storage/columns.ts";
 import type { Image } from "../storage/image.ts";
+import { Postings } from "../storage/postings.ts";
+import { type Language, languages, soundOf, stemOf } from "../text/languages.ts";
+import { spansOf } from "../text/spans.ts";
+import { appendWords } from "../words.ts";
+import { elementsOf, type FieldIndex, invalidValue } from "./field-index.ts";
 
-/** Keeps the order of words, for phrases. */
+/** As in Redis, shorter words match only as they are written. */
+const stemmedBytesMin = 4;
+const soundingBytesMin = 3;
+const soundMark = "<";
+
+/** Keeps the order of words, for phrases. Words are the ids that `postings` gives them. */
 export class TextIndex implements FieldIndex {
+  readonly field: TextField;
   readonly postings: Postings;
-  /** Its "documents" are the words that differ from their stems, and its terms those stems. */
-  readonly #stems = new Postings();
-  readonly #field: TextField;
-  readonly #stopWords: ReadonlySet<string>;
+  /** What an occurrence of a word adds to its frequency, and to that of its stem. As in Redis, they are integers from 1 on. */
+  readonly wordFrequency: number;
+  readonly stemFrequency: number;
+  /** Its "documents" are the words, and its terms their sounds and the stems that differ from them, each after a mark. */
+  readonly #forms = new Postings();
+  /** By word: a bit for each language beside the default in which it has been stemmed. */
+  readonly #stemmedLanguages = new IntColumn();
+  /** These bits of all words. */
+  #otherLanguages = 0;
+  readonly #schema: Schema;
 
-  constructor(field: TextField, stopWords: ReadonlySet<string>) {
-    this.#field = field;
-    this.#stopWords = stopWords;
-    const added = (term: number, word: string): void => {
-      const stem = stemOf(word);
-      if (stem !== word) this.#stems.set(term, [stem]);
-    };
-    const removed = (term: number): void => this.#stems.set(term, []);
-    this.postings = new Postings(field.flags.has("NOSTEM") ? null : { added, removed });
+  constructor(field: TextField, schema: Schema) {
+    const weight = Math.fround(field.weight);
+    this.field = field;
+    this.wordFrequency = Math.max(1, Math.floor(weight));
+    this.stemFrequency = Math.max(1, Math.floor(Math.fround(weight * 0.2)));
+    this.#schema = schema;
+    this.postings = new Postings({
+      added: (word, text) => this.#addForms(word, text),
+      removed: (word) => {
+        this.#forms.set(word, []);
+        if (this.#stemmedLanguages.get(word) !== 0) this.#stemmedLanguages.set(word, 0);
+      },
+    });
   }
 
   get bytes(): number {
-    return this.postings.bytes + this.#stems.bytes;
+    return this.postings.bytes + this.#forms.bytes + this.#stemmedLanguages.bytes;
   }
 
   get recordCount(): number {
     return this.postings.recordCount;
   }
 
-  set(document: number, values: readonly Json[]): void {
+  /** Those that its documents may have. */
+  get languages(): readonly Language[] {
+    return languages.filter(
+      (each, at) => each === this.#schema.defaultLanguage || (this.#otherLanguages & (1 << at)) !== 0,
+    );
+  }
+
+  set(document: number, values: readonly Json[], language: Language): void {
+    const { defaultLanguage, stopWords } = this.#schema;
     const words: (string | null)[] = [];
     for (const value of elementsOf(values)) {
-      if (typeof value !== "string") throw invalidValue(this.#field);
+      if (typeof value !== "string") throw invalidValue(this.field, values, value);
       if (words.length > 0) words.push(null);
-      if (value === "" && this.#field.flags.has("INDEXEMPTY")) words.push("");
-      appendWords(words, value, this.#stopWords);
+      if (value === "" && this.field.flags.has("INDEXEMPTY")) words.push("");
+      if (language !== "chinese") appendWords(words, value, stopWords);
+      else for (const { word } of spansOf(value, stopWords, language)) words.push(word);
     }
     this.postings.set(document, words);
+    if (language !== defaultLanguage) this.#addStems(document, language);
   }
 
   remove(document: number): void {
     this.postings.set(document, []);
   }
 
-  *match(node: FieldNode | TextNode, context: MatchContext): Sliced<Matcher> {
-    if (node.kind === "phrase") return this.#phrase(node.text, context);
-    assert(node.kind === "word", "a word or a phrase for a TEXT field");
-    const text = lowerCase(node.pattern.text);
-    const terms = new Set<number>();
-    yield* addTerms(terms, this.postings, { ...node.pattern, text }, context);
-    if (node.pattern.kind === "exact" && !context.isVerbatim && !this.#field.flags.has("NOSTEM")) {
-      const stem = stemOf(text);
-      yield* addTerms(terms, this.postings, { kind: "exact", text: stem }, context);
-      this.#stems.forEachDocument(this.#stems.dictionary.idOf(stem), (term) => terms.add(term));
-    }
-    return termsMatcher(this.postings, terms, this.#field.weight, context);
+  /** The document's words, by their weight. */
+  lengthOf(document: number): number {
+    let count = 0;
+    this.postings.forEachTerm(document, (word) => (count += Number(word !== 0)));
+    return count * this.wordFrequency;
+  }
+
+  /** Not the stem itself. They have it in documents of that language. */
+  wordsWithStem(stem: string, language: Language): Set<number> {
+    return this.#wordsWith(markOf(language) + stem);
+  }
+
+  wordsWithSound(sound: string): Set<number> {
+    return this.#wordsWith(soundMark + sound);
+  }
+
+  /** The stem and the sound of a word in a document of that language, each after a mark; null for none. */
+  formsOf(word: number, language: Language): readonly [stem: string | null, sound: string | null] {
+    const forms = this.#storedForms(word);
+    return [markOf(language), soundMark].map(
+      (mark) => forms.find((form) => form.startsWith(mark)) ?? null,
+    ) as [string, string];
   }
 
   transfer(image: Image): void {
-    this.postings.transfer(image);
-    this.#stems.transfer(image);
+    for (const part of [this.postings, this.#forms, this.#stemmedLanguages]) part.transfer(image);
+    this.#otherLanguages = image.number(this.#otherLanguages);
   }
 
-  #phrase(text: string, context: MatchContext): Matcher {
-    const { postings } = this;
-    const words: string[] = text === "" ? [""] : [];
-    appendWords(words, text, this.#stopWords);
-    context.budget.spend(text.length);
-    const terms = words.map((word) => postings.dictionary.idOf(word));
-    if (terms.includes(0)) return nothing;
-    const occurrences = (document: number): number => {
-      const start = postings.runs.startOf(document);
-      const last = start + postings.runs.lengthOf(document) - terms.length;
-      let count = 0;
-      for (let posting = start; posting <= last; posting++) {
-        let length = 0;
-        while (length < terms.length && postings.terms.get(posting + length) === terms[length]) length++;
-        context.budget.spend(1 + length);
-        if (length === terms.length) count++;
-      }
-      return count;
-    };
-    const parts = [...new Set(terms)].map((term) => termsMatcher(postings, new Set([term]), null, context));
-    return {
-      ...filtered(intersection(parts, context), (document) => occurrences(document) > 0),
-      score: (document) => this.#field.weight * occurrences(document),
-    };
+  #addForms(word: number, text: string): void {
+    const forms = this.#stemForms(text, this.#schema.defaultLanguage);
+    const sound = this.field.phonetic !== null && text.length >= soundingBytesMin ? soundOf(text) : "";
+    if (sound !== "") forms.push(soundMark + sound);
+    if (forms.length > 0) this.#forms.set(word, forms);
   }
+
+  #addStems(document: number, language: Language): void {
+    const bit = 1 << languages.indexOf(language);
+    this.#otherLanguages |= bit;
+    this.postings.forEachTerm(document, (word) => {
+      const stemmed = this.#stemmedLanguages.get(word);
+      if (word === 0 || (stemmed & bit) !== 0) return;
+      this.#stemmedLanguages.set(word, stemmed | bit);
+      const added = this.#stemForms(this.postings.dictionary.texts.get(word), language);
+      if (added.length > 0) this.#forms.set(word, [...this.#storedForms(word), ...added]);
+    });
+  }
+
+  #stemForms(text: string, language: Language): string[] {
+    const stem =
+      text.length < stemmedBytesMin || this.field.flags.has("NOSTEM") ? null : stemOf(text, language);
+    return stem === null || stem === text ? [] : [markOf(language) + stem];
+  }
+
+  #storedForms(word: number): string[] {
+    const forms: string[] = [];
+    this.#forms.forEachTerm(word, (form) => forms.push(this.#forms.dictionary.texts.get(form)));
+    return forms;
+  }
+
+  #wordsWith(form: string): Set<number> {
+    const words = new Set<number>();
+    this.#forms.forEachDocument(this.#forms.dictionary.idOf(form), (word) => words.add(word));
+    return words;
+  }
+}
+
+/** One byte, which is not `soundMark`. */
+function markOf(language: Language): string {
+  return String.fromCharCode(languages.indexOf(language));
 }

@@ -12,6 +12,8 @@ const metresPerUnit: ReadonlyMap<string, number> = new Map([
   ["ft", 0.3048],
 ]);
 
+const moreOperators = /\s*[!<=>]/y;
+
 /** `@name` */
 export function parseFieldName(scanner: Scanner): FieldName {
   scanner.peek();
@@ -28,7 +30,7 @@ export function parseTags(scanner: Scanner, name: FieldName): FieldNode {
     const words = [first.text];
     if (first.kind === "exact")
       for (let word = scanner.value(); word !== null; word = scanner.value()) words.push(word);
-    patterns.push({ ...first, text: words.join(" ") });
+    patterns.push(words.length === 1 ? first : { kind: "exact", text: words.join(" "), words });
   } while (scanner.peek() === "|" && scanner.take("|"));
   scanner.expect("}");
   return { ...name, kind: "tags", patterns };
@@ -46,7 +48,10 @@ export function parseBrackets(scanner: Scanner, name: FieldName): FieldNode {
   const max = scanner.number();
   if (scanner.take("]")) return { ...name, kind: "range", min, max, excludesMin, excludesMax };
   if (excludesMin || excludesMax) throw scanner.syntaxError();
-  const circle = circleOf(min, max, scanner.number(), scanner.value() ?? "");
+  const radius = scanner.number();
+  const unit = scanner.value();
+  if (unit === null) throw scanner.syntaxError();
+  const circle = circleOf(min, max, radius, unit);
   scanner.expect("]");
   return { ...name, ...circle, kind: "circle" };
 }
@@ -55,6 +60,7 @@ export function parseBrackets(scanner: Scanner, name: FieldName): FieldNode {
 export function parseComparison(scanner: Scanner, name: FieldName): QueryNode | null {
   const operator = ["==", "!=", ">=", "<=", ">", "<"].find((each) => scanner.take(each));
   if (operator === undefined) return null;
+  if (scanner.isAt(moreOperators)) throw scanner.syntaxError();
   const value = scanner.number();
   const range: FieldNode = {
     ...name,
@@ -70,11 +76,12 @@ export function parseComparison(scanner: Scanner, name: FieldName): QueryNode | 
 /** Throws SearchError for what is not on the earth. */
 export function circleOf(longitude: number, latitude: number, radius: number, unit: string): Circle {
   const metres = metresPerUnit.get(unit.toLowerCase());
-  if (metres === undefined) throw new SearchError(`Invalid GeoFilter unit \`${shown(unit)}\``);
+  if (metres === undefined)
+    throw new SearchError(`SEARCH_SYNTAX Invalid GeoFilter unit. Unknown distance unit ${shown(unit)}`);
   if (Math.abs(longitude) > 180 || Math.abs(latitude) > 90)
-    throw new SearchError("Invalid GeoFilter lat/lon");
-  if (radius <= 0) throw new SearchError("Invalid GeoFilter radius");
-  return { longitude, latitude, radiusMetres: radius * metres };
+    throw new SearchError("SEARCH_SYNTAX Invalid GeoFilter lat/lon");
+  if (radius <= 0) throw new SearchError("SEARCH_SYNTAX Invalid GeoFilter radius");
+  return { longitude, latitude, radiusMetres: radius * metres, radius, unit: unit.toLowerCase() };
 }
 
 /** `=>{$name: value; …}` with names in upper case; empty if that does not follow. */

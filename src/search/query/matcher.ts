@@ -13,8 +13,6 @@ export interface Matcher {
   forEach(visit: Visit): Sliced;
   /** `document` is one of the index. */
   has(document: number): boolean;
-  /** The score of one of its documents; null if all have 0. */
-  readonly score: ((document: number) => number) | null;
 }
 
 /** What matchers need of the query that runs. */
@@ -24,24 +22,24 @@ export interface MatchContext {
   expansionsLeft: number;
   /** All document ids are below it. */
   readonly idLimit: number;
-  /** Words match only as they are written, without stemming. */
-  readonly isVerbatim: boolean;
   /** Where a vector clause puts the distance of each document that it matches: by the clause's `distanceName`, then by document. */
   readonly distances: Map<string, ReadonlyMap<number, number>>;
 }
+
+/** What they need to list documents. */
+export type ListContext = Pick<MatchContext, "budget" | "idLimit">;
 
 export const nothing: Matcher = {
   estimate: 0,
   forEach: () => unsliced(undefined),
   has: () => false,
-  score: null,
 };
 
 /** Below this many documents a Set is cheaper than a bit for each id. */
 const bitsEstimateMin = 256;
 
 /** Passes each document on to `visit` the first time only. */
-export function distinct({ budget, idLimit }: MatchContext, estimate: number, visit: Visit): Visit {
+export function distinct({ budget, idLimit }: ListContext, estimate: number, visit: Visit): Visit {
   if (estimate < bitsEstimateMin) {
     const seen = new Set<number>();
     return (document) => {
@@ -58,20 +56,14 @@ export function distinct({ budget, idLimit }: MatchContext, estimate: number, vi
   };
 }
 
-/** The documents that all parts have, with the sum of their scores. There is at least one part. */
-export function intersection(parts: readonly Matcher[], { budget }: MatchContext): Matcher {
+/** The documents that all parts have. There is at least one part. */
+export function intersection(parts: readonly Matcher[], { budget }: ListContext): Matcher {
   if (parts.length === 1) return parts[0]!;
   const sorted = parts.toSorted((one, other) => one.estimate - other.estimate);
-  const scores = parts.flatMap(({ score }) => score ?? []);
   const hasFrom = (first: number, document: number): boolean => {
     budget.spend(sorted.length);
     for (let at = first; at < sorted.length; at++) if (!sorted[at]!.has(document)) return false;
     return true;
-  };
-  const sum = (document: number): number => {
-    let score = 0;
-    for (let at = 0; at < scores.length; at++) score += scores[at]!(document);
-    return score;
   };
   return {
     estimate: sorted[0]!.estimate,
@@ -80,22 +72,14 @@ export function intersection(parts: readonly Matcher[], { budget }: MatchContext
         if (hasFrom(1, document)) visit(document);
       }),
     has: (document) => hasFrom(0, document),
-    score: scores.length === 0 ? null : sum,
   };
 }
 
-/** The documents that any part has, with the sum of those parts' scores. */
-export function union(all: readonly Matcher[], context: MatchContext): Matcher {
+/** The documents that any part has. */
+export function union(all: readonly Matcher[], context: ListContext): Matcher {
   const parts = all.filter(({ estimate }) => estimate > 0);
   if (parts.length <= 1) return parts[0] ?? nothing;
   const estimate = parts.reduce((sum, part) => sum + part.estimate, 0);
-  const scored = parts.filter(({ score }) => score !== null);
-  const sum = (document: number): number => {
-    let score = 0;
-    for (let at = 0; at < scored.length; at++)
-      if (scored[at]!.has(document)) score += scored[at]!.score!(document);
-    return score;
-  };
   return {
     estimate,
     *forEach(visit) {
@@ -107,11 +91,10 @@ export function union(all: readonly Matcher[], context: MatchContext): Matcher {
       for (let at = 0; at < parts.length; at++) if (parts[at]!.has(document)) return true;
       return false;
     },
-    score: scored.length === 0 ? null : sum,
   };
 }
 
-/** The documents of `whole` that pass `test`, with their scores. */
+/** The documents of `whole` that pass `test`. */
 export function filtered(whole: Matcher, test: (document: number) => boolean): Matcher {
   return {
     estimate: whole.estimate,
@@ -120,7 +103,6 @@ export function filtered(whole: Matcher, test: (document: number) => boolean): M
         if (test(document)) visit(document);
       }),
     has: (document) => whole.has(document) && test(document),
-    score: whole.score,
   };
 }
 
@@ -133,6 +115,5 @@ export function listed(
     estimate: documents.size,
     forEach: (visit) => forEachInSlices(documents.keys(), budget, visit),
     has: (document) => documents.has(document),
-    score: null,
   };
 }

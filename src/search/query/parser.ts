@@ -7,8 +7,9 @@
 //
 // In dialect 1 plain words in a row bind most tightly, then `|`, then a field name, then the intersection.
 
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { numberOf, shown } from "../arguments.ts";
-import { notSupported, queryClausesMax, queryDepthMax, SearchError } from "../limits.ts";
+import { queryClausesMax, queryDepthMax, SearchError } from "../limits.ts";
 import {
   parseBrackets,
   parseComparison,
@@ -65,7 +66,7 @@ class Parser {
   #unary(): QueryNode {
     if (++this.#depth > queryDepthMax)
       throw new SearchError(`ERR a query is limited to ${queryDepthMax} levels of nesting`);
-    const node = this.#weighted(this.#words() ?? this.#operation());
+    const node = this.#withAttributes(this.#words() ?? this.#operation());
     this.#depth--;
     return node;
   }
@@ -144,15 +145,10 @@ class Parser {
     return { kind: "in-fields", fields, child };
   }
 
-  #weighted(child: QueryNode): QueryNode {
+  #withAttributes(child: QueryNode): QueryNode {
     let node = child;
-    for (const [name, value] of takeAttributes(this.#scanner)) {
-      if (name !== "WEIGHT") throw notSupported(`the query attribute $${shown(name.toLowerCase())}`);
-      const weight = numberOf(value);
-      if (weight === null || weight < 0 || weight === Infinity)
-        throw new SearchError(`Invalid value (${shown(value)}) for \`weight\``);
-      node = { kind: "weighted", weight, child };
-    }
+    for (const [name, value] of takeAttributes(this.#scanner))
+      node = withAttribute(node, name.toLowerCase(), value);
     return node;
   }
 
@@ -160,4 +156,35 @@ class Parser {
     if (++this.#clauseCount <= queryClausesMax) return node;
     throw new SearchError(`ERR a query is limited to ${queryClausesMax} clauses`);
   }
+}
+
+const truthValues: ReadonlyMap<string, boolean> = new Map([
+  ["true", true],
+  ["1", true],
+  ["false", false],
+  ["0", false],
+]);
+
+function withAttribute(child: QueryNode, name: string, value: string): QueryNode {
+  const invalid = (): SearchError =>
+    new SearchError(`SEARCH_SYNTAX Invalid value (${shown(value)}) for \`${name}\``);
+  if (name === "weight") {
+    const weight = numberOf(value);
+    if (weight === null || weight < 0 || weight === Infinity) throw invalid();
+    return { kind: "weighted", weight, child };
+  }
+  if (name === "slop") {
+    const slop = parseSafeInteger(value);
+    if (slop === null || slop < -1) throw invalid();
+    return { kind: "word-options", options: { slop: slop < 0 ? null : slop }, child };
+  }
+  if (name !== "inorder" && name !== "phonetic")
+    throw new SearchError(`SEARCH_OPTION_INVALID Invalid attribute ${shown(name)}`);
+  const isOn = truthValues.get(value.toLowerCase());
+  if (isOn === undefined) throw invalid();
+  return {
+    kind: "word-options",
+    options: name === "inorder" ? { isInOrder: isOn } : { isPhonetic: isOn },
+    child,
+  };
 }

@@ -6,6 +6,8 @@ import { isWordByte, unescaped } from "../words.ts";
 import type { Pattern } from "./syntax.ts";
 
 const number = /[+-]?(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?/iy;
+/** In a parameter, a backslash escapes only punctuation and spaces. */
+const escapes = /\\([\t-\r -/:-@[-`{-~])/g;
 const infinity = /[+-]?inf(?:inity)?\b/iy;
 
 /** Methods throw SearchError. */
@@ -52,6 +54,11 @@ export class Scanner {
     if (!this.take(token)) throw this.syntaxError();
   }
 
+  /** Whether `pattern`, which is sticky, matches here. */
+  isAt(pattern: RegExp): boolean {
+    return this.#matchEnd(pattern) > 0;
+  }
+
   /** Passes a word that is `keyword` in any case. */
   takeKeyword(keyword: string): boolean {
     const { offset } = this;
@@ -82,9 +89,13 @@ export class Scanner {
 
   parameter(): string {
     if (this.dialect === 1) throw this.syntaxError();
-    const name = this.name("$");
+    return this.parameterNamed(this.name("$"));
+  }
+
+  parameterNamed(name: string): string {
     const value = this.#parameters.get(name);
-    if (value === undefined) throw new SearchError(`No such parameter \`${shown(name)}\``);
+    if (value === undefined)
+      throw new SearchError(`SEARCH_PARAM_NOT_FOUND Parameter not found \`${shown(name)}\``);
     this.#count(value);
     return value;
   }
@@ -94,11 +105,8 @@ export class Scanner {
     this.peek();
     const end = Math.max(this.#matchEnd(number), this.#matchEnd(infinity));
     if (end > 0) return numberOf(this.#passTo(end))!;
-    const sign = this.take("-") ? -1 : 1;
-    const text = this.parameter();
-    const value = numberOf(text);
-    if (value === null) throw new SearchError(`Invalid numeric value (${shown(text)}) for a parameter`);
-    return sign * value;
+    if (this.take("-")) return -this.#unsignedNumber();
+    return this.#numberParameter();
   }
 
   /** The text between quotes, with its escapes; null if no quote follows. */
@@ -121,7 +129,8 @@ export class Scanner {
     const start = this.offset;
     if (this.dialect > 1 && first === "w" && (text[start + 1] === "'" || text[start + 1] === '"')) {
       this.offset++;
-      return { kind: "wildcard", text: this.quoted()! };
+      const inner = this.quoted()!;
+      return { kind: "wildcard", text: inner.startsWith("$") ? this.parameterNamed(inner.slice(1)) : inner };
     }
     if (first === "*") this.offset++;
     const isQuoted =
@@ -140,7 +149,23 @@ export class Scanner {
     this.peek();
     const near = this.#text.slice(this.offset, Math.max(this.#wordEnd(), this.offset + 1));
     const hint = this.dialect === 1 && /[$<>=]/.test(this.#text) ? ". It may need DIALECT 2" : "";
-    return new SearchError(`Syntax error at offset ${this.offset} near ${shown(near)}${hint}`);
+    return new SearchError(`SEARCH_SYNTAX Syntax error at offset ${this.offset} near ${shown(near)}${hint}`);
+  }
+
+  #unsignedNumber(): number {
+    if (this.peek() === "-") throw this.syntaxError();
+    return this.number();
+  }
+
+  #numberParameter(): number {
+    const start = this.offset;
+    const text = this.parameter();
+    const value = numberOf(text);
+    if (value !== null) return value;
+    const name = shown(this.#text.slice(start + 1, this.offset));
+    throw new SearchError(
+      `SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value (${shown(text)}) for parameter \`${name}\``,
+    );
   }
 
   #count(text: string): void {
@@ -150,7 +175,7 @@ export class Scanner {
   }
 
   #valueHere(): string | null {
-    return this.#text[this.offset] === "$" ? this.parameter() : this.#wordHere();
+    return this.#text[this.offset] === "$" ? this.parameter().replace(escapes, "$1") : this.#wordHere();
   }
 
   #wordHere(): string | null {

@@ -14,6 +14,11 @@ export interface Knn extends VectorClause {
 interface VectorClause extends FieldName {
   /** The bytes of the parameter. */
   readonly vector: string;
+  /** For FT.EXPLAIN. */
+  readonly written?: {
+    readonly parameterName: string;
+    readonly attributes: readonly (readonly [string, string])[];
+  };
   /** The name under which rows have the distance. A KNN always has one. */
   readonly distanceName: string | null;
   readonly options: VectorOptions;
@@ -28,13 +33,15 @@ export interface VectorOptions {
 
 export interface FieldName {
   readonly field: string;
-  /** In the query, for errors. */
-  readonly offset: number;
+  /** In the query, for errors; null for a field that an option names. */
+  readonly offset: number | null;
 }
 
 /** What a word or a tag must be like. A wildcard pattern has `*`, `?` and backslash escapes. */
 export type Pattern =
-  | { readonly kind: "exact" | "prefix" | "suffix" | "infix" | "wildcard"; readonly text: string }
+  /** `words` are those of a tag that was written as several. */
+  | { readonly kind: "exact"; readonly text: string; readonly words?: readonly string[] }
+  | { readonly kind: "prefix" | "suffix" | "infix" | "wildcard"; readonly text: string }
   | { readonly kind: "fuzzy"; readonly text: string; readonly distance: number };
 
 export interface NumberRange {
@@ -48,6 +55,17 @@ export interface Circle {
   readonly longitude: number;
   readonly latitude: number;
   readonly radiusMetres: number;
+  /** As they were written. */
+  readonly radius: number;
+  readonly unit: string;
+}
+
+/** The attributes `$slop`, `$inorder` and `$phonetic`; null where one is not given. */
+export interface WordOptions {
+  /** How many other words may be between those of an intersection. */
+  readonly slop: number | null;
+  readonly isInOrder: boolean | null;
+  readonly isPhonetic: boolean | null;
 }
 
 /** A condition on the words of TEXT fields. */
@@ -69,5 +87,6 @@ export type QueryNode =
   | { readonly kind: "and" | "or"; readonly children: readonly QueryNode[] }
   | { readonly kind: "not" | "optional"; readonly child: QueryNode }
   | { readonly kind: "weighted"; readonly weight: number; readonly child: QueryNode }
+  | { readonly kind: "word-options"; readonly options: Partial<WordOptions>; readonly child: QueryNode }
   /** The words in `child` are looked for in these fields only. */
   | { readonly kind: "in-fields"; readonly fields: readonly FieldName[]; readonly child: QueryNode };

@@ -24,7 +24,8 @@ export function parseKnn(scanner: Scanner): Knn {
   if (Number(countText) > knnCountMax)
     throw vectorQueryError(`query KNN K parameter is too large, must not exceed ${BigInt(knnCountMax)}`);
   const name = parseFieldName(scanner);
-  const vector = scanner.parameter();
+  const parameterName = scanner.name("$");
+  const vector = scanner.parameterNamed(parameterName);
   const attributes: Attribute[] = [];
   const aliases: string[] = [];
   while (!scanner.take("]")) {
@@ -40,6 +41,7 @@ export function parseKnn(scanner: Scanner): Knn {
     ...name,
     count: Number(countText),
     vector,
+    written: { parameterName, attributes },
     options: vectorOptionsOf(attributes, "knn"),
     distanceName,
   };
@@ -48,13 +50,22 @@ export function parseKnn(scanner: Scanner): Knn {
 /** After `[VECTOR_RANGE`. */
 export function parseVectorRange(scanner: Scanner, name: FieldName): FieldNode {
   const radius = scanner.number();
-  const vector = scanner.parameter();
+  const parameterName = scanner.name("$");
+  const vector = scanner.parameterNamed(parameterName);
   scanner.expect("]");
   const attributes: Attribute[] = [];
   const aliases: string[] = [];
   takeTrailing(scanner, attributes, aliases);
   const options = vectorOptionsOf(attributes, "range");
-  return { ...name, kind: "vector-range", radius, vector, distanceName: aliases[0] ?? null, options };
+  return {
+    ...name,
+    kind: "vector-range",
+    radius,
+    vector,
+    written: { parameterName, attributes },
+    distanceName: aliases[0] ?? null,
+    options,
+  };
 }
 
 /**

@@ -83,6 +83,44 @@ export class Postings {
     return false;
   }
 
+  /** Visits the terms of a document in their order, and 0 for each gap. */
+  forEachTerm(document: number, visit: (term: number) => void): void {
+    const start = this.runs.startOf(document);
+    const end = start + this.runs.lengthOf(document);
+    for (let posting = start; posting < end; posting++) visit(this.terms.get(posting));
+  }
+
+  /** The result counts how often a document has one of `wanted`, up to `countMax`. */
+  counterOf(wanted: ReadonlySet<number>, budget: Budget): (document: number, countMax: number) => number {
+    const { runs, terms } = this;
+    const [first = -1, second = first] = wanted;
+    const areFew = wanted.size <= 2;
+    return (document, countMax) => {
+      const start = runs.startOf(document);
+      const end = start + runs.lengthOf(document);
+      budget.spend(1 + end - start);
+      let count = 0;
+      for (let posting = start; posting < end && count < countMax; posting++) {
+        const term = terms.get(posting);
+        if (areFew ? term === first || term === second : wanted.has(term)) count++;
+      }
+      return count;
+    };
+  }
+
+  /** Whether the document has these terms in a row. */
+  hasInRow(row: readonly number[], document: number, budget: Budget): boolean {
+    const start = this.runs.startOf(document);
+    const last = start + this.runs.lengthOf(document) - row.length;
+    for (let posting = start; posting <= last; posting++) {
+      let length = 0;
+      while (length < row.length && this.terms.get(posting + length) === row[length]) length++;
+      budget.spend(1 + length);
+      if (length === row.length) return true;
+    }
+    return false;
+  }
+
   /** Replaces the terms of a document; null is a gap. */
   set(document: number, texts: readonly (string | null)[]): void {
     const terms: number[] = [];

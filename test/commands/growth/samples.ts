@@ -177,6 +177,11 @@ export const samples = {
   "search field": field,
   "ft.tagvals field": "g",
   "ft.aliasdel alias": "alias",
+  "ft.profile type": "SEARCH",
+  "ft.profile option": sample(["TIMEOUT", "900"], queryOptions),
+  "ft.explain option": sample(["SLOP", "1"], queryOptions),
+  "ft.explaincli option": sample(["SLOP", "1"], queryOptions),
+  "ft.spellcheck option": sample(["DISTANCE", "2"], {}),
   query,
   "ft.search option": sample(["SORTBY", "n"], {
     ...queryOptions,

@@ -105,6 +105,9 @@ function randomSearch(random) {
     ...sortBy,
     ...content,
     ...limit,
+    // The other scorers use each shard's own statistics.
+    "SCORER",
+    "DISMAX",
     "DIALECT",
     "2",
   ];
@@ -203,7 +206,7 @@ async function changesDefinitions({ clients, shards }) {
   for (let round = 0; round < sized({ quick: 1, long: 50 }); round++) {
     for (const key of keys) await ask(`HSET ${key} a 1 b 2`);
     expect(await ask("FT.CREATE own PREFIX 1 own: SCHEMA a NUMERIC")).toBe("OK");
-    expect(await ask("FT.CREATE own SCHEMA a TAG")).toBe("-Index already exists");
+    expect(await ask("FT.CREATE own SCHEMA a TAG")).toBe("-SEARCH_INDEX_EXISTS Index already exists");
     expect(await ask("FT.ALTER own SCHEMA ADD b NUMERIC")).toBe("OK");
     expect(await ask("FT.AGGREGATE own * GROUPBY 0 REDUCE SUM 1 @b AS b")).toEqual([1, ["b", "6"]]);
     expect(await ask("FT.ALIASADD name hash")).toBe("OK");
@@ -211,7 +214,9 @@ async function changesDefinitions({ clients, shards }) {
     expect(await ask("FT.SEARCH name * NOCONTENT")).toEqual([3, ...keys.toSorted()]);
     expect(await ask("FT._LIST")).toEqual(["hash", "json", "own"]);
     expect(await ask("FT.DROPINDEX own DD")).toBe("OK");
-    expect(await ask("FT.SEARCH name *")).toBe("-ERR name: no such index");
+    expect(await ask("FT.SEARCH name *")).toBe(
+      "-SEARCH_INDEX_NOT_FOUND Index not found: name: no such index",
+    );
     expect(await ask(`EXISTS ${keys.join(" ")}`)).toBe(0);
   }
   const [, queued, executed] = await clients[1].askAll([["MULTI"], ["FT.SEARCH", "hash", "*"], ["EXEC"]]);

@@ -1,0 +1,111 @@
+// The names and values that a row of FT.SEARCH has of its document.
+
+import { formatDouble } from "../../base/numbers/format-double.ts";
+import { searchErrors } from "../../resp/search-errors.ts";
+import { numberOf } from "../../search/arguments.ts";
+import type { Document } from "../../search/document.ts";
+import type { IndexView } from "../../search/index-view.ts";
+import { resultBytesMax, SearchError } from "../../search/limits.ts";
+import type { Matches } from "../../search/query/executor.ts";
+import type { SearchRequest } from "./search-request.ts";
+
+/** `source` is the field of the schema that it is of, if there is one. */
+type Item = readonly [name: string, text: string, source: string];
+
+/** For one query. */
+export class RowContent {
+  readonly #view: IndexView;
+  readonly #matches: Matches;
+  readonly #request: SearchRequest;
+  /** By identifier. */
+  readonly #textFieldNames = new Map<string, string>();
+
+  /** Throws SearchError. */
+  constructor(view: IndexView, matches: Matches, request: SearchRequest) {
+    const { schema } = view.contents;
+    this.#view = view;
+    this.#matches = matches;
+    this.#request = request;
+    request.excerpts.check(schema, request.returned?.map(({ source }) => source) ?? null);
+    if (request.excerpts.isEmpty) return;
+    for (const { identifier, name, type } of schema.fields.values())
+      if (type === "TEXT") this.#textFieldNames.set(identifier, name);
+  }
+
+  /** Names and values in turn. Throws SearchError or JsonError. */
+  of(document: number): string[] {
+    const view = this.#view;
+    const { excerpts, returned } = this.#request;
+    const terms = excerpts.isEmpty ? null : this.#matches.termsOf(document);
+    const fields: string[] = [];
+    let bytes = 0;
+    for (const [name, stored, source] of returned === null
+      ? this.#whole(document)
+      : this.#returned(document)) {
+      const text =
+        terms === null
+          ? stored
+          : excerpts.apply(view, { document, name: source, text: stored, terms }, returned !== null);
+      bytes += text.length;
+      if (bytes > resultBytesMax) throw new SearchError(searchErrors.resultTooLarge(resultBytesMax));
+      view.budget.spend(20 + (text.length >>> 2));
+      view.budget.borrow(bytes);
+      fields.push(name, text);
+    }
+    return fields;
+  }
+
+  *#returned(document: number): Generator<Item> {
+    const view = this.#view;
+    let loaded: Document | undefined;
+    for (const { source, name } of this.#request.returned!) {
+      view.budget.spend(20);
+      const distances = this.#matches.distances.get(source);
+      let text: string | null;
+      if (distances !== undefined)
+        text = distances.has(document) ? formatDistance(distances.get(document)!) : null;
+      else if (source === "__key") text = view.keyOf(document);
+      else text = this.#valueOf((loaded ??= view.load(document)), source);
+      if (text !== null) yield [name, text, source];
+    }
+  }
+
+  /** As in Redis: the distances, the field that is sorted by, and the document without its score, language and payload. */
+  *#whole(document: number): Generator<Item> {
+    const view = this.#view;
+    const { dialect, sortBy } = this.#request;
+    const { fields, keyType, languageField, payloadField, scoreField } = view.contents.schema;
+    for (const [name, distances] of this.#matches.distances)
+      if (distances.has(document)) yield [name, formatDistance(distances.get(document)!), name];
+    const loaded = view.load(document);
+    const sorted = sortBy === null ? undefined : fields.get(sortBy.name);
+    const first = sorted === undefined ? null : loaded.text(sorted.identifier, dialect);
+    if (sorted !== undefined && first !== null) {
+      const isCopy = keyType === "HASH" && sorted.identifier !== sorted.name && sorted.type !== "NUMERIC";
+      yield [sorted.name, isCopy ? String(view.sortKeysOf(sorted.name)(document)) : first, sorted.name];
+    }
+    const content = loaded.content(dialect);
+    for (let at = 0; at < content.length; at += 2) {
+      const name = content[at]!;
+      const isHidden =
+        keyType === "HASH" && (name === scoreField || name === languageField || name === payloadField);
+      if (!isHidden && (first === null || name !== sorted!.name))
+        yield [name, content[at + 1]!, this.#textFieldNames.get(name) ?? name];
+    }
+  }
+
+  /** As in Redis, a NUMERIC field of a hash is written as a number, here unless that would lose digits. */
+  #valueOf(loaded: Document, source: string): string | null {
+    const { fields, keyType } = this.#view.contents.schema;
+    const text = loaded.text(this.#view.identifierOf(source), this.#request.dialect);
+    if (text === null || keyType === "JSON" || fields.get(source)?.type !== "NUMERIC" || text.length > 15)
+      return text;
+    const number = numberOf(text);
+    return number === null ? text : Number.isFinite(number) ? String(number) : formatDouble(number);
+  }
+}
+
+/** With Redis' 12 significant digits. */
+export function formatDistance(distance: number): string {
+  return String(Number(distance.toPrecision(12)));
+}

@@ -1,0 +1,46 @@
+// The FILTER of an index: an expression, as in an aggregation, that says which keys are its documents.
+
+import type { Budget } from "../base/budget.ts";
+import { JsonError } from "../values/json/json.ts";
+import { cellOf } from "./aggregation/documents.ts";
+import { compileExpression, type Expression } from "./aggregation/expression.ts";
+import { isTrue } from "./aggregation/values.ts";
+import type { Document } from "./document.ts";
+import { SearchError } from "./limits.ts";
+import type { Field } from "./schema.ts";
+
+/** Its result depends only on the key and its value. */
+export class IndexFilter {
+  readonly text: string;
+  readonly #expression: Expression;
+  /** By column. */
+  readonly #properties: { readonly identifier: string; readonly isNumeric: boolean }[] = [];
+
+  /** A property is a field of the schema, `__key`, or a field of the hash. Throws SearchError. */
+  constructor(text: string, fields: ReadonlyMap<string, Field>) {
+    const columnOf = (name: string): number => {
+      const field = fields.get(name);
+      return (
+        this.#properties.push({
+          identifier: field?.identifier ?? name,
+          isNumeric: field?.type === "NUMERIC",
+        }) - 1
+      );
+    };
+    this.text = text;
+    this.#expression = compileExpression(text, { columnOf, parameters: new Map(), allowsMissing: true });
+  }
+
+  /** As in Redis, false if the expression fails. Throws BudgetError. */
+  accepts(key: string, document: Document, budget: Budget): boolean {
+    try {
+      const cells = this.#properties.map(({ identifier, isNumeric }) =>
+        identifier === "__key" ? key : (cellOf(document.select(identifier)[0], isNumeric) ?? undefined),
+      );
+      return isTrue(this.#expression(cells, budget));
+    } catch (error) {
+      if (error instanceof SearchError || error instanceof JsonError) return false;
+      throw error;
+    }
+  }
+}

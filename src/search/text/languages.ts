@@ -1,0 +1,73 @@
+// The languages of texts, and the forms by which different words match each other: stems and phonetic codes. The libraries are loaded
+// when they are first needed. Words are byte strings in lower case.
+
+import { textOf } from "../../base/byte-strings.ts";
+import { lazily } from "../../base/lazily.ts";
+import { isUtf8 } from "../../values/json/utf8.ts";
+import { bytesIn } from "../words.ts";
+
+/** Redis' languages. Indexes store positions in this list, and sets of them in 32 bits. */
+export const languages = [
+  "english",
+  "arabic",
+  "armenian",
+  "basque",
+  "catalan",
+  "chinese",
+  "danish",
+  "dutch",
+  "finnish",
+  "french",
+  "german",
+  "greek",
+  "hindi",
+  "hungarian",
+  "indonesian",
+  "irish",
+  "italian",
+  "lithuanian",
+  "nepali",
+  "norwegian",
+  "portuguese",
+  "romanian",
+  "russian",
+  "serbian",
+  "spanish",
+  "swedish",
+  "tagalog",
+  "tamil",
+  "turkish",
+  "yiddish",
+] as const;
+
+export type Language = (typeof languages)[number];
+
+/** A longer word has no other forms. */
+const wordBytesMax = 128;
+/** As in Redis. */
+const soundLength = 4;
+
+const english = lazily((): typeof import("porter2") => require("porter2"));
+const snowball = lazily((): typeof import("./snowball.ts") => require("./snowball.ts"));
+const metaphone = lazily((): typeof import("double-metaphone") => require("double-metaphone"));
+
+/** By its name in any case; null if there is none. */
+export function languageNamed(name: string): Language | null {
+  const lower = name.toLowerCase();
+  return languages.find((each) => each === lower) ?? null;
+}
+
+/** Null for a language without a stemmer. */
+export function stemOf(word: string, language: Language): string | null {
+  if (language === "chinese" || language === "tagalog") return null;
+  if (word.length > wordBytesMax) return word;
+  if (language === "english") return word.length < 3 ? word : english().stem(word);
+  return isUtf8(word) ? bytesIn(snowball().stemIn(language, textOf(word))) : word;
+}
+
+/** The primary code of Double Metaphone; "" for a word that has none, such as a number. */
+export function soundOf(word: string): string {
+  if (word.length > wordBytesMax) return "";
+  const [primary] = metaphone().doubleMetaphone(textOf(word));
+  return primary.slice(0, soundLength);
+}

@@ -171,6 +171,8 @@ export const ruleLevels = {
   marksMovedFeeds: 15,
   /** At the home of a transaction, a key of a fenced slot is another shard's: the migration's target may serve it already. */
   disownsFencedKeys: 15,
+  /** JSON commands have the options FPHA and FORMAT, and more of RedisJSON's results and error texts. */
+  followsRedisJson: 15,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -25,6 +25,7 @@ import { fieldAccessCommands } from "./hashes/field-access.ts";
 import { fieldExpiryCommands } from "./hashes/field-expiry.ts";
 import { hashFieldCommands } from "./hashes/fields.ts";
 import { hashListingCommands } from "./hashes/listing.ts";
+import { jsonArithmeticCommands } from "./json/arithmetic.ts";
 import { jsonArrayCommands } from "./json/arrays.ts";
 import { jsonGettingCommands } from "./json/getting.ts";
 import { jsonInspectionCommands } from "./json/inspection.ts";
@@ -154,6 +155,7 @@ export const allCommands: readonly Command[] = [
   ...hyperLogLogDebugCommands,
   ...jsonSettingCommands,
   ...jsonGettingCommands,
+  ...jsonArithmeticCommands,
   ...jsonScalarCommands,
   ...jsonArrayCommands,
   ...jsonInspectionCommands,

@@ -273,6 +273,11 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
     settings: { "bf-error-rate": "0.01", "bf-expansion-factor": "2", "bf-initial-size": "100" },
   },
   {
+    kind: "fixed",
+    why: "all nodes must create the same Bloom filter: give its parameters to BF.RESERVE or BF.INSERT",
+    settings: { "bf-error-rate": "0.01", "bf-initial-size": "100", "bf-expansion-factor": "2" },
+  },
+  {
     kind: "ignored",
     why: "entries are read from the memory-mapped log, so there is no entry cache",
     settings: { "log-max-cache-size": "64000000", "raft-log-max-cache-size": "64000000" },

@@ -4,6 +4,8 @@ import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { replay } from "../differential/reply-script.ts";
 import { InProcessTarget } from "../differential/targets/in-process-target.ts";
+import { EffectLog } from "../engine/effects/effect-log.ts";
+import { CommandHarness } from "./harness.ts";
 import { randomDocument, randomPath } from "../values/json/random-json.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
@@ -86,4 +88,29 @@ test("the limits on depth, size and replies are kept", () => {
   expect(target.run(["JSON.SET", "k", "$[*]", megabyte])).toMatch(/^-ERR JSON document would exceed/);
   expect(target.run(["JSON.SET", "k", "$[0]", megabyte])).toBe("+OK\r\n");
   expect(target.run(["JSON.GET", "k", `$[${"0,".repeat(300)}0]`])).toMatch(/^-ERR JSON reply would exceed/);
+});
+
+test("a replica gets the numbers that FPHA has rounded", () => {
+  const h = new CommandHarness();
+  const log = new EffectLog(h.effects);
+  h.run("JSON.SET k $ [3.14159,1] FPHA FP16 NX");
+  expect(log.takeSteps()).toEqual(["JSON.SET k $ [3.14,1.0] nx"]);
+});
+
+test("feature level 14 keeps its results", () => {
+  const h = new CommandHarness();
+  h.keyspace.level = 14;
+  for (const line of ["JSON.SET k $ [7.0,7,9223372036854775808]", "SET s v"]) h.run(line);
+  const results = {
+    "JSON.ARRINDEX k . 7": "(integer) 0",
+    "JSON.NUMINCRBY k $[2] 1": "numeric overflow",
+    "JSON.SET k $ 1 FPHA FP16": "FPHA is not supported",
+    "JSON.ARRPOP k FORMAT STRINGS $": "FORMAT is not supported",
+    "JSON.ARRPOP k $ x": "not an integer",
+    "JSON.ARRLEN k $ x": "wrong number",
+    "JSON.GET k $[": "JSONPath syntax error",
+    "JSON.GET s": "WRONGTYPE Operation",
+    [`JSON.SET k $[0] ${"[".repeat(127)}${"]".repeat(127)}`]: "recursion limit",
+  };
+  for (const [line, reply] of Object.entries(results)) expect(h.run(line)).toContain(reply);
 });

@@ -28,6 +28,8 @@ const work: Work = plainWith({
   perCall: 200,
   perArgument: 20,
   perArgumentByte: 2 * scannedByte,
+  // BF.INFO has more values in RESP3, and the charge in a transaction must be the same.
+  perReplyValue: 0,
   perReplyByte: 2 * copiedByte,
   before(call) {
     call.saved = call.db.dataBytes;

@@ -1,15 +1,18 @@
 // Commands that change arrays inside documents.
 
+import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
 import { compact, formatJson } from "../../values/json/format.ts";
 import { depthOf, type Json, JsonError } from "../../values/json/json.ts";
 import { parseWithin } from "../../values/json/parse.ts";
 import type { Match } from "../../values/json/path-selection.ts";
+import { parseCommandPath } from "../../values/json/path-syntax.ts";
 import { Size } from "../../values/json/sizes.ts";
 import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { jsonCommand, key, legacyRoot, path, value } from "./definition.ts";
+import { answerExpanded, isAnsweredAsText, replyFormatOf, takesFormats } from "./reply-formats.ts";
 import { answerEach, changeValues, indexArgument } from "./selected-values.ts";
 
 const ofArrays = {
@@ -76,31 +79,41 @@ const pop = jsonCommand({
   walksDocument: true,
   arguments: [
     key,
+    { name: "format", type: "string", token: "FORMAT", optional: true },
     { name: "path", type: "block", optional: true, arguments: [path, { ...index, optional: true }] },
   ],
   run(context, args) {
-    if (args.length > 3 && args[2]!.toLowerCase() === "format")
-      throw new JsonError(jsonErrors.optionNotSupported("FORMAT"));
-    if (args.length > 4) throw new JsonError(errorFor.wrongArity("json.arrpop"));
-    const wanted = indexArgument(args[3] ?? "-1");
-    const outcome = changeValues(context, args[1]!, args[2] ?? legacyRoot, {
+    const { budget, keyspace, reply } = context;
+    const hasFormat = args.length > 3 && args[2]!.toLowerCase() === "format";
+    const format = hasFormat ? replyFormatOf(context, args[3]!, "STRINGS") : "text";
+    if (hasFormat && !takesFormats(context)) throw new JsonError(jsonErrors.formatInResp2);
+    const [pathText = legacyRoot, indexText = "-1", ...rest] = args.slice(hasFormat ? 4 : 2);
+    if (rest.length > 0) throw new JsonError(errorFor.wrongArity("json.arrpop"));
+    if (format !== "text" && parseCommandPath(pathText).isLegacy)
+      throw new JsonError(jsonErrors.legacyFormat);
+    // Redis takes an index that is no integer for -1.
+    const wanted = keyspace.rules.followsRedisJson
+      ? Number(parseInteger(indexText) ?? -1)
+      : indexArgument(indexText);
+    const { isLegacy, results } = changeValues<Json[], readonly [Json]>(context, args[1]!, pathText, {
       ...ofArrays,
       // The reply must not turn out to be too long after the first change.
       check(edit, matches) {
-        const budget = matches.length > 1 ? context.budget : null;
         edit.admitMoves(matches, ({ value: array }) => array.length - nearestIn(array, wanted));
         for (const { value: array } of matches)
-          if (array.length > 0) formatJson(array[nearestIn(array, wanted)]!, compact, budget);
+          if (array.length > 0)
+            formatJson(array[nearestIn(array, wanted)]!, compact, matches.length > 1 ? budget : null);
       },
       apply(edit, { value: array }) {
         if (array.length === 0) return null;
         const at = nearestIn(array, wanted);
-        const text = formatJson(array[at]!);
+        const element = array[at]!;
         edit.splice(array, at, 1);
-        return text;
+        return [isAnsweredAsText(element, format) ? formatJson(element) : element];
       },
     });
-    answerEach(context.reply, outcome);
+    const elements = results.map((result) => result?.[0] ?? null);
+    answerExpanded(reply, isLegacy ? elements[0]! : elements);
   },
 });
 

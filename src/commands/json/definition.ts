@@ -33,7 +33,9 @@ export type JsonCommand = Pick<
   DataCommand,
   "arguments" | "arity" | "flags" | "name" | "run" | "since" | "summary"
 > &
-  Partial<Pick<DataCommand, "complexity" | "effectOnKey" | "event" | "keySpecs" | "split" | "work">> & {
+  Partial<
+    Pick<DataCommand, "complexity" | "effectOnKey" | "effects" | "event" | "keySpecs" | "split" | "work">
+  > & {
     /** It may visit all of a large document even when its path is simple and its reply short. */
     readonly walksDocument?: true;
   };
@@ -56,7 +58,7 @@ export function jsonCommand({ run, walksDocument, ...facts }: JsonCommand): Data
         run(context, args);
       } catch (error) {
         if (!(error instanceof JsonError)) throw error;
-        context.reply.error(error.message);
+        context.reply.error(context.keyspace.rules.followsRedisJson ? error.laterMessage : error.message);
       }
     },
   };
@@ -111,5 +113,5 @@ export function keepEdit({ db }: DataContext, entry: KeyEntry, edit: Edit): void
 
 function typed(entry: KeyEntry | undefined): TypedEntry<JsonValue> | undefined {
   if (entry === undefined || holds(entry, JsonValue)) return entry;
-  throw new JsonError(errors.wrongType);
+  throw new JsonError(errors.wrongType, jsonErrors.wrongType);
 }

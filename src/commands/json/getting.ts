@@ -13,11 +13,12 @@ import {
 } from "../../values/json/format.ts";
 import { JsonObject } from "../../values/json/json-object.ts";
 import { JsonValue } from "../../values/json/json-value.ts";
-import { isNumber, type Json, JsonError, type JsonNumber, numericOf } from "../../values/json/json.ts";
+import { isNumber, type Json, JsonError } from "../../values/json/json.ts";
 import { selectMatches, selectValues } from "../../values/json/path-selection.ts";
-import { type JsonPath, parsePath, parsePathWithin } from "../../values/json/path-syntax.ts";
+import { type JsonPath, parseCommandPath, parsePathWithin } from "../../values/json/path-syntax.ts";
 import { sizeOf } from "../../values/json/sizes.ts";
 import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { listingKeys } from "../../engine/slots/splits.ts";
 import { keyRange } from "../../engine/key-specs.ts";
 import {
@@ -30,9 +31,23 @@ import {
   readDocument,
   workOf,
 } from "./definition.ts";
+import {
+  answerExpanded,
+  answerNumber,
+  expanded,
+  type ReplyFormat,
+  replyFormatOf,
+  takesFormats,
+} from "./reply-formats.ts";
 
 const pathsMax = 1024;
 const layoutOptions = ["indent", "newline", "space"] as const;
+
+interface GetOptions {
+  readonly format: ReplyFormat;
+  readonly layout: Layout;
+  readonly texts: readonly string[];
+}
 
 const get = jsonCommand({
   name: "json.get",
@@ -48,11 +63,16 @@ const get = jsonCommand({
       token: name.toUpperCase(),
       optional: true,
     })),
+    { name: "format", type: "string", token: "FORMAT", optional: true },
     { ...optionalPath, multiple: true },
   ],
   run(context, args) {
     const isPlain = args.length === 3 && args[2]!.startsWith("$");
-    const { layout, texts } = isPlain ? { layout: compact, texts: [args[2]!] } : optionsIn(args);
+    const options: GetOptions = isPlain
+      ? { format: "text", layout: compact, texts: [args[2]!] }
+      : optionsIn(context, args);
+    if (options.format !== "text") return getExpanded(context, args[1]!, options);
+    const { layout, texts } = options;
     const { budget, reply } = context;
     // The reply has a repeated path once.
     const different = texts.length > 1 && budget.isLimited ? [...new Set(texts)] : texts;
@@ -66,7 +86,20 @@ const get = jsonCommand({
   },
 });
 
-function optionsIn(args: readonly string[]): { readonly layout: Layout; readonly texts: readonly string[] } {
+/** All matches of each path, also of a legacy path. */
+function getExpanded(context: DataContext, name: string, { format, layout, texts }: GetOptions): void {
+  const { budget, reply } = context;
+  const paths = texts.map((text) => parsePathWithin(budget, text));
+  const document = readDocument(context, name);
+  if (document === undefined) return reply.nil();
+  answerExpanded(
+    reply,
+    paths.map((each) => expanded(selectValues(each, document, budget), format, layout, budget)),
+  );
+}
+
+function optionsIn(context: DataContext, args: readonly string[]): GetOptions {
+  let format: ReplyFormat = "text";
   const layout = { ...compact };
   const texts: string[] = [];
   for (let at = 2; at < args.length; at++) {
@@ -75,13 +108,21 @@ function optionsIn(args: readonly string[]): { readonly layout: Layout; readonly
     if ((option !== undefined || word === "format") && ++at === args.length)
       throw new JsonError(errorFor.wrongArity("json.get"));
     if (option !== undefined) layout[option] = args[at]!;
-    else if (word === "format" && args[at] !== "STRING")
-      throw new JsonError(jsonErrors.optionNotSupported("FORMAT"));
-    else if (word !== "format" && word !== "noescape") texts.push(args[at]!);
+    else if (word === "format")
+      format = args[at] === "STRING" ? "text" : formatIn(context, args[at]!, texts.length);
+    else if (word !== "noescape") texts.push(args[at]!);
   }
   if (texts.length > pathsMax) throw new JsonError(`ERR JSON.GET takes at most ${pathsMax} paths`);
   const isCompact = layoutOptions.every((name) => layout[name] === "");
-  return { layout: isCompact ? compact : layout, texts: texts.length === 0 ? [legacyRoot] : texts };
+  return { format, layout: isCompact ? compact : layout, texts: texts.length === 0 ? [legacyRoot] : texts };
+}
+
+/** In RESP2, Redis refuses the option before the first path, and ignores it after that. */
+function formatIn(context: DataContext, word: string, pathCount: number): ReplyFormat {
+  const format = replyFormatOf(context, word, "STRING");
+  if (takesFormats(context)) return format;
+  if (pathCount === 0) throw new JsonError(jsonErrors.formatInResp2);
+  return "text";
 }
 
 function textAt(document: JsonValue, wanted: JsonPath, layout: Layout, budget: Budget): string {
@@ -113,7 +154,7 @@ const getMany = jsonCommand({
   split: (call, layout) => listingKeys(call, layout, call.args.slice(-1)),
   run(context, args) {
     const { budget, db, reply } = context;
-    const wanted = parsePath(args.at(-1)!);
+    const wanted = parseCommandPath(args.at(-1)!);
     const seen = new Set<JsonValue>();
     let [bytes, documentBytes] = [0, 0];
     const texts = args.slice(1, -1).map((name) => {
@@ -157,7 +198,7 @@ const resp = jsonCommand({
   run(context, args) {
     const { budget, reply } = context;
     if (args.length > 3) throw new JsonError(errors.syntax);
-    const wanted = parsePath(args[2] ?? legacyRoot);
+    const wanted = parseCommandPath(args[2] ?? legacyRoot);
     const document = readDocument(context, args[1]!);
     if (document === undefined) return reply.nil();
     const values = wanted.isLegacy
@@ -184,13 +225,6 @@ function answerNested(reply: Reply, json: Json): void {
   reply.array(1 + children.length);
   reply.simple(Array.isArray(json) ? "[" : "{");
   for (const child of children) answerNested(reply, child);
-}
-
-/** As an integer if it is one that a reply can hold, and else as a float. */
-export function answerNumber(reply: Reply, number: JsonNumber): void {
-  if (typeof number === "bigint" ? number < 2n ** 63n : Number.isSafeInteger(number))
-    reply.integer(numericOf(number));
-  else reply.double(Number(numericOf(number)));
 }
 
 export const jsonGettingCommands: readonly DataCommand[] = [get, getMany, resp];

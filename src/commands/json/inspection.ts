@@ -9,7 +9,7 @@ import { JsonObject } from "../../values/json/json-object.ts";
 import { areEqual, type Json, JsonError, typeNameOf } from "../../values/json/json.ts";
 import { parseWithin } from "../../values/json/parse.ts";
 import { budgetStepsPerStep, selectValues } from "../../values/json/path-selection.ts";
-import { parsePath } from "../../values/json/path-syntax.ts";
+import { parseCommandPath } from "../../values/json/path-syntax.ts";
 import { nameSizeOf, sizeOf } from "../../values/json/sizes.ts";
 import type { Command, DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
@@ -43,7 +43,7 @@ const ofPath = { since: "1.0.0", arity: -2, flags: ["readonly"], arguments: [key
 /** The key is `args[at]`, and the path follows it. */
 function selectedBy(context: DataContext, args: readonly string[], at = 1): Selected {
   if (args.length > at + 2) throw new JsonError(errorFor.wrongArity(args[0]!.toLowerCase()));
-  const wanted = parsePath(args[at + 1] ?? legacyRoot);
+  const wanted = parseCommandPath(args[at + 1] ?? legacyRoot);
   const document = readDocument(context, args[at]!);
   const values = document === undefined ? undefined : selectValues(wanted, document, context.budget);
   return { isLegacy: wanted.isLegacy, values: wanted.isLegacy ? values?.slice(0, 1) : values };
@@ -78,6 +78,8 @@ interface Length {
   readonly wrongType: string;
   /** A legacy path that selects nothing gets nil, and no error. */
   readonly mayBeMissing?: true;
+  /** The error for a JSONPath without the key, if Redis has a special one. */
+  readonly noKey?: string;
 }
 
 function lengthCommand(name: string, what: string, length: Length): DataCommand {
@@ -86,9 +88,13 @@ function lengthCommand(name: string, what: string, length: Length): DataCommand 
     name,
     summary: `Returns the lengths of the ${what} at a path of a JSON document.`,
     run(context, args) {
-      const { isLegacy, values } = selectedBy(context, args);
+      // Redis ignores further arguments.
+      const used = context.keyspace.rules.followsRedisJson ? args.slice(0, 3) : args;
+      const { isLegacy, values } = selectedBy(context, used);
       if (isLegacy && (values === undefined || (values.length === 0 && length.mayBeMissing === true)))
         return context.reply.nil();
+      if (values === undefined && length.noKey !== undefined)
+        throw new JsonError(jsonErrors.noKey, length.noKey);
       const results = existing(values).map(length.of);
       if (isLegacy && results.length === 0) throw new JsonError(jsonErrors.noPath);
       if (isLegacy && results[0] === null) throw new JsonError(length.wrongType);
@@ -149,10 +155,12 @@ const position = jsonCommand({
     const { isLegacy, values } = selectedBy(context, args.slice(0, 3));
     if (values === undefined || (isLegacy && values.length === 0)) throw new JsonError(jsonErrors.noPath);
     if (isLegacy && !Array.isArray(values[0])) throw new JsonError(jsonErrors.wrongValue("array"));
+    const isStrict = context.keyspace.rules.followsRedisJson;
     const results = limited(context, values).map((array) => {
       if (!Array.isArray(array)) return null;
       const end = stop > 0 ? Math.min(stop, array.length) : array.length + stop;
-      for (let at = nearestIn(array, start); at < end; at++) if (areEqual(array[at]!, wanted)) return at;
+      for (let at = nearestIn(array, start); at < end; at++)
+        if (areEqual(array[at]!, wanted, isStrict)) return at;
       return -1;
     });
     answerEach(context.reply, { isLegacy, results });
@@ -212,6 +220,7 @@ export const jsonInspectionCommands: readonly Command[] = [
     of: (json) => (json instanceof JsonObject ? json.size : null),
     wrongType: jsonErrors.wrongValue("object"),
     mayBeMissing: true,
+    noKey: jsonErrors.noPathOr("not an object"),
   }),
   memberNames,
   position,

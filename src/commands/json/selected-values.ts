@@ -8,7 +8,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { Edit, innermostFirst } from "../../values/json/editing.ts";
 import { type Json, JsonError } from "../../values/json/json.ts";
 import type { Match } from "../../values/json/path-selection.ts";
-import { parsePath } from "../../values/json/path-syntax.ts";
+import { parseCommandPath } from "../../values/json/path-syntax.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { existing, findDocument, keepEdit } from "./definition.ts";
 
@@ -38,7 +38,7 @@ export function changeValues<Value extends Json, Result>(
   pathText: string,
   change: Change<Value, Result>,
 ): Outcome<Result> {
-  const path = parsePath(pathText);
+  const path = parseCommandPath(pathText);
   const entry = existing(findDocument(context, name));
   const edit = new Edit(entry.value, context.budget);
   const all = edit.select(path);

@@ -1,9 +1,11 @@
 // Commands that put values into documents and take them out: JSON.SET, MSET, MERGE, DEL and CLEAR.
 
-import type { Budget } from "../../base/budget.ts";
+import { Budget } from "../../base/budget.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
 import { Edit, innermostFirst, outermost } from "../../values/json/editing.ts";
+import { type FloatType, floatTypes, roundArrays } from "../../values/json/float-types.ts";
+import { formatJson } from "../../values/json/format.ts";
 import { JsonObject } from "../../values/json/json-object.ts";
 import { JsonValue } from "../../values/json/json-value.ts";
 import {
@@ -14,12 +16,13 @@ import {
   type Json,
   JsonError,
   numericOf,
+  tooDeep,
   tooLarge,
 } from "../../values/json/json.ts";
 import { type Parsed, parseWithin } from "../../values/json/parse.ts";
 import type { Match } from "../../values/json/path-selection.ts";
-import { type JsonPath, parsePath, parsePathWithin } from "../../values/json/path-syntax.ts";
-import { nameSizeOf } from "../../values/json/sizes.ts";
+import { type JsonPath, parseCommandPath, parsePathWithin } from "../../values/json/path-syntax.ts";
+import { nameSizeOf, Size } from "../../values/json/sizes.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { keyRangeWithStep } from "../../engine/key-specs.ts";
@@ -36,8 +39,7 @@ import {
   value,
   workOf,
 } from "./definition.ts";
-
-type Condition = "nx" | "xx" | null;
+import { type Condition, optionsIn } from "./set-options.ts";
 
 /** One value for one path of one key. */
 interface Assignment extends Parsed {
@@ -72,12 +74,40 @@ const set = jsonCommand({
         { name: "xx", type: "pure-token", token: "XX" },
       ],
     },
+    {
+      name: "fpha",
+      type: "oneof",
+      token: "FPHA",
+      optional: true,
+      arguments: floatTypes.map(({ name }) => ({
+        name: name.toLowerCase(),
+        type: "pure-token",
+        token: name,
+      })),
+    },
   ],
-  run: (context, args) =>
+  // A replica gets the rounded numbers: older releases lack FPHA, and later changes must not be rounded again.
+  effects(context, args) {
+    const { condition, floatType } = optionsIn(context, args);
+    if (floatType === null) return context.effects.addAsCalled(context, args);
+    const text = formatJson(
+      rounded(assignmentOf(new Budget(), args.slice(1, 4), null, false), floatType, new Budget()).value,
+    );
+    context.effects.addAsCalled(context, [
+      ...args.slice(0, 3),
+      text,
+      ...(condition === null ? [] : [condition]),
+    ]);
+  },
+  run(context, args) {
+    const { budget } = context;
+    const { condition, floatType } = optionsIn(context, args);
+    const assignment = assignmentOf(budget, args.slice(1, 4), condition, false);
     answerDone(
       context,
-      assign(context, assignmentOf(context.budget, args.slice(1, 4), conditionIn(args), false)),
-    ),
+      assign(context, floatType === null ? assignment : rounded(assignment, floatType, budget)),
+    );
+  },
 });
 
 const merge = jsonCommand({
@@ -88,7 +118,8 @@ const merge = jsonCommand({
   flags: ["write", "denyoom"],
   arguments: [key, path, value],
   run(context, args) {
-    if (conditionIn(args) !== null) throw new JsonError(errors.syntax);
+    const { condition, floatType } = optionsIn(context, args);
+    if (condition !== null || floatType !== null) throw new JsonError(errors.syntax);
     answerDone(context, assign(context, assignmentOf(context.budget, args.slice(1, 4), null, true)));
   },
 });
@@ -123,17 +154,9 @@ function assignmentOf(
   return { name, path: wanted, value: parsed.value, size: parsed.size, condition, isMerge };
 }
 
-function conditionIn(args: readonly string[]): Condition {
-  let condition: Condition = null;
-  for (let at = 4; at < args.length; at++) {
-    const word = args[at]!.toLowerCase();
-    if ((word === "nx" || word === "xx") && condition === null) condition = word;
-    else if (word === "format" && args[at + 1] === "JSON") at++;
-    else if (word === "format" || word === "fpha")
-      throw new JsonError(jsonErrors.optionNotSupported(word.toUpperCase()));
-    else throw new JsonError(errors.syntax);
-  }
-  return condition;
+function rounded(assignment: Assignment, type: FloatType, budget: Budget): Assignment {
+  roundArrays(assignment.value, type, budget);
+  return { ...assignment, size: Size.of(assignment.value) };
 }
 
 function answerDone({ reply }: DataContext, isDone: boolean): void {
@@ -150,9 +173,20 @@ function assign(context: DataContext, assignment: Assignment): boolean {
     return true;
   }
   const edit = new Edit(entry.value, context.budget);
-  const isChanged = apply(edit, targetIn(edit, assignment), assignment);
+  const isChanged = apply(edit, targetUnlessTooDeep(context, edit, assignment), assignment);
   if (isChanged) keepEdit(context, entry, edit);
   return isChanged;
+}
+
+/** Redis answers nil for a value that would be nested too deeply. */
+function targetUnlessTooDeep({ keyspace }: DataContext, edit: Edit, assignment: Assignment): Target {
+  try {
+    return targetIn(edit, assignment);
+  } catch (error) {
+    const isTooDeep = error instanceof JsonError && error.message === tooDeep;
+    if (isTooDeep && keyspace.rules.followsRedisJson) return { matches: [], newMember: null };
+    throw error;
+  }
 }
 
 /** All or none of them. False if a path left nothing to do. */
@@ -241,8 +275,10 @@ const remove = {
   arguments: [key, optionalPath],
   run(context: DataContext, args: readonly string[]): void {
     const { db, reply } = context;
-    if (args.length > 3) throw new JsonError(errorFor.wrongArity(args[0]!.toLowerCase()));
-    const wanted = parsePath(args[2] ?? legacyRoot);
+    // Redis ignores further arguments.
+    if (args.length > 3 && !context.keyspace.rules.followsRedisJson)
+      throw new JsonError(errorFor.wrongArity(args[0]!.toLowerCase()));
+    const wanted = parseCommandPath(args[2] ?? legacyRoot);
     const entry = findDocument(context, args[1]!);
     if (entry === undefined) return reply.integer(0);
     if (wanted.segments.length === 0) return reply.integer(Number(db.remove(entry.key, "json.del")));
@@ -271,7 +307,7 @@ const clear = jsonCommand({
     if (args.length > 3) throw new JsonError(errorFor.wrongArity("json.clear"));
     const entry = existing(findDocument(context, args[1]!));
     const edit = new Edit(entry.value, context.budget);
-    const found = edit.select(parsePath(args[2] ?? legacyRoot));
+    const found = edit.select(parseCommandPath(args[2] ?? legacyRoot));
     const matches = outermost(found.filter((match) => countOf(match.value) !== 0));
     for (const match of matches)
       edit.replace(match, isNumber(match.value) ? 0 : Array.isArray(match.value) ? [] : new JsonObject());

@@ -8,7 +8,6 @@
 // The constants decide the results of log entries: changing one needs a new feature level.
 
 import { BudgetError } from "../../base/budget.ts";
-import { databaseCount } from "../../keyspace/database-count.ts";
 import { evictDownTo } from "../../keyspace/immediate-eviction.ts";
 import type { ChangingCommand } from "../../keyspace/keyspace-observer.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -87,13 +86,12 @@ export function needsMemory({ command }: Pick<Invocation, "command">): boolean {
  * which has `valueBytes` with them.
  */
 export function checkMemoryFor(
-  { dbIndex, keyspace }: DataContext,
+  { keyspace }: DataContext,
   addedBytes: number,
   valueBytes: number = addedBytes,
 ): void {
   const { limits } = keyspace;
-  // A slot migration repeats a command on its staged copy of a key, and the source has accepted that command.
-  if (limits.memoryBytes === 0 || dbIndex >= databaseCount) return;
+  if (limits.memoryBytes === 0) return;
   const neededBytes = hasEvictableKeys(keyspace, limits) ? valueBytes : usedMemory(keyspace) + addedBytes;
   if (neededBytes > limits.memoryBytes) throw new BudgetError(errors.outOfMemory);
 }

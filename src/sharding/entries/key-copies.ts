@@ -10,6 +10,7 @@
 // source's keys, each in its last version.
 
 import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
+import { guaranteesLevel } from "../../base/version.ts";
 import type { NamedKey } from "../../engine/slots/text-lists.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { keyLoader } from "../../keyspace/snapshots/snapshot-loader.ts";
@@ -23,6 +24,7 @@ import { lookAheadMax } from "../../keyspace/table/key-table.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { ChunkWriter } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { storeKey } from "../../keyspace/staging.ts";
+import { recordOf } from "../../values/table.ts";
 import { copyOf, isString, type Value } from "../../values/value.ts";
 import { isPart, joinedPiece } from "./piece-parts.ts";
 import type { Change } from "../state/change-record.ts";
@@ -222,6 +224,15 @@ class CopiedKey implements WrittenKey {
   }
 }
 
+/**
+ * The feature level that the target of a migration needs for the value. Below it, some of its replicas may run a build that cannot decode
+ * the value, and all must refuse the slots as that build does. Types before level 15 were released without this check.
+ */
+export function levelToAccept(value: Value): number {
+  const { level } = recordOf(value);
+  return level < guaranteesLevel ? 0 : level;
+}
+
 interface ArrivedKey {
   readonly stored: StoredKey;
   /** The key's version at the source. */
@@ -234,6 +245,8 @@ export class ArrivedKeys {
   readonly #databases = Array.from({ length: databaseCount }, () => new Map<string, ArrivedKey>());
   readonly #digest = new KeyDigest();
   #pieceCount = 0;
+  /** The highest `levelToAccept` of any value in the pieces. */
+  neededLevel = 0;
 
   get digest(): string {
     return this.#digest.text;
@@ -264,6 +277,7 @@ export class ArrivedKeys {
       },
       gone: (dbIndex, key) => this.#delete(dbIndex, key),
       put: (dbIndex, stored, version) => {
+        this.neededLevel = Math.max(this.neededLevel, levelToAccept(stored.value));
         this.#delete(dbIndex, stored.key);
         this.#databases[dbIndex]?.set(stored.key, { stored, version });
         this.#digest.add(dbIndex, stored.key, version);

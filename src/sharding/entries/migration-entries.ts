@@ -173,7 +173,8 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     const isReadable = keyspace.rules.takesPieceParts || !incoming.pieces.some(isPart);
     const keys = keyspace.stagings.get(id) ?? (isReadable ? arrivedKeys(incoming) : null);
     // Keys that differ from the source's must never be served.
-    if (keys?.digest !== digest) shard.refuse(incoming);
+    if (keys?.digest !== digest || (keys instanceof ArrivedKeys && keys.neededLevel > keyspace.level))
+      shard.refuse(incoming);
     else {
       if (feeds !== null) acceptFeeds(keyspace, keyspace.stagings.get(id), clockMs, feeds);
       // Advance the clock, so that a key that was seen expired at the source is expired here too.

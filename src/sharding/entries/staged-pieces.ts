@@ -20,7 +20,7 @@ import { streamSettingsOf } from "../../values/stream/stream-settings.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { nobody } from "../../engine/call.ts";
 import { Execution } from "../../engine/execution.ts";
-import { readPiece } from "./key-copies.ts";
+import { levelToAccept, readPiece } from "./key-copies.ts";
 import { isReplayable } from "../../engine/slots/replayed-calls.ts";
 
 export type SectionKind = "keys" | "chunks" | "replay" | "emptied";
@@ -49,6 +49,7 @@ export function applyPiece(context: DataContext, staging: Staging, piece: readon
 }
 
 function applyKeys(keyspace: Keyspace, staging: Staging, texts: readonly string[]): void {
+  let isReadable = true;
   try {
     readPiece(texts, {
       // A flush has a section of its own.
@@ -57,7 +58,10 @@ function applyKeys(keyspace: Keyspace, staging: Staging, texts: readonly string[
         const database = keyspace.databases[dbIndex];
         if (database !== undefined && staging.versionOf(dbIndex, key) !== 0) staging.remove(database, key);
       },
-      put: (dbIndex, stored, version) => staging.putSmall(keyspace.db(dbIndex), { ...stored, version }),
+      put(dbIndex, stored, version) {
+        isReadable &&= levelToAccept(stored.value) <= keyspace.level;
+        if (isReadable) staging.putSmall(keyspace.db(dbIndex), { ...stored, version });
+      },
     });
   } catch (error) {
     if (!(error instanceof SnapshotFormatError)) throw error;
@@ -73,7 +77,8 @@ function applyChunks(keyspace: Keyspace, staging: Staging, texts: readonly strin
   if (isLast !== "1") return;
   staging.incoming = null;
   const read = incoming.finish();
-  if (read !== null) staging.putLarge(keyspace.db(read.dbIndex), read.stored);
+  if (read !== null && levelToAccept(read.stored.value) <= keyspace.level)
+    staging.putLarge(keyspace.db(read.dbIndex), read.stored);
 }
 
 function applyReplay({ keyspace, commands }: DataContext, staging: Staging, texts: readonly string[]): void {

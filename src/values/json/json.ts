@@ -21,7 +21,15 @@ export class WholeFloat {
 }
 
 /** Input that is no JSON or no path, or is beyond a limit. The message is the error reply. Nothing has been changed when it is thrown. */
-export class JsonError extends Error {}
+export class JsonError extends Error {
+  /** The error reply of a JSON command from feature level 15 on. */
+  readonly laterMessage: string;
+
+  constructor(message: string, laterMessage: string = message) {
+    super(message);
+    this.laterMessage = laterMessage;
+  }
+}
 
 /** Arrays and objects nest to less than this depth, as in Redis. */
 export const depthLimit = 128;
@@ -86,22 +94,23 @@ export function copyOf(value: Json): Json {
   return value instanceof JsonObject ? new JsonObject(value.members().map(copyOf)) : value;
 }
 
-/** Numbers are compared by value, and the order of members does not matter. O(the smaller one). */
-export function areEqual(one: Json, other: Json): boolean {
+/** The order of members does not matter. Numbers are compared by value, but with `isStrict` no integer equals a float. O(the smaller one). */
+export function areEqual(one: Json, other: Json, isStrict: boolean = false): boolean {
+  if (isStrict && isInteger(one) !== isInteger(other)) return false;
   if (isNumber(one))
     return isNumber(other) && numericOf(one) <= numericOf(other) && numericOf(one) >= numericOf(other);
   if (Array.isArray(one))
     return (
       Array.isArray(other) &&
       one.length === other.length &&
-      one.every((each, at) => areEqual(each, other[at]!))
+      one.every((each, at) => areEqual(each, other[at]!, isStrict))
     );
   if (!(one instanceof JsonObject)) return one === other;
   if (!(other instanceof JsonObject) || one.size !== other.size) return false;
   const members = one.members();
   for (let at = 0; at < members.length; at += 2) {
     const counterpart = other.get(members[at] as string);
-    if (counterpart === undefined || !areEqual(members[at + 1]!, counterpart)) return false;
+    if (counterpart === undefined || !areEqual(members[at + 1]!, counterpart, isStrict)) return false;
   }
   return true;
 }

@@ -14,7 +14,7 @@ import {
   tooLarge,
 } from "./json.ts";
 import { estimatedSizeOf, Size, stringEnd, valueBytes } from "./sizes.ts";
-import { utf8End } from "./utf8.ts";
+import { isUtf8, utf8End } from "./utf8.ts";
 
 const [quote, backslash, comma, colon] = [0x22, 0x5c, 0x2c, 0x3a];
 const [openArray, closeArray, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
@@ -31,6 +31,7 @@ const escapes: Readonly<Record<string, string>> = {
 /** An integer with so many characters is safe. */
 const safeLengthMax = 15;
 const integerLengthMax = 20;
+const notUtf8 = "ERR Couldn't parse as UTF-8 string";
 const valuesMax = documentBytesMax / valueBytes;
 
 /** A shorter text cannot stand for more than 2 MB. */
@@ -54,10 +55,18 @@ export function parseWithin(budget: Budget, text: string): Parsed {
     if ((estimate.bytes - text.length) * 0.875 > documentBytesMax) throw new JsonError(tooLarge);
     budget.borrow(estimate.memoryBytes);
   }
-  const value = parseJson(text);
+  const value = parseArgument(text);
   const size = Size.of(value);
   budget.reserve(size.memoryBytes);
   return { value, size };
+}
+
+function parseArgument(text: string): Json {
+  try {
+    return parseJson(text);
+  } catch (error) {
+    throw error instanceof JsonError && !isUtf8(text) ? new JsonError(error.message, notUtf8) : error;
+  }
 }
 
 /** The value of a byte string whose size is known to be acceptable. It keeps nothing of `text` in memory. Throws JsonError. */

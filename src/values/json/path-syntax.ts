@@ -68,13 +68,20 @@ const cached = new Map<string, JsonPath>();
 
 /** For a command that may have many paths: reserves the path's memory. Throws JsonError or BudgetError. */
 export function parsePathWithin(budget: Budget, text: string): JsonPath {
-  const path = parsePath(text);
+  const path = parseCommandPath(text);
   budget.reserve(path.bytes);
   return path;
 }
 
-/** Throws JsonError. */
+/** The path of a search field or query. There `$c` is the member `c`. Throws JsonError. */
 export function parsePath(text: string): JsonPath {
+  names.lastIndex = 1;
+  const hasFirstName = text[0] === "$" && text[1] !== "." && text.length < pathBytesMax && names.test(text);
+  return parseCommandPath(hasFirstName ? `$.${text.slice(1)}` : text);
+}
+
+/** The path of a JSON command. There `$c` is a legacy path, to the member `$c`. Throws JsonError. */
+export function parseCommandPath(text: string): JsonPath {
   const known = cached.get(text);
   if (known !== undefined) return known;
   if (text.length > pathBytesMax) throw new JsonError(`ERR JSONPath is longer than ${pathBytesMax} bytes`);
@@ -251,8 +258,12 @@ class PathParser {
   }
 
   #error(expected: string): JsonError {
+    const text = this.#text;
+    const position = this.#at + 1;
+    const marked = `${shortened(text.slice(0, this.#at), 128)} ---->>>> ${shortened(text.slice(this.#at), 128)}`;
     return new JsonError(
-      `ERR JSONPath syntax error at position ${this.#at + 1} of "${shortened(this.#text, 128)}": expected ${expected}`,
+      `ERR JSONPath syntax error at position ${position} of "${shortened(text, 128)}": expected ${expected}`,
+      `ERR Error occurred on position ${position}, "${marked}", expected one of the following: ${expected}.`,
     );
   }
 }

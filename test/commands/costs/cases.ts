@@ -151,6 +151,7 @@ const documents = `
   JSON.GET json $.list[?(@.id>5&&@.name=~"9$")].id | JSON.MGET json json:small $.list[5] | JSON.RESP json | JSON.DEL json $.none
   COPY json new REPLACE; JSON.DEL new $.list | COPY json new REPLACE; JSON.FORGET new $.list[0] | COPY json new REPLACE; JSON.CLEAR new $.list
   JSON.NUMINCRBY json $.n 1 | JSON.NUMMULTBY json $..id 1 | JSON.TOGGLE json $.t | JSON.STRAPPEND json $.s "x" | JSON.STRLEN json $.s
+  JSON.NUMPOWBY json $.n 1 | JSON.SET new $ 1.7; JSON.NUMPOWBY new $ 2.5 | JSON.SET new $ <floats> FPHA FP32 | JSON.SET new $ <floats> FPHA FP16
   JSON.ARRAPPEND json $.list 1 | JSON.ARRINSERT json $.list 0 1; JSON.ARRPOP json $.list 0 | JSON.ARRINSERT json $.list 0 1 | JSON.ARRTRIM json $.list 0 -1
   JSON.ARRINDEX json $.list 5 | JSON.ARRLEN json $..v | JSON.OBJLEN json | JSON.OBJKEYS json $.list[*] | JSON.TYPE json $..* | JSON.DEBUG MEMORY json
   COPY json new REPLACE | DUMP json | RESTORE new 0 <dump:json> REPLACE

@@ -105,6 +105,7 @@ export const settings = {
 export const generated = {
   bytes: () => ["x".repeat(bytes)],
   document: () => [jsonText(count)],
+  floats: () => [JSON.stringify(range(count, (at) => at / 7))],
   digits: () => [`0.${"1".repeat(bytes / 10)}`],
   members: () => members(200),
   pairs: () => range(200, (at) => [`member:${at}`, `${at}`]),

@@ -150,6 +150,9 @@ export const samples = {
   "json.strappend value": sample('"x"', { length: json.shapes.length }),
   "json.numincrby value": number,
   "json.nummultby value": number,
+  "json.numpowby value": number,
+  "json.get format": "STRING",
+  "json.arrpop format": "STRINGS",
   ...Object.fromEntries(
     ["append", "insert", "pop", "trim", "len", "index"].map((end) => [`json.arr${end} path`, path("a")]),
   ),

@@ -9,6 +9,10 @@ import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { isString } from "../../../src/values/value.ts";
 import { MigrationDriver } from "../../../src/sharding/coordination/migration-driver.ts";
+import {
+  defaultMigrationLimits,
+  type MigrationLimits,
+} from "../../../src/sharding/coordination/stepwise-copy.ts";
 import { ListValue } from "../../../src/values/list/list-value.ts";
 import { tinyMigrationLimits } from "../../support/migration-limits.ts";
 import { EffectLog } from "../../engine/effects/effect-log.ts";
@@ -37,8 +41,10 @@ class Migration {
   #nowMs = 1_700_000_000_000;
   #pending: (() => void)[] = [];
   #driver: MigrationDriver | null = null;
+  readonly #limits: MigrationLimits;
 
-  constructor(seed: number) {
+  constructor(seed: number, limits: MigrationLimits = tinyMigrationLimits) {
+    this.#limits = limits;
     this.random = new SeededRandom(seed);
     this.run(this.source, "raft.shard found one");
     this.run(this.target, "raft.shard join two one");
@@ -108,7 +114,7 @@ class Migration {
     return new MigrationDriver("m", {
       keyspace: () => this.source.keyspace,
       changesMax: 5,
-      limits: tinyMigrationLimits,
+      limits: this.#limits,
       write: (args, done) => later(() => (this.source.run(args, this.#nowMs), done())),
       tell: (_departure, args, done) => {
         if (args[1] === "piece")
@@ -206,6 +212,16 @@ test("a Bloom filter of many chunks is copied while it scales, also beyond the t
     for (const key of ["Kf", "Kg"]) migration.run(migration.source, `BF.ADD ${key} item${count++}`);
   });
   expect(migration.target.keyspace.limits.memoryBytes).toBe(1);
+});
+
+test.each([
+  ["stepwise", tinyMigrationLimits],
+  ["in whole keys", defaultMigrationLimits],
+])("a target below feature level 15 refuses slots with a Bloom filter, sent %s", (_name, limits) => {
+  const migration = new Migration(2, limits);
+  migration.target.keyspace.level = 14;
+  migration.stepUntil(() => migration.stage === "cancelled" || migration.stage === "released");
+  expect([migration.stage, migration.target.keyspace.db(0).peek("{a}b")]).toEqual(["cancelled", undefined]);
 });
 
 test("a snapshot has the staged keys as they were when it began", () => {

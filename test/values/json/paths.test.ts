@@ -60,3 +60,11 @@ test("a path that multiplies its matches is stopped", () => {
     /more than 10000000 steps/,
   );
 });
+
+test("in a search path, a name may follow $ without a dot", () => {
+  expect(["$c", "$c.d[1]", "$.$c"].map((path) => parsePath(path).steps)).toEqual([
+    ["c"],
+    ["c", "d", 1],
+    ["$c"],
+  ]);
+});

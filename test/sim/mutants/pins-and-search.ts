@@ -22,15 +22,11 @@ export const pinsAndSearch: readonly Mutant[] = [
     ],
   },
   {
-    name: "query-loses-old-values",
-    summary: "a document that is deleted during a query is not kept for it",
+    name: "query-sees-index-changes",
+    summary: "an index is changed in place while a query reads it",
     histories: "shards",
     edits: [
-      {
-        file: "keyspace/snapshots/past-values.ts",
-        find: "reader.#kept.set(key, (copy ??= copyOf(value)))",
-        replace: "reader.#kept.set(key, copyOf(value) && new (value.constructor)())",
-      },
+      { file: "search/search-index.ts", find: "this.contents.generations.isNewestRead", replace: "false" },
     ],
   },
   {

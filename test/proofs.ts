@@ -47,6 +47,7 @@ const plantedBugs = [
   "read-ignores-lock",
   "shards-in-parallel",
   "search-asks-once",
+  "query-sees-index-changes",
 ];
 const seedsPerBugMax = 200;
 

@@ -1,17 +1,23 @@
-// What applies to a query of a search index that names no DIALECT or TIMEOUT.
+// What applies to a query of a search index that names no DIALECT, SCORER or TIMEOUT.
 
 import type { Config } from "../config/config.ts";
 
 export interface QueryDefaults {
   readonly dialect: number;
+  /** In upper case. */
+  readonly scorer: string;
   /** 0 for the longest time that a query may have. */
   readonly timeoutMs: number;
 }
 
 /** For an execution without a node. */
-export const builtInQueryDefaults: QueryDefaults = { dialect: 1, timeoutMs: 5000 };
+export const builtInQueryDefaults: QueryDefaults = { dialect: 1, scorer: "BM25STD", timeoutMs: 5000 };
 
 /** As the options are now. */
 export function queryDefaultsOf(config: Config): QueryDefaults {
-  return { dialect: config.get("search-default-dialect"), timeoutMs: config.get("search-timeout") };
+  return {
+    dialect: config.get("search-default-dialect"),
+    scorer: config.get("search-default-scorer").toUpperCase(),
+    timeoutMs: config.get("search-timeout"),
+  };
 }

@@ -15,6 +15,7 @@ import { UnheardAnswers } from "./requests/unheard-answers.ts";
 import { allowedLevel } from "./membership/feature-level.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { IndexFiles } from "./search/index-files.ts";
+import { TemporaryIndexes } from "./search/temporary-indexes.ts";
 
 /** The first request id is drawn below this, which leaves enough ids for the lifetime of a process. */
 const requestIdsMax = 2 ** 48;
@@ -131,6 +132,7 @@ export function newIndexing(member: ClusterMember, options: ClusterMemberOptions
   return new Indexing({
     ...options,
     indexFiles: new IndexFiles({ ...options, member, wake }),
+    temporaryIndexes: new TemporaryIndexes({ ...options, member }),
     completenessChanged: (isIncomplete) => member.ownSettings.setBuilding(isIncomplete),
     keyspace: () => member.replica.stateMachine.keyspace,
     offerHeld: () => {

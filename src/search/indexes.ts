@@ -7,6 +7,7 @@ import type { Keyspace } from "../keyspace/keyspace.ts";
 import { schemaOf } from "./schema.ts";
 import { SearchIndex } from "./search-index.ts";
 import { leaveBytes } from "../keyspace/left-behind.ts";
+import { skippedVersionOf } from "./skipped-keys.ts";
 
 const byKeyspace = new WeakMap<Keyspace, Indexes>();
 
@@ -72,8 +73,7 @@ export class Indexes implements ChangeSubscriber {
     if (revision === this.#revision) return;
     this.#revision = revision;
     const oldCount = this.all.length;
-    for (const index of this.all)
-      if (definitions.get("index", index.name) !== index.definition) this.#remove(index);
+    for (const index of this.all) if (!this.#isDefined(index)) this.#remove(index);
     if (this.#byName.size < definitions.count("index"))
       for (const [name, definition] of definitions.entries("index")) {
         const schema = this.#byName.has(name) ? null : schemaOf(definition);
@@ -116,11 +116,19 @@ export class Indexes implements ChangeSubscriber {
 
   readonly #record = (index: SearchIndex, key: string): boolean => {
     index.keyChanged(key);
+    index.activity++;
     this.working.add(index);
     return false;
   };
 
+  #isDefined({ definition, name, schema, skippedVersion }: SearchIndex): boolean {
+    if (this.#keyspace.definitions.get("index", name) !== definition) return false;
+    return !schema.flags.has("SKIPINITIALSCAN") || skippedVersionOf(this.#keyspace, name) === skippedVersion;
+  }
+
   #add(index: SearchIndex): void {
+    if (index.schema.flags.has("SKIPINITIALSCAN"))
+      index.skippedVersion = skippedVersionOf(this.#keyspace, index.name);
     this.#byName.set(index.name, index);
     this.working.add(index);
     for (const prefix of index.schema.prefixes) {

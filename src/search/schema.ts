@@ -24,11 +24,13 @@ export interface Schema {
   /** `defaultStopWords` itself unless STOPWORDS was given. */
   readonly stopWords: ReadonlySet<string>;
   readonly flags: ReadonlySet<IndexFlag>;
+  /** For TEMPORARY; else null. */
+  readonly idleSecondsMax: number | null;
   /** By name, in the order of their definition. */
   readonly fields: ReadonlyMap<string, Field>;
 }
 
-export type IndexFlag = (typeof indexFlags)[number] | "INDEXALL";
+export type IndexFlag = (typeof indexFlags)[number] | "INDEXALL" | "SKIPINITIALSCAN";
 export type FieldFlag = (typeof fieldFlags)[Field["type"]][number];
 
 export interface FieldBase {
@@ -70,7 +72,6 @@ const fieldFlags = {
   VECTOR: ["INDEXMISSING"],
 } as const;
 
-const unsupportedOptions = new Set(["TEMPORARY", "SKIPINITIALSCAN"]);
 /** The options of FT.CREATE that every feature level with indexes has, with LANGUAGE only as english. */
 const firstOptions = new Set("ON PREFIX LANGUAGE SCORE SCORE_FIELD STOPWORDS NOHL MAXTEXTFIELDS".split(" "));
 
@@ -146,6 +147,7 @@ function parseSchema([list = [], ...added]: ArgumentLists, uses: ExtensionListen
     payloadField: null,
     stopWords: defaultStopWords,
     flags: new Set(),
+    idleSecondsMax: null,
   };
   while (!args.take("SCHEMA")) {
     if (args.isAtEnd) throw new SearchError("SEARCH_PARSE_ARGS No schema found");
@@ -195,7 +197,8 @@ function takeOption(args: Arguments, options: IndexOptions): void {
     if (value === "ENABLE") options.flags.add("INDEXALL");
     else if (value !== "DISABLE")
       throw new SearchError("SEARCH_ADD_ARGS Invalid argument for `INDEXALL`, use ENABLE/DISABLE");
-  } else if (unsupportedOptions.has(keyword)) throw notSupported(`the option ${keyword}`);
+  } else if (args.take("SKIPINITIALSCAN")) options.flags.add("SKIPINITIALSCAN");
+  else if (args.take("TEMPORARY")) options.idleSecondsMax = args.count(keyword);
   // Every index is as these two ask: built in the background, and without an order by score.
   else if (!args.take("ASYNC") && !args.take("NOSCOREIDX")) throw args.unknown();
   if (Number.isNaN(options.defaultScore)) throw new SearchError("SEARCH_ADD_ARGS Invalid score");

@@ -9,6 +9,7 @@ import type { Database } from "../keyspace/database.ts";
 import { leaveBytes } from "../keyspace/left-behind.ts";
 import { IndexContents } from "./index-contents.ts";
 import { coversKey, type Schema } from "./schema.ts";
+import type { KeyEntry } from "../keyspace/key-entry.ts";
 
 /** With more changed keys, their names are dropped and a build begins: that bounds the memory of a node that cannot keep up. */
 const changedKeysMax = 1_000_000;
@@ -26,6 +27,10 @@ export class SearchIndex {
   bytes = 0;
   /** Documents that were indexed or removed, and changes of graphs. */
   changeCount = 0;
+  /** See `skippedVersionOf`. It is set before any work is done. */
+  skippedVersion = 0;
+  /** Counts what keeps a TEMPORARY index from being dropped. */
+  activity = 0;
   /** Queries on this node. */
   useCount = 0;
   indexingMs = 0;
@@ -166,12 +171,17 @@ export class SearchIndex {
     // Expired and staged keys are indexed too, and hidden by each query: nothing tells when a staged key becomes visible.
     if (key === undefined) return false;
     try {
-      this.contents.update(key, this.#database.peekStored(key, true));
+      this.contents.update(key, this.#entryOf(key));
     } catch (error) {
       // A restart would index the same key again.
       this.suspend(`indexing a key has failed with ${escapedBytes(String(error), 200)}`);
     }
     return true;
+  }
+
+  #entryOf(key: string): KeyEntry | undefined {
+    const entry = this.#database.peekStored(key, true);
+    return entry !== undefined && entry.version > this.skippedVersion ? entry : undefined;
   }
 
   #takeChanged(): string {
@@ -194,7 +204,7 @@ export class SearchIndex {
     for (let count = 0; count < scannedAtOnce && this.#uncheckedDocument > 0; count++) {
       const document = this.#uncheckedDocument--;
       const key = keys.has(document) ? keys.texts.get(document) : null;
-      if (key !== null && this.#database.peekStored(key, true) === undefined) this.#scanned.push(key);
+      if (key !== null && this.#entryOf(key) === undefined) this.#scanned.push(key);
     }
   }
 
@@ -203,6 +213,11 @@ export class SearchIndex {
     this.#cursor = cursor === 0 ? null : cursor;
     this.#scannedCount += entries.length;
     for (const { key, version } of entries)
-      if (coversKey(this.schema, key) && this.contents.versionOf(key) !== version) this.#scanned.push(key);
+      if (
+        version > this.skippedVersion &&
+        coversKey(this.schema, key) &&
+        this.contents.versionOf(key) !== version
+      )
+        this.#scanned.push(key);
   }
 }

@@ -3,7 +3,7 @@
 import { documentsLevel } from "../../base/version.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { indexesOf } from "../../search/indexes.ts";
-import { SearchError } from "../../search/limits.ts";
+import { notSupported, SearchError } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import { JsonError } from "../../values/json/json.ts";
 import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
@@ -86,6 +86,10 @@ export function findIndex(context: DataContext, call: readonly string[], unknown
   const index = indexesOf(context.keyspace).find(call[1]!);
   if (index === undefined) throw new SearchError(unknown);
   checkQuery(context, call, index.schema);
+  // A follower may run the script, and the leader would take the index for unused.
+  if (context.isForScript && index.schema.idleSecondsMax !== null)
+    throw notSupported("a TEMPORARY index in a script");
+  if (call[0]!.toLowerCase() !== "ft.info") index.activity++;
   return index;
 }
 

@@ -27,7 +27,11 @@ const get: LocalCommand = {
   run({ config, reply }, [, , wanted = ""]) {
     const found = config
       .getMatching([`${searchPrefix}*`])
-      .flatMap(([option, value]) => searchSettingsOf(option).map((name) => [name, value] as const))
+      .flatMap(([option, value]) =>
+        searchSettingsOf(option).map(
+          (name) => [name, option === "search-default-scorer" ? value.toUpperCase() : value] as const,
+        ),
+      )
       .filter(([name]) => wanted === "*" || name === wanted.toUpperCase());
     if (reply.protocol === 3) reply.map(found.length);
     else reply.array(found.length);

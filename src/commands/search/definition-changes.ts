@@ -14,6 +14,7 @@ import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import type { Layout } from "../../engine/slots/splits.ts";
 import { answeringErrors, type SearchCommand, searchCommand } from "./access.ts";
 import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
+import { recordSkipped } from "../../search/skipped-keys.ts";
 
 export interface Change {
   /** A null `text` deletes the definition. */
@@ -22,6 +23,8 @@ export interface Change {
     readonly name: string;
     readonly text: string | null;
   }[];
+  /** The index among `texts` leaves out the keys that exist now. */
+  readonly skipsExisting?: boolean;
   /** Of database 0. */
   readonly deletedKeys?: readonly string[];
   /** The reply, unless that is OK. */
@@ -111,11 +114,15 @@ export function dropIndexesByFlush(context: DataContext): void {
   apply(context, { texts });
 }
 
-function apply({ keyspace, part }: DataContext, { texts, deletedKeys = [] }: Change): void {
+function apply(
+  { keyspace, part }: DataContext,
+  { texts, deletedKeys = [], skipsExisting = false }: Change,
+): void {
   const { definitions, editions } = keyspace;
   for (const key of deletedKeys) keyspace.db(0).remove(key);
   for (const { kind, name, text } of texts) {
     const knownMs = editions?.of(kind, name)?.atMs ?? 0;
+    if (kind === "index") recordSkipped(keyspace, name, skipsExisting);
     if (text === null) definitions.delete(kind, name);
     else definitions.set(kind, name, text);
     // All participants record the same version, so that late gossip about one change cannot undo the next.

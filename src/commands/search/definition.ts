@@ -22,6 +22,8 @@ import { indexArgument } from "./access.ts";
 import { type Change, definitionCommand } from "./definition-changes.ts";
 import { checkChange } from "./permissions.ts";
 import { checkCount, checkFieldCount } from "./definition-limits.ts";
+import { skippedVersionOf } from "../../search/skipped-keys.ts";
+import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 
 const alias: ArgumentSpec = { name: "alias", type: "string" };
 const fields: ArgumentSpec = { name: "field", type: "string", multiple: true };
@@ -46,10 +48,17 @@ const create = definitionCommand({
     if (resolveName(definitions, name) !== undefined) throw new SearchError(searchErrors.exists);
     checkName(name);
     const definition = definitionOf(args, "[]", context.keyspace.rules);
-    checkChange(context, ["ft.create", name], schemaOf(definition)!);
+    const schema = schemaOf(definition)!;
+    // The index's keys are deleted with it.
+    checkChange(context, ["ft.create", name], schema, schema.idleSecondsMax !== null);
+    if (schema.idleSecondsMax !== null && !isOnlyShard(context.keyspace.shard) && context.part === null)
+      throw notSupported("TEMPORARY with several shards");
     checkCount(context.keyspace, "index");
     checkFieldCount(definitions, name, definition);
-    return { texts: [{ kind: "index", name, text: definition }] };
+    return {
+      texts: [{ kind: "index", name, text: definition }],
+      skipsExisting: schema.flags.has("SKIPINITIALSCAN"),
+    };
   },
 });
 
@@ -70,7 +79,7 @@ const alter = definitionCommand({
     const { definitions } = context.keyspace;
     const { name } = definedIndex(context, args, args[1]!);
     const words = new Arguments(args, 2);
-    if (words.take("SKIPINITIALSCAN")) throw notSupported("the option SKIPINITIALSCAN");
+    if (words.take("SKIPINITIALSCAN")) throw notSupported("SKIPINITIALSCAN in FT.ALTER");
     if (!words.take("SCHEMA") || !words.take("ADD")) throw words.unknown();
     const text = definitionOf(args.slice(4), definitions.get("index", name)!, context.keyspace.rules);
     checkFieldCount(definitions, name, text);
@@ -194,12 +203,19 @@ function dropChange(context: DataContext, args: readonly string[], option: "DD" 
         : [{ kind: "synonyms" as const, name, text: null }]),
       { kind: "index", name, text: null },
     ],
-    deletedKeys: deletesDocuments ? documentsToDelete(context, args, schema) : [],
+    deletedKeys: deletesDocuments
+      ? documentsToDelete(context, args, schema, skippedVersionOf(context.keyspace, name))
+      : [],
   };
 }
 
 /** This shard's keys that have the index's type and one of its prefixes, and pass its filter. Throws SearchError or BudgetError. */
-function documentsToDelete(context: DataContext, call: readonly string[], schema: Schema): string[] {
+function documentsToDelete(
+  context: DataContext,
+  call: readonly string[],
+  schema: Schema,
+  skippedVersion: number,
+): string[] {
   const { budget } = context;
   const { pins, shard } = context.keyspace;
   const database = context.keyspace.db(0);
@@ -208,7 +224,8 @@ function documentsToDelete(context: DataContext, call: readonly string[], schema
   if (database.size > dropVisitedKeysMax) throw new SearchError(tooLarge);
   const keys: string[] = [];
   for (const entry of database.listing.entries()) {
-    if (!hasType(entry, schema.keyType) || !coversKey(schema, entry.key)) continue;
+    if (!hasType(entry, schema.keyType) || !coversKey(schema, entry.key) || entry.version <= skippedVersion)
+      continue;
     if (shard !== null && shard.standingOf(slotOfKey(pins, 0, entry.key)) !== "served") continue;
     if (schema.filter?.accepts(entry.key, Document.of(entry, schema.keyType, budget)!, budget) === false)
       continue;

@@ -19,8 +19,8 @@ export class CommonQueryOptions {
   timeoutMs: number;
   readonly parameters = new Map<string, string>();
 
-  constructor({ dialect, timeoutMs }: QueryDefaults) {
-    this.matching = { dialect };
+  constructor({ dialect, scorer, timeoutMs }: QueryDefaults) {
+    this.matching = { dialect, scorer: oneOf(scorerNames, scorer, "scorer") };
     this.timeoutMs = Math.min(timeoutMs || timeoutMsMax, timeoutMsMax);
   }
 

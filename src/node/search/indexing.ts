@@ -18,6 +18,7 @@ import { IndexMemory, type IndexMemoryOptions, isBeingBuilt } from "./index-memo
 import type { Request, Requester } from "../requests/request.ts";
 import { needsMemory } from "../../engine/limits/memory-guard.ts";
 import type { IndexFiles } from "./index-files.ts";
+import type { TemporaryIndexes } from "./temporary-indexes.ts";
 
 export interface IndexingOptions extends IndexMemoryOptions {
   readonly clock: Clock;
@@ -28,6 +29,7 @@ export interface IndexingOptions extends IndexMemoryOptions {
   readonly offerHeld: () => void;
   /** Left out where nothing is kept across restarts. */
   readonly indexFiles?: Pick<IndexFiles, "changed" | "hasFiles" | "poll" | "stop">;
+  readonly temporaryIndexes?: Pick<TemporaryIndexes, "follow" | "stop">;
   /** Is told when `isIncomplete` changes. */
   readonly completenessChanged?: (isIncomplete: boolean) => void;
 }
@@ -74,6 +76,7 @@ export class Indexing {
     this.#timer?.cancel();
     this.#memory.stop();
     this.#options.indexFiles?.stop();
+    this.#options.temporaryIndexes?.stop();
   }
 
   /** To be called when entries have been applied, and periodically. */
@@ -119,9 +122,11 @@ export class Indexing {
   /** Whether a follower has to leave the read to the leader. */
   isBehindFor(read: Invocation): boolean {
     if (!this.isActive && read.command.queriedIndex === undefined) return false;
-    const isSuspended = (name: string): boolean =>
-      typeof indexesOf(this.#options.keyspace()).find(name)?.suspension === "string";
-    return this.#isBehindForRead(read, false) || this.#queriedNames(read).some(isSuspended);
+    const isForLeader = (name: string): boolean => {
+      const index = indexesOf(this.#options.keyspace()).find(name);
+      return index !== undefined && (index.suspension !== null || index.schema.idleSecondsMax !== null);
+    };
+    return this.#isBehindForRead(read, false) || this.#queriedNames(read).some(isForLeader);
   }
 
   #queriedNames(read: Invocation): readonly string[] {
@@ -145,7 +150,21 @@ export class Indexing {
   #isBehindForWrite(write: Request): boolean {
     // The steps of migrations and cross-shard transactions hold locks that others wait for.
     if (write.command.internal === true && !isTransaction(write)) return false;
+    this.#recordUse(write);
     return this.#changesIndex(write, this.#isFarBehind);
+  }
+
+  /** A TEMPORARY index must not be dropped while a command that may define it again is under way. */
+  #recordUse(write: Invocation): void {
+    const { commands, keyspace } = this.#options;
+    if (write.command.usesAllKeys !== true && !isTransaction(write)) return;
+    const calls = isTransaction(write)
+      ? foundCalls(commands, transactionOf(write.args)?.calls ?? [])
+      : [write];
+    for (const { args, command } of calls) {
+      const index = command.group === "search" ? indexesOf(keyspace()).find(args[1] ?? "") : undefined;
+      if (index !== undefined) index.activity++;
+    }
   }
 
   /** Whether writes have to wait for the index. They never wait for a build, or for the changes that it has left. */
@@ -174,6 +193,7 @@ export class Indexing {
     if (this.#indexes !== null && this.#indexes !== indexes) indexes.continueFrom(this.#indexes);
     this.#indexes = indexes;
     this.#options.indexFiles?.poll(indexes, this.#freeBytes);
+    this.#options.temporaryIndexes?.follow(indexes.all);
     return indexes;
   }
 

@@ -140,3 +140,36 @@ test("the default dialect and timeout are set on all nodes, and other settings a
   ];
   expect(third.ask(...refused).map((reply) => reply.slice(0, 4))).toEqual(refused.map(() => "-ERR"));
 });
+
+test("SKIPINITIALSCAN leaves out the same keys on every node, also after a restart, and DD keeps them", () => {
+  const world = newWorld({ "log-segment-size": "4kb", "log-max-file-size": "4kb" });
+  const create = "FT.CREATE new PREFIX 1 k SKIPINITIALSCAN SCHEMA n NUMERIC";
+  const query = "FT.SEARCH new * NOCONTENT SORTBY n";
+  new Talk(world, "n1").ask(
+    create,
+    "HSET k1 n 1",
+    "FT.DROPINDEX new",
+    create,
+    "HSET k7 n 7",
+    "HSET k301 n 301",
+    "SAVE",
+  );
+  for (const name of ["n1", "n2", "n3"]) world.machine(name).kill();
+  world.settle();
+  for (const name of ["n1", "n2", "n3"]) expect(new Talk(world, name).ask(query)).toEqual(["[2, k7, k301]"]);
+  expect(new Talk(world, "n2").ask("FT.DROPINDEX new DD", "DBSIZE")).toEqual(["OK", "299"]);
+});
+
+test("a TEMPORARY index is dropped with its documents once no node has used it for its time", () => {
+  const world = newWorld();
+  const talk = new Talk(world, "n2");
+  talk.ask("FT.CREATE short PREFIX 1 t: TEMPORARY 2 SCHEMA n NUMERIC", "HSET t:1 n 1");
+  for (const use of ["FT.SEARCH short *", "HSET t:2 n 2", "FT.AGGREGATE short *"]) {
+    world.run(1500);
+    talk.ask(use);
+  }
+  world.run(1900);
+  expect(talk.ask("EXISTS t:1 t:2", "FT._LIST")).toEqual(["2", "[i, short]"]);
+  world.run(1000);
+  expect(talk.ask("EXISTS t:1 t:2", "FT._LIST", "DBSIZE")).toEqual(["0", "[i]", "300"]);
+});

@@ -80,6 +80,8 @@ export interface ModuleCodec<Typed> {
   readonly name: string;
   /** Of the module's format. */
   readonly versions: { readonly oldest: number; readonly written: number; readonly newest: number };
+  /** Redis refuses COPY of such a value, so a Redis replica is sent the copy. */
+  readonly lacksCopy?: true;
   write(output: RdbOutput, value: Typed): Chunks;
   /** Null for a value that is malformed or beyond the limits. It may stop after any part. */
   read(input: RdbInput, version: number): Steps<Typed | null>;

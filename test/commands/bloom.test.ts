@@ -86,6 +86,9 @@ test("the effect of a write is its call, and an item that is present has none", 
   const log = new EffectLog(h.effects);
   for (const line of ["BF.RESERVE k 0.01 1000", "BF.ADD k a", "BF.ADD k a", "BF.MADD k a b"]) h.run(line);
   expect(log.takeSteps()).toEqual(["BF.RESERVE k 0.01 1000", "BF.ADD k a", "BF.MADD k a b"]);
+  // RedisBloom has no COPY.
+  h.run("COPY k copy");
+  expect(log.takeSteps()).toEqual(["RESTORE copy 0 <bytes> REPLACE ABSTTL"]);
 });
 
 test("feature level 14 has no filters, no suggestions and no category for them", () => {

@@ -4,6 +4,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
+import { valueTypes } from "../../values/table.ts";
 import { copyOf, type Value } from "../../values/value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Command, DataCommand } from "../../engine/command.ts";
@@ -77,7 +78,11 @@ const copy = {
   complexity: "O(N) with N elements of a collection, O(1) for a string",
   arity: -3,
   flags: ["write", "denyoom"],
-  effects: "as-called",
+  effects(context, args) {
+    const type = context.db.peek(args[1]!, true)?.type ?? "string";
+    if (valueTypes[type].module?.lacksCopy === true) context.effects.addResults();
+    else context.effects.addAsCalled(context, args);
+  },
   work: copiesValue,
   keySpecs: [oneKey(1, "RO", "access"), oneKey(2, "OW", "update")],
   arguments: [

@@ -21,12 +21,15 @@ import type { DataContext } from "../../engine/context.ts";
 import { nobody } from "../../engine/call.ts";
 import { Execution } from "../../engine/execution.ts";
 import { levelToAccept, readPiece } from "./key-copies.ts";
+import { defaultLimits, type Limits } from "../../keyspace/limits.ts";
 import { isReplayable } from "../../engine/slots/replayed-calls.ts";
 
 export type SectionKind = "keys" | "chunks" | "replay" | "emptied";
 
 /** Changing it needs a feature level. */
 const emptiedPerPieceMax = 2000;
+
+const replayLimits: Limits = { ...defaultLimits, scriptSteps: Number.MAX_SAFE_INTEGER };
 
 /** False when the piece has more work left: it must be sent again. */
 export function applyPiece(context: DataContext, staging: Staging, piece: readonly string[]): boolean {
@@ -96,6 +99,8 @@ function applyReplay({ keyspace, commands }: DataContext, staging: Staging, text
   const { store } = staging;
   const own = { level: store.level, streamSettings: store.streamSettings };
   Object.assign(store, { level, streamSettings });
+  // The source has run these calls, perhaps with a raised limit on their work.
+  store.limits = store.rules.budgetsWrites ? replayLimits : defaultLimits;
   const execution = new Execution(store, commands);
   for (let at = 3; at < texts.length;) {
     const head = numbersIn(texts[at] ?? "");

@@ -38,6 +38,7 @@ export const bloomType: CollectionRecord<BloomFilter> = {
   ...moduleValueFacts({
     name: "MBbloom--",
     versions: { oldest: 2, written: expansionVersion, newest: expansionVersion },
+    lacksCopy: true,
     write: writeFilter,
     read: readFilter,
   }),

@@ -37,6 +37,7 @@ export const suggestionsType: CollectionRecord<SuggestionDictionary> = {
   ...moduleValueFacts({
     name: "trietype0",
     versions: { oldest: 0, written: payloadsVersion, newest: countsVersion },
+    lacksCopy: true,
     write: writeDictionary,
     read: readDictionary,
   }),

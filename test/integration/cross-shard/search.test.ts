@@ -80,12 +80,20 @@ scenario(
     expect(await older.ask("FLUSHALL")).toBe("OK");
     expect(await newer.ask("FT._LIST")).toEqual([]);
     expect(await newer.ask("FT.CREATE", "i", "SCHEMA", "n", "NUMERIC")).toBe("OK");
+
+    // The same holds for the types of level 15.
+    await raise(newer, "15");
+    await newer.ask("BF.INSERT", document, "ITEMS", "a");
+    expect(await newer.ask(...calls[0])).toContain("a Bloom filter cannot go to a shard");
+    await raise(older, "15");
+    await until("a filter arrives", async () => (await newer.ask(...calls[0])) === 1);
+    expect(await older.ask("BF.MEXISTS", target, "a", "b")).toEqual([1, 0]);
   },
 );
 
-async function raise(node) {
-  await node.ask("CONFIG", "SET", "max-feature-level", "14");
-  await until("the level has risen", async () => (await node.field("cluster_feature_level")) === "14");
+async function raise(node, level = "14") {
+  await node.ask("CONFIG", "SET", "max-feature-level", level);
+  await until("the level has risen", async () => (await node.field("cluster_feature_level")) === level);
 }
 
 function randomSearch(random) {

@@ -17,7 +17,7 @@ import { FloatColumn, IntColumn } from "./storage/columns.ts";
 import { Dictionary } from "./storage/dictionary.ts";
 import { TextColumn } from "./storage/text-column.ts";
 import type { VectorIndex } from "./vectors/vector-index.ts";
-import { lowerCase } from "./words.ts";
+import { bytesIn, lowerCase } from "./words.ts";
 import { Generations } from "./storage/generations.ts";
 import { fork, type Image } from "./storage/image.ts";
 import { type Language, languageNamed, languages } from "./text/languages.ts";
@@ -39,6 +39,10 @@ export interface Failures {
 }
 
 export const noFailures: Failures = { count: 0, key: "N/A", message: "N/A" };
+
+const failedKeysMax = 100;
+/** As in Redis, it is sorted as `ss`. */
+const sharpS = bytesIn("ß");
 
 /** Of the document that is being indexed. */
 const budget = new Budget();
@@ -63,6 +67,8 @@ export class IndexContents {
   failures = noFailures;
   /** Those that a field has caused, by its name. */
   fieldFailures = new Map<string, Failures>();
+  /** Of the last keys that failed, by key. A build and a write can both bring the same version. */
+  #failedVersions = new Map<string, number>();
   /** The field that is being indexed. */
   #fieldName: string | null = null;
   /** By document, with LANGUAGE_FIELD: its position in `languages`. */
@@ -147,6 +153,7 @@ export class IndexContents {
     forked.generations.newest++;
     forked.failures = this.failures;
     forked.fieldFailures = this.fieldFailures;
+    forked.#failedVersions = this.#failedVersions;
     forked.#slotPins = this.#slotPins;
     return forked;
   }
@@ -180,13 +187,16 @@ export class IndexContents {
     } catch (error) {
       if (!(error instanceof SearchError || error instanceof JsonError || error instanceof BudgetError))
         throw error;
-      this.#recordFailure(key, error.message);
+      this.#recordFailure(key, entry.version, error.message);
       this.#remove(document);
     }
   }
 
-  #recordFailure(key: string, message: string): void {
+  #recordFailure(key: string, version: number, message: string): void {
     const name = this.#fieldName;
+    if (this.#failedVersions.get(key) === version) return;
+    if (this.#failedVersions.size === failedKeysMax) this.#failedVersions.clear();
+    this.#failedVersions.set(key, version);
     this.failures = { count: this.failures.count + 1, key, message };
     if (name !== null)
       this.fieldFailures.set(name, { count: (this.fieldFailures.get(name)?.count ?? 0) + 1, key, message });
@@ -242,5 +252,5 @@ export function sortTextOf({ flags }: Field, values: readonly Json[]): string | 
   const [first] = elementsOf(values);
   if (typeof first !== "string" && typeof first !== "boolean") return null;
   const keepsCase = !flags.has("SORTABLE") || flags.has("UNF") || flags.has("CASESENSITIVE");
-  return keepsCase ? String(first) : lowerCase(String(first));
+  return keepsCase ? String(first) : lowerCase(String(first)).replaceAll(sharpS, "ss");
 }

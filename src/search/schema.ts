@@ -157,7 +157,7 @@ function parseSchema([list = [], ...added]: ArgumentLists, uses: ExtensionListen
     if (options.defaultLanguage !== "english") uses(`LANGUAGE ${options.defaultLanguage}`);
   }
   const { filter, flags, keyType, languageField, payloadField, prefixes, scoreField } = options;
-  if (options.defaultScore < 0 || options.defaultScore > 1)
+  if (!(options.defaultScore >= 0 && options.defaultScore <= 1))
     throw new SearchError("SEARCH_ADD_ARGS Invalid score");
   if (flags.has("NOFIELDS") && flags.has("MAXTEXTFIELDS"))
     throw new SearchError("SEARCH_QUERY_BAD MAXTEXTFIELDS cannot be used with NOFIELDS");
@@ -201,7 +201,6 @@ function takeOption(args: Arguments, options: IndexOptions): void {
   else if (args.take("TEMPORARY")) options.idleSecondsMax = args.count(keyword);
   // Every index is as these two ask: built in the background, and without an order by score.
   else if (!args.take("ASYNC") && !args.take("NOSCOREIDX")) throw args.unknown();
-  if (Number.isNaN(options.defaultScore)) throw new SearchError("SEARCH_ADD_ARGS Invalid score");
 }
 
 function addFields(

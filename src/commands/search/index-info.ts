@@ -3,6 +3,7 @@
 import type { Reply } from "../../resp/reply.ts";
 import { type Failures, type IndexContents, noFailures } from "../../search/index-contents.ts";
 import { type Field, indexFlags, type Schema } from "../../search/schema.ts";
+import { textFieldsOf } from "../../search/query/clauses.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import { graphDefaults } from "../../search/vectors/vector-field.ts";
 import { defaultStopWords } from "../../search/words.ts";
@@ -53,9 +54,7 @@ export function writeIndexInfo(
 ): void {
   writeNested(reply, {
     index_name: name,
-    index_options: indexFlags.filter(
-      (flag) => schema.flags.has(flag) || (flag === "NOHL" && schema.flags.has("NOOFFSETS")),
-    ),
+    index_options: optionsInfo(schema),
     index_definition: definitionInfo(schema),
     attributes: [...schema.fields.values()].map((field) => fieldInfo(field, reply.protocol)),
     num_docs: BigInt(figures.documents),
@@ -88,12 +87,28 @@ export function writeIndexInfo(
     number_of_uses: BigInt(figures.uses),
     cleaning: 0n,
     "Index Errors": { ...failuresInfo(failures), "background indexing status": "OK" },
-    "field statistics": [...schema.fields.values()].map(({ identifier, name: attribute }) => ({
-      identifier,
-      attribute,
-      "Index Errors": failuresInfo(fieldFailures.get(attribute) ?? noFailures),
-    })),
+    "field statistics": [...schema.fields.values()].map((field) =>
+      fieldStatistics(field, fieldFailures.get(field.name) ?? noFailures),
+    ),
   });
+}
+
+/** As in Redis, with those that follow from the others. */
+function optionsInfo(schema: Schema): Nested {
+  const flags = new Set(schema.flags);
+  if (flags.has("NOOFFSETS")) flags.add("NOHL");
+  if (!flags.has("NOFIELDS") && textFieldsOf(schema).length > 32) flags.add("MAXTEXTFIELDS");
+  return indexFlags.filter((flag) => flags.has(flag));
+}
+
+/** Redis does not show PHONETIC. Here it does not disturb the clients that parse `attributes`. */
+function fieldStatistics(field: Field, failures: Failures): Nested {
+  return {
+    identifier: field.identifier,
+    attribute: field.name,
+    "Index Errors": failuresInfo(failures),
+    ...(field.type === "TEXT" && field.phonetic !== null && { PHONETIC: field.phonetic }),
+  };
 }
 
 function failuresInfo({ count, key, message }: Failures): Record<string, Nested> {
@@ -130,7 +145,6 @@ function fieldInfo(field: Field, protocol: 2 | 3): Nested {
     attribute: field.name,
     type: field.type,
     ...(field.type === "TEXT" && { WEIGHT: field.weight }),
-    ...(field.type === "TEXT" && field.phonetic !== null && { PHONETIC: field.phonetic }),
     ...(field.type === "TAG" && { SEPARATOR: field.separator }),
     ...(field.type === "VECTOR" && {
       algorithm: field.algorithm,

@@ -82,7 +82,7 @@ export function figuresOf(context: DataContext, index: SearchIndex, slots: SlotF
     progress: index.progress,
     indexCount: 1,
     indexingMs: index.indexingMs,
-    uses: index.useCount,
+    uses: ++index.useCount,
   };
   if (isVisible !== null)
     for (let document = 1; document < keys.idLimit; document++)

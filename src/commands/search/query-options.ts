@@ -6,7 +6,7 @@ import { type Arguments, shown } from "../../search/arguments.ts";
 import { notSupported, SearchError, timeoutMsMax } from "../../search/limits.ts";
 import type { QueryOptions } from "../../search/query/executor.ts";
 import { expanders } from "../../search/query/expansion.ts";
-import { scorerNames } from "../../search/scoring/scorers.ts";
+import { type ScorerName, scorerNames } from "../../search/scoring/scorers.ts";
 import { languageNamed } from "../../search/text/languages.ts";
 
 const dialectMax = 4;
@@ -20,7 +20,7 @@ export class CommonQueryOptions {
   readonly parameters = new Map<string, string>();
 
   constructor({ dialect, scorer, timeoutMs }: QueryDefaults) {
-    this.matching = { dialect, scorer: oneOf(scorerNames, scorer, "scorer") };
+    this.matching = { dialect, scorer: scorerNamed(scorer) };
     this.timeoutMs = Math.min(timeoutMs || timeoutMsMax, timeoutMsMax);
   }
 
@@ -55,8 +55,11 @@ export class CommonQueryOptions {
     else if (args.take("NOSTOPWORDS")) matching.keepsStopWords = true;
     else if (args.take("INORDER")) matching.isInOrder = true;
     else if (args.take("INKEYS")) matching.keys = args.list(keyword);
-    else if (args.take("EXPANDER")) matching.expander = oneOf(expanders, args.text(keyword), "expander");
-    else if (args.take("SLOP")) {
+    else if (args.take("EXPANDER")) {
+      const name = args.text(keyword).toUpperCase();
+      // As in Redis, any other name turns expansion off.
+      matching.expander = expanders.find((each) => each === name) ?? null;
+    } else if (args.take("SLOP")) {
       const slop = Math.trunc(args.number(keyword));
       matching.slop = slop < 0 ? null : slop;
     } else if (args.take("INFIELDS")) {
@@ -71,7 +74,7 @@ export class CommonQueryOptions {
 
   #takeScoreOption(args: Arguments): boolean {
     const { matching } = this;
-    if (args.take("SCORER")) matching.scorer = oneOf(scorerNames, args.text("SCORER"), "scorer");
+    if (args.take("SCORER")) matching.scorer = scorerNamed(args.text("SCORER"));
     else if (args.take("PAYLOAD")) matching.payload = args.text("PAYLOAD");
     else if (args.take("BM25STD_TANH_FACTOR")) {
       matching.tanhFactor = integerAfter(args, "Need an argument for BM25STD_TANH_FACTOR");
@@ -100,8 +103,8 @@ function integerAfter(args: Arguments, missingError: string): number {
   return parseSafeInteger(args.text("")) ?? -1;
 }
 
-function oneOf<Name extends string>(names: readonly Name[], given: string, what: string): Name {
-  const name = names.find((each) => each === given.toUpperCase());
-  if (name === undefined) throw new SearchError(`SEARCH_QUERY_BAD No such ${what} ${shown(given)}`);
+function scorerNamed(given: string): ScorerName {
+  const name = scorerNames.find((each) => each === given.toUpperCase());
+  if (name === undefined) throw new SearchError(`SEARCH_QUERY_BAD No such scorer ${shown(given)}`);
   return name;
 }

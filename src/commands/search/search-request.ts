@@ -20,14 +20,16 @@ interface SearchOptions {
   offset: number;
   count: number;
   hasContent: boolean;
+  /** False if the total is only the number of rows; null for the default of the dialect. */
+  hasCount: boolean | null;
   hasScores: boolean;
   explainsScores: boolean;
   hasPayloads: boolean;
   hasSortKeys: boolean;
   /** Null for the whole document. */
   returned: readonly ReturnedField[] | null;
-  /** Null for the order of scores. A KNN without SORTBY is sorted by its distance. */
-  sortBy: { readonly name: string; readonly isDescending: boolean } | null;
+  /** Null for the order of scores. A KNN without SORTBY is sorted by its distance, and then by score. */
+  sortBy: { readonly name: string; readonly isDescending: boolean; readonly isThenByScore?: true } | null;
   readonly excerpts: Excerpts;
 }
 
@@ -45,6 +47,7 @@ export function parseSearch(list: readonly string[], defaults: QueryDefaults): S
     offset: 0,
     count: 10,
     hasContent: true,
+    hasCount: null,
     hasScores: false,
     explainsScores: false,
     hasPayloads: false,
@@ -68,8 +71,9 @@ export function parseSearch(list: readonly string[], defaults: QueryDefaults): S
     throw new SearchError("SEARCH_PARSE_ARGS EXPLAINSCORE must be accompanied with WITHSCORES");
   if (options.returned?.length === 0) options.hasContent = false;
   const { dialect, matching, parameters, timeoutMs } = common;
+  options.hasCount = options.count === 0 || (options.hasCount ?? dialect < 4);
   const { filter, knn } = parseQuery(list[2]!, dialect, parameters);
-  if (knn !== null) options.sortBy ??= { name: knn.distanceName!, isDescending: false };
+  if (knn !== null) options.sortBy ??= { name: knn.distanceName!, isDescending: false, isThenByScore: true };
   const query: Query = {
     filter: filters.length === 0 ? filter : { kind: "and", children: [filter, ...filters] },
     knn,
@@ -79,6 +83,8 @@ export function parseSearch(list: readonly string[], defaults: QueryDefaults): S
 
 function takeOption(args: Arguments, options: SearchOptions): void {
   if (args.take("NOCONTENT")) options.hasContent = false;
+  else if (args.take("WITHCOUNT")) options.hasCount = true;
+  else if (args.take("WITHOUTCOUNT")) options.hasCount = false;
   else if (args.take("WITHSCORES")) options.hasScores = true;
   else if (args.take("WITHSORTKEYS")) options.hasSortKeys = true;
   else if (args.take("RETURN")) options.returned = parseReturned(new Arguments(args.list("RETURN")));
@@ -100,8 +106,7 @@ function takeOption(args: Arguments, options: SearchOptions): void {
     if (args.take("MAX")) throw new SearchError("SEARCH_PARSE_ARGS SORTBY MAX is not supported by FT.SEARCH");
   } else if (unsupportedOptions.has(args.keyword))
     throw new SearchError(`SEARCH_PARSE_ARGS ${args.keyword} is not supported on FT.SEARCH`);
-  // The total is always exact.
-  else if (!args.take("WITHCOUNT") && !args.take("WITHOUTCOUNT")) throw args.unknown();
+  else throw args.unknown();
 }
 
 function parseReturned(args: Arguments): ReturnedField[] {

@@ -82,7 +82,8 @@ export function* findRows(view: IndexView, request: SearchRequest): Sliced<Searc
 
 /** Negative if `one` comes first; 0 if their keys decide. Rows without a sort key come last in both directions. */
 export function compareRanks({ sortBy }: SearchRequest, one: Rank, other: Rank): number {
-  if (sortBy === null) return one.score === other.score ? 0 : other.score - one.score;
+  if (sortBy === null || (sortBy.isThenByScore === true && one.sortKey === other.sortKey))
+    return one.score === other.score ? 0 : other.score - one.score;
   if (one.sortKey === other.sortKey) return 0;
   if (one.sortKey === null || other.sortKey === null) return one.sortKey === null ? 1 : -1;
   return one.sortKey < other.sortKey === sortBy.isDescending ? 1 : -1;
@@ -97,7 +98,7 @@ function* bestMatches(
   const { texts } = view.contents.keys;
   const wanted = request.count === 0 ? 0 : request.offset + request.count;
   const sortKeyOf = sortKeysOf(view, matches, request);
-  const needsScores = request.hasScores || request.sortBy === null;
+  const needsScores = request.hasScores || request.sortBy === null || request.sortBy.isThenByScore === true;
   const compare = (one: Candidate, other: Candidate): number => {
     budget.spend(3);
     return compareRanks(request, one, other) || texts.compare(one.document, other.document);

@@ -43,7 +43,7 @@ export function searchQueryOf(request: SearchRequest): IndexQuery {
 
 function* writeSearchReply(
   request: SearchRequest,
-  { total, rows }: SearchResult,
+  { rows, total: matchCount }: SearchResult,
   { budget, reply }: ReplyContext,
 ): Sliced {
   const writeRows = (write: (row: SearchRow) => void): Sliced =>
@@ -52,6 +52,7 @@ function* writeSearchReply(
       write(row);
     });
   budget.endTimeLimit();
+  const total = request.hasCount === false ? rows.length : matchCount;
   const extraCount =
     Number(request.hasScores) +
     Number(request.hasPayloads) +

@@ -29,6 +29,7 @@ type ClauseBody =
   /** `field` is null if the node matches nothing. */
   | { readonly kind: "field"; readonly node: FieldNode; readonly field: Field | null }
   | { readonly kind: "missing"; readonly field: Field }
+  | { readonly kind: "keys"; readonly keys: readonly string[] }
   | { readonly kind: "all" | "nothing" };
 
 export type Clause = ClauseOptions & ClauseBody;

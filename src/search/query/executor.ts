@@ -18,7 +18,8 @@ export interface QueryOptions extends PlanOptions, Partial<ScorerOptions> {
   readonly dialect: number;
   /** Words are not expanded. */
   readonly isVerbatim?: boolean;
-  readonly expander?: Expander;
+  /** Null expands nothing. */
+  readonly expander?: Expander | null;
   /** Of the query's words; null for the default of the index. */
   readonly language?: Language | null;
   readonly keepsStopWords?: boolean;
@@ -36,14 +37,9 @@ export interface Matches extends Pick<Matcher, "forEach">, Pick<MatchContext, "d
 
 /** Throws SearchError, and so may the methods of the result. */
 export function* findMatches(view: IndexView, query: Query, options: QueryOptions): Sliced<Matches> {
-  const { all, budget, contents, isVisible } = view;
+  const { all, isVisible } = view;
   const planner = new Planner(view, options);
   let root = yield* planner.plan(clauseFor(view, query, options));
-  if (options.keys != null) {
-    const documents = new Set(options.keys.map((key) => contents.keys.idOf(key)));
-    documents.delete(0);
-    root = planner.intersect([condition("ID-LIST", listed(documents, budget), 0), root], 1, null, false);
-  }
   const matcher = isVisible === null ? root.matcher : filtered(root.matcher, isVisible);
   const { knn } = query;
   const { forEach } =
@@ -78,9 +74,14 @@ export function clauseFor(
   const stopWords = options.keepsStopWords === true ? new Set<string>() : schema.stopWords;
   const clause = resolve(filter, { schema, dialect, stopWords, budget }) ?? clauseOf({ kind: "nothing" });
   const language = options.language ?? schema.defaultLanguage;
-  return options.isVerbatim === true
-    ? clause
-    : expanded(clause, { schema, language, expander, synonyms, budget });
+  const whole =
+    options.isVerbatim === true || expander === null
+      ? clause
+      : expanded(clause, { schema, language, expander, synonyms, budget });
+  const { keys = null } = options;
+  return keys === null
+    ? whole
+    : clauseOf({ kind: "and", children: [clauseOf({ kind: "keys", keys }), whole] });
 }
 
 function scorerOf(view: IndexView, { textFields }: Planner, root: Scored, options: QueryOptions): Scorer {

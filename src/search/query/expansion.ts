@@ -51,6 +51,7 @@ function expansionsOf(
   // As in Redis, NOSTEM in all of the named fields turns off all expansions.
   if (stemmed?.length === 0) return others;
   const groupIds = uses("SYNONYM") ? (synonyms.groupIds.get(text) ?? []) : [];
+  budget.reserve(500 * groupIds.length);
   for (const id of groupIds) add("synonym", id);
   budget.spend(schema.fields.size);
   const hasSounds = (fields ?? textFieldsOf(schema)).some((field) => field.phonetic !== null);

@@ -2,6 +2,7 @@
 
 import { unreachable } from "../../base/assert.ts";
 import type { Budget } from "../../base/budget.ts";
+import { unescaped } from "../words.ts";
 import type { Clause, TermForm } from "./clauses.ts";
 import type { FieldNode, Knn, Pattern } from "./syntax.ts";
 
@@ -59,6 +60,8 @@ function bodyOf(clause: Clause, budget: Budget): string[] {
       return clause.field === null ? ["<empty>"] : fieldLines(clause.node);
     case "missing":
       return [`ISMISSING{${clause.field.name}}`];
+    case "keys":
+      return [`IDS {${clause.keys.join(",")}}`];
     case "all":
       return ["<WILDCARD>"];
     case "nothing":
@@ -106,7 +109,7 @@ function vectorText({ distanceName, field, written }: Omit<Knn, "count">): strin
 function patternText({ kind, text }: Pattern): string {
   if (kind === "exact") return text || '""';
   const [before, after] = [kind === "suffix" || kind === "infix", kind === "prefix" || kind === "infix"];
-  return `${kind.toUpperCase()}{${before ? "*" : ""}${text}${after ? "*" : ""}}`;
+  return `${kind.toUpperCase()}{${before ? "*" : ""}${kind === "wildcard" ? unescaped(text) : text}${after ? "*" : ""}}`;
 }
 
 function attributesOf({ isInOrder, kind, slop, weight }: Clause): string {

@@ -65,7 +65,9 @@ class Parser {
 
   #unary(): QueryNode {
     if (++this.#depth > queryDepthMax)
-      throw new SearchError(`ERR a query is limited to ${queryDepthMax} levels of nesting`);
+      throw new SearchError(
+        `SEARCH_SYNTAX ${this.#isFirstDialect ? `Syntax error at offset ${this.#scanner.offset}` : "Parser stack overflow"}: a query is limited to ${queryDepthMax} levels of nesting`,
+      );
     const node = this.#withAttributes(this.#words() ?? this.#operation());
     this.#depth--;
     return node;

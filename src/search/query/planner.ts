@@ -10,7 +10,7 @@ import { isNear, isNearInOrder } from "../scoring/proximity.ts";
 import { condition, positionLists, type Scored } from "../scoring/scored.ts";
 import { matcherOf, Term } from "../scoring/term.ts";
 import type { Clause } from "./clauses.ts";
-import { filtered, intersection, type MatchContext, nothing, union } from "./matcher.ts";
+import { filtered, intersection, listed, type MatchContext, nothing, union } from "./matcher.ts";
 import type { FieldNode, Pattern } from "./syntax.ts";
 import { TextFields } from "./text-fields.ts";
 
@@ -66,6 +66,11 @@ export class Planner implements MatchContext {
         return clause.field === null || clause.field.flags.has("NOINDEX")
           ? none
           : yield* this.#field(clause.node, weight);
+      case "keys": {
+        const documents = new Set(clause.keys.map((key) => contents.keys.idOf(key)));
+        documents.delete(0);
+        return condition("ID-LIST", listed(documents, this.budget), 0);
+      }
       case "missing": {
         const missing = contents.fields.get(clause.field.name)!.missing!;
         return condition(
@@ -102,7 +107,7 @@ export class Planner implements MatchContext {
   }
 
   /** `parts` is not empty. */
-  intersect(parts: readonly Scored[], weight: number, slop: number | null, isInOrder: boolean): Scored {
+  #intersect(parts: readonly Scored[], weight: number, slop: number | null, isInOrder: boolean): Scored {
     const children = parts.filter(({ kind }) => kind !== "all");
     if (children.length <= 1) return weighted(children[0] ?? parts.at(-1)!, weight);
     const matcher = intersection(
@@ -124,17 +129,19 @@ export class Planner implements MatchContext {
 
   *#list({ children, fields, isInOrder, kind, slop, weight }: List): Sliced<Scored> {
     const options = this.#options;
+    const isByPosition = (slop ?? options.slop ?? isInOrder) !== null || options.isInOrder === true;
+    if (kind === "and" && isByPosition) this.textFields.checkOrder(fields);
     const parts: Scored[] = [];
     for (const child of children) parts.push(yield* this.plan(child));
     if (kind === "or") return this.#unite(parts, weight);
     if (kind === "and")
-      return this.intersect(
+      return this.#intersect(
         parts,
         weight,
         slop ?? options.slop ?? null,
         isInOrder === true || options.isInOrder === true,
       );
-    const anywhere = this.intersect(parts, weight, null, false);
+    const anywhere = this.#intersect(parts, weight, null, false);
     if (anywhere.kind !== "and" || this.#view.contents.schema.flags.has("NOOFFSETS")) return anywhere;
     const words = children.flatMap((child) => (child.kind === "term" ? child.text : []));
     return { ...anywhere, isInOrder: true, matcher: this.textFields.phrase(words, fields) };

@@ -6,7 +6,7 @@ import { isWordByte, unescaped } from "../words.ts";
 import type { Pattern } from "./syntax.ts";
 
 const number = /[+-]?(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?/iy;
-/** In a parameter, a backslash escapes only punctuation and spaces. */
+/** In a parameter and in a quoted tag, a backslash escapes only punctuation and spaces. */
 const escapes = /\\([\t-\r -/:-@[-`{-~])/g;
 const infinity = /[+-]?inf(?:inity)?\b/iy;
 
@@ -19,12 +19,16 @@ export class Scanner {
   offset = 0;
   /** Of the text, and of a parameter each time that it is used. */
   #bytes = 0;
+  readonly #lastApostrophe: number;
+  /** As in Redis, an error at punctuation names it. */
+  #lastWord = "";
 
   constructor(text: string, dialect: number, parameters: ReadonlyMap<string, string>) {
     this.#text = text;
     this.dialect = dialect;
     this.#parameters = parameters;
     this.#count(text);
+    this.#lastApostrophe = text.lastIndexOf("'");
   }
 
   /** The first byte of the next token; "" at the end. As in Redis, punctuation without a meaning separates tokens as spaces do. */
@@ -33,8 +37,12 @@ export class Scanner {
     const ignored = this.dialect === 1 ? "!#&'+,./<>?^`\x7f" : "!#&+,./<>?^`\x7f";
     for (; this.offset < text.length; this.offset++) {
       const next = text[this.offset]!;
+      // An apostrophe is a quote only if another follows.
       const isIgnored =
-        next <= " " || ignored.includes(next) || (next === "=" && text[this.offset + 1] !== ">");
+        (next === "'" && this.offset === this.#lastApostrophe) ||
+        next <= " " ||
+        ignored.includes(next) ||
+        (next === "=" && text[this.offset + 1] !== ">");
       if (!isIgnored || this.#matchEnd(number) > 0) return next;
     }
     return "";
@@ -127,15 +135,22 @@ export class Scanner {
     const text = this.#text;
     const first = this.peek();
     const start = this.offset;
-    if (this.dialect > 1 && first === "w" && (text[start + 1] === "'" || text[start + 1] === '"')) {
+    if (
+      this.dialect > 1 &&
+      first === "w" &&
+      start + 1 !== this.#lastApostrophe &&
+      /["']/.test(text.charAt(start + 1))
+    ) {
       this.offset++;
       const inner = this.quoted()!;
       return { kind: "wildcard", text: inner.startsWith("$") ? this.parameterNamed(inner.slice(1)) : inner };
     }
     if (first === "*") this.offset++;
     const isQuoted =
-      mayBeQuoted && (text[this.offset] === '"' || (text[this.offset] === "'" && this.dialect > 1));
-    const word = isQuoted ? unescaped(this.quoted()!) : this.#valueHere();
+      mayBeQuoted &&
+      (text[this.offset] === '"' ||
+        (text[this.offset] === "'" && this.dialect > 1 && this.offset < this.#lastApostrophe));
+    const word = isQuoted ? this.quoted()!.replace(escapes, "$1") : this.#valueHere();
     if (word === null) {
       this.offset = start;
       return null;
@@ -147,7 +162,8 @@ export class Scanner {
 
   syntaxError(): SearchError {
     this.peek();
-    const near = this.#text.slice(this.offset, Math.max(this.#wordEnd(), this.offset + 1));
+    const near =
+      this.#text.slice(this.offset, this.#wordEnd()) || this.#lastWord || this.#text.charAt(this.offset);
     const hint = this.dialect === 1 && /[$<>=]/.test(this.#text) ? ". It may need DIALECT 2" : "";
     return new SearchError(`SEARCH_SYNTAX Syntax error at offset ${this.offset} near ${shown(near)}${hint}`);
   }
@@ -161,7 +177,7 @@ export class Scanner {
     const start = this.offset;
     const text = this.parameter();
     const value = numberOf(text);
-    if (value !== null) return value;
+    if (value !== null && (Number.isFinite(value) || !/\d/.test(text))) return value;
     const name = shown(this.#text.slice(start + 1, this.offset));
     throw new SearchError(
       `SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value (${shown(text)}) for parameter \`${name}\``,
@@ -203,6 +219,6 @@ export class Scanner {
   #passTo(end: number): string {
     const text = unescaped(this.#text.slice(this.offset, end));
     this.offset = end;
-    return text;
+    return (this.#lastWord = text);
   }
 }

@@ -1,9 +1,12 @@
 // The TEXT fields of an index as one query sees them: the words that its terms and patterns stand for, and where they are in a document.
 
 import type { Sliced } from "../../base/slices.ts";
+import { parsePath } from "../../values/json/path-syntax.ts";
+import { shown } from "../arguments.ts";
 import { addTerms, termsMatcher } from "../fields/terms.ts";
 import { TextIndex } from "../fields/text-index.ts";
 import type { IndexView } from "../index-view.ts";
+import { SearchError } from "../limits.ts";
 import type { TextField } from "../schema.ts";
 import { Term, type TermContext, type TermSource } from "../scoring/term.ts";
 import type { TermForm } from "./clauses.ts";
@@ -85,6 +88,21 @@ export class TextFields {
       );
     };
     return union(this.#indexes.filter((index) => this.#isSearched(index, searched)).map(inField), context);
+  }
+
+  /** As in Redis, SLOP and INORDER are refused for a JSONPath that can select several values. Throws SearchError. */
+  checkOrder(searched: Searched): void {
+    const { flags, keyType } = this.#view.contents.schema;
+    if (keyType === "HASH" || flags.has("NOOFFSETS")) return;
+    this.#view.budget.spend(50 * this.#indexes.length);
+    const { field } =
+      this.#indexes.find(
+        (index) => this.#isSearched(index, searched) && parsePath(index.field.identifier).steps === null,
+      ) ?? {};
+    if (field !== undefined)
+      throw new SearchError(
+        `SEARCH_ORDER_OPTION_BAD slop/inorder are not supported for field with undefined ordering \`${shown(field.name)}\``,
+      );
   }
 
   /** Of the most frequent word, stem, sound or group of synonyms in the document. */

@@ -69,10 +69,12 @@ export function olderBm25({ meanLength }: Statistics): Formula {
   };
 }
 
-/** Okapi BM25. In an index without words, every document counts as one of the mean length. */
+/** Okapi BM25. In an index without words Redis divides 0 by 0, and all scores tie. There a term has just its weight. */
 export function bm25({ documentCount, lengthOf, meanLength }: Statistics): Formula {
   const idfOf = (term: Term | "*"): number =>
-    term === "*" ? 1 : Math.log(1 + (documentCount - term.documentCount + 0.5) / (term.documentCount + 0.5));
+    term === "*" || meanLength === 0
+      ? 1
+      : Math.log(1 + (documentCount - term.documentCount + 0.5) / (term.documentCount + 0.5));
   return {
     takesBest: false,
     valueOf({ frequency, term, weight }, document) {

@@ -38,10 +38,10 @@ export function isNear(lists: Lists, slop: number, budget: Budget): boolean {
   }
 }
 
-/** What TFIDF and BM25 divide by: from the least distance within each pair of lists. Null if all these distances are 0. */
+/** What TFIDF and BM25 divide by: from the least distance between each list and the next. Null if all these distances are 0. */
 export function spreadOf(lists: Lists): number | null {
   let sum = 0;
-  for (let at = 0; at + 1 < lists.length; at += 2) sum += leastDistance(lists[at]!, lists[at + 1]!) ** 2;
+  for (let at = 0; at + 1 < lists.length; at++) sum += leastDistance(lists[at]!, lists[at + 1]!) ** 2;
   return sum === 0 ? null : Math.floor(Math.sqrt(sum));
 }
 

@@ -6,7 +6,7 @@ import { lazily } from "../../base/lazily.ts";
 import { isUtf8 } from "../../values/json/utf8.ts";
 import { bytesIn } from "../words.ts";
 
-/** Redis' languages. Indexes store positions in this list, and sets of them in 32 bits. */
+/** Redis' languages, except Tagalog, for which Snowball has no stemmer. Indexes store positions in this list, and sets of them in 32 bits. */
 export const languages = [
   "english",
   "arabic",
@@ -34,7 +34,6 @@ export const languages = [
   "serbian",
   "spanish",
   "swedish",
-  "tagalog",
   "tamil",
   "turkish",
   "yiddish",
@@ -59,7 +58,7 @@ export function languageNamed(name: string): Language | null {
 
 /** Null for a language without a stemmer. */
 export function stemOf(word: string, language: Language): string | null {
-  if (language === "chinese" || language === "tagalog") return null;
+  if (language === "chinese") return null;
   if (word.length > wordBytesMax) return word;
   if (language === "english") return word.length < 3 ? word : english().stem(word);
   return isUtf8(word) ? bytesIn(snowball().stemIn(language, textOf(word))) : word;

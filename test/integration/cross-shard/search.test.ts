@@ -212,11 +212,37 @@ async function changesDefinitions({ clients, shards }) {
   const ask = (line) => clients[turn++ % clients.length].ask(...line.split(" "));
   const keys = [0, 1, 2].map((at) => shards.keyOn(at, "own"));
   for (let round = 0; round < sized({ quick: 1, long: 50 }); round++) {
-    for (const key of keys) await ask(`HSET ${key} a 1 b 2`);
+    for (const key of keys) await ask(`HSET ${key} a 1 b 2 t ${key === keys[0] ? "cart" : "card"}`);
     expect(await ask("FT.CREATE own PREFIX 1 own: SCHEMA a NUMERIC")).toBe("OK");
     expect(await ask("FT.CREATE own SCHEMA a TAG")).toBe("-SEARCH_INDEX_EXISTS Index already exists");
-    expect(await ask("FT.ALTER own SCHEMA ADD b NUMERIC")).toBe("OK");
+    expect(await ask("FT.ALTER own SCHEMA ADD b NUMERIC t TEXT")).toBe("OK");
     expect(await ask("FT.AGGREGATE own * GROUPBY 0 REDUCE SUM 1 @b AS b")).toEqual([1, ["b", "6"]]);
+    expect([await ask("FT.SYNUPDATE own g map card"), await ask("FT.DICTADD words care cars")]).toEqual([
+      "OK",
+      2,
+    ]);
+    expect([await ask("FT.SYNDUMP own"), await ask("FT.DICTDUMP words")]).toEqual([
+      ["card", ["g"], "map", ["g"]],
+      ["care", "cars"],
+    ]);
+    expect((await ask("FT.PROFILE own SEARCH QUERY map HIGHLIGHT RETURN 1 t LIMIT 0 1"))[0]).toEqual([
+      2,
+      expect.any(String),
+      ["t", "<b>card</b>"],
+    ]);
+    expect(await ask("FT.DICTDEL words cars")).toBe(1);
+    expect(await ask("FT.SPELLCHECK own carx|cart TERMS INCLUDE words")).toEqual([
+      [
+        "TERM",
+        "carx",
+        [
+          [String(2 / 3), "card"],
+          [String(1 / 3), "cart"],
+          ["0", "care"],
+        ],
+      ],
+    ]);
+    expect(await ask("FT.DICTDEL words care")).toBe(1);
     expect(await ask("FT.ALIASADD name hash")).toBe("OK");
     expect(await ask("FT.ALIASUPDATE name own")).toBe("OK");
     expect(await ask("FT.SEARCH name * NOCONTENT")).toEqual([3, ...keys.toSorted()]);

@@ -173,6 +173,8 @@ export const ruleLevels = {
   disownsFencedKeys: 15,
   /** JSON commands have the options FPHA and FORMAT, and more of RedisJSON's results and error texts. */
   followsRedisJson: 15,
+  /** The target of a slot migration refuses values of the types from this level on, until it has their level. */
+  checksMigratedTypes: 15,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

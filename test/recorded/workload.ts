@@ -155,15 +155,25 @@ function logged(args) {
 }
 
 function documents() {
-  const lines = readFileSync(join(import.meta.dir, "../commands/json-replies.txt"), "latin1").split("\n");
   return [
     pipelineOf("FT.CREATE i ON JSON SCHEMA $.a AS a NUMERIC", "FT.ALTER i SCHEMA ADD $.t AS t TAG"),
     pipelineOf("FT.ALIASADD j i", "FT.ALIASUPDATE k i", "FT.ALIASDEL j"),
-    ...lines
-      .filter((line) => line.startsWith("JSON."))
-      .map((line) => ({ pipeline: [logged(splitArguments(line))] })),
-    pipelineOf("FT.DROPINDEX i DD"),
+    ...callsIn("json-replies.txt", "JSON."),
+    pipelineOf("FT.SYNUPDATE i g a b", "FT.DICTADD words a b", "FT.DICTDEL words a"),
+    pipelineOf("FT.DROPINDEX i DD", "FT.CREATE h PREFIX 1 none: SCHEMA t TEXT", "FT.DROP h"),
+    pipelineOf("SELECT 3"),
+    ...callsIn("bloom-replies.txt", "BF.").filter(({ pipeline: [args] }) => !args.includes("large")),
+    pipelineOf("SELECT 4"),
+    ...callsIn("suggestion-replies.txt", "FT.SUG"),
+    pipelineOf("SELECT 0"),
   ];
+}
+
+function callsIn(script, prefix) {
+  const lines = readFileSync(join(import.meta.dir, "../commands", script), "latin1").split("\n");
+  return lines
+    .filter((line) => line.startsWith(prefix))
+    .map((line) => ({ pipeline: [logged(splitArguments(line))] }));
 }
 
 /** The counter tells after how many calls the script was stopped, and so what they were charged. */

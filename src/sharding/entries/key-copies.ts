@@ -10,7 +10,7 @@
 // source's keys, each in its last version.
 
 import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
-import { guaranteesLevel } from "../../base/version.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { NamedKey } from "../../engine/slots/text-lists.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { keyLoader } from "../../keyspace/snapshots/snapshot-loader.ts";
@@ -230,7 +230,7 @@ class CopiedKey implements WrittenKey {
  */
 export function levelToAccept(value: Value): number {
   const { level } = recordOf(value);
-  return level < guaranteesLevel ? 0 : level;
+  return rulesAt(level).checksMigratedTypes ? level : 0;
 }
 
 interface ArrivedKey {

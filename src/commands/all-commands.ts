@@ -85,6 +85,7 @@ import { ftConfigCommand } from "./search/configuration.ts";
 import { searchInspectionCommands } from "./search/inspection.ts";
 import { ftSearchCommand } from "./search/search.ts";
 import { explainCommands } from "./search/explain.ts";
+import { ftHybridCommand } from "./search/hybrid.ts";
 import { ftProfileCommand } from "./search/profile.ts";
 import { ftSpellCheckCommand } from "./search/spell-check.ts";
 import { wordListCommands } from "./search/word-lists.ts";
@@ -169,6 +170,7 @@ export const allCommands: readonly Command[] = [
   searchPartCommand,
   ...searchInspectionCommands,
   ...explainCommands,
+  ftHybridCommand,
   ftProfileCommand,
   ftSpellCheckCommand,
   ...wordListCommands,

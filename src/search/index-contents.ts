@@ -6,6 +6,7 @@ import { noPins, type Pins, slotOfName } from "../sharding/state/pins.ts";
 import { type Json, JsonError } from "../values/json/json.ts";
 import { sizeOf } from "../values/json/sizes.ts";
 import { Document } from "./document.ts";
+import { CommonValues } from "./fields/common-values.ts";
 import { elementsOf, type FieldIndex } from "./fields/field-index.ts";
 import { newFieldIndex } from "./fields/field-types.ts";
 import { numberIn } from "./fields/numeric-index.ts";
@@ -27,6 +28,8 @@ export interface IndexedField {
   readonly index: FieldIndex | null;
   /** For a SORTABLE field that is not NUMERIC: `sortTextOf` each document. */
   readonly sortTexts: TextColumn | null;
+  /** For a TAG field. */
+  readonly commonValues: CommonValues | null;
   /** For INDEXMISSING: 1 for each document without the field. */
   readonly missing: IntColumn | null;
 }
@@ -82,6 +85,7 @@ export class IndexContents {
       field,
       index: newFieldIndex(field, schema, this.generations),
       sortTexts: field.flags.has("SORTABLE") && field.type !== "NUMERIC" ? new TextColumn() : null,
+      commonValues: field.type === "TAG" ? new CommonValues() : null,
       missing: field.flags.has("INDEXMISSING") ? new IntColumn() : null,
     });
     this.fields = new Map([...schema.fields].map(([name, field]) => [name, indexed(field)]));
@@ -125,8 +129,9 @@ export class IndexContents {
 
   get bytes(): number {
     let bytes = this.keys.bytes + this.tableBytes;
-    for (const { index, sortTexts, missing } of this.fields.values())
-      bytes += (index?.bytes ?? 0) + (sortTexts?.bytes ?? 0) + (missing?.bytes ?? 0);
+    for (const { index, sortTexts, commonValues, missing } of this.fields.values())
+      bytes +=
+        (index?.bytes ?? 0) + (sortTexts?.bytes ?? 0) + (commonValues?.bytes ?? 0) + (missing?.bytes ?? 0);
     return bytes;
   }
 
@@ -164,8 +169,8 @@ export class IndexContents {
     if (image.isRestoring) this.#slotPins = { prefixes: JSON.parse(prefixes) as Pins["prefixes"] };
     this.totalLength = image.number(this.totalLength);
     for (const part of [this.keys, ...this.#columns]) part.transfer(image);
-    for (const { index, sortTexts, missing } of this.fields.values())
-      for (const part of [index, sortTexts, missing]) part?.transfer(image);
+    for (const { index, sortTexts, commonValues, missing } of this.fields.values())
+      for (const part of [index, sortTexts, commonValues, missing]) part?.transfer(image);
   }
 
   /** `key` has one of the prefixes; `entry` is undefined if it does not exist. As in Redis, a document with an invalid value is left out. */
@@ -209,7 +214,7 @@ export class IndexContents {
     if (languageField !== null) this.#languages.set(document, languages.indexOf(language));
     let bytes = 0;
     let length = 0;
-    for (const { field, index, sortTexts, missing } of this.fields.values()) {
+    for (const { field, index, sortTexts, commonValues, missing } of this.fields.values()) {
       this.#fieldName = field.name;
       const selected = source.select(field.identifier);
       const values = selected.includes(null) ? selected.filter((value) => value !== null) : selected;
@@ -220,6 +225,7 @@ export class IndexContents {
       else index?.set(document, values, language);
       if (index instanceof TextIndex) length += index.lengthOf(document);
       missing?.set(document, selected.length === 0 ? 1 : 0);
+      commonValues?.set(document, selected[0]);
       if (sortTexts === null) continue;
       const text = sortTextOf(field, values);
       if (text === null) sortTexts.remove(document);
@@ -233,9 +239,10 @@ export class IndexContents {
   }
 
   #remove(document: number): void {
-    for (const { index, sortTexts } of this.fields.values()) {
+    for (const { index, sortTexts, commonValues } of this.fields.values()) {
       index?.remove(document);
       sortTexts?.remove(document);
+      commonValues?.set(document, undefined);
     }
     this.#setLength(document, 0);
     this.keys.remove(document);

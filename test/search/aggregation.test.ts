@@ -84,15 +84,18 @@ test.each([
   ["year(-1)", null],
   ["geodistance('13.361389,38.115556', 15.087269, 37.502669)", "166274.26"],
   ["geodistance(1, 2)", "nan"],
-  ["@g", "-Could not find the value for a parameter name, consider using EXISTS if applicable for g"],
-  ["@x", "-Property `x` not loaded nor in schema"],
-  ["@t + 1", "-Could not convert value to a number: 'word w2'"],
-  ["1 +", "-Syntax error at offset 3 near ''"],
-  ["(1 'a", "-Syntax error at offset 3 near '''"],
-  ["nope(1)", "-Unknown function name 'nope'"],
-  ["substr('a')", "-Invalid number of arguments for function 'substr': got 1"],
+  [
+    "@g",
+    "-SEARCH_VALUE_NOT_FOUND Could not find the value for a parameter name, consider using EXISTS if applicable for g",
+  ],
+  ["@x", "-SEARCH_PROP_NOT_FOUND Property not loaded nor in pipeline: `x`"],
+  ["@t + 1", "-SEARCH_NUMERIC_VALUE_INVALID Error converting string 'word w2' to a number"],
+  ["1 +", "-SEARCH_EXPR Syntax error at offset 3 near ''"],
+  ["(1 'a", "-SEARCH_EXPR Syntax error at offset 3 near '''"],
+  ["nope(1)", "-SEARCH_EXPR Unknown function name 'nope'"],
+  ["substr('a')", "-SEARCH_EXPR Function 'substr' expects 3 arguments, but got 1"],
   ["timefmt(0, '%Q')", "-ERR %Q in timefmt is not supported"],
-  ["matched_terms()", "-ERR the function matched_terms is not supported"],
+  ["matched_terms()", ["w2"]],
 ])("APPLY %s", (expression, expected) => {
   expect(valueOf(expression)).toEqual(expected);
 });
@@ -106,6 +109,9 @@ test("LOAD takes *, AS, the key and JSONPaths", () => {
     ["n", "1.5", "b", "x", "$.a[1]", '{"b":true}', "$.a[1].b", "1", "$.id", "9007199254740993"],
   ]);
   expect(ask("j * LOAD 1 $..b DIALECT 3")).toEqual([1, ["$..b", '["x",true]']]);
+  expect(
+    ask("j * LOAD 3 $..b AS b APPLY upper(@b) AS u GROUPBY 2 @b @u REDUCE COUNT 0 AS c DIALECT 3"),
+  ).toEqual([1, ["b", '["x",true]', "u", "X", "c", "1"]]);
   expect(ask("j * LOAD *")).toEqual([1, ["$", node.ask(["JSON.GET", "j:1"])]]);
 });
 
@@ -122,6 +128,8 @@ test("SORTBY, MAX and LIMIT combine as in Redis, and the total ignores them", ()
   expect(numbers("SORTBY 1 @n FILTER @n>9 LIMIT 1 5")).toBe("3 11 12");
   expect(numbers("LOAD 1 n LIMIT 1 4 LIMIT 1 2")).toBe("12 11 12");
   expect(numbers("LIMIT 0 0")).toBe("12");
+  expect(numbers("WITHOUTCOUNT LIMIT 0 0 SORTBY 1 @n MAX 1")).toBe("12");
+  expect(numbers("LOAD 1 n SORTBY 0 MAX 2")).toBe("12 1 10");
 });
 
 test("ADDSCORES gives the scores of FT.SEARCH, and a reducer without AS has Redis' name", () => {
@@ -144,10 +152,10 @@ test("RANDOM_SAMPLE draws different rows, and each of them sometimes", () => {
 
 test.each([
   ["h * GROUPBY 1 g", "Did you mean `@g`?"],
-  ["h * GROUPBY 1 @g SORTBY 1 @n", "Property `n` not loaded nor in pipeline"],
-  ["h * GROUPBY 1 @g LOAD 1 n", "LOAD cannot be applied after GROUPBY"],
+  ["h * GROUPBY 1 @g SORTBY 1 @n", "Property `n` not loaded"],
+  ["h * GROUPBY 1 @g LOAD 1 n", "LOAD cannot be applied after projectors or reducers"],
   ["h * GROUPBY 1 @g REDUCE COUNT 0 AS g", "specified more than once"],
-  ["h * GROUPBY 0 REDUCE COUNT 1 @n", "Unknown argument `@n`"],
+  ["h * GROUPBY 0 REDUCE COUNT 1 @n", "Count accepts 0 values only"],
   ["h * GROUPBY 0 REDUCE COLLECT 0", "the reducer COLLECT is not supported"],
   ["h * GROUPBY 0 REDUCE QUANTILE 2 @n 2", "between 0.0 and 1.0"],
   ["h * GROUPBY 0 REDUCE RANDOM_SAMPLE 2 @n 1001", "limited to 1000"],
@@ -217,4 +225,22 @@ test("cursors end after their idle time, and are limited in count and memory", (
   expect([timers.length, host.closedCount]).toEqual([0, 1]);
   for (let count = 0; count < cursorCountMax; count++) expect(add(1)).toBeNumber();
   expect(add(1)).toContain("limited");
+});
+
+test("groups of tags keep their case, also with more values and longer ones than the index caches", () => {
+  const own = new NodeState();
+  const tagOf = (at) => `Tag${at % 4200}${at % 1000 === 0 ? "x".repeat(200) : ""}`;
+  own.ask("FT.CREATE i SCHEMA g TAG".split(" "));
+  for (const shift of [100, 0]) {
+    for (let at = 0; at < 4400; at++)
+      own.ask(["HSET", `k${at}`, at === 7 ? "other" : "g", tagOf(at + shift)]);
+    const counts = Map.groupBy(
+      Array.from({ length: 4400 }, (_, at) => (at === 7 ? null : tagOf(at + shift))),
+      (tag) => tag,
+    );
+    const rows = own.ask("FT.AGGREGATE i * GROUPBY 1 @g REDUCE COUNT 0".split(" ")).slice(1);
+    expect(new Map(rows.map((row) => [row[1], Number(row[3])]))).toEqual(
+      new Map([...counts].map(([tag, all]) => [tag, all.length])),
+    );
+  }
 });

@@ -2,7 +2,7 @@
 
 import { forEachInSlices, type Sliced } from "../../base/slices.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { AggregateResult } from "../../search/aggregation/pipeline.ts";
+import type { AggregateResult } from "../../search/aggregation/steps.ts";
 import { bytesOf, isList, toText, type Value } from "../../search/aggregation/values.ts";
 import type { ReplyContext } from "./queries.ts";
 
@@ -19,7 +19,7 @@ export function* writeAggregateReply(
   if (reply.protocol === 2) {
     reply.array(1 + rows.length);
     reply.integer(total);
-    return yield* writeRows((row) => writeValue(reply, row));
+    return yield* writeRows((row) => writeProperties(reply, row));
   }
   reply.map(5);
   reply.simple("attributes");
@@ -31,8 +31,7 @@ export function* writeAggregateReply(
   yield* writeRows((row) => {
     reply.map(2);
     reply.simple("extra_attributes");
-    reply.map(row.length / 2);
-    for (const value of row) writeValue(reply, value);
+    writeProperties(reply, row);
     reply.simple("values");
     reply.array(0);
   });
@@ -40,6 +39,12 @@ export function* writeAggregateReply(
   reply.integer(total);
   reply.simple("warning");
   reply.array(0);
+}
+
+/** `row` has names and values in turn. */
+export function writeProperties(reply: Reply, row: readonly Value[]): void {
+  reply.map(row.length / 2);
+  for (const value of row) writeValue(reply, value);
 }
 
 function writeValue(reply: Reply, value: Value): void {

@@ -4,15 +4,9 @@ import { mapInSlices, type Sliced } from "../../base/slices.ts";
 import type { DataCommand, Forwarded } from "../../engine/command.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { DocumentSource } from "../../search/aggregation/documents.ts";
-import {
-  completeRows,
-  computePart,
-  computeResult,
-  mergeParts,
-  type Part,
-  type PendingResult,
-} from "../../search/aggregation/pipeline.ts";
+import { computePart, computeResult, mergeParts, type Part } from "../../search/aggregation/pipeline.ts";
 import { Resources } from "../../search/aggregation/resources.ts";
+import { completeRows, type PendingResult } from "../../search/aggregation/steps.ts";
 import type { Row } from "../../search/aggregation/values.ts";
 import type { IndexView } from "../../search/index-view.ts";
 import { SearchError } from "../../search/limits.ts";

@@ -6,7 +6,7 @@ import type { Random } from "../../base/random.ts";
 import type { Sliced } from "../../base/slices.ts";
 import type { Remainder } from "../../engine/ports/continuation.ts";
 import { eachTextIn } from "../../engine/slots/encoded-replies.ts";
-import { type AggregateResult, completeRows, type PendingResult } from "../../search/aggregation/pipeline.ts";
+import { type AggregateResult, completeRows, type PendingResult } from "../../search/aggregation/steps.ts";
 import { encodeRows, Resources } from "../../search/aggregation/resources.ts";
 import { decodeCells, type Value } from "../../search/aggregation/values.ts";
 import type { StoredDocuments } from "../../search/stored-documents.ts";

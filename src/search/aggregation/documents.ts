@@ -4,13 +4,13 @@ import type { Budget } from "../../base/budget.ts";
 import type { Sliced } from "../../base/slices.ts";
 import { formatJson } from "../../values/json/format.ts";
 import { isNumber, type Json, numericOf } from "../../values/json/json.ts";
-import { numberOf, shown } from "../arguments.ts";
+import { numberOf } from "../arguments.ts";
 import type { Document } from "../document.ts";
 import type { IndexView } from "../index-view.ts";
 import { SearchError } from "../limits.ts";
 import type { Matches } from "../query/executor.ts";
 import type { StoredDocuments } from "../stored-documents.ts";
-import type { Reader, Source } from "./pipeline.ts";
+import { type Reader, type Source, unindexed } from "./pipeline.ts";
 import type { Input } from "./plan.ts";
 import { bytesOf, type Cell } from "./values.ts";
 
@@ -43,48 +43,71 @@ export class DocumentSource implements Source {
     return this.#view.keyOf(document);
   }
 
-  readerOf({ kind, source, use }: Input): Reader {
+  readerOf(input: Input): Reader {
+    const { kind, source } = input;
+    const matches = this.#matches;
+    if (kind === "score") return indexReader((id) => matches.scoreOf(id));
+    if (kind === "terms") return indexReader((id) => matches.termsOf(id).map(({ text }) => text));
+    if (kind === "content") return contentReader(this.#options.dialect);
+    if (source === "__key") return indexReader((id) => this.keyOf(id));
+    const distances = matches.distances.get(source);
+    return distances === undefined ? this.#fieldReaderOf(input) : indexReader((id) => distances.get(id));
+  }
+
+  #fieldReaderOf({ kind, source, unknownError, use }: Input): Reader {
     const view = this.#view;
     const { dialect, loadsAll } = this.#options;
-    const { fields, keyType } = view.contents.schema;
-    if (kind === "score") return { fromIndex: (id) => this.#matches.scoreOf(id) };
-    if (kind === "content") return contentReader(dialect);
-    if (source === "__key") return { fromIndex: (id) => view.keyOf(id) };
-    const distances = this.#matches.distances.get(source);
-    if (distances !== undefined) return { fromIndex: (id) => distances.get(id) };
-    const field = fields.get(source);
-    if (kind === "named" && field === undefined && !loadsAll)
-      throw new SearchError(`Property \`${shown(source)}\` not loaded nor in schema`);
+    const isHash = view.contents.schema.keyType === "HASH";
+    const { commonValues = null, field } = view.contents.fields.get(source) ?? {};
+    const identifier = view.identifierOf(source);
+    if (unknownError !== null && field === undefined && !loadsAll) throw new SearchError(unknownError);
+    const hasSortKeys = field?.flags.has("SORTABLE") === true;
+    // As in Redis, a SORTABLE field that is not loaded is shown as the steps see it.
+    if (kind === "shown")
+      return isHash || (hasSortKeys && unknownError !== null)
+        ? indexReader(() => undefined)
+        : textReader(identifier, dialect);
+    // The reply has the `shown` input in its place.
+    if (!isHash && dialect >= 3 && use === "reply") return indexReader(() => undefined);
+    if (!isHash && identifier === "$") return textReader(identifier, dialect);
     const isNumeric = field?.type === "NUMERIC";
     // As in Redis, a hash's SORTABLE field that is not loaded has the value that the index sorts by, which may be in lower case.
-    const isSortable = keyType === "HASH" && !loadsAll && field?.flags.has("SORTABLE") === true;
-    if (kind === "named" && (isNumeric || isSortable)) {
+    const isSortable = isHash && !loadsAll && hasSortKeys;
+    if (kind === "named" ? isNumeric || isSortable : isNumeric && isHash && use === "shard") {
       const sortKeyOf = view.sortKeysOf(source);
-      return { fromIndex: (id) => sortKeyOf(id) ?? undefined };
+      return indexReader((id) => sortKeyOf(id) ?? undefined);
     }
-    const identifier = view.identifierOf(source);
-    if (keyType === "JSON" && (identifier === "$" || (dialect >= 3 && use === "reply")))
-      return textReader(identifier, dialect);
-    return valueReader(identifier, isNumeric);
+    const reader = valueReader(identifier, isNumeric);
+    if (commonValues === null) return reader;
+    const valueOf = commonValues.reader();
+    const fromIndex = (id: number): Cell | typeof unindexed => {
+      const value = valueOf(id);
+      return value === null ? unindexed : value;
+    };
+    return { ...reader, fromIndex };
   }
+}
+
+function indexReader(fromIndex: (document: number) => Cell): Reader {
+  return { fromIndex, fromDocument: null };
 }
 
 // A cursor keeps these readers, so they are made where no closure can keep the index's contents in memory.
 
 function contentReader(dialect: number): Reader {
-  return { fromDocument: (document, budget) => charged(document.content(dialect), budget) };
+  return { fromIndex: null, fromDocument: (document, budget) => charged(document.content(dialect), budget) };
 }
 
 function textReader(identifier: string, dialect: number): Reader {
-  return {
-    fromDocument: (document, budget) => charged(document.text(identifier, dialect) ?? undefined, budget),
-  };
+  const fromDocument = (document: Document, budget: Budget): Cell =>
+    charged(document.text(identifier, dialect) ?? undefined, budget);
+  return { fromIndex: null, fromDocument };
 }
 
 function valueReader(identifier: string, isNumeric: boolean): Reader {
   const fromDocument = (document: Document, budget: Budget): Cell =>
     charged(cellOf(document.select(identifier)[0], isNumeric), budget);
-  return { fromDocument };
+  return { fromIndex: null, fromDocument };
 }
 
 function charged(cell: Cell, budget: Budget): Cell {

@@ -4,10 +4,10 @@
 
 import type { Budget } from "../../base/budget.ts";
 import { shown } from "../arguments.ts";
-import { notSupported, SearchError } from "../limits.ts";
-import { functions, numberFor } from "./functions.ts";
+import { SearchError } from "../limits.ts";
+import { type Arity, functions, numberFor } from "./functions.ts";
 import { expressionDepthMax, expressionOperandsMax } from "./resources.ts";
-import { bytesOf, type Cell, compareCells, isTrue, toNumber, type Value } from "./values.ts";
+import { bytesOf, type Cell, compareCells, isList, isTrue, toNumber, type Value } from "./values.ts";
 
 /** Throws SearchError. */
 export type Expression = (cells: readonly Cell[], budget: Budget) => Value;
@@ -16,6 +16,8 @@ export interface Names {
   /** The column of a property. Throws SearchError. */
   columnOf(name: string): number;
   readonly parameters: ReadonlyMap<string, string>;
+  /** The column with the terms by which a document matches; null where rows are not documents. */
+  termsColumn?(): number | null;
   /** A comparison with a missing property is false, and not an error. */
   readonly allowsMissing?: boolean;
 }
@@ -45,6 +47,14 @@ const operators: ReadonlyMap<string, Operator> = new Map([
   ["%", binary(6, (one, other) => numberFor(one) % numberFor(other))],
   ["^", binary(7, (one, other) => numberFor(one) ** numberFor(other))],
 ]);
+
+/** Of the functions that need more than the values of their arguments. */
+const specialArities: ReadonlyMap<string, Arity> = new Map([
+  ["exists", [1, 1]],
+  ["case", [3, 3]],
+  ["matched_terms", [0, 1]],
+]);
+const matchedTermsMax = 100;
 
 const tokenPattern =
   /[ \t-\r]*(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|[@$](?:[\w\x80-\xff]|\\[^])+|[A-Za-z]\w*|"(?:[^"\\]|\\[^])*"|'(?:[^'\\]|\\[^])*'|[=!<>]=|&&|\|\||[^]|$)/y;
@@ -138,9 +148,11 @@ class Parser {
     if (/^["']/.test(token)) return token.slice(1, -1).replace(escapePattern, "$1");
     if (token === "NULL") return null;
     if (token === "inf") return Infinity;
-    if (!token.startsWith("$")) throw new SearchError(`Unknown symbol '${shown(token)}'`);
+    if (!token.startsWith("$") && /^\w/.test(this.#token)) throw this.#syntaxError();
+    if (!token.startsWith("$")) throw new SearchError(`SEARCH_EXPR Unknown symbol '${shown(token)}'`);
     const value = this.#names.parameters.get(token.slice(1));
-    if (value === undefined) throw new SearchError(`No such parameter \`${shown(token.slice(1))}\``);
+    if (value === undefined)
+      throw new SearchError(`SEARCH_PARAM_NOT_FOUND Parameter not found \`${shown(token.slice(1))}\``);
     return value;
   }
 
@@ -150,7 +162,7 @@ class Parser {
       const cell = cells[column];
       if (cell !== undefined) return cell;
       throw new SearchError(
-        `Could not find the value for a parameter name, consider using EXISTS if applicable for ${shown(name)}`,
+        `SEARCH_VALUE_NOT_FOUND Could not find the value for a parameter name, consider using EXISTS if applicable for ${shown(name)}`,
       );
     };
     this.#columns.set(expression, column);
@@ -159,15 +171,13 @@ class Parser {
 
   #call(given: string): Expression {
     const name = given.toLowerCase();
-    if (name === "matched_terms") throw notSupported("the function matched_terms");
     const known = functions.get(name);
-    if (known === undefined && name !== "exists" && name !== "case")
-      throw new SearchError(`Unknown function name '${shown(given)}'`);
+    const arity = known?.arity ?? specialArities.get(name);
+    if (arity === undefined) throw new SearchError(`SEARCH_EXPR Unknown function name '${shown(given)}'`);
     const args = this.#arguments();
-    const [min, max] = known?.arity ?? (name === "case" ? [3, 3] : [1, 1]);
-    if (args.length < min || args.length > max)
-      throw new SearchError(`Invalid number of arguments for function '${name}': got ${args.length}`);
+    if (args.length < arity[0] || args.length > arity[1]) throw arityError(name, arity, args.length);
     const [first, second, third] = args;
+    if (name === "matched_terms") return matchedTerms(this.#names.termsColumn?.() ?? null, first);
     if (name === "case")
       return (cells, budget) => (isTrue(first!(cells, budget)) ? second! : third!)(cells, budget);
     if (known === undefined) {
@@ -209,8 +219,23 @@ class Parser {
 
   #syntaxError(): SearchError {
     const offset = Math.max(0, this.#tokenEnd - this.#token.length);
-    return new SearchError(`Syntax error at offset ${offset} near '${shown(this.#token)}'`);
+    return new SearchError(`SEARCH_EXPR Syntax error at offset ${offset} near '${shown(this.#token)}'`);
   }
+}
+
+function arityError(name: string, [min, max]: Arity, count: number): SearchError {
+  const wanted = min === max ? min : max === Infinity ? `at least ${min}` : `between ${min} and ${max}`;
+  return new SearchError(`SEARCH_EXPR Function '${name}' expects ${wanted} arguments, but got ${count}`);
+}
+
+/** Null for a row without terms. As in Redis, a `limit` that is out of range is ignored. */
+function matchedTerms(column: number | null, limit: Expression | undefined): Expression {
+  return (cells, budget) => {
+    const terms = column === null ? null : cells[column];
+    const count = toNumber(limit?.(cells, budget)) ?? 0;
+    if (!isList(terms) || terms.length === 0) return null;
+    return terms.slice(0, count >= 1 ? Math.min(count, matchedTermsMax) : matchedTermsMax);
+  };
 }
 
 /** The right side is evaluated only if the truth of the left side is not `decisive`. */

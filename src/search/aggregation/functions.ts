@@ -1,4 +1,4 @@
-// The functions of expressions, except `exists` and `case`, which decide what is evaluated (expression.ts). Strings are treated as bytes.
+// The functions of expressions, except those that need more than the values of their arguments (expression.ts). Strings are treated as bytes.
 
 import type { Budget } from "../../base/budget.ts";
 import { numberOf, shown } from "../arguments.ts";
@@ -8,8 +8,10 @@ import { builtTextBytesMax } from "./resources.ts";
 import { dateOf, dayOfYear, formatTime, parseTime } from "./time-formats.ts";
 import { isList, toNumber, toText, type Value } from "./values.ts";
 
+export type Arity = readonly [min: number, max: number];
+
 export interface ExpressionFunction {
-  readonly arity: readonly [min: number, max: number];
+  readonly arity: Arity;
   /** The caller has charged for the size of `args`. Throws SearchError. */
   run(args: readonly Value[], budget: Budget): Value;
 }
@@ -54,14 +56,16 @@ export const functions: ReadonlyMap<string, ExpressionFunction> = new Map<string
 export function numberFor(value: Value): number {
   const number = toNumber(value);
   if (number !== null) return number;
-  const what = typeof value === "string" ? `'${shown(value)}'` : isList(value) ? "a list" : "NULL";
-  throw new SearchError(`Could not convert value to a number: ${what}`);
+  const what = typeof value === "string" ? `string '${shown(value)}'` : isList(value) ? "a list" : "NULL";
+  throw new SearchError(`SEARCH_NUMERIC_VALUE_INVALID Error converting ${what} to a number`);
 }
 
 function textAt(args: readonly Value[], at: number, name: string): string {
   const value = args[at];
   if (typeof value === "string") return value;
-  throw new SearchError(`Invalid type for argument ${at} in function '${name}': expected a string`);
+  throw new SearchError(
+    `SEARCH_PARSE_ARGS Invalid type for argument ${at} in function '${name}': expected a string`,
+  );
 }
 
 function numeric(apply: (value: number) => number): ExpressionFunction {
@@ -129,9 +133,9 @@ function format(args: readonly Value[], budget: Budget): string {
   return pattern.replace(/%[^]?/g, (specifier) => {
     budget.spend(5);
     if (specifier === "%%") return "%";
-    if (specifier !== "%s") throw new SearchError("Unknown format specifier passed");
+    if (specifier !== "%s") throw new SearchError("SEARCH_PARSE_ARGS Unknown format specifier passed");
     const value = args[at++];
-    if (value === undefined) throw new SearchError("Not enough arguments for format");
+    if (value === undefined) throw new SearchError("SEARCH_PARSE_ARGS Not enough arguments for format");
     const text = value === null ? "(null)" : toText(value);
     if ((bytes += text.length) > builtTextBytesMax)
       throw new SearchError(`ERR the result of format is limited to ${builtTextBytesMax} bytes`);

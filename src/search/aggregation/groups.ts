@@ -4,7 +4,7 @@ import { forEachInSlices, mapInSlices, type Sliced, sortInSlices } from "../../b
 import type { GroupStep } from "./plan.ts";
 import type { Accumulator } from "./reducers.ts";
 import { checkRowCount, type Resources } from "./resources.ts";
-import { bytesOf, compareCells, encodeCells, isList, type Row, type Value } from "./values.ts";
+import { bytesOf, compareCells, isList, type Row, type Value } from "./values.ts";
 
 interface Group {
   readonly keys: readonly Value[];
@@ -18,8 +18,11 @@ const accumulatorBytes = 96;
 export class Groups {
   readonly #step: GroupStep;
   readonly #resources: Resources;
-  /** By the only key, or by the encoding of several. */
+  /** By the only key, or by `#idOf` several. */
   readonly #groups = new Map<Value, Group>();
+  /** For several keys: a number for each value, and for each pair of the number of some keys and that of the next one. */
+  readonly #valueIds = new Map<Value, number>();
+  readonly #pairIds = new Map<number, number>();
 
   constructor(step: GroupStep, resources: Resources) {
     this.#step = step;
@@ -27,10 +30,10 @@ export class Groups {
   }
 
   add(row: Row): void {
-    this.#addUnder(
-      this.#step.columns.map((column) => row.cells[column] ?? null),
-      row,
-    );
+    const { columns } = this.#step;
+    const keys: Value[] = [];
+    for (let at = 0; at < columns.length; at++) keys.push(row.cells[columns[at]!] ?? null);
+    this.#addUnder(keys, row);
   }
 
   /** For each group, its keys and then the state of each reducer. */
@@ -88,7 +91,7 @@ export class Groups {
     const { reducers } = this.#step;
     const bytes = bytesOf(keys);
     this.#resources.budget.spend((bytes >>> 2) + 2 * reducers.length);
-    const id = keys.length > 1 ? encodeCells(keys.map((key) => (key === 0 ? 0 : key))) : (keys[0] ?? null);
+    const id = keys.length > 1 ? this.#idOf(keys) : (keys[0] ?? null);
     let group = this.#groups.get(id);
     if (group !== undefined) return group;
     checkRowCount(this.#groups.size + 1);
@@ -96,6 +99,16 @@ export class Groups {
     group = { keys, accumulators: reducers.map((reducer) => reducer(this.#resources)) };
     this.#groups.set(id, group);
     return group;
+  }
+
+  /** The limit on memory keeps all numbers below 2^26. */
+  #idOf(keys: readonly Value[]): number {
+    let id = 0;
+    for (let at = 0; at < keys.length; at++) {
+      if (at > 1) id = this.#pairIds.getOrInsert(id, this.#pairIds.size);
+      id = id * 2 ** 26 + this.#valueIds.getOrInsert(keys[at]!, this.#valueIds.size);
+    }
+    return id;
   }
 }
 

@@ -47,6 +47,7 @@ export function parseReducer(name: string, args: Arguments, columnOf: (name: str
 function reducerOf(name: string, args: Arguments, property: PropertyReader): Reducer {
   switch (name) {
     case "COUNT":
+      if (!args.isAtEnd) throw new SearchError("SEARCH_ATTR_BAD Count accepts 0 values only");
       return () => new Count();
     case "SUM":
     case "AVG":
@@ -65,7 +66,8 @@ function reducerOf(name: string, args: Arguments, property: PropertyReader): Red
     case "QUANTILE": {
       const column = property();
       const fraction = args.number(name);
-      if (fraction < 0 || fraction > 1) throw new SearchError("Percentage must be between 0.0 and 1.0");
+      if (fraction < 0 || fraction > 1)
+        throw new SearchError("SEARCH_PARSE_ARGS Percentage must be between 0.0 and 1.0");
       // The resolution of an estimate. The result here is exact.
       if (!args.isAtEnd) args.count(name);
       return (resources) => new Quantile(column, fraction, resources);
@@ -87,7 +89,7 @@ function reducerOf(name: string, args: Arguments, property: PropertyReader): Red
     case "HLL_SUM":
       throw notSupported(`the reducer ${name}`);
     default:
-      throw new SearchError(`No such reducer: ${shown(name)}`);
+      throw new SearchError(`SEARCH_REDUCER_NOT_FOUND No such reducer: ${shown(name)}`);
   }
 }
 

@@ -90,3 +90,9 @@ export type QueryNode =
   | { readonly kind: "word-options"; readonly options: Partial<WordOptions>; readonly child: QueryNode }
   /** The words in `child` are looked for in these fields only. */
   | { readonly kind: "in-fields"; readonly fields: readonly FieldName[]; readonly child: QueryNode };
+
+/** The node and all below it. */
+export function nodesIn(node: QueryNode): readonly QueryNode[] {
+  const children = "children" in node ? node.children : "child" in node ? [node.child] : [];
+  return [node, ...children.flatMap(nodesIn)];
+}

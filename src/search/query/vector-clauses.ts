@@ -152,6 +152,7 @@ function invalidValue(): SearchError {
   return attributeError("SEARCH_VALUE_BAD Invalid value was given");
 }
 
-function attributeError(problem: string): SearchError {
+/** For an attribute that is wrong. */
+export function attributeError(problem: string): SearchError {
   return new SearchError(`${problem} (Error parsing vector similarity parameters)`);
 }

@@ -180,6 +180,15 @@ export const samples = {
   "search field": field,
   "ft.tagvals field": "g",
   "ft.aliasdel alias": "alias",
+  "ft.hybrid query": sample("word", {}),
+  "ft.hybrid field": sample("@v", {}),
+  "ft.hybrid vector": sample(["$v", "PARAMS", "2", "v", vector(1)], {
+    neighbors: (n) => [
+      ...`$v KNN 2 K ${n} COMBINE RRF 2 WINDOW ${n} NOSORT PARAMS 2 v`.split(" "),
+      vector(1),
+    ],
+  }),
+  "ft.hybrid option": sample(["TIMEOUT", "900"], {}),
   "ft.profile type": "SEARCH",
   "ft.profile option": sample(["TIMEOUT", "900"], queryOptions),
   "ft.explain option": sample(["SLOP", "1"], queryOptions),

@@ -202,6 +202,19 @@ async function comparesNearest({ clients, one }) {
       ["d", "36", "n", "6"],
     ]);
     expect(await ask("FT.AGGREGATE", range, "SORTBY 2 @d DESC MAX 2")).toEqual([4, ["d", "9"], ["d", "4"]]);
+    // Equal scores of the text query are ranked by key: v:10, v:11, v:3.
+    const hybrid =
+      "FT.HYBRID v SEARCH @n:[3,11] VSIM @v $origin KNN 2 K 9 FILTER @n:[2,99] COMBINE RRF 4 WINDOW 3 CONSTANT 1";
+    const fused = await client.ask(
+      ...`${hybrid} LOAD 2 @n @__score LIMIT 0 3 PARAMS 2 origin`.split(" "),
+      "\0".repeat(8),
+    );
+    expect([fused[1], ...fused[3].map((row) => `${row[1]} ${row[3]}`)]).toEqual([
+      5,
+      "3 0.583333333333",
+      "10 0.5",
+      "2 0.5",
+    ]);
     expect(await client.ask("FT.DROPINDEX", "v", "DD")).toBe("OK");
   }
 }

@@ -17,7 +17,7 @@ export const builtInQueryDefaults: QueryDefaults = { dialect: 1, scorer: "BM25ST
 export function queryDefaultsOf(config: Config): QueryDefaults {
   return {
     dialect: config.get("search-default-dialect"),
-    scorer: config.get("search-default-scorer").toUpperCase(),
+    scorer: config.get("search-default-scorer"),
     timeoutMs: config.get("search-timeout"),
   };
 }

@@ -39,7 +39,7 @@ export const searchErrors = {
   cursorNotFound: (id: number): string => `Cursor not found, id: ${id}`,
   unknownCursor: "Cursor does not exist",
   tooManyCursors: (countMax: number, bytesMax: number): string =>
-    `ERR a node is limited to ${countMax} cursors with ${bytesMax / 1024 / 1024} MB: read them to their end, or use FT.CURSOR DEL`,
+    `ERR INDEX_CURSOR_LIMIT reached: a node is limited to ${countMax} cursors with ${bytesMax / 1024 / 1024} MB: read them to their end, or use FT.CURSOR DEL`,
   unknownSetting: (name: string): string =>
     `ERR Invalid option: the setting ${shortened(name, 128)} is not supported`,
   tooMany: (what: string, countMax: number): string => `ERR a cluster is limited to ${countMax} ${what}`,

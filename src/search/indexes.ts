@@ -138,6 +138,7 @@ export class Indexes implements ChangeSubscriber {
   }
 
   #remove(index: SearchIndex): void {
+    index.life.isDropped = this.#keyspace.definitions.get("index", index.name) === undefined;
     this.#byName.delete(index.name);
     this.working.delete(index);
     leaveBytes(index.bytes);

@@ -31,6 +31,8 @@ export class SearchIndex {
   skippedVersion = 0;
   /** Counts what keeps a TEMPORARY index from being dropped. */
   activity = 0;
+  /** For a cursor, which must not keep the index in memory. */
+  readonly life = { isDropped: false };
   /** Queries on this node. */
   useCount = 0;
   indexingMs = 0;

@@ -6,6 +6,8 @@ import { searchErrors } from "../../resp/search-errors.ts";
 import type { Command, LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import { forwardedSet, runSetOnAllShards } from "../server/settings.ts";
+import { inapplicable } from "../../config/inapplicable.ts";
+import { options } from "../../config/options.ts";
 
 const facts = {
   since: "1.0.0",
@@ -25,13 +27,12 @@ const get: LocalCommand = {
   arguments: [{ name: "option", type: "string" }],
   readsReplicated: () => true,
   run({ config, reply }, [, , wanted = ""]) {
+    const names = [...options, ...inapplicable().values()]
+      .map(({ name }) => name)
+      .filter((name) => name.startsWith(searchPrefix));
     const found = config
-      .getMatching([`${searchPrefix}*`])
-      .flatMap(([option, value]) =>
-        searchSettingsOf(option).map(
-          (name) => [name, option === "search-default-scorer" ? value.toUpperCase() : value] as const,
-        ),
-      )
+      .getMatching(names)
+      .flatMap(([option, value]) => searchSettingsOf(option).map((name) => [name, value] as const))
       .filter(([name]) => wanted === "*" || name === wanted.toUpperCase());
     if (reply.protocol === 3) reply.map(found.length);
     else reply.array(found.length);

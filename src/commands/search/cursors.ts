@@ -8,7 +8,7 @@ import { defaultLimits } from "../../keyspace/limits.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import { Arguments } from "../../search/arguments.ts";
+import { Arguments, shown } from "../../search/arguments.ts";
 import { limitQueryTime, SearchError, timeoutMsMax } from "../../search/limits.ts";
 import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
@@ -20,9 +20,11 @@ import { helpSubcommand } from "../help.ts";
 import { indexArgument } from "./access.ts";
 import { writeAggregateReply } from "./aggregate-reply.ts";
 import { type CursorRows, cursorRowsOf } from "./cursor-rows.ts";
-import { type Cursor, cursorsOf } from "./open-cursors.ts";
+import { type Cursor, cursorsOf, showCursorsIn } from "./open-cursors.ts";
 import { checkCursor } from "./permissions.ts";
 import { withErrorReply } from "./queries.ts";
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { indexesOf } from "../../search/indexes.ts";
 
 const idArgument: ArgumentSpec = { name: "cursor-id", type: "integer" };
 
@@ -41,10 +43,11 @@ const read: LocalCommand = {
   run: refusing((context, args) => {
     const { client, server } = context;
     const id = args.count("the cursor id");
-    const count = args.take("COUNT") ? args.count("COUNT") : 0;
+    const count = args.take("COUNT") ? countIn(args.text("COUNT")) : 0;
     if (!args.isAtEnd) throw args.unknown();
     const cursor = cursorsOf(server).use(id, client.user);
     if (cursor === undefined) throw new SearchError(searchErrors.cursorNotFound(id));
+    if (cursor.life?.isDropped === true) throw new SearchError(searchErrors.noSuchIndex(cursor.indexName));
     checkCursor(context, cursor.indexName);
     answerWithPage(context, cursor.rows, count || cursor.pageRows, id);
   }),
@@ -104,8 +107,13 @@ export function openCursor(
   const text = byteStringOf(encoded);
   if (isErrorReply(text)) return client.pass(encoded);
   const rows = cursorRowsOf(text, remainder);
+  const { keyspace } = context.cluster;
+  const life = keyspace === null ? undefined : indexesOf(keyspace).find(options.indexName)?.life;
+  if (keyspace !== null) showCursorsIn(keyspace, server);
   const id =
-    rows.leftCount > options.pageRows ? cursorsOf(server).add({ ...options, user: client.user, rows }) : 0;
+    rows.leftCount >= options.pageRows
+      ? cursorsOf(server).add({ ...options, user: client.user, rows, life })
+      : 0;
   if (typeof id === "number") return answerWithPage(context, rows, options.pageRows, id);
   rows.close();
   reply.error(id);
@@ -119,15 +127,20 @@ function answerWithPage(
   id: number,
 ): void {
   const budget = new Budget(budgetLimitsOf(cluster.keyspace?.limits ?? defaultLimits));
+  // As in Redis, a full page is never the last.
+  const isLast = rows.leftCount < count;
   const page = rows.take(count, budget);
-  const isLast = rows.leftCount === 0;
+
   const written = new ReplyBuffer();
   written.protocol = reply.protocol;
   function* work(): Sliced {
     limitQueryTime(budget, server.slices.monotonicMs, timeoutMsMax);
     const result = yield* page;
     written.array(2);
-    yield* writeAggregateReply(result, { budget, reply: written });
+    yield* writeAggregateReply(result.rows.length === 0 ? { ...result, total: 0 } : result, {
+      budget,
+      reply: written,
+    });
     written.integer(isLast ? 0 : id);
   }
   let later: LaterReply | null = null;
@@ -144,6 +157,12 @@ function answerWithPage(
   };
   server.slices.start({ work: withErrorReply(work(), budget), budget, isAbandoned: () => false, done });
   if (!isDone) later = client.answerLater();
+}
+
+function countIn(text: string): number {
+  const count = parseSafeInteger(text);
+  if (count === null || count < 0) throw new SearchError(`ERR Bad value for COUNT: \`${shown(text)}\``);
+  return count;
 }
 
 /** `run` gets the arguments after the index, and may throw SearchError. */

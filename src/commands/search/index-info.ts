@@ -8,6 +8,7 @@ import type { SearchIndex } from "../../search/search-index.ts";
 import { graphDefaults } from "../../search/vectors/vector-field.ts";
 import { defaultStopWords } from "../../search/words.ts";
 import { type Nested, writeNested } from "./nested-reply.ts";
+import { cursorCountMax } from "./open-cursors.ts";
 
 /** What FT.INFO counts, on this node. Those of several shards can be added up. */
 export interface IndexFigures {
@@ -31,6 +32,9 @@ export interface IndexFigures {
   indexCount: number;
   indexingMs: number;
   uses: number;
+  /** Of this index, and of all. A shard of feature level 14 sends neither. */
+  cursors?: number;
+  allCursors?: number;
 }
 
 /** In Redis' order. */
@@ -76,7 +80,12 @@ export function writeIndexInfo(
     indexing: BigInt(Math.min(1, figures.indexing)),
     percent_indexed: figures.progress / figures.indexCount,
     gc_stats: {},
-    cursor_stats: {},
+    cursor_stats: {
+      global_idle: BigInt(figures.allCursors ?? 0),
+      global_total: BigInt(figures.allCursors ?? 0),
+      index_capacity: BigInt(cursorCountMax),
+      index_total: BigInt(figures.cursors ?? 0),
+    },
     ...(schema.stopWords !== defaultStopWords && { stopwords_list: [...schema.stopWords] }),
     tag_overhead_sz_mb: 0,
     text_overhead_sz_mb: 0,

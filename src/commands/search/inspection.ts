@@ -4,7 +4,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { TextIndex } from "../../search/fields/text-index.ts";
 import { type SlotFlags, visibilityOf } from "../../search/index-view.ts";
-import { indexesOf } from "../../search/indexes.ts";
+import { indexesOf, resolveName } from "../../search/indexes.ts";
 import { indexingBacklogMsMax, SearchError } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import type { DataCommand } from "../../engine/command.ts";
@@ -13,6 +13,7 @@ import { catchUp, findIndex, indexArgument, searchCommand } from "./access.ts";
 import { type IndexFigures, writeIndexInfo } from "./index-info.ts";
 import { isPermitted } from "./permissions.ts";
 import { ftTagValuesCommand } from "./tag-values.ts";
+import { cursorIndexesIn } from "./open-cursors.ts";
 
 const ftInfoCommand: DataCommand = searchCommand({
   name: "ft.info",
@@ -65,6 +66,7 @@ export function figuresOf(context: DataContext, index: SearchIndex, slots: SlotF
   const { contents } = index;
   const { keys } = contents;
   const isVisible = visibilityOf(context.keyspace, contents, slots);
+  const cursorIndexes = cursorIndexesIn(context.keyspace);
   const figures: IndexFigures = {
     documents: keys.size,
     documentIds: keys.idLimit - 1,
@@ -83,6 +85,9 @@ export function figuresOf(context: DataContext, index: SearchIndex, slots: SlotF
     indexCount: 1,
     indexingMs: index.indexingMs,
     uses: ++index.useCount,
+    cursors: cursorIndexes.filter((name) => resolveName(context.keyspace.definitions, name) === index.name)
+      .length,
+    allCursors: cursorIndexes.length,
   };
   if (isVisible !== null)
     for (let document = 1; document < keys.idLimit; document++)

@@ -3,6 +3,7 @@
 import type { ServerPort } from "../../engine/ports/server-port.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import type { CursorRows } from "./cursor-rows.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 
 export interface CursorOptions {
   readonly pageRows: number;
@@ -14,6 +15,8 @@ export interface Cursor extends CursorOptions {
   /** As FT.AGGREGATE has named it. */
   readonly indexName: string;
   readonly rows: CursorRows;
+  /** Of the index on this node; undefined if the node did not have it yet. */
+  readonly life?: { readonly isDropped: boolean } | undefined;
 }
 
 export const defaultPageRows = 1000;
@@ -36,6 +39,18 @@ export function cursorsOf(server: Host): OpenCursors {
   return byServer.get(server)!;
 }
 
+const byKeyspace = new WeakMap<Keyspace, OpenCursors>();
+
+/** FT.INFO sees only the keyspace of its node. */
+export function showCursorsIn(keyspace: Keyspace, server: Host): void {
+  byKeyspace.set(keyspace, cursorsOf(server));
+}
+
+/** The names of the indexes of this node's cursors, one for each cursor. */
+export function cursorIndexesIn(keyspace: Keyspace): readonly string[] {
+  return byKeyspace.get(keyspace)?.indexNames ?? [];
+}
+
 class OpenCursors {
   readonly #server: Host;
   readonly #open = new Map<number, { readonly cursor: Cursor; usedMs: number }>();
@@ -44,6 +59,11 @@ class OpenCursors {
 
   constructor(server: Host) {
     this.#server = server;
+  }
+
+  get indexNames(): readonly string[] {
+    this.#dropIdle();
+    return Array.from(this.#open.values(), ({ cursor }) => cursor.indexName);
   }
 
   /** The new cursor's id, or the error reply. */
@@ -77,7 +97,8 @@ class OpenCursors {
 
   #dropIdle(): void {
     const nowMs = this.#server.wallMs();
-    for (const [id, { cursor, usedMs }] of this.#open) if (nowMs - usedMs > cursor.idleMs) this.delete(id);
+    for (const [id, { cursor, usedMs }] of this.#open)
+      if (nowMs - usedMs > cursor.idleMs || cursor.life?.isDropped === true) this.delete(id);
   }
 
   #sweepSoon(): void {

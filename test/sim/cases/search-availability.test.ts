@@ -112,8 +112,10 @@ test("a cursor reads the documents as they were, when its pages are read", () =>
   const [first] = talk.ask("FT.AGGREGATE i * LOAD 1 other SORTBY 2 @n ASC MAX 3 WITHCURSOR COUNT 1");
   const read = `FT.CURSOR READ i ${/(\d+)\]$/.exec(first)[1]}`;
   expect(talk.ask("HSET k2 other new", "DEL k3", read)[2]).toContain("[other, old, n, 2]");
-  expect(talk.ask(read, read)).toEqual([
-    "[[300, [other, old, n, 3]], 0]",
+  expect(talk.ask("FT.INFO i")[0]).toContain("index_total, 1]");
+  expect(talk.ask(read, read, read)).toEqual([
+    expect.stringContaining("[300, [other, old, n, 3]]"),
+    "[[0], 0]",
     expect.stringContaining("Cursor not found"),
   ]);
 });
@@ -127,11 +129,9 @@ test("the default dialect and timeout are set on all nodes, and other settings a
     "OK",
     "OK",
   ]);
-  expect(third.ask(query, "CONFIG GET search-timeout", "FT.CONFIG GET DEFAULT_DIALECT")).toEqual([
-    "[1, k300]",
-    "[search-timeout, 700]",
-    "[[DEFAULT_DIALECT, 2]]",
-  ]);
+  expect(
+    third.ask(query, "CONFIG GET search-timeout", "FT.CONFIG GET DEFAULT_DIALECT", "FT.CONFIG GET minprefix"),
+  ).toEqual(["[1, k300]", "[search-timeout, 700]", "[[DEFAULT_DIALECT, 2]]", "[[MINPREFIX, 1]]"]);
   const refused = [
     "CONFIG SET search-nonsense 1",
     "FT.CONFIG SET NONSENSE 1",

@@ -9,7 +9,7 @@ import { textOf } from "../world/virtual-client.ts";
 import { TrialClients } from "./trial-clients.ts";
 
 const searchEvery = 5;
-const documentsMax = 60;
+const documentsMax = 90;
 const schema = ["ON", "HASH", "PREFIX", "1", "doc:", "SCHEMA", "n", "NUMERIC"];
 const query = ["FT.SEARCH", "documents", "@n:[0 +inf]", "LIMIT", "0", "1000"];
 const keysIn = (reply) => reply.items.filter((_, at) => at % 2 === 1).map(textOf);
@@ -65,10 +65,12 @@ export class SearchTrial {
 
   #write() {
     const random = this.#random;
+    // After the first documents, writes are spread over the whole history, so that restarts fall between them.
+    if (this.#documents.size > documentsMax / 3 && random.below(10) > 0) return { args: ["PING"] };
     const deletable = [...this.#documents].filter(
       ([, { set, del }]) => set === "answered" && del === "unsent",
     );
-    if (deletable.length > 0 && random.below(4) === 0) {
+    if (deletable.length > 5 && random.below(4) === 0) {
       const [key, document] = deletable[random.below(deletable.length)];
       document.del = "unknown";
       return { args: ["DEL", key], ended: ({ kind }) => (document.del = kind) };

@@ -20,7 +20,7 @@ export interface ClusterMemberOptions
   extends
     ShardEnvironment,
     Pick<IndexMemoryOptions, "indexMarker" | "machineBytes">,
-    Pick<IndexFilesOptions, "savedChangesMin">,
+    Pick<IndexFilesOptions, "indexFilePace">,
     Pick<SliceSchedulerOptions, "sliceStepsMax"> {
   /** Speaks for this node while it is busy; none in a simulated world, where no work takes time. */
   readonly heartbeats?: HeartbeatThread | undefined;

@@ -18,10 +18,10 @@ export interface ClusterNodeOptions extends Pick<
   | "applyMarker"
   | "archive"
   | "executedFor"
+  | "indexFilePace"
   | "indexMarker"
   | "machineBytes"
   | "migrationLimits"
-  | "savedChangesMin"
   | "siblings"
   | "sliceStepsMax"
 > {

@@ -26,10 +26,19 @@ export interface IndexFilesOptions {
     readonly isLoading: boolean;
     readonly replica: Pick<Replica, "isDiskFull" | "stateMachine">;
   };
-  /** An index with fewer changes since its last file is not saved. For simulations. */
-  readonly savedChangesMin?: number | undefined;
+  /** For simulations. */
+  readonly indexFilePace?: IndexFilePace | undefined;
   /** To be called when an index may have work again. */
   readonly wake: () => void;
+}
+
+interface IndexFilePace {
+  /** An index with fewer changes since its last file is not saved. */
+  readonly changesMin: number;
+  readonly checkMs: number;
+  /** Between two files of one index, if it is quiet and if it is not. After a failure, no file is written for the longer time. */
+  readonly quietIntervalMs: number;
+  readonly busyIntervalMs: number;
 }
 
 interface Loaded {
@@ -40,14 +49,17 @@ interface Loaded {
 /** An index is saved when this share of its documents has changed, and no more change; or at `busyShare` in any case. */
 const quietShare = 0.01;
 const busyShare = 0.1;
-const checkMs = 1000;
-/** Between two files of one index, if it is quiet and if it is not. After a failure, no file is written for the longer time. */
-const quietIntervalMs = 10_000;
-const busyIntervalMs = 60_000;
+const usualPace: IndexFilePace = {
+  changesMin: 1000,
+  checkMs: 1000,
+  quietIntervalMs: 10_000,
+  busyIntervalMs: 60_000,
+};
 
 /** One for each member. */
 export class IndexFiles {
   readonly #options: IndexFilesOptions;
+  readonly #pace: IndexFilePace;
   readonly #store: IndexStore;
   /** Files that were there at the start, and that no index has asked for. */
   readonly #unclaimed: Set<string>;
@@ -64,6 +76,7 @@ export class IndexFiles {
 
   constructor(options: IndexFilesOptions) {
     this.#options = options;
+    this.#pace = options.indexFilePace ?? usualPace;
     this.#store = new IndexStore({ ...options, directory: options.files.indexesPath });
     this.#unclaimed = new Set(this.#store.names);
   }
@@ -94,7 +107,7 @@ export class IndexFiles {
 
   /** To be called when an index has done work. */
   changed(): void {
-    if (!this.#isStopped) this.#timer ??= this.#options.clock.after(checkMs, this.#check);
+    if (!this.#isStopped) this.#timer ??= this.#options.clock.after(this.#pace.checkMs, this.#check);
   }
 
   #follow(all: readonly SearchIndex[], isLoading: boolean): void {
@@ -175,7 +188,8 @@ export class IndexFiles {
   }
 
   readonly #check = (): void => {
-    const { clock, member, savedChangesMin = 1000 } = this.#options;
+    const { clock, member } = this.#options;
+    const { busyIntervalMs, changesMin, quietIntervalMs } = this.#pace;
     const nowMs = clock.monotonicMs();
     const mayWrite =
       !member.isLoading && !member.replica.isDiskFull && nowMs - this.#failedMs >= busyIntervalMs;
@@ -184,7 +198,7 @@ export class IndexFiles {
     for (const index of this.#known) {
       const state = this.#states.get(index) ?? { savedCount: 0, seenCount: 0, savedMs: -Infinity };
       const isQuiet = state.seenCount === index.changeCount;
-      const countMin = (share: number): number => Math.max(savedChangesMin, share * index.contents.keys.size);
+      const countMin = (share: number): number => Math.max(changesMin, share * index.contents.keys.size);
       const unsavedCount = index.changeCount - state.savedCount;
       state.seenCount = index.changeCount;
       this.#states.set(index, state);

@@ -90,6 +90,7 @@ export class IndexStore {
       file.rename(this.#pathOf(name));
       this.names.add(name);
       isComplete = true;
+      yield* callback((done) => disk.syncDirectoryInBackground(directory, done));
     } finally {
       generations.isBeingSaved = false;
       release();

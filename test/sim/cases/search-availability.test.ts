@@ -21,7 +21,7 @@ function newWorld(settings = {}) {
     "FT.CREATE i PREFIX 1 k SCHEMA n NUMERIC",
     `EVAL "for n = 1, 300 do redis.call('HSET', 'k' .. n, 'n', n, 'other', 'old') end" 0`,
   );
-  world.run(3000);
+  world.run(500);
   return world;
 }
 
@@ -45,7 +45,7 @@ test("after a restart, only the keys that have changed since the file are indexe
     expect([indexOn(world, name).isCurrent, indexOn(world, name).changeCount]).toEqual([true, 4]);
   }
   new Talk(world, "n1").ask("FT.DROPINDEX i");
-  world.run(3000);
+  world.run(500);
   expect(world.machine("n3").disk.list(directory)).toEqual([]);
 });
 

@@ -137,7 +137,7 @@ export class VirtualProcess implements Station {
       featureLevel: options.featureLevel,
       migrationLimits: options.seed % 3 === 0 ? undefined : tinyMigrationLimits,
       sliceStepsMax: 200,
-      savedChangesMin: 3,
+      indexFilePace: { changesMin: 3, checkMs: 30, quietIntervalMs: 200, busyIntervalMs: 400 },
       siblings: options.siblings && siblingsAt(options.siblings),
       archive: store?.archiveFor(this),
       snapshotWorker: this.snapshotWorker,

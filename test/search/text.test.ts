@@ -28,12 +28,13 @@ const animals = [
   "HSET c body 'cat' kind tame",
 ];
 
+// In a: fox 3 + 1 times, dog once, 3 words apart, in a length of 7. Both words are in 2 of 3 documents, whose mean length is 14 / 3.
+const okapi = (frequency) =>
+  (Math.log(1 + 1.5 / 2.5) * frequency * 2.2) / (frequency + 1.2 * (0.25 + (0.75 * 7) / (14 / 3)));
+const older = (frequency) => frequency / (frequency + 1.2 * (0.5 + (0.5 * 14) / 3));
+
 test("each scorer follows its formula, with the statistics of all fields together", () => {
   const { ask } = after(...animals);
-  // In a: fox 3 + 1 times, dog once, 3 words apart, in a length of 7. Both words are in 2 of 3 documents, whose mean length is 14 / 3.
-  const okapi = (frequency) =>
-    (Math.log(1 + 1.5 / 2.5) * frequency * 2.2) / (frequency + 1.2 * (0.25 + (0.75 * 7) / (14 / 3)));
-  const older = (frequency) => frequency / (frequency + 1.2 * (0.5 + (0.5 * 14) / 3));
   const standard = 0.5 * (okapi(4) + okapi(1));
   const wanted = {
     BM25STD: standard,

@@ -1,6 +1,5 @@
 // FT.EXPLAIN and FT.EXPLAINCLI: how the index understands the query of an FT.SEARCH.
 
-import { unsliced } from "../../base/slices.ts";
 import { guaranteesLevel } from "../../base/version.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import { clauseFor } from "../../search/query/executor.ts";
@@ -31,10 +30,10 @@ function explainCommand(name: string, summary: string, hasLines: boolean): DataC
     parse(args, defaults) {
       const request = parseSearch(args, defaults);
       return sharedQuery(request.timeoutMs, {
-        part: (view) =>
-          unsliced([
-            [...explainQuery(clauseFor(view, request.query, request), request.query.knn, view.budget), ""],
-          ]),
+        *part(view) {
+          const clause = yield* clauseFor(view, request.query, request);
+          return [[...explainQuery(clause, request.query.knn, view.budget), ""]];
+        },
         *merge([records], context) {
           const lines = records![0] as readonly string[];
           if (hasLines) yield* writeTexts(lines, context);

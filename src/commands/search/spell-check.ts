@@ -53,7 +53,7 @@ export const ftSpellCheckCommand: DataCommand = queryCommand({
     const query = parseQuery(list[2]!, dialect, parameters);
     return sharedQuery(timeoutMs, {
       *part(view) {
-        const clause = clauseFor(view, query, { dialect, isVerbatim: true, keepsStopWords: true });
+        const clause = yield* clauseFor(view, query, { dialect, isVerbatim: true, keepsStopWords: true });
         const total = view.isVisible === null ? view.all.estimate : yield* visibleCount(view, view.all);
         return [[total], ...(yield* spellingsOf(view, clause, options))];
       },

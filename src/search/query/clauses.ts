@@ -2,6 +2,7 @@
 // its synonyms. The tree has the shape of Redis', because scores and FT.EXPLAIN depend on the shape.
 
 import type { Budget } from "../../base/budget.ts";
+import type { Sliced } from "../../base/slices.ts";
 import { numberOf, shown } from "../arguments.ts";
 import { checkIndexesEmpty } from "../fields/tag-index.ts";
 import { queryClausesMax, SearchError } from "../limits.ts";
@@ -68,12 +69,13 @@ export function wordClause(text: string, fields: ClauseOptions["fields"]): Claus
 }
 
 /** Words are not expanded yet. Null for a node that has only stop words: it is left out. Throws SearchError. */
-export function resolve(
+export function* resolve(
   node: QueryNode,
   context: ClauseContext,
   fields: ClauseOptions["fields"] = null,
-): Clause | null {
+): Sliced<Clause | null> {
   context.budget.spend(50);
+  if (context.budget.isSliceOver) yield;
   switch (node.kind) {
     case "all":
       return clauseOf(node, fields);
@@ -85,23 +87,28 @@ export function resolve(
       return clauseOf({ kind: "missing", field: fieldWithMissing(node, context) }, fields);
     case "and":
     case "or": {
-      const children = node.children.flatMap((child) => resolve(child, context, fields) ?? []);
+      const children: Clause[] = [];
+      for (const each of node.children) {
+        const child = yield* resolve(each, context, fields);
+        if (child !== null) children.push(child);
+      }
       return joined(node.kind, children, context.dialect, fields);
     }
     case "not":
     case "optional": {
-      const child = resolve(node.child, context, fields);
+      const child = yield* resolve(node.child, context, fields);
       if (node.kind === "not" && child?.kind === "not") return child.child;
       return child && clauseOf({ kind: node.kind, child }, fields);
     }
     case "weighted":
     case "word-options": {
-      const child = resolve(node.child, context, fields);
+      const child = yield* resolve(node.child, context, fields);
       return child && { ...child, ...(node.kind === "weighted" ? { weight: node.weight } : node.options) };
     }
     case "in-fields": {
       const named = new Set(node.fields.map((name) => fieldOf(name, "TEXT", context)));
-      return resolve(
+      context.budget.spend(5 * context.schema.fields.size);
+      return yield* resolve(
         node.child,
         context,
         (fields ?? textFieldsOf(context.schema)).filter((field) => named.has(field)),

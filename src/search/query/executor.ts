@@ -39,7 +39,7 @@ export interface Matches extends Pick<Matcher, "forEach">, Pick<MatchContext, "d
 export function* findMatches(view: IndexView, query: Query, options: QueryOptions): Sliced<Matches> {
   const { all, isVisible } = view;
   const planner = new Planner(view, options);
-  let root = yield* planner.plan(clauseFor(view, query, options));
+  let root = yield* planner.plan(yield* clauseFor(view, query, options));
   const matcher = isVisible === null ? root.matcher : filtered(root.matcher, isVisible);
   const { knn } = query;
   const { forEach } =
@@ -65,19 +65,20 @@ export function* findMatches(view: IndexView, query: Query, options: QueryOption
 }
 
 /** The filter of a query as it applies to the index. Throws SearchError. */
-export function clauseFor(
+export function* clauseFor(
   { budget, contents: { schema }, synonyms }: IndexView,
   { filter }: Query,
   options: QueryOptions,
-): Clause {
+): Sliced<Clause> {
   const { dialect, expander = "DEFAULT" } = options;
   const stopWords = options.keepsStopWords === true ? new Set<string>() : schema.stopWords;
-  const clause = resolve(filter, { schema, dialect, stopWords, budget }) ?? clauseOf({ kind: "nothing" });
+  const clause =
+    (yield* resolve(filter, { schema, dialect, stopWords, budget })) ?? clauseOf({ kind: "nothing" });
   const language = options.language ?? schema.defaultLanguage;
   const whole =
     options.isVerbatim === true || expander === null
       ? clause
-      : expanded(clause, { schema, language, expander, synonyms, budget });
+      : yield* expanded(clause, { schema, language, expander, synonyms, budget });
   const { keys = null } = options;
   return keys === null
     ? whole
@@ -89,7 +90,6 @@ function scorerOf(view: IndexView, { textFields }: Planner, root: Scored, option
   const { keys, lengths, totalLength } = contents;
   const index = {
     budget,
-    documentCount: keys.size,
     meanLength: totalLength / keys.size,
     lengthOf: (document: number) => lengths.get(document),
     ownScoreOf: (document: number) => contents.scoreOf(document),

@@ -1,7 +1,8 @@
 // Replaces each word of a query by the union of the terms that it stands for.
 
 import type { Budget } from "../../base/budget.ts";
-import { SearchError } from "../limits.ts";
+import type { Sliced } from "../../base/slices.ts";
+import { chineseBytesMax, SearchError } from "../limits.ts";
 import type { Schema, TextField } from "../schema.ts";
 import { type Language, soundOf, stemOf } from "../text/languages.ts";
 import { spansOf } from "../text/spans.ts";
@@ -21,15 +22,20 @@ export interface ExpansionContext {
 }
 
 /** `isPhonetic` is that of the enclosing clause. Throws SearchError. */
-export function expanded(
+export function* expanded(
   clause: Clause,
   context: ExpansionContext,
   isPhonetic: boolean | null = null,
-): Clause {
-  const inner = (child: Clause): Clause => expanded(child, context, clause.isPhonetic ?? isPhonetic);
+): Sliced<Clause> {
+  const inner = (child: Clause): Sliced<Clause> => expanded(child, context, clause.isPhonetic ?? isPhonetic);
+  if (context.budget.isSliceOver) yield;
   if (clause.isVerbatim) return clause;
-  if ("children" in clause) return { ...clause, children: clause.children.map(inner) };
-  if ("child" in clause) return { ...clause, child: inner(clause.child) };
+  if ("children" in clause) {
+    const children: Clause[] = [];
+    for (const child of clause.children) children.push(yield* inner(child));
+    return { ...clause, children };
+  }
+  if ("child" in clause) return { ...clause, child: yield* inner(clause.child) };
   if (clause.kind !== "term") return clause;
   const others = expansionsOf(clause, context, clause.isPhonetic ?? isPhonetic);
   context.budget.spend(500 + 50 * others.length);
@@ -64,6 +70,10 @@ function expansionsOf(
   if (stem !== null && stem !== text) add("word", stem, stemmed);
   if (language !== "chinese") return others;
   for (const written of new Set([text, ...groupIds.flatMap((id) => synonyms.groups.get(id)!)])) {
+    if (written.length > chineseBytesMax)
+      throw new SearchError(
+        `ERR Chinese text without spaces in a query is limited to ${chineseBytesMax} bytes`,
+      );
     budget.spend(100 * written.length);
     const children = Array.from(spansOf(written, schema.stopWords, language), ({ word }) =>
       wordClause(word, fields),

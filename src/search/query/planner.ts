@@ -26,6 +26,7 @@ export interface PlanOptions {
 
 type List = Clause & { readonly kind: "and" | "or" | "phrase" };
 
+const uncountedTermsMax = 32;
 const none = condition("EMPTY", nothing, 0);
 
 /** For one query. Its methods throw SearchError. */
@@ -37,6 +38,7 @@ export class Planner implements MatchContext {
   readonly textFields: TextFields;
   readonly #view: IndexView;
   readonly #options: PlanOptions;
+  #termCount = 0;
 
   constructor(view: IndexView, options: PlanOptions) {
     this.budget = view.budget;
@@ -57,7 +59,7 @@ export class Planner implements MatchContext {
       case "all":
         return { kind: "all", matcher: all, weight, frequency: 1 };
       case "term":
-        return scoredTerm(this.textFields.term(clause.form, clause.text, fields), weight);
+        return scoredTerm(this.#counted(this.textFields.term(clause.form, clause.text, fields)), weight);
       case "pattern": {
         const words = yield* this.textFields.pattern(clause.pattern, fields);
         return scoredPattern(words, weight, (word) => this.textFields.term("word", word, fields));
@@ -104,6 +106,12 @@ export class Planner implements MatchContext {
       default:
         return unreachable(clause);
     }
+  }
+
+  /** The first score counts the documents of all terms without a pause. So those of a long query are counted here, between pauses. */
+  #counted(term: Term): Term {
+    if (++this.#termCount > uncountedTermsMax) void term.documentCount;
+    return term;
   }
 
   /** `parts` is not empty. */

@@ -20,7 +20,6 @@ export interface Formula {
 }
 
 export interface Statistics {
-  readonly documentCount: number;
   readonly meanLength: number;
   lengthOf(document: number): number;
 }
@@ -70,11 +69,8 @@ export function olderBm25({ meanLength }: Statistics): Formula {
 }
 
 /** Okapi BM25. In an index without words Redis divides 0 by 0, and all scores tie. There a term has just its weight. */
-export function bm25({ documentCount, lengthOf, meanLength }: Statistics): Formula {
-  const idfOf = (term: Term | "*"): number =>
-    term === "*" || meanLength === 0
-      ? 1
-      : Math.log(1 + (documentCount - term.documentCount + 0.5) / (term.documentCount + 0.5));
+export function bm25({ lengthOf, meanLength }: Statistics): Formula {
+  const idfOf = (term: Term | "*"): number => (term === "*" || meanLength === 0 ? 1 : term.idf);
   return {
     takesBest: false,
     valueOf({ frequency, term, weight }, document) {

@@ -39,6 +39,7 @@ export class Term {
   readonly #counters: readonly ReturnType<Postings["counterOf"]>[];
   readonly #isSearchedEverywhere: boolean;
   #documentCount: number | null = null;
+  #idf: number | null = null;
   /** The last result of `frequencyIn`. */
   #document = 0;
   #frequency = 0;
@@ -56,6 +57,12 @@ export class Term {
   /** That have the term. */
   get documentCount(): number {
     return (this.#documentCount ??= this.#countDocuments());
+  }
+
+  /** The inverse document frequency of BM25STD. */
+  get idf(): number {
+    const count = this.documentCount;
+    return (this.#idf ??= Math.log(1 + (this.#context.documentCount - count + 0.5) / (count + 0.5)));
   }
 
   /** The inverse document frequency of TFIDF and BM25: an integer. */

@@ -15,6 +15,8 @@ export const fieldCountMax = 1024;
 export const prefixCountMax = 256;
 export const nameBytesMax = 1024;
 export const definitionBytesMax = 256 * 1024;
+/** Of one word. */
+export const synonymGroupsMax = 4096;
 export const dictionaryCountMax = 256;
 /** Of a dictionary, and of the synonyms of an index. Each change encodes the whole list again. */
 export const wordListBytesMax = 1024 * 1024;

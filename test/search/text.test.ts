@@ -151,7 +151,9 @@ test("words are stemmed in the language of their document, whatever the index ha
     ["zh"],
     [],
   ]);
-  expect(ask("FT.SEARCH i 大学 HIGHLIGHT")[2][1]).toBe(bytesIn("我们在<b>大学</b>学习数据库，Redis很快"));
+  expect(ask("FT.SEARCH i 大学学习 LANGUAGE chinese HIGHLIGHT")[2][1]).toBe(
+    bytesIn("我们在<b>大学学习</b>数据库，Redis很快"),
+  );
   ask("HSET de in english");
   ask("HDEL en in");
   expect(keys("i Haus")).toEqual(["en"]);
@@ -214,6 +216,7 @@ test("the NO options, NOSTOPWORDS, WITHOUTCOUNT and escapes act as in Redis", ()
     keys("i '@g:{\"a\\1\"}' DIALECT 2"),
     keys('i "it\'s" DIALECT 2'),
   ]).toEqual([["a"], ["b"], ["b"]]);
+  expect(keys("i 'red\\fox'")).toEqual(["a"]);
   expect(ask("FT.SEARCH i fox RETURN 1 __key")).toEqual([1, "a", ["__key", "a"]]);
 });
 

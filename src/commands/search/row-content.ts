@@ -7,7 +7,7 @@ import type { Document } from "../../search/document.ts";
 import type { IndexView } from "../../search/index-view.ts";
 import { resultBytesMax, SearchError } from "../../search/limits.ts";
 import type { Matches } from "../../search/query/executor.ts";
-import type { SearchRequest } from "./search-request.ts";
+import type { ReturnedField, SearchRequest } from "./search-request.ts";
 
 /** `source` is the field of the schema that it is of, if there is one. */
 type Item = readonly [name: string, text: string, source: string];
@@ -17,6 +17,8 @@ export class RowContent {
   readonly #view: IndexView;
   readonly #matches: Matches;
   readonly #request: SearchRequest;
+  /** As in Redis, distances come first. */
+  readonly #returnedFields: readonly ReturnedField[];
   /** By identifier. */
   readonly #textFieldNames = new Map<string, string>();
 
@@ -26,6 +28,8 @@ export class RowContent {
     this.#view = view;
     this.#matches = matches;
     this.#request = request;
+    const rankOf = ({ source }: ReturnedField): number => Number(!matches.distances.has(source));
+    this.#returnedFields = request.returned?.toSorted((one, other) => rankOf(one) - rankOf(other)) ?? [];
     request.excerpts.check(schema, request.returned?.map(({ source }) => source) ?? null);
     if (request.excerpts.isEmpty) return;
     for (const { identifier, name, type } of schema.fields.values())
@@ -58,7 +62,7 @@ export class RowContent {
   *#returned(document: number): Generator<Item> {
     const view = this.#view;
     let loaded: Document | undefined;
-    for (const { source, name } of this.#request.returned!) {
+    for (const { source, name } of this.#returnedFields) {
       view.budget.spend(20);
       const distances = this.#matches.distances.get(source);
       let text: string | null;

@@ -45,7 +45,9 @@ export class GeoIndex implements FieldIndex {
     const latitudes: number[] = [];
     for (const value of elementsOf(values)) {
       if (typeof value !== "string") throw invalidValue(this.#field, values, value);
-      const parts = value.length <= positionBytesMax ? value.trim().split(/ *[, ] */) : [];
+      if (value.length > positionBytesMax)
+        throw new SearchError(`SEARCH_PARSE_ARGS Geo string cannot be longer than ${positionBytesMax} bytes`);
+      const parts = value.trim().split(/ *[, ] */);
       const [longitude = null, latitude = null] = parts.length === 2 ? parts.map(numberOf) : [];
       if (longitude === null || latitude === null)
         throw new SearchError("SEARCH_PARSE_ARGS Invalid geo string");

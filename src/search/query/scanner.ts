@@ -39,6 +39,7 @@ export class Scanner {
       const next = text[this.offset]!;
       // An apostrophe is a quote only if another follows.
       const isIgnored =
+        (next === "\\" && !this.#isEscape(this.offset)) ||
         (next === "'" && this.offset === this.#lastApostrophe) ||
         next <= " " ||
         ignored.includes(next) ||
@@ -203,11 +204,16 @@ export class Scanner {
     const text = this.#text;
     let end = this.offset;
     while (end < text.length) {
-      if (text[end] === "\\" && end + 1 < text.length) end += 2;
+      if (this.#isEscape(end)) end += 2;
       else if (isWordByte(text.charCodeAt(end))) end++;
       else break;
     }
     return end;
+  }
+
+  /** As in Redis, a backslash before a letter or a digit only separates words. */
+  #isEscape(at: number): boolean {
+    return this.#text[at] === "\\" && /[^A-Za-z\d]/.test(this.#text.charAt(at + 1));
   }
 
   /** 0 if it does not match here. */

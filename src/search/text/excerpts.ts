@@ -102,7 +102,9 @@ export class Excerpt {
     }
     if (!fragment.terms.has(term)) fragment.score += term.rarity;
     fragment.terms.add(term);
-    fragment.matches.push(span);
+    // Chinese words in a row get one pair of tags.
+    const touching = fragment.matches.at(-1)?.to === span.from ? fragment.matches.pop()! : span;
+    fragment.matches.push({ ...span, from: touching.from });
     fragment.otherWordCount += position - fragment.position - 1;
     fragment.position = position;
   }

@@ -2,6 +2,7 @@
 // words, and synonyms are a list of groups, each its id and then its words as they were given.
 
 import type { Definitions } from "../../keyspace/definitions.ts";
+import { SearchError, synonymGroupsMax } from "../limits.ts";
 import { listsIn } from "../schema.ts";
 import { lowerCase } from "../words.ts";
 
@@ -45,9 +46,17 @@ export function synonymsOf(definitions: Definitions, indexName: string): Synonym
   return byName.get(indexName)!;
 }
 
-/** The definition of synonyms with more words in a group. */
+/** The definition of synonyms with more words in a group. Throws SearchError. */
 export function withSynonyms(definition: string | undefined, id: string, words: readonly string[]): string {
   const groups = listsIn(definition ?? "[]");
+  const counts = new Map(words.map((word) => [word, 0]));
+  for (const [other, ...members] of groups)
+    for (const word of other === id ? [] : members)
+      if (counts.has(word)) counts.set(word, counts.get(word)! + 1);
+  if (counts.values().some((count) => count >= synonymGroupsMax))
+    throw new SearchError(
+      `ERR Maximum group IDs per term limit reached: a word can be in ${synonymGroupsMax} groups`,
+    );
   const at = groups.findIndex(([each]) => each === id);
   const group = [id, ...new Set([...(groups[at]?.slice(1) ?? []), ...words])];
   return JSON.stringify(at < 0 ? [...groups, group] : groups.with(at, group));

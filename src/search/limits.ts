@@ -33,6 +33,8 @@ export const queryBytesMax = 1024 * 1024;
 export const queryDepthMax = 128;
 /** Terms, phrases, tag lists and ranges. */
 export const queryClausesMax = 10_000;
+/** Of an intersection with SLOP or INORDER. One document takes time by their square. */
+export const nearClausesMax = 128;
 /** Of a word of a query, which is divided at once. */
 export const chineseBytesMax = 16 * 1024;
 /** Words and tags that all prefix, wildcard and fuzzy terms of one query stand for. */

@@ -5,7 +5,7 @@ import { unreachable } from "../../base/assert.ts";
 import type { Sliced } from "../../base/slices.ts";
 import type { TagIndex } from "../fields/tag-index.ts";
 import type { IndexView } from "../index-view.ts";
-import { expansionsMax } from "../limits.ts";
+import { expansionsMax, nearClausesMax, SearchError } from "../limits.ts";
 import { isNear, isNearInOrder } from "../scoring/proximity.ts";
 import { condition, positionLists, type Scored } from "../scoring/scored.ts";
 import { matcherOf, Term } from "../scoring/term.ts";
@@ -122,6 +122,10 @@ export class Planner implements MatchContext {
       children.map((child) => child.matcher),
       this,
     );
+    if (children.length > nearClausesMax && (slop !== null || isInOrder))
+      throw new SearchError(
+        `ERR an intersection with SLOP or INORDER is limited to ${nearClausesMax} clauses`,
+      );
     const areNear = (document: number): boolean => {
       const lists = positionLists(children, document, false);
       return lists.length <= 1 || (isInOrder ? isNearInOrder : isNear)(lists, slop ?? Infinity, this.budget);

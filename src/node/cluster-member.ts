@@ -358,11 +358,12 @@ export class ClusterMember {
     this.#reactions.leaderPriority.withdraw();
   }
 
-  /** Entries and proxied requests of this node whose answers are open. */
+  /** Entries, queries and proxied requests of this node whose answers are open. */
   get openRequests(): number {
     const passedOn = this.proxyOrigin.outstandingCount + this.sharding.proxy.counts.outstandingCount;
     return (
       this.replica.pendingProposals +
+      this.replica.reads.queries.count +
       passedOn +
       this.followerReads.openCount +
       this.sharding.coordinator.openCount

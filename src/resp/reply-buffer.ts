@@ -222,6 +222,14 @@ export class ReplyBuffer implements Reply {
     this.#to += bytes.length;
   }
 
+  /** Takes over what `other` holds, without copying its large parts. Nothing of `other` may have been sent, and it is not used again. */
+  appendBuffer(other: ReplyBuffer): void {
+    if (other.#isTooLarge) return this.error(workErrors.replyTooLarge);
+    if (other.#queue.length > 0) this.#seal();
+    for (const chunk of other.#queue) this.#enqueue(chunk);
+    this.appendRaw(other.#open.subarray(other.#from, other.#to));
+  }
+
   /** As `appendRaw`, for bytes that are always copied. */
   appendCopy(encoded: ByteRange): void {
     const { bytes, from, length } = encoded;

@@ -265,3 +265,18 @@ test.each([10, 500, 100_000])("a reply beyond the limit is replaced by an error:
   buffer.ok();
   expect(Buffer.from(buffer.takeAll()).toString()).toBe("+OK\r\n");
 });
+
+test.each([0, 10, 1000, 20_000])("a buffer takes over another of %i elements in order", (count) => {
+  const write = (reply) => {
+    for (let at = 0; at < count; at++) reply.bulk(String(at).repeat(at === 500 ? 400_000 : 9));
+  };
+  const other = new ReplyBuffer();
+  write(other);
+  const between = (middle) =>
+    encoded((reply) => {
+      reply.ok();
+      middle(reply);
+      reply.integer(1);
+    });
+  expect(between((reply) => reply.appendBuffer(other)) === between(write)).toBe(true);
+});

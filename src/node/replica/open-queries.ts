@@ -13,7 +13,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import type { StateMachine } from "./state-machine.ts";
 import { readEnded } from "../requests/pending-work.ts";
-import type { Request } from "../requests/request.ts";
+import type { Request, Requester } from "../requests/request.ts";
 import type { Config } from "../../config/config.ts";
 
 export interface OpenQueriesOptions extends SliceSchedulerOptions {
@@ -50,6 +50,10 @@ export class OpenQueries {
   constructor(options: OpenQueriesOptions) {
     this.options = options;
     this.slices = new SliceScheduler(options);
+  }
+
+  get count(): number {
+    return this.slices.count + this.#waiting.size;
   }
 
   /**
@@ -138,8 +142,8 @@ class OpenQuery implements Continuation {
       budget,
       isAbandoned: () => requester.isClosed,
       done: (error) => {
-        if (error === null) passOn(written.takeAll(), requester.reply);
-        else requester.reply.error(error ?? searchErrors.abandoned);
+        if (error !== null) requester.reply.error(error ?? searchErrors.abandoned);
+        else bufferOf(requester)?.appendBuffer(written);
         this.#request.tookMs = budget.slicedMs;
         this.#end();
       },
@@ -181,7 +185,7 @@ class OpenQuery implements Continuation {
       this.#isAsking = false;
       this.#refusedMs = clock.monotonicMs();
       if (encoded === null) return;
-      passOn(encoded, this.#request.requester.reply);
+      bufferOf(this.#request.requester)?.appendRaw(encoded);
       this.#end();
     });
     return this.#isAsking;
@@ -203,6 +207,6 @@ class OpenQuery implements Continuation {
 }
 
 /** Any other kind of reply is that of a client which wants none. */
-function passOn(encoded: Uint8Array, reply: Reply): void {
-  if (reply instanceof ReplyBuffer) reply.appendRaw(encoded);
+function bufferOf({ reply }: Requester): ReplyBuffer | null {
+  return reply instanceof ReplyBuffer ? reply : null;
 }

@@ -28,8 +28,6 @@ const idleMs = 5000;
 
 /** One for each member. */
 export class FollowerQueries {
-  /** Queries that followers have answered for this node. */
-  delegatedCount = 0;
   readonly #options: FollowerQueriesOptions;
   readonly #pool = new ConnectionPool();
   #isClosingSoon = false;
@@ -102,7 +100,6 @@ export class FollowerQueries {
       this.#closeSoon();
       if (reply?.kind !== "bulk") return this.#askEach(others, args, done);
       this.#lastHelperId = id!;
-      this.delegatedCount++;
       done(bytesOf(reply.text));
     });
   }

@@ -172,3 +172,10 @@ test("an offset beyond the longest string gets Redis' error, also on a key that 
   expect(replyTo("BITFIELD {b}k SET u8 4294967296 1")).toStartWith("-ERR bit offset is not an integer");
   expect(replyTo("SETRANGE {b}k 536870911 x")).toContain("more than 16 MB of values between shards");
 });
+
+test("a TEMPORARY index is refused on several shards, and no shard has it", () => {
+  const world = new StandaloneWorld([1, 1]);
+  const [reply] = world.connect("an1").ask("FT.CREATE i TEMPORARY 5 SCHEMA n NUMERIC");
+  expect(reply).toContain("TEMPORARY with several shards");
+  for (const name of ["an1", "bn1"]) expect(world.connect(name).ask("FT._LIST")).toEqual(["[]"]);
+});

@@ -154,7 +154,10 @@ export class DataRouter {
     this.#held.release(client);
     requester.began(request);
     if (request.isWrite) return true;
-    const isAlone = pendingCount(client) === 0 && client.connection.hasSentAll && !client.isHeldUp;
+    // A query holds up the commands behind it, so in a pipeline each would otherwise take a turn and a write to the socket.
+    const isLast =
+      request.command.queriedIndex !== undefined || (client.connection.hasSentAll && !client.isHeldUp);
+    const isAlone = pendingCount(client) === 0 && isLast;
     if (!isAlone || !node.answerAtOnce(request)) node.submitRead(request);
     return true;
   }

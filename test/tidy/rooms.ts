@@ -74,7 +74,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   rdb: { rooms: ["base", "keyspace", "values"], modules: [] },
   // Indexes and queries. It has no clock and writes no replies.
   search: {
-    rooms: ["base", "sharding/state", "keyspace", "values"],
+    rooms: ["base", ...platform, "sharding/state", "keyspace", "values"],
     modules: [
       "porter2",
       "double-metaphone",

@@ -4,12 +4,16 @@
 // A large bank is a shared memory, because that grows in place. Of the other kind, the runtime copies all but the first few of a process
 // when they grow: 500 ms for 400 MB.
 
+import { platform } from "../../platform/platform.ts";
 import type { ElementType } from "./element-types.ts";
 import { type Kernel, kernelFor, type Sum } from "./kernels.ts";
 
 const pageBytes = 65_536;
 const smallBytesMax = 4 * pageBytes;
 const growthBytesMax = 64 * pageBytes;
+/** From this size on, a bank asks for large pages. It then grows early, because only an untouched range of 2 MB can become one. */
+const largeBytesMin = 256 * pageBytes;
+const largePageBytes = 32 * pageBytes;
 
 let common: { readonly memory: WebAssembly.Memory; readonly kernels: Map<string, Kernel> } | undefined;
 
@@ -33,9 +37,10 @@ export class VectorBank {
     this.byteKernel = this.#copyingKernel("INT8", "products");
   }
 
-  /** Grows the bank to at least `size` bytes, with zeros. */
-  reserve(size: number): void {
+  /** Grows the bank to at least `usedBytes`, with zeros. */
+  reserve(usedBytes: number): void {
     const old = this.bytes;
+    const size = usedBytes < largeBytesMin ? usedBytes : Math.min(usedBytes + largePageBytes, this.#bytesMax);
     if (size <= old.length) return;
     if (this.#memory !== null) {
       const wanted = Math.min(this.#bytesMax, old.length + Math.min(old.length / 8, growthBytesMax));
@@ -54,6 +59,7 @@ export class VectorBank {
   #use(buffer: ArrayBufferLike): void {
     this.bytes = new Uint8Array(buffer);
     this.view = new DataView(buffer);
+    if (buffer.byteLength >= largeBytesMin) platform.preferLargePages(this.bytes);
   }
 
   #copyingKernel(type: ElementType, sum: Sum): Kernel {

@@ -5,7 +5,7 @@
 // Other work uses the store's query between two slices, so a search sets it again after each pause.
 
 import type { Budget } from "../../base/budget.ts";
-import type { Sliced } from "../../base/slices.ts";
+import { type Sliced, sortInSlices } from "../../base/slices.ts";
 import type { Matcher } from "../query/matcher.ts";
 import { IntColumn } from "../storage/columns.ts";
 import { Generations } from "../storage/generations.ts";
@@ -39,6 +39,8 @@ type DocumentFilter = Pick<Matcher, "estimate" | "forEach" | "has">;
 /** Roughly how many distances a search of the graph computes for each of its `ef` candidates, and at least. */
 const distancesPerCandidate = 20;
 const graphDistancesMin = 1000;
+/** Estimates are near enough to the distances that only the first candidates need those: twice the wanted number, and so many more. */
+const measuredExtraCount = 10;
 
 /** Documents are small integers. */
 export class VectorIndex {
@@ -142,7 +144,7 @@ export class VectorIndex {
     }
   }
 
-  *#approximate(graph: HnswGraph, ef: number, { among, budget }: NearestOptions): Sliced<Neighbour[]> {
+  *#approximate(graph: HnswGraph, ef: number, { among, budget, count }: NearestOptions): Sliced<Neighbour[]> {
     const { store, unlinked } = this.#slots;
     const accepts = (slot: number): boolean => {
       const document = this.#documents.get(slot) - 1;
@@ -157,10 +159,16 @@ export class VectorIndex {
       if (budget.isSliceOver) yield;
     }
     let candidates = yield* graph.search({ ef, accepts, budget });
-    if (newest !== null) candidates = candidates.concat(yield* newest.takeAll(budget));
+    if (newest !== null)
+      candidates = yield* sortInSlices(
+        candidates.concat(yield* newest.takeAll(budget)),
+        budget,
+        (one, other) => one.distance - other.distance || 0,
+      );
     const seen = new Set<number>();
     const found: Neighbour[] = [];
     for (const { slot } of candidates) {
+      if (found.length === 2 * count + measuredExtraCount) break;
       const document = this.#documents.get(slot) - 1;
       if (seen.size < seen.add(document).size)
         found.push({ document, distance: this.#distanceOf(document, budget) });

@@ -1,5 +1,6 @@
 // HNSW beside the vector sets of Redis 8.8 with their default 8-bit quantization: recall@10 and queries per second of CPU time. Each
-// server is measured at several `ef`, and its rate at a recall of 0.95 is interpolated.
+// server is measured at several `ef`, and its rate at a recall of 0.95 is interpolated. That is done twice, and the second pass counts:
+// during the first 20,000 queries, vlot also pays for compiling its code.
 
 import { Budget } from "../../../src/base/budget.ts";
 import { completed } from "../../../src/base/slices.ts";
@@ -66,27 +67,27 @@ export async function vectorSearch(options: Options): Promise<Report> {
   await node.ask("FT.CREATE", "i", "SCHEMA", ...schema);
   const contenders = [vlotAs(node), redisAs((await redis.processes())[0]!)];
   const buildSeconds = await Promise.all(contenders.map((contender) => fill(contender, vectors)));
-  const points: Point[][] = [[], []];
-  await options.alone(async () => {
-    for (const ef of [efs[0]!, ...efs])
+  const measureAll = async (): Promise<Point[][]> => {
+    const measured: Point[][] = [[], []];
+    for (const ef of efs)
       for (const [at, contender] of contenders.entries())
-        points[at]![efs.indexOf(ef)] = await measure(contender, {
-          queries,
-          truth,
-          ef,
-          repeats: 4 * options.rounds,
-        });
-  });
+        measured[at]!.push(await measure(contender, { queries, truth, ef, repeats: 4 * options.rounds }));
+    return measured;
+  };
+  const passes: Point[][][] = [];
+  await options.alone(async () => void passes.push(await measureAll(), await measureAll()));
+  const [firstPoints = [], points = []] = passes;
+  const [firstOurs = 0, firstTheirs = 0] = firstPoints.map(rateAtWantedRecall);
   await Promise.all([redis.stop(), remove(place)]);
   const [ours = 0, theirs = 0] = points.map(rateAtWantedRecall);
   const rows = contenders.flatMap(({ name }, at) =>
     points[at]!.map(({ ef, recall, rate }) => [name, String(ef), recall.toFixed(3), digits(rate)]),
   );
-  const summary = `At recall ${wantedRecall}: ${digits(ours)} beside ${digits(theirs)}, ${digits(ours / theirs)} times. CPU seconds to build: ${buildSeconds.map(digits).join(" beside ")}.`;
+  const summary = `At recall ${wantedRecall}: ${digits(ours)} beside ${digits(theirs)}, ${digits(ours / theirs)} times (${digits(firstOurs / firstTheirs)} in the first pass). CPU seconds to build: ${buildSeconds.map(digits).join(" beside ")}.`;
   return {
     title: `The ${count} nearest of ${vectors.length} clustered vectors of ${dimensions} dimensions`,
     text: `${table(["", "ef", "recall", "queries per CPU second"], rows)}\n\n${summary}`,
-    figures: { points, buildSeconds },
+    figures: { points, firstPoints, buildSeconds },
     areKept: ours / theirs >= ratioMin,
   };
 }

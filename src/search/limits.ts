@@ -21,7 +21,7 @@ export const dictionaryCountMax = 256;
 /** Of a dictionary, and of the synonyms of an index. Each change encodes the whole list again. */
 export const wordListBytesMax = 1024 * 1024;
 export const vectorDimensionsMax = 32_768;
-/** They bound the time of one change to an HNSW graph, during which the node does nothing else. */
+/** They bound the time of one change to an HNSW graph. */
 export const graphLimits = { M: { min: 2, max: 128 }, EF_CONSTRUCTION: { min: 1, max: 2048 } } as const;
 /** FT.DROPINDEX DD visits every key of database 0 in one log entry. */
 export const dropVisitedKeysMax = 1_000_000;
@@ -29,6 +29,13 @@ export const dropDeletedKeysMax = 250_000;
 
 /** Of the values that one index takes from one document. A larger document is an indexing failure. */
 export const indexedBytesMax = 16 * 1024 * 1024;
+/** The last bounds the check of a polygon, which has no pauses, to about 10 ms. */
+export const shapeLimits = {
+  pointsMax: 10_000,
+  ringsMax: 100,
+  coordinateMax: 1e100,
+  checkStepsMax: 3_000_000,
+} as const;
 export const queryBytesMax = 1024 * 1024;
 export const queryDepthMax = 128;
 /** Terms, phrases, tag lists and ranges. */

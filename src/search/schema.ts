@@ -8,6 +8,7 @@ import { Arguments, badArguments, numberOf, shown } from "./arguments.ts";
 import { definitionBytesMax, fieldCountMax, notSupported, prefixCountMax, SearchError } from "./limits.ts";
 import { IndexFilter } from "./index-filter.ts";
 import { type Language, languageNamed } from "./text/languages.ts";
+import { type CoordinateSystem, coordinateSystems } from "./shapes/surface.ts";
 import { parseVector, type VectorField } from "./vectors/vector-field.ts";
 import { defaultStopWords, lowerCase } from "./words.ts";
 
@@ -54,10 +55,16 @@ export interface TagField extends FieldBase {
   readonly separator: string;
 }
 
+export interface ShapeField extends FieldBase {
+  readonly type: "GEOSHAPE";
+  readonly system: CoordinateSystem;
+}
+
 export type Field =
   | TextField
   | TagField
   | VectorField
+  | ShapeField
   | (FieldBase & { readonly type: "NUMERIC" })
   | (FieldBase & { readonly type: "GEO" });
 
@@ -69,6 +76,7 @@ const fieldFlags = {
   TAG: ["CASESENSITIVE", ...commonFlags, "WITHSUFFIXTRIE", "INDEXEMPTY"],
   NUMERIC: commonFlags,
   GEO: commonFlags,
+  GEOSHAPE: commonFlags,
   VECTOR: ["INDEXMISSING"],
 } as const;
 
@@ -225,13 +233,15 @@ function parseField(args: Arguments, keyType: Schema["keyType"], uses: Extension
   const identifier = args.text("SCHEMA");
   const name = args.take("AS") ? args.text("AS") : identifier;
   if (args.isAtEnd) throw new SearchError(`SEARCH_PARSE_ARGS Field \`${shown(name)}\` does not have a type`);
-  if (args.keyword === "GEOSHAPE") throw notSupported("the field type GEOSHAPE");
-  const type = (["TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"] as const).find((each) => args.take(each));
+  const type = (["TEXT", "TAG", "NUMERIC", "GEO", "GEOSHAPE", "VECTOR"] as const).find((each) =>
+    args.take(each),
+  );
   if (type === undefined)
     throw new SearchError(`SEARCH_PARSE_ARGS Invalid field type for field \`${shown(name)}\``);
   const flags = new Set<FieldFlag>();
   const base = { identifier, name, flags };
   const vector = type === "VECTOR" ? parseVector(args, base, uses) : null;
+  const system = type === "GEOSHAPE" ? coordinateSystems.find((each) => args.take(each)) : undefined;
   let weight = 1;
   let phonetic: string | null = null;
   let separator = keyType === "HASH" ? "," : "";
@@ -244,6 +254,7 @@ function parseField(args: Arguments, keyType: Schema["keyType"], uses: Extension
     else break;
   }
   if (phonetic !== null) uses("PHONETIC");
+  if (type === "GEOSHAPE") uses(type);
   // As in Redis.
   const keepsCase = keyType === "JSON" || type === "NUMERIC" || flags.has("CASESENSITIVE");
   if (keepsCase && flags.has("SORTABLE")) flags.add("UNF");
@@ -254,6 +265,7 @@ function parseField(args: Arguments, keyType: Schema["keyType"], uses: Extension
     );
   if (type === "TEXT") return { ...base, type, weight, phonetic };
   if (type === "TAG") return { ...base, type, separator };
+  if (type === "GEOSHAPE") return { ...base, type, system: system ?? "SPHERICAL" };
   return type === "VECTOR" ? vector! : { ...base, type };
 }
 

@@ -18,6 +18,7 @@ export interface IndexFigures {
   records: number;
   invertedBytes: number;
   vectorBytes: number;
+  shapeBytes: number;
   /** Changes of vectors that HNSW graphs have yet to get. */
   graphBacklog: number;
   tableBytes: number;
@@ -89,7 +90,7 @@ export function writeIndexInfo(
     ...(schema.stopWords !== defaultStopWords && { stopwords_list: [...schema.stopWords] }),
     tag_overhead_sz_mb: 0,
     text_overhead_sz_mb: 0,
-    geoshapes_sz_mb: 0,
+    geoshapes_sz_mb: megabytes(figures.shapeBytes),
     total_index_memory_sz_mb: megabytes(figures.totalBytes),
     total_indexing_time: figures.indexingMs,
     vector_graph_backlog: BigInt(figures.graphBacklog),
@@ -154,6 +155,7 @@ function fieldInfo(field: Field, protocol: 2 | 3): Nested {
     attribute: field.name,
     type: field.type,
     ...(field.type === "TEXT" && { WEIGHT: field.weight }),
+    ...(field.type === "GEOSHAPE" && { coord_system: field.system }),
     ...(field.type === "TAG" && { SEPARATOR: field.separator }),
     ...(field.type === "VECTOR" && {
       algorithm: field.algorithm,

@@ -74,6 +74,7 @@ export function figuresOf(context: DataContext, index: SearchIndex, slots: SlotF
     records: 0,
     invertedBytes: 0,
     vectorBytes: 0,
+    shapeBytes: 0,
     graphBacklog: contents.graphBacklog,
     tableBytes: contents.tableBytes,
     sortableBytes: 0,
@@ -95,7 +96,9 @@ export function figuresOf(context: DataContext, index: SearchIndex, slots: SlotF
   for (const { field, index: part, sortTexts } of contents.fields.values()) {
     if (part instanceof TextIndex) figures.terms += part.postings.dictionary.size;
     figures.records += part?.recordCount ?? 0;
-    figures[field.type === "VECTOR" ? "vectorBytes" : "invertedBytes"] += part?.bytes ?? 0;
+    const kind =
+      field.type === "VECTOR" ? "vectorBytes" : field.type === "GEOSHAPE" ? "shapeBytes" : "invertedBytes";
+    figures[kind] += part?.bytes ?? 0;
     figures.sortableBytes += sortTexts?.bytes ?? 0;
   }
   return figures;

@@ -78,7 +78,8 @@ const info: ShardRead = {
     const heads = parts.map(([head]) => head as InfoHead);
     const [name, definition, key = noFailures.key, message = noFailures.message] =
       heads.find((head) => head[2] !== undefined) ?? heads[0]!;
-    const sums: Partial<IndexFigures> = {};
+    // A shard of an older version sends no size of shapes.
+    const sums: Partial<IndexFigures> = { shapeBytes: 0 };
     for (const [figure, value] of parts.flatMap((records) => records.slice(1)) as [
       keyof IndexFigures,
       number,

@@ -5,6 +5,7 @@ import type { Generations } from "../storage/generations.ts";
 import type { FieldIndex } from "./field-index.ts";
 import { GeoIndex } from "./geo-index.ts";
 import { NumericIndex } from "./numeric-index.ts";
+import { ShapeIndex } from "./shape-index.ts";
 import { TagIndex } from "./tag-index.ts";
 import { TextIndex } from "./text-index.ts";
 import { VectorFieldIndex } from "./vector-field-index.ts";
@@ -16,5 +17,6 @@ export function newFieldIndex(field: Field, schema: Schema, generations: Generat
   if (field.flags.has("NOINDEX")) return null;
   if (field.type === "TEXT") return new TextIndex(field, schema);
   if (field.type === "TAG") return new TagIndex(field);
+  if (field.type === "GEOSHAPE") return new ShapeIndex(field);
   return field.type === "GEO" ? new GeoIndex(field) : new VectorFieldIndex(field, schema, generations);
 }

@@ -55,6 +55,7 @@ const typeOfNode: Readonly<Record<FieldNode["kind"], Field["type"]>> = {
   tags: "TAG",
   range: "NUMERIC",
   circle: "GEO",
+  shape: "GEOSHAPE",
   "vector-range": "VECTOR",
 };
 

@@ -4,7 +4,7 @@ import { unreachable } from "../../base/assert.ts";
 import type { Budget } from "../../base/budget.ts";
 import { unescaped } from "../words.ts";
 import type { Clause, TermForm } from "./clauses.ts";
-import type { FieldNode, Knn, Pattern } from "./syntax.ts";
+import { type FieldNode, type Knn, type Pattern, shapeRelations } from "./syntax.ts";
 
 const formMarks: Readonly<Record<TermForm, string>> = { word: "", stem: "+", sound: "<", synonym: "~" };
 const listNames = {
@@ -90,6 +90,8 @@ function fieldLines(node: FieldNode): string[] {
       return [
         `GEO ${node.field}:{${decimal(node.longitude)},${decimal(node.latitude)} --> ${decimal(node.radius)} ${node.unit}}`,
       ];
+    case "shape":
+      return [`GEOSHAPE{${shapeRelations.indexOf(node.relation) + 1} ${node.text}}`];
     case "vector-range":
       return [
         `VECTOR {Vectors that are within ${short(node.radius)} distance radius from ${vectorText(node)}}`,

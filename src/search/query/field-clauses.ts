@@ -1,9 +1,16 @@
-// Parses what follows a field name in braces or brackets: tag lists, ranges and circles.
+// Parses what follows a field name in braces or brackets: tag lists, ranges, circles and shapes.
 
 import { shown } from "../arguments.ts";
-import { notSupported, SearchError } from "../limits.ts";
+import { SearchError } from "../limits.ts";
 import type { Scanner } from "./scanner.ts";
-import type { Circle, FieldName, FieldNode, Pattern, QueryNode } from "./syntax.ts";
+import {
+  type Circle,
+  type FieldName,
+  type FieldNode,
+  type Pattern,
+  type QueryNode,
+  shapeRelations,
+} from "./syntax.ts";
 
 const metresPerUnit: ReadonlyMap<string, number> = new Map([
   ["m", 1],
@@ -38,8 +45,12 @@ export function parseTags(scanner: Scanner, name: FieldName): FieldNode {
 
 /** After `[`. */
 export function parseBrackets(scanner: Scanner, name: FieldName): FieldNode {
-  for (const relation of ["WITHIN", "CONTAINS", "INTERSECTS", "DISJOINT"])
-    if (scanner.takeKeyword(relation)) throw notSupported(`the GEOSHAPE query ${relation}`);
+  const relation = scanner.dialect > 1 ? shapeRelations.find((each) => scanner.takeKeyword(each)) : undefined;
+  if (relation !== undefined) {
+    const text = scanner.parameter();
+    scanner.expect("]");
+    return { ...name, kind: "shape", relation, text };
+  }
   const excludesMin = scanner.take("(");
   const min = scanner.number();
   if (scanner.dialect > 1 && !excludesMin && scanner.take("]"))

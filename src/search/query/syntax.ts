@@ -72,11 +72,19 @@ export interface WordOptions {
 export type TextNode =
   { readonly kind: "word"; readonly pattern: Pattern } | { readonly kind: "phrase"; readonly text: string };
 
+/** Of a document's shape to that of a query. FT.EXPLAIN numbers them from 1 in this order. */
+export const shapeRelations = ["CONTAINS", "WITHIN", "DISJOINT", "INTERSECTS"] as const;
+
 /** A condition on one field. */
 export type FieldNode =
   | (FieldName & { readonly kind: "tags"; readonly patterns: readonly Pattern[] })
   | (FieldName & NumberRange & { readonly kind: "range" })
   | (FieldName & Circle & { readonly kind: "circle" })
+  | (FieldName & {
+      readonly kind: "shape";
+      readonly relation: (typeof shapeRelations)[number];
+      readonly text: string;
+    })
   | (VectorClause & { readonly kind: "vector-range"; readonly radius: number });
 
 export type QueryNode =

@@ -7,6 +7,7 @@ import type { QueryOptions } from "../../search/query/executor.ts";
 import { parseQuery } from "../../search/query/parser.ts";
 import type { Query } from "../../search/query/syntax.ts";
 import { Clauses } from "./aggregate-clauses.ts";
+import { valueDialectOf } from "./expanded-values.ts";
 import { type CursorOptions, cursorIdleMsMax, defaultPageRows } from "./open-cursors.ts";
 import { CommonQueryOptions } from "./query-options.ts";
 import { builtInQueryDefaults, type QueryDefaults } from "../../engine/query-defaults.ts";
@@ -36,8 +37,17 @@ export function parseAggregate(list: readonly string[], defaults: QueryDefaults)
   const { addsScores, cursor, steps } = optionsOf(list, common);
   const { clauses, loaded, loadsAll } = steps;
   const { dialect, matching, parameters, timeoutMs } = common;
+  if (matching.isExpanded === true && cursor !== null) throw notSupported("FORMAT EXPAND with WITHCURSOR");
   const query = parseQuery(list[2]!, dialect, parameters);
-  const plan = planAggregation({ query, addsScores, clauses, loaded, loadsAll, dialect, parameters });
+  const plan = planAggregation({
+    query,
+    addsScores,
+    clauses,
+    loaded,
+    loadsAll,
+    dialect: valueDialectOf(matching),
+    parameters,
+  });
   return { ...matching, indexName: list[1]!, query, timeoutMs, loadsAll, plan, cursor };
 }
 

@@ -17,6 +17,7 @@ import { writeAggregateReply } from "./aggregate-reply.ts";
 import { type AggregateRequest, cursorOptionsOf, parseAggregate } from "./aggregate-request.ts";
 import { passToCursor } from "./cursor-rows.ts";
 import { openCursor } from "./cursors.ts";
+import { valueDialectOf, withFormatChecks } from "./expanded-values.ts";
 import { type IndexQuery, queryCommand, type Records, type ReplyContext } from "./queries.ts";
 
 export const ftAggregateCommand: DataCommand = queryCommand({
@@ -45,9 +46,13 @@ export function aggregateQueryOf(request: AggregateRequest): IndexQuery {
     context: ReplyContext,
   ): Sliced {
     if (cursor !== null) return yield* passToCursor({ result, resources, stored }, context);
-    yield* writeAggregateReply(yield* completeRows(result, resources), context);
+    yield* writeAggregateReply(
+      yield* completeRows(result, resources),
+      context,
+      request.isExpanded === true ? plan : null,
+    );
   }
-  return {
+  const query: IndexQuery = {
     timeoutMs,
     nestedError: cursor === null ? undefined : searchErrors.cursorInTransaction,
     *answer(view, context) {
@@ -75,10 +80,12 @@ export function aggregateQueryOf(request: AggregateRequest): IndexQuery {
       yield* write(yield* mergeParts(plan, parts, resources), resources, null, context);
     },
   };
+  return withFormatChecks(query, request);
 }
 
 function* sourceOf(view: IndexView, request: AggregateRequest): Sliced<DocumentSource> {
-  return new DocumentSource(view, yield* findMatches(view, request.query, request), request);
+  const matches = yield* findMatches(view, request.query, request);
+  return new DocumentSource(view, matches, { ...request, dialect: valueDialectOf(request) });
 }
 
 function* partOf(records: Records, { budget }: ReplyContext): Sliced<Part> {

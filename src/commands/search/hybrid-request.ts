@@ -56,6 +56,7 @@ export function parseHybrid(list: readonly string[], defaults: QueryDefaults): H
   if (!isSorted && clauses.some((clause) => clause.kind === "sort" && clause.keys.length > 0))
     throw new SearchError("SEARCH_PARSE_ARGS NOSORT is not allowed with SORTBY");
   const { dialect, matching, parameters, timeoutMs } = common;
+  if (matching.isExpanded === true) throw notSupported("FORMAT EXPAND in FT.HYBRID");
   const distanceName = vector.scoreName ?? `__${vector.field}_score`;
   const vectorCount = Math.min(vector.count, window);
   const queries = {

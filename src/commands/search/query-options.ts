@@ -8,6 +8,7 @@ import type { QueryOptions } from "../../search/query/executor.ts";
 import { expanders } from "../../search/query/expansion.ts";
 import { type ScorerName, scorerNames } from "../../search/scoring/scorers.ts";
 import { languageNamed } from "../../search/text/languages.ts";
+import { arraysDialect } from "./expanded-values.ts";
 
 const dialectMax = 4;
 const tanhFactorMax = 10_000;
@@ -18,6 +19,7 @@ export class CommonQueryOptions {
   readonly matching: { -readonly [Name in keyof QueryOptions]: QueryOptions[Name] };
   timeoutMs: number;
   readonly parameters = new Map<string, string>();
+  #hasDialect = false;
 
   constructor({ dialect, scorer, timeoutMs }: QueryDefaults) {
     this.matching = { dialect, scorer: scorerNamed(scorer) };
@@ -37,14 +39,19 @@ export class CommonQueryOptions {
     } else if (args.take("PARAMS")) this.#addParameters(args.list("PARAMS"));
     else if (args.take("FORMAT")) {
       if (args.isAtEnd) throw new SearchError("SEARCH_VALUE_BAD Need an argument for FORMAT");
-      if (!args.take("STRING")) throw notSupported(`FORMAT ${shown(args.keyword)}`);
+      this.matching.isExpanded = args.take("EXPAND");
+      if (!this.matching.isExpanded && !args.take("STRING"))
+        throw notSupported(`FORMAT ${shown(args.keyword)}`);
     } else if (args.take("DIALECT")) {
+      this.#hasDialect = true;
       this.matching.dialect = integerAfter(args, "Need an argument for DIALECT");
       if (this.dialect < 1 || this.dialect > dialectMax)
         throw new SearchError(
           `SEARCH_PARSE_ARGS DIALECT requires a non negative integer >=1 and <= ${dialectMax}`,
         );
     } else return this.#takeWordOption(args) || this.#takeScoreOption(args);
+    if (this.#hasDialect && this.matching.isExpanded === true && this.dialect < arraysDialect)
+      throw new SearchError(`SEARCH_LIMIT_OVER EXPAND format requires dialect ${arraysDialect} or greater`);
     return true;
   }
 

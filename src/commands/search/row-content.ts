@@ -7,6 +7,8 @@ import type { Document } from "../../search/document.ts";
 import type { IndexView } from "../../search/index-view.ts";
 import { resultBytesMax, SearchError } from "../../search/limits.ts";
 import type { Matches } from "../../search/query/executor.ts";
+import { formatJson } from "../../values/json/format.ts";
+import { valueDialectOf } from "./expanded-values.ts";
 import type { ReturnedField, SearchRequest } from "./search-request.ts";
 
 /** `source` is the field of the schema that it is of, if there is one. */
@@ -67,8 +69,9 @@ export class RowContent {
       const distances = this.#matches.distances.get(source);
       let text: string | null;
       if (distances !== undefined)
-        text = distances.has(document) ? formatDistance(distances.get(document)!) : null;
-      else if (source === "__key") text = view.keyOf(document);
+        text = distances.has(document) ? this.#distanceText(distances.get(document)!) : null;
+      else if (source === "__key")
+        text = this.#request.isExpanded === true ? formatJson(view.keyOf(document)) : view.keyOf(document);
       else text = this.#valueOf((loaded ??= view.load(document)), source);
       if (text !== null) yield [name, text, source];
     }
@@ -77,10 +80,11 @@ export class RowContent {
   /** As in Redis: the distances, the field that is sorted by, and the document without its score, language and payload. */
   *#whole(document: number): Generator<Item> {
     const view = this.#view;
-    const { dialect, sortBy } = this.#request;
+    const { sortBy } = this.#request;
+    const dialect = valueDialectOf(this.#request);
     const { fields, keyType, languageField, payloadField, scoreField } = view.contents.schema;
     for (const [name, distances] of this.#matches.distances)
-      if (distances.has(document)) yield [name, formatDistance(distances.get(document)!), name];
+      if (distances.has(document)) yield [name, this.#distanceText(distances.get(document)!), name];
     const loaded = view.load(document);
     const sorted = sortBy === null ? undefined : fields.get(sortBy.name);
     const first = sorted === undefined ? null : loaded.text(sorted.identifier, dialect);
@@ -98,10 +102,16 @@ export class RowContent {
     }
   }
 
+  /** JSON has no infinity, so there it is a string. */
+  #distanceText(distance: number): string {
+    if (this.#request.isExpanded !== true) return formatDistance(distance);
+    return Number.isFinite(distance) ? String(distance) : `"${formatDouble(distance)}"`;
+  }
+
   /** As in Redis, a NUMERIC field of a hash is written as a number, here unless that would lose digits. */
   #valueOf(loaded: Document, source: string): string | null {
     const { fields, keyType } = this.#view.contents.schema;
-    const text = loaded.text(this.#view.identifierOf(source), this.#request.dialect);
+    const text = loaded.text(this.#view.identifierOf(source), valueDialectOf(this.#request));
     if (text === null || keyType === "JSON" || fields.get(source)?.type !== "NUMERIC" || text.length > 15)
       return text;
     const number = numberOf(text);

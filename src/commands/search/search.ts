@@ -1,16 +1,22 @@
 // FT.SEARCH, and its reply.
 
 import { formatDouble } from "../../base/numbers/format-double.ts";
-import { forEachInSlices, type Sliced } from "../../base/slices.ts";
+import { forEachInSlices, mapInSlices, type Sliced } from "../../base/slices.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { SortKey } from "../../search/index-view.ts";
 import type { Explanation } from "../../search/scoring/scorers.ts";
 import type { DataCommand } from "../../engine/command.ts";
+import type { Json } from "../../values/json/json.ts";
+import { answerExpanded } from "../json/reply-formats.ts";
 import { indexArgument } from "./access.ts";
+import { expandedValueOf, withFormatChecks } from "./expanded-values.ts";
 import { type IndexQuery, queryCommand, type ReplyContext } from "./queries.ts";
 import { findPart, mergeRows } from "./search-parts.ts";
 import { parseSearch, type SearchRequest } from "./search-request.ts";
 import { findRows, type SearchResult, type SearchRow } from "./search-rows.ts";
+
+/** With FORMAT EXPAND, `values` take the place of `fields`. */
+type ShownRow = SearchRow & { readonly values?: readonly Json[] };
 
 export const ftSearchCommand: DataCommand = queryCommand({
   name: "ft.search",
@@ -29,7 +35,7 @@ export const ftSearchCommand: DataCommand = queryCommand({
 
 /** How the request is answered. */
 export function searchQueryOf(request: SearchRequest): IndexQuery {
-  return {
+  const query: IndexQuery = {
     timeoutMs: request.timeoutMs,
     *answer(view, context) {
       yield* writeSearchReply(request, yield* findRows(view, request), context);
@@ -39,6 +45,7 @@ export function searchQueryOf(request: SearchRequest): IndexQuery {
       yield* writeSearchReply(request, yield* mergeRows(request, parts, context.budget), context);
     },
   };
+  return withFormatChecks(query, request);
 }
 
 function* writeSearchReply(
@@ -46,8 +53,14 @@ function* writeSearchReply(
   { rows, total: matchCount }: SearchResult,
   { budget, reply }: ReplyContext,
 ): Sliced {
-  const writeRows = (write: (row: SearchRow) => void): Sliced =>
-    forEachInSlices(rows, budget, (row) => {
+  const expandedRow = (row: SearchRow): ShownRow => ({
+    ...row,
+    values: row.fields.map((text, at) => (at % 2 === 0 ? text : expandedValueOf(text, budget))),
+  });
+  const shown: readonly ShownRow[] =
+    request.isExpanded === true ? yield* mapInSlices(rows, budget, expandedRow) : rows;
+  const writeRows = (write: (row: ShownRow) => void): Sliced =>
+    forEachInSlices(shown, budget, (row) => {
       budget.spend(row.fields.reduce((steps, { length }) => steps + 10 + (length >>> 4), 30));
       write(row);
     });
@@ -67,7 +80,7 @@ function* writeSearchReply(
   reply.simple("attributes");
   reply.array(0);
   reply.simple("format");
-  reply.simple("STRING");
+  reply.simple(request.isExpanded === true ? "EXPAND" : "STRING");
   reply.simple("results");
   reply.array(rows.length);
   yield* writeRows((row) => {
@@ -82,7 +95,7 @@ function* writeSearchReply(
   reply.array(0);
 }
 
-function writeRow(reply: Reply, request: SearchRequest, row: SearchRow, label: (name: string) => void): void {
+function writeRow(reply: Reply, request: SearchRequest, row: ShownRow, label: (name: string) => void): void {
   label("id");
   reply.bulk(row.key);
   if (request.hasScores) {
@@ -103,7 +116,7 @@ function writeRow(reply: Reply, request: SearchRequest, row: SearchRow, label: (
   if (!request.hasContent) return;
   label("extra_attributes");
   reply.map(row.fields.length / 2);
-  for (const text of row.fields) reply.bulk(text);
+  for (const value of row.values ?? row.fields) answerExpanded(reply, value);
 }
 
 function writeExplanation(reply: Reply, explanation: Explanation): void {

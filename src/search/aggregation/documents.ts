@@ -17,6 +17,8 @@ import { bytesOf, type Cell } from "./values.ts";
 export interface SourceOptions {
   readonly dialect: number;
   readonly loadsAll: boolean;
+  /** Every `shown` input of JSON must have a value. */
+  readonly isExpanded?: boolean;
 }
 
 const stepsPerField = 20;
@@ -56,7 +58,7 @@ export class DocumentSource implements Source {
 
   #fieldReaderOf({ kind, source, unknownError, use }: Input): Reader {
     const view = this.#view;
-    const { dialect, loadsAll } = this.#options;
+    const { dialect, isExpanded, loadsAll } = this.#options;
     const isHash = view.contents.schema.keyType === "HASH";
     const { commonValues = null, field } = view.contents.fields.get(source) ?? {};
     const identifier = view.identifierOf(source);
@@ -64,7 +66,7 @@ export class DocumentSource implements Source {
     const hasSortKeys = field?.flags.has("SORTABLE") === true;
     // As in Redis, a SORTABLE field that is not loaded is shown as the steps see it.
     if (kind === "shown")
-      return isHash || (hasSortKeys && unknownError !== null)
+      return isHash || (hasSortKeys && unknownError !== null && isExpanded !== true)
         ? indexReader(() => undefined)
         : textReader(identifier, dialect);
     // The reply has the `shown` input in its place.

@@ -62,6 +62,7 @@ export function completerOf(
   };
 }
 
+/** Runs the steps after the first. */
 export function* runRest(
   plan: Plan,
   { rows, total }: Pick<PendingResult, "rows" | "total">,
@@ -126,6 +127,7 @@ export function* sorted(step: SortStep, rows: Iterable<Row>, resources: Resource
   return kept;
 }
 
+/** Keeps the rows up to the end of the step's limit, and accounts for their memory. */
 export function bestOf<Item extends Row>(
   { count, keys, offset }: SortStep,
   resources: Resources,

@@ -16,6 +16,8 @@ import type { Knn, Query } from "./syntax.ts";
 
 export interface QueryOptions extends PlanOptions, Partial<ScorerOptions> {
   readonly dialect: number;
+  /** FORMAT EXPAND. */
+  readonly isExpanded?: boolean;
   /** Words are not expanded. */
   readonly isVerbatim?: boolean;
   /** Null expands nothing. */

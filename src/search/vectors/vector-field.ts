@@ -28,7 +28,7 @@ const tuningNames = {
 export function parseVector(outer: Arguments, base: FieldBase, uses: (option: string) => void): VectorField {
   if (outer.keyword === "SVS-VAMANA") throw notSupported("the vector algorithm SVS-VAMANA");
   const algorithm = oneOf(outer, "vector similarity algorithm", ["FLAT", "HNSW"]);
-  const args = new Arguments(outer.list("vector similarity number of parameters"));
+  const args = new Arguments(attributesOf(outer));
   const optionOf = (name: string): string => `vector similarity ${algorithm} index \`${name}\``;
   let elementType: ElementType | null = null;
   let metric: Metric | null = null;
@@ -57,6 +57,13 @@ export function parseVector(outer: Arguments, base: FieldBase, uses: (option: st
     if ((tuning.get(name) ?? min) < min || (tuning.get(name) ?? max) > max)
       throw badArguments(optionOf(name), `Value is not between ${min} and ${max}`);
   return { ...base, type: "VECTOR", algorithm, elementType, dimensions, metric, tuning };
+}
+
+function attributesOf(args: Arguments): string[] {
+  const count = args.count("vector similarity number of parameters");
+  if (count > args.remainingCount)
+    throw badArguments("vector similarity", `not enough arguments. Expected ${count} parameters but got ${args.remainingCount}`);
+  return Array.from({ length: count }, () => args.text(""));
 }
 
 function oneOf<const Choice extends string>(

@@ -3,8 +3,11 @@
 /** The runtime makes room for the next that many entries without trouble, whatever has gone. */
 const partSizeMax = 2 ** 24;
 
+/** For a map that grows in slices: a part of this size grows in a few milliseconds, and one of a million entries in 60. */
+export const quickPartSize = 100_000;
+
 /** Its values are never undefined. */
-export class LargeMap<Key, Value extends object | string | true> {
+export class LargeMap<Key, Value extends object | string | number | true> {
   readonly #partSizeMax: number;
   /** A key is in one of them at most. Few maps ever get a second one. */
   readonly #parts: Map<Key, Value>[] = [new Map()];
@@ -27,6 +30,10 @@ export class LargeMap<Key, Value extends object | string | true> {
     return undefined;
   }
 
+  has(key: Key): boolean {
+    return this.get(key) !== undefined;
+  }
+
   set(key: Key, value: Value): void {
     const parts = this.#parts;
     if (parts.length === 1 && parts[0]!.size < this.#partSizeMax) return void parts[0]!.set(key, value);
@@ -42,6 +49,11 @@ export class LargeMap<Key, Value extends object | string | true> {
   }
 
   /** In no order to rely on. */
+  *keys(): Generator<Key, void, undefined> {
+    for (const part of this.#parts) yield* part.keys();
+  }
+
+  /** Likewise. */
   *entries(): Generator<[Key, Value], void, undefined> {
     for (const part of this.#parts) yield* part.entries();
   }

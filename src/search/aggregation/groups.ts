@@ -1,5 +1,6 @@
 // The groups of one GROUPBY. A row whose key is a list belongs to the group of each element.
 
+import { LargeMap, quickPartSize } from "../../base/large-map.ts";
 import { forEachInSlices, mapInSlices, type Sliced, sortInSlices } from "../../base/slices.ts";
 import type { GroupStep } from "./plan.ts";
 import type { Accumulator } from "./reducers.ts";
@@ -18,11 +19,12 @@ const accumulatorBytes = 96;
 export class Groups {
   readonly #step: GroupStep;
   readonly #resources: Resources;
+  readonly #all: Group[] = [];
   /** By the only key, or by `#idOf` several. */
-  readonly #groups = new Map<Value, Group>();
+  readonly #groups = new LargeMap<Value, Group>(quickPartSize);
   /** For several keys: a number for each value, and for each pair of the number of some keys and that of the next one. */
-  readonly #valueIds = new Map<Value, number>();
-  readonly #pairIds = new Map<number, number>();
+  readonly #valueIds = new LargeMap<Value, number>(quickPartSize);
+  readonly #pairIds = new LargeMap<Value, number>(quickPartSize);
 
   constructor(step: GroupStep, resources: Resources) {
     this.#step = step;
@@ -39,7 +41,7 @@ export class Groups {
   /** For each group, its keys and then the state of each reducer. */
   states(): Sliced<Row[]> {
     const { budget } = this.#resources;
-    return mapInSlices(this.#groups.values(), budget, ({ keys, accumulators }) => {
+    return mapInSlices(this.#all, budget, ({ keys, accumulators }) => {
       budget.spend(20 * (1 + accumulators.length));
       return { order: 0, cells: [...keys, ...accumulators.map((accumulator) => accumulator.state())] };
     });
@@ -61,7 +63,7 @@ export class Groups {
   /** In the order of their keys. */
   *results(): Sliced<Row[]> {
     const { budget } = this.#resources;
-    const groups = yield* sortInSlices([...this.#groups.values()], budget, (one, other) => {
+    const groups = yield* sortInSlices(this.#all, budget, (one, other) => {
       budget.spend(bytesOf(one.keys) >>> 2);
       return compareCells(one.keys, other.keys);
     });
@@ -94,10 +96,11 @@ export class Groups {
     const id = keys.length > 1 ? this.#idOf(keys) : (keys[0] ?? null);
     let group = this.#groups.get(id);
     if (group !== undefined) return group;
-    checkRowCount(this.#groups.size + 1);
+    checkRowCount(this.#all.length + 1);
     this.#resources.hold(groupBytes + bytes + reducers.length * accumulatorBytes);
     group = { keys, accumulators: reducers.map((reducer) => reducer(this.#resources)) };
     this.#groups.set(id, group);
+    this.#all.push(group);
     return group;
   }
 
@@ -105,11 +108,18 @@ export class Groups {
   #idOf(keys: readonly Value[]): number {
     let id = 0;
     for (let at = 0; at < keys.length; at++) {
-      if (at > 1) id = this.#pairIds.getOrInsert(id, this.#pairIds.size);
-      id = id * 2 ** 26 + this.#valueIds.getOrInsert(keys[at]!, this.#valueIds.size);
+      if (at > 1) id = numberOf(id, this.#pairIds);
+      id = id * 2 ** 26 + numberOf(keys[at]!, this.#valueIds);
     }
     return id;
   }
+}
+
+/** Values are numbered in the order in which they first come. */
+function numberOf(value: Value, numbers: LargeMap<Value, number>): number {
+  let number = numbers.get(value);
+  if (number === undefined) numbers.set(value, (number = numbers.size));
+  return number;
 }
 
 function scalarsIn(value: Value): readonly Value[] {

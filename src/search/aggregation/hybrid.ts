@@ -5,6 +5,7 @@
 //   the nearest of the vector query     ─┴─►  the first of each ranking ─► one row and one score a key ─► the steps ─► outputs
 
 import { unreachable } from "../../base/assert.ts";
+import { LargeMap, quickPartSize } from "../../base/large-map.ts";
 import { forEachInSlices, type Sliced } from "../../base/slices.ts";
 import { shown } from "../arguments.ts";
 import { SearchError } from "../limits.ts";
@@ -100,7 +101,8 @@ export interface RankedRows {
 /** Changes the rows. Throws SearchError. */
 export function* fuse(plan: HybridPlan, ranked: RankedRows, resources: Resources): Sliced<PendingResult> {
   const { combined, fusion } = plan;
-  const byKey = new Map<Row["order"], Row>();
+  const byKey = new LargeMap<Row["order"], Row>(quickPartSize);
+  const all: Row[] = [];
   for (const kind of ["text", "vector"] as const) {
     const column = scoreColumnOf(plan[kind]);
     let rank = 0;
@@ -111,7 +113,12 @@ export function* fuse(plan: HybridPlan, ranked: RankedRows, resources: Resources
       (row) => {
         const given = row.cells[column] as number;
         const score = kind === "text" ? given : similarityOf(given, ranked.metric);
-        const { cells } = byKey.getOrInsert(row.order, row);
+        const known = byKey.get(row.order);
+        const { cells } = known ?? row;
+        if (known === undefined) {
+          byKey.set(row.order, row);
+          all.push(row);
+        }
         const share =
           fusion.kind === "RRF"
             ? 1 / (fusion.constant + ++rank)
@@ -124,7 +131,7 @@ export function* fuse(plan: HybridPlan, ranked: RankedRows, resources: Resources
     );
   }
   resources.releaseAll();
-  const rows = yield* sorted(combined.first, byKey.values(), resources);
+  const rows = yield* sorted(combined.first, all, resources);
   return yield* runRest(combined, { rows, total: rows.length }, resources);
 }
 

@@ -1,6 +1,7 @@
 // The reducers of GROUPBY. Each has a state that can be merged with another, so shards send one state for each group and no rows. No result
 // depends on the order in which rows or states arrive, apart from the rounding of sums.
 
+import { LargeMap, quickPartSize } from "../../base/large-map.ts";
 import { type Sliced, sortInSlices } from "../../base/slices.ts";
 import { type Arguments, badArguments, shown } from "../arguments.ts";
 import { notSupported, SearchError } from "../limits.ts";
@@ -194,10 +195,10 @@ class Distinct implements Accumulator {
   readonly #column: number;
   readonly #isListed: boolean;
   readonly #resources: Resources;
-  readonly #scalars = new Set<Value>();
+  #values: Value[] = [];
+  readonly #scalars = new LargeMap<Value, true>(quickPartSize);
   /** By their encoding. */
-  #lists: Map<string, Value> | null = null;
-  #sorted: readonly Value[] = [];
+  #lists: LargeMap<Value, true> | null = null;
 
   constructor(column: number, isListed: boolean, resources: Resources) {
     this.#column = column;
@@ -212,7 +213,7 @@ class Distinct implements Accumulator {
   }
 
   state(): Value[] {
-    return [...this.#scalars, ...(this.#lists?.values() ?? [])];
+    return this.#values;
   }
 
   merge(state: readonly Value[]): void {
@@ -222,24 +223,25 @@ class Distinct implements Accumulator {
   *prepare(): Sliced {
     const { budget } = this.#resources;
     if (!this.#isListed) return;
-    this.#sorted = yield* sortInSlices(this.state(), budget, (one, other) => {
+    this.#values = yield* sortInSlices(this.#values, budget, (one, other) => {
       budget.spend(bytesOf(one) >>> 2);
       return compareCells(one, other);
     });
   }
 
   result(): Value {
-    return this.#isListed ? this.#sorted : this.#scalars.size + (this.#lists?.size ?? 0);
+    return this.#isListed ? this.#values : this.#values.length;
   }
 
   #take(value: Value): void {
     const bytes = bytesOf(value);
     this.#resources.budget.spend(bytes >>> 1);
-    const known = isList(value) ? (this.#lists ??= new Map()) : this.#scalars;
-    const { size } = known;
-    if (isList(value)) this.#lists!.set(encodeCells(value), value);
-    else this.#scalars.add(value);
-    if (known.size > size) this.#resources.hold(entryBytes + bytes);
+    const known = isList(value) ? (this.#lists ??= new LargeMap(quickPartSize)) : this.#scalars;
+    const key = isList(value) ? encodeCells(value) : value;
+    if (known.has(key)) return;
+    this.#resources.hold(entryBytes + bytes);
+    known.set(key, true);
+    this.#values.push(value);
   }
 }
 

@@ -1,5 +1,6 @@
 // Finds the documents of a query, and their scores.
 
+import { LargeMap, quickPartSize } from "../../base/large-map.ts";
 import { lazily } from "../../base/lazily.ts";
 import { forEachInSlices, type Sliced, sortInSlices } from "../../base/slices.ts";
 import { VectorFieldIndex } from "../fields/vector-field-index.ts";
@@ -115,7 +116,7 @@ function* nearest(
     budget,
     (one, other) => one.distance - other.distance || texts.compare(one.document, other.document),
   );
-  const distances = new Map<number, number>();
+  const distances = new LargeMap<number, number>(quickPartSize);
   yield* forEachInSlices(sorted.slice(0, knn.count), budget, ({ document, distance }) => {
     budget.spend(10);
     distances.set(document, distance);

@@ -2,6 +2,7 @@
 // that part's size and not the size of the index.
 
 import type { Budget } from "../../base/budget.ts";
+import type { LargeMap } from "../../base/large-map.ts";
 import { forEachInSlices, type Sliced, unsliced } from "../../base/slices.ts";
 
 export type Visit = (document: number) => void;
@@ -23,7 +24,7 @@ export interface MatchContext {
   /** All document ids are below it. */
   readonly idLimit: number;
   /** Where a vector clause puts the distance of each document that it matches: by the clause's `distanceName`, then by document. */
-  readonly distances: Map<string, ReadonlyMap<number, number>>;
+  readonly distances: Map<string, LargeMap<number, number>>;
 }
 
 /** What they need to list documents. */
@@ -107,10 +108,7 @@ export function filtered(whole: Matcher, test: (document: number) => boolean): M
 }
 
 /** The documents in a set, or the keys of a map. */
-export function listed(
-  documents: ReadonlySet<number> | ReadonlyMap<number, number>,
-  budget: Budget,
-): Matcher {
+export function listed(documents: ReadonlySet<number> | LargeMap<number, number>, budget: Budget): Matcher {
   return {
     estimate: documents.size,
     forEach: (visit) => forEachInSlices(documents.keys(), budget, visit),

@@ -62,7 +62,10 @@ export function parseVector(outer: Arguments, base: FieldBase, uses: (option: st
 function attributesOf(args: Arguments): string[] {
   const count = args.count("vector similarity number of parameters");
   if (count > args.remainingCount)
-    throw badArguments("vector similarity", `not enough arguments. Expected ${count} parameters but got ${args.remainingCount}`);
+    throw badArguments(
+      "vector similarity",
+      `not enough arguments. Expected ${count} parameters but got ${args.remainingCount}`,
+    );
   return Array.from({ length: count }, () => args.text(""));
 }
 

@@ -5,6 +5,7 @@
 // Other work uses the store's query between two slices, so a search sets it again after each pause.
 
 import type { Budget } from "../../base/budget.ts";
+import { LargeMap, quickPartSize } from "../../base/large-map.ts";
 import { type Sliced, sortInSlices } from "../../base/slices.ts";
 import type { Matcher } from "../query/matcher.ts";
 import { IntColumn } from "../storage/columns.ts";
@@ -119,8 +120,8 @@ export class VectorIndex {
   }
 
   /** The distances of all documents within `radius`. It compares every vector. */
-  *within(query: Vector, radius: number, budget: Budget): Sliced<Map<number, number>> {
-    const found = new Map<number, number>();
+  *within(query: Vector, radius: number, budget: Budget): Sliced<LargeMap<number, number>> {
+    const found = new LargeMap<number, number>(quickPartSize);
     const distanceMax = this.#slots.store.rounded(radius);
     const visit = (document: number, distance: number): void => {
       if (distance <= distanceMax) found.set(document, distance);

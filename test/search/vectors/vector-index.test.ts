@@ -147,8 +147,8 @@ test.each([
     const signed = factors.flatMap((factor) => [factor, -factor]);
     for (const [document, factor] of signed.entries()) index.add(document, times(factor));
     for (const factor of factors)
-      expect([...completed(index.within(times(factor), 2, budget)).values()]).toEqual(
-        signed.map((each) => (each > 0 ? 0 : 2)),
-      );
+      expect(
+        [...completed(index.within(times(factor), 2, budget)).entries()].map(([, distance]) => distance),
+      ).toEqual(signed.map((each) => (each > 0 ? 0 : 2)));
   }
 });

@@ -35,12 +35,14 @@ export class IndexView {
   readonly all: Matcher;
   /** Of the queries that have run on it. */
   readonly plans: Scored[] = [];
+  /** Those of the index, for FT.INFO. */
+  readonly usedDialects: Set<number>;
   readonly #releaseContents: () => void;
 
   /** `index` must be current. */
   constructor(
     keyspace: Keyspace,
-    { contents, name }: SearchIndex,
+    { contents, name, usedDialects }: SearchIndex,
     budget: Budget,
     slots: SlotFlags | null = null,
   ) {
@@ -50,6 +52,7 @@ export class IndexView {
     this.#releaseContents = contents.generations.retain();
     this.synonyms = synonymsOf(keyspace.definitions, name);
     this.dictionaries = new Map(keyspace.definitions.entries("dictionary"));
+    this.usedDialects = usedDialects;
     this.budget = budget;
     this.isVisible = visibilityOf(keyspace, contents, slots);
     this.all = {

@@ -190,7 +190,8 @@ function takeOption(args: Arguments, options: IndexOptions): void {
   if (flag !== undefined) options.flags.add(flag);
   else if (args.take("ON")) options.keyType = oneOf(keyword, args.text(keyword), ["HASH", "JSON"]);
   else if (args.take("PREFIX")) options.prefixes = args.list(keyword);
-  else if (args.take("FILTER")) options.filter = args.text(keyword);
+  // It is compiled again when the fields are known.
+  else if (args.take("FILTER")) options.filter = new IndexFilter(args.text(keyword), new Map()).text;
   else if (args.take("LANGUAGE_FIELD")) options.languageField = args.text(keyword);
   else if (args.take("SCORE")) options.defaultScore = numberOf(args.text(keyword)) ?? NaN;
   else if (args.take("SCORE_FIELD")) options.scoreField = args.text(keyword);

@@ -35,6 +35,8 @@ export class SearchIndex {
   readonly life = { isDropped: false };
   /** Queries on this node. */
   useCount = 0;
+  /** Of the queries that this node has run on it. */
+  readonly usedDialects = new Set<number>();
   indexingMs = 0;
   /** A recent mean; at first that of an expensive index. */
   msPerKey = 0.5;

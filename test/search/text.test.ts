@@ -220,6 +220,21 @@ test("the NO options, NOSTOPWORDS, WITHOUTCOUNT and escapes act as in Redis", ()
   expect(ask("FT.SEARCH i fox RETURN 1 __key")).toEqual([1, "a", ["__key", "a"]]);
 });
 
+test("as in Redis, a JSON field takes one array, and a boolean only by itself", () => {
+  const values = {
+    one: "[true]",
+    array: '[["x",null]]',
+    several: '["x","y"]',
+    arrays: '[["x"],["y"]]',
+    mixed: '["x",true]',
+  };
+  const { keys } = after(
+    "FT.CREATE i ON JSON SCHEMA $[*] AS g TAG",
+    ...Object.entries(values).map(([key, json]) => `JSON.SET ${key} $ '${json}'`),
+  );
+  expect(keys("i *")).toEqual(["array", "one", "several"]);
+});
+
 test("synonyms apply to all documents at once, and go with their index", () => {
   const { ask, keys } = after(...animals, "FT.SYNUPDATE i pets Hound dog", "FT.SYNUPDATE i noisy hound cat");
   expect([keys("i hound").sort(), keys("i @title:hound"), keys("i hound VERBATIM")]).toEqual([

@@ -33,6 +33,11 @@ export interface IndexFigures {
   indexCount: number;
   indexingMs: number;
   uses: number;
+  /** 1 if a query has had that dialect. Older versions do not send them. */
+  dialect1?: number;
+  dialect2?: number;
+  dialect3?: number;
+  dialect4?: number;
   /** Of this index, and of all. A shard of feature level 14 sends neither. */
   cursors?: number;
   allCursors?: number;
@@ -96,6 +101,12 @@ export function writeIndexInfo(
     vector_graph_backlog: BigInt(figures.graphBacklog),
     number_of_uses: BigInt(figures.uses),
     cleaning: 0n,
+    dialect_stats: Object.fromEntries(
+      ([1, 2, 3, 4] as const).map((each) => [
+        `dialect_${each}`,
+        BigInt(Math.min(1, figures[`dialect${each}`] ?? 0)),
+      ]),
+    ),
     "Index Errors": { ...failuresInfo(failures), "background indexing status": "OK" },
     "field statistics": [...schema.fields.values()].map((field) =>
       fieldStatistics(field, fieldFailures.get(field.name) ?? noFailures),

@@ -86,6 +86,10 @@ export function figuresOf(context: DataContext, index: SearchIndex, slots: SlotF
     indexCount: 1,
     indexingMs: index.indexingMs,
     uses: ++index.useCount,
+    dialect1: Number(index.usedDialects.has(1)),
+    dialect2: Number(index.usedDialects.has(2)),
+    dialect3: Number(index.usedDialects.has(3)),
+    dialect4: Number(index.usedDialects.has(4)),
     cursors: cursorIndexes.filter((name) => resolveName(context.keyspace.definitions, name) === index.name)
       .length,
     allCursors: cursorIndexes.length,

@@ -16,6 +16,7 @@ import { queryCommand, type Records, type ReplyContext, sharedQuery } from "./qu
 import { CommonQueryOptions } from "./query-options.ts";
 
 const distanceMax = 4;
+const keywords = ["DISTANCE", "TERMS", "DIALECT", "PARAMS", "TIMEOUT"];
 
 export const ftSpellCheckCommand: DataCommand = queryCommand({
   name: "ft.spellcheck",
@@ -45,9 +46,9 @@ export const ftSpellCheckCommand: DataCommand = queryCommand({
             ? options.excluded
             : null;
         if (names === null) throw new SearchError("bad format, exclude/include operation was not given");
-        names.push(args.text("TERMS"));
-      } else if (!["DIALECT", "PARAMS", "TIMEOUT"].includes(args.keyword) || !common.take(args))
-        throw args.unknown();
+        do names.push(args.text("TERMS"));
+        while (!args.isAtEnd && !keywords.includes(args.keyword));
+      } else if (!keywords.includes(args.keyword) || !common.take(args)) throw args.unknown();
     }
     const { dialect, parameters, timeoutMs } = common;
     const query = parseQuery(list[2]!, dialect, parameters);

@@ -26,10 +26,10 @@ export interface FieldIndex extends Transferable {
   match?(node: FieldNode, context: MatchContext): Sliced<Matcher>;
 }
 
-/** The values with each array replaced by its elements, and without nulls. */
+/** The values, or without nulls the elements of the only one if that is an array. As in Redis, no field takes an array among several values. */
 export function elementsOf(values: readonly Json[]): readonly Json[] {
-  if (values.length === 1 && !Array.isArray(values[0])) return values;
-  return values.flatMap((value) => value).filter((value) => value !== null);
+  const [first] = values;
+  return values.length === 1 && Array.isArray(first) ? first.filter((value) => value !== null) : values;
 }
 
 /** The error for a value that a field cannot index. `value`, if it is given, is of the wrong JSON type, and is one of `elementsOf(values)`. */

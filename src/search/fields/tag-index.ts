@@ -35,7 +35,11 @@ export class TagIndex implements FieldIndex {
     const { flags, separator } = this.#field;
     const tags: string[] = [];
     for (const value of elementsOf(values)) {
-      if (typeof value !== "string" && typeof value !== "boolean")
+      // As in Redis, a boolean is a tag only as the one value.
+      if (
+        typeof value !== "string" &&
+        (typeof value !== "boolean" || values.length > 1 || values[0] !== value)
+      )
         throw invalidValue(this.#field, values, value);
       const text = String(value);
       for (const part of separator === "" ? [text] : text.split(separator)) {

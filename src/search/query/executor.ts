@@ -52,6 +52,7 @@ export function* findMatches(view: IndexView, query: Query, options: QueryOption
   // The nearest of all documents have no score.
   if (knn !== null && root.kind === "all") root = condition("VECTOR", all, 0);
   view.plans.push(root);
+  view.usedDialects.add(options.dialect);
   const scorer = lazily(() => scorerOf(view, planner, root, options));
   if (options.scorer === "BM25STD.NORM") {
     let top = 0;

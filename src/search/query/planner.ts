@@ -142,7 +142,7 @@ export class Planner implements MatchContext {
   *#list({ children, fields, isInOrder, kind, slop, weight }: List): Sliced<Scored> {
     const options = this.#options;
     const isByPosition = (slop ?? options.slop ?? isInOrder) !== null || options.isInOrder === true;
-    if (kind === "and" && isByPosition) this.textFields.checkOrder(fields);
+    if (kind !== "or" && isByPosition) this.textFields.checkOrder(fields);
     const parts: Scored[] = [];
     for (const child of children) parts.push(yield* this.plan(child));
     if (kind === "or") return this.#unite(parts, weight);

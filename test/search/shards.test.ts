@@ -24,6 +24,10 @@ test("a part covers the wanted slots that the shard serves, and has states or fi
   const last = covered.at(-1);
   expect(part("FT.AGGREGATE i * GROUPBY 0 REDUCE COUNT 0")).toEqual([...head, `[0,[${covered.length}]]`]);
   expect(part("FT.AGGREGATE i * SORTBY 2 @n DESC MAX 1")).toEqual([...head, `["k${last}",${last}]`]);
+  // What dialect 3 adds comes last, where a node of an older version does not look.
+  expect(part("FT.AGGREGATE i * LOAD 2 n @__key SORTBY 2 @n DESC MAX 1 DIALECT 3").at(-1)).toBe(
+    `["k${last}",${last},"k${last}",false]`,
+  );
   expect(part("FT.SEARCH i * LIMIT 1 2")).toHaveLength(head.length + 3);
 });
 

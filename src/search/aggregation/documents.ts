@@ -64,14 +64,13 @@ export class DocumentSource implements Source {
     const identifier = view.identifierOf(source);
     if (unknownError !== null && field === undefined && !loadsAll) throw new SearchError(unknownError);
     const hasSortKeys = field?.flags.has("SORTABLE") === true;
-    // As in Redis, a SORTABLE field that is not loaded is shown as the steps see it.
-    if (kind === "shown")
-      return isHash || (hasSortKeys && unknownError !== null && isExpanded !== true)
-        ? indexReader(() => undefined)
-        : textReader(identifier, dialect);
-    // The reply has the `shown` input in its place.
-    if (!isHash && dialect >= 3 && use === "reply") return indexReader(() => undefined);
-    if (!isHash && identifier === "$") return textReader(identifier, dialect);
+    if (kind === "shown") {
+      if (isHash) return indexReader(() => undefined);
+      const isPlain = hasSortKeys && unknownError !== null && isExpanded !== true;
+      return isPlain ? severalReader(identifier, dialect) : textReader(identifier, dialect);
+    }
+    if (!isHash && (identifier === "$" || (dialect >= 3 && use === "reply")))
+      return textReader(identifier, dialect);
     const isNumeric = field?.type === "NUMERIC";
     // As in Redis, a hash's SORTABLE field that is not loaded has the value that the index sorts by, which may be in lower case.
     const isSortable = isHash && !loadsAll && hasSortKeys;
@@ -103,6 +102,16 @@ function contentReader(dialect: number): Reader {
 function textReader(identifier: string, dialect: number): Reader {
   const fromDocument = (document: Document, budget: Budget): Cell =>
     charged(document.text(identifier, dialect) ?? undefined, budget);
+  return { fromIndex: null, fromDocument };
+}
+
+/** As `textReader`, unless there is only one value. As in Redis, a SORTABLE field that is not loaded is then shown as the steps see it. */
+function severalReader(identifier: string, dialect: number): Reader {
+  const fromDocument = (document: Document, budget: Budget): Cell => {
+    const values = document.select(identifier);
+    const isOne = values.length === 1 && !Array.isArray(values[0]);
+    return isOne ? undefined : charged(document.text(identifier, dialect) ?? undefined, budget);
+  };
   return { fromIndex: null, fromDocument };
 }
 

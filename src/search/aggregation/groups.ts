@@ -53,7 +53,9 @@ export class Groups {
     const { length } = this.#step.columns;
     const { accumulators } = this.#groupOf(cells.slice(0, length) as Value[]);
     for (const [at, accumulator] of accumulators.entries()) {
-      const state = cells[length + at] as Value[];
+      const state = cells[length + at] as Value[] | undefined;
+      // A shard of an older version has no reducers for `shown` inputs.
+      if (state === undefined) break;
       if (accumulator.prepare === undefined) accumulator.merge(state);
       else yield* forEachInSlices(state, budget, (value) => accumulator.merge([value]));
     }

@@ -73,7 +73,7 @@ export function planHybrid(hybrid: Hybrid): HybridPlan {
     !hybrid.isSorted || clauses.findLast(({ kind }) => kind === "sort" || kind === "group")?.kind === "sort";
   // The first clause keeps the others from running on the shards.
   planner.addAll([all, ...clauses, ...(isCut ? [] : [{ ...all, count: defaultSortedCount }])]);
-  const plan = { ...planner.plan, isNearest: false };
+  const plan = { ...planner.finish(), isNearest: false };
   const rankingOf = (
     column: number,
     count: number,

@@ -106,5 +106,5 @@ export function planAggregation(aggregation: Aggregation): Plan {
     planner.addAll([{ kind: "sort", keys, offset: 0, count: knn.count, isLimited: true }]);
   }
   planner.addAll(aggregation.clauses);
-  return { ...planner.plan, isNearest: knn !== null };
+  return { ...planner.finish(), isNearest: knn !== null };
 }

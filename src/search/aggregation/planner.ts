@@ -36,7 +36,9 @@ export class Planner implements Names {
     this.#properties = properties;
   }
 
-  get plan(): Omit<Plan, "isNearest"> {
+  /** Nothing may be added afterwards. */
+  finish(): Omit<Plan, "isNearest"> {
+    this.#addShown(this.#outputs.values());
     return {
       inputs: this.#inputs,
       leading: this.#leading,
@@ -70,7 +72,7 @@ export class Planner implements Names {
     const { loaded, loadsAll } = this.#properties;
     for (const { source, name } of loaded)
       if (!this.#outputs.has(name))
-        this.#outputs.set(name, this.#computed.get(source) ?? this.#addField("loaded", source, null));
+        this.#outputs.set(name, this.#computed.get(source) ?? this.addInput("loaded", source));
     if (loadsAll) this.#contentColumn = this.addInput("content", "*");
   }
 
@@ -92,8 +94,7 @@ export class Planner implements Names {
   ): number {
     const error = `SEARCH_PROP_NOT_FOUND ${problem}`;
     if (this.#isGrouped && !this.#outputs.has(name)) throw new SearchError(error);
-    const column =
-      this.#outputs.get(name) ?? this.#computed.get(name) ?? this.#addField("named", name, error);
+    const column = this.#outputs.get(name) ?? this.#computed.get(name) ?? this.addInput("named", name, error);
     this.#outputs.set(name, column);
     return this.#use(column);
   }
@@ -103,12 +104,21 @@ export class Planner implements Names {
     return this.#use(this.#inputs.find(({ kind }) => kind === "terms")?.column ?? this.addInput("terms", ""));
   }
 
-  #addField(kind: "loaded" | "named", source: string, unknownError: string | null): number {
-    const column = this.addInput(kind, source, unknownError);
-    if (this.#properties.dialect < 3 || source === "__key") return column;
-    this.#inputs.push({ kind: "shown", source, column: this.#columnCount, unknownError, use: "reply" });
-    this.#shownColumns.set(column, this.#columnCount++);
-    return column;
+  /**
+   * From dialect 3 on, gives those of the columns that are fields a `shown` input if a step uses them. That comes after all other columns
+   * of the documents, so that a node of an older version, which has none, numbers those alike.
+   */
+  #addShown(columns: Iterable<number>): void {
+    if (this.#isGrouped || this.#properties.dialect < 3) return;
+    for (const column of new Set(columns)) {
+      const input = this.#inputs.find((each) => each.column === column);
+      if (input?.kind !== "loaded" && input?.kind !== "named") continue;
+      if (input.source === "__key" || this.#computed.get(input.source) === column) continue;
+      const shownColumn = input.use === "reply" ? column : this.#columnCount++;
+      if (shownColumn !== column)
+        this.#inputs.push({ ...input, kind: "shown", column: shownColumn, use: "reply" });
+      this.#shownColumns.set(column, shownColumn);
+    }
   }
 
   #use(column: number): number {
@@ -138,12 +148,14 @@ export class Planner implements Names {
     const columns = names.map((name) => this.columnOf(name, `No such property \`${shown(name)}\``));
     const reducers = reduces.map(({ reducer, args }) => parseReducer(reducer, new Arguments(args), columnOf));
     const shownColumns = new Map<number, number>();
+    this.#addShown(columns);
     for (const [at, column] of columns.entries()) {
       const shownColumn = this.#shownColumns.get(column);
       if (shownColumn !== undefined)
         shownColumns.set(at, names.length + reducers.push(leastOf(this.#use(shownColumn))) - 1);
     }
     this.#outputs = new Map();
+    this.#shownColumns = new Map();
     this.#contentColumn = null;
     this.#columnCount = 0;
     this.#isGrouped = true;

@@ -100,3 +100,9 @@ test.each([
 ])("%s is refused", (line, error) => {
   expect(ask(line)).toContain(error);
 });
+
+test("FT.PROFILE appends the profile to the reply", () => {
+  const line = "SEARCH red VSIM @v $q";
+  const reply = node.ask([...`FT.PROFILE i HYBRID QUERY ${line}`.split(" "), ...parameters]);
+  expect(reply).toEqual([...ask(line), ["Shards", [expect.any(Array)], "Coordinator", []]]);
+});

@@ -243,6 +243,9 @@ test("synonyms apply to all documents at once, and go with their index", () => {
     [],
   ]);
   expect(ask("FT.SYNDUMP i")).toEqual(["cat", ["noisy"], "dog", ["pets"], "hound", ["pets", "noisy"]]);
+  expect(ask("FT.EXPLAIN i '@kind:{very\\ wild|a b}'")).toBe(
+    "TAG:@kind {\n  very\\ wild\n  INTERSECT {\n    a\n    b\n  }\n}\n",
+  );
   expect(ask("FT.EXPLAIN i '@title:hound -@kind:{wild}' DIALECT 2")).toBe(
     "INTERSECT {\n  @title:UNION {\n    @title:hound\n    @title:~pets(expanded)\n    @title:~noisy(expanded)\n    @title:+hound(expanded)\n  }\n  NOT{\n    TAG:@kind {\n      wild\n    }\n  }\n}\n",
   );

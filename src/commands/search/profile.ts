@@ -15,6 +15,7 @@ import { type IndexQuery, queryCommand, queryParsers, type ReplyContext } from "
 /** The type of a clause, its term or null, the most documents that it can match, and its children. */
 type Plan = readonly [type: string, term: string | null, estimate: number, children: readonly Plan[]];
 type ShardProfile = readonly [durationMs: number, plans: readonly Plan[]];
+type Beginning = (kind: "array" | "map", length: number) => void;
 
 const typeNames = {
   term: "TERM",
@@ -51,16 +52,18 @@ export const ftProfileCommand: DataCommand = queryCommand({
     const query = parse([name, list[1]!, ...list.slice(-args.remainingCount)], defaults);
     if (query.nestedError !== undefined)
       throw new SearchError("SEARCH_PARSE_ARGS FT.PROFILE does not support cursor");
-    return profiled(query);
+    return profiled(query, name === "ft.hybrid");
   },
 });
 
-function profiled(query: IndexQuery): IndexQuery {
+/** With `isAppended` the profile is one more item of the query's map, as in Redis for FT.HYBRID. */
+function profiled(query: IndexQuery, isAppended: boolean): IndexQuery {
   return {
     timeoutMs: query.timeoutMs,
     answer: (view, context) =>
       writeProfiled(
         context,
+        isAppended,
         (inner) => query.answer(view, inner),
         () => [profileOf(view)],
       ),
@@ -71,6 +74,7 @@ function profiled(query: IndexQuery): IndexQuery {
     merge: (parts, context) =>
       writeProfiled(
         context,
+        isAppended,
         (inner) =>
           query.merge(
             parts.map((records) => records.slice(0, -1)),
@@ -83,15 +87,19 @@ function profiled(query: IndexQuery): IndexQuery {
 
 function* writeProfiled(
   context: ReplyContext,
+  isAppended: boolean,
   write: (inner: ReplyContext) => Sliced,
   profiles: () => readonly ShardProfile[],
 ): Sliced {
   const { reply } = context;
   const isMap = reply.protocol === 3;
-  const begin = (): void => {
-    if (!isMap) return reply.array(2);
-    reply.map(2);
-    reply.simple("Results");
+  const begin: Beginning = (kind, length) => {
+    if (isAppended) return isMap ? reply.map(length + 1) : reply.array(2 * length + 1);
+    if (isMap) {
+      reply.map(2);
+      reply.simple("Results");
+    } else reply.array(2);
+    reply[kind](length);
   };
   yield* write({ ...context, reply: beginningWith(begin, reply) });
   if (isMap) reply.simple("Profile");
@@ -102,16 +110,16 @@ function* writeProfiled(
   writeNested(reply, { Shards: shards, Coordinator: {} });
 }
 
-/** Calls `begin` before the first write, since the query may fail until then. */
-function beginningWith(begin: () => void, reply: Reply): Reply {
+/** Calls `begin` in place of the first array or map, since the query may fail until then. */
+function beginningWith(begin: Beginning, reply: Reply): Reply {
   let hasBegun = false;
   return new Proxy(reply, {
     get(target, name) {
       const member: unknown = Reflect.get(target, name);
       if (typeof member !== "function") return member;
-      if (!hasBegun) begin();
+      if (hasBegun || (name !== "array" && name !== "map")) return member.bind(target);
       hasBegun = true;
-      return member.bind(target);
+      return (length: number) => begin(name, length);
     },
   });
 }

@@ -77,9 +77,7 @@ function fieldLines(node: FieldNode): string[] {
       return block(
         `TAG:@${node.field} `,
         node.patterns.flatMap((each) =>
-          each.kind === "exact" && each.words !== undefined
-            ? block("INTERSECT ", each.words)
-            : patternText(each),
+          each.kind === "exact" && each.words !== undefined ? tagLines(each.words) : patternText(each),
         ),
       );
     case "range": {
@@ -99,6 +97,10 @@ function fieldLines(node: FieldNode): string[] {
     default:
       return unreachable(node);
   }
+}
+
+function tagLines(words: readonly string[]): string[] {
+  return words.length === 1 ? [words[0] || '""'] : block("INTERSECT ", words);
 }
 
 function vectorText({ distanceName, field, written }: Omit<Knn, "count">): string {

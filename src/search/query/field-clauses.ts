@@ -32,12 +32,16 @@ export function parseFieldName(scanner: Scanner): FieldName {
 export function parseTags(scanner: Scanner, name: FieldName): FieldNode {
   const patterns: Pattern[] = [];
   do {
+    const isPlain = !/["'$]/.test(scanner.peek());
+    const { offset } = scanner;
     const first = scanner.pattern(true);
     if (first === null) throw scanner.syntaxError();
-    const words = [first.text];
-    if (first.kind === "exact")
+    if (first.kind === "exact") {
+      const written = isPlain ? scanner.textFrom(offset) : first.text;
+      const words = [first.text];
       for (let word = scanner.value(); word !== null; word = scanner.value()) words.push(word);
-    patterns.push(words.length === 1 ? first : { kind: "exact", text: words.join(" "), words });
+      patterns.push({ kind: "exact", text: words.join(" "), words: words.with(0, written) });
+    } else patterns.push(first);
   } while (scanner.peek() === "|" && scanner.take("|"));
   scanner.expect("}");
   return { ...name, kind: "tags", patterns };
@@ -95,7 +99,7 @@ export function circleOf(longitude: number, latitude: number, radius: number, un
   return { longitude, latitude, radiusMetres: radius * metres, radius, unit: unit.toLowerCase() };
 }
 
-/** `=>{$name: value; …}` with names in upper case; empty if that does not follow. */
+/** `=>{$name: value; …}`; empty if that does not follow. */
 export function takeAttributes(scanner: Scanner): (readonly [name: string, value: string])[] {
   const attributes: [string, string][] = [];
   const { offset } = scanner;
@@ -104,7 +108,7 @@ export function takeAttributes(scanner: Scanner): (readonly [name: string, value
     return attributes;
   }
   while (!scanner.take("}")) {
-    const name = scanner.name("$").toUpperCase();
+    const name = scanner.name("$");
     scanner.expect(":");
     const value = scanner.value();
     if (value === null || (!scanner.take(";") && scanner.peek() !== "}")) throw scanner.syntaxError();

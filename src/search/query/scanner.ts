@@ -161,6 +161,11 @@ export class Scanner {
     return { kind: first === "*" ? "infix" : "prefix", text: word };
   }
 
+  /** What has been passed since `offset`, with its escapes. */
+  textFrom(offset: number): string {
+    return this.#text.slice(offset, this.offset);
+  }
+
   syntaxError(): SearchError {
     this.peek();
     const near =

@@ -39,7 +39,7 @@ export interface FieldName {
 
 /** What a word or a tag must be like. A wildcard pattern has `*`, `?` and backslash escapes. */
 export type Pattern =
-  /** `words` are those of a tag that was written as several. */
+  /** `words` are those of a tag, for FT.EXPLAIN. */
   | { readonly kind: "exact"; readonly text: string; readonly words?: readonly string[] }
   | { readonly kind: "prefix" | "suffix" | "infix" | "wildcard"; readonly text: string }
   | { readonly kind: "fuzzy"; readonly text: string; readonly distance: number };

@@ -7,7 +7,6 @@ import { parseFieldName, takeAttributes } from "./field-clauses.ts";
 import type { Scanner } from "./scanner.ts";
 import type { FieldName, FieldNode, Knn, VectorOptions } from "./syntax.ts";
 
-/** A name in upper case, and its value. */
 export type Attribute = readonly [name: string, value: string];
 
 /** Redis' limit. */
@@ -29,10 +28,10 @@ export function parseKnn(scanner: Scanner): Knn {
   const attributes: Attribute[] = [];
   const aliases: string[] = [];
   while (!scanner.take("]")) {
-    const attribute = scanner.word()?.toUpperCase();
+    const attribute = scanner.word();
     const value = scanner.value();
-    if (attribute === undefined || value === null) throw scanner.syntaxError();
-    if (attribute === "AS" || attribute === "YIELD_DISTANCE_AS") aliases.push(value);
+    if (attribute === null || value === null) throw scanner.syntaxError();
+    if (["AS", "YIELD_DISTANCE_AS"].includes(attribute.toUpperCase())) aliases.push(value);
     else attributes.push([attribute, value]);
   }
   takeTrailing(scanner, attributes, aliases);
@@ -76,7 +75,8 @@ export function vectorOptionsOf(attributes: readonly Attribute[], kind: "knn" | 
   const seen = new Set<string>();
   let ef: number | null = null;
   let isExact = false;
-  for (const [name, text] of attributes) {
+  for (const [written, text] of attributes) {
+    const name = written.toUpperCase();
     if (seen.size === seen.add(name).size)
       throw attributeError("SEARCH_PARAM_DUP Parameter was specified twice");
     if (name === "EPSILON") checkEpsilon(text, kind);
@@ -105,9 +105,10 @@ export function vectorQueryError(problem: string): SearchError {
 }
 
 function takeTrailing(scanner: Scanner, attributes: Attribute[], aliases: string[]): void {
-  for (const [name, value] of takeAttributes(scanner)) {
+  for (const [written, value] of takeAttributes(scanner)) {
+    const name = written.toUpperCase();
     if (name === "YIELD_DISTANCE_AS") aliases.push(value);
-    else if (trailingNames.has(name)) attributes.push([name, value]);
+    else if (trailingNames.has(name)) attributes.push([written, value]);
     // A vector clause has no score that a weight could change.
     else if (name !== "WEIGHT" || (numberOf(value) ?? -1) < 0)
       throw new SearchError(`SEARCH_OPTION_INVALID Invalid attribute ${shown(name.toLowerCase())}`);

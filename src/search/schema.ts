@@ -161,12 +161,12 @@ function parseSchema([list = [], ...added]: ArgumentLists, uses: ExtensionListen
     if (args.isAtEnd) throw new SearchError("SEARCH_PARSE_ARGS No schema found");
     const { keyword } = args;
     takeOption(args, options);
+    if (!(options.defaultScore >= 0 && options.defaultScore <= 1))
+      throw new SearchError("SEARCH_ADD_ARGS Invalid score");
     if (!firstOptions.has(keyword)) uses(keyword);
     if (options.defaultLanguage !== "english") uses(`LANGUAGE ${options.defaultLanguage}`);
   }
   const { filter, flags, keyType, languageField, payloadField, prefixes, scoreField } = options;
-  if (!(options.defaultScore >= 0 && options.defaultScore <= 1))
-    throw new SearchError("SEARCH_ADD_ARGS Invalid score");
   if (flags.has("NOFIELDS") && flags.has("MAXTEXTFIELDS"))
     throw new SearchError("SEARCH_QUERY_BAD MAXTEXTFIELDS cannot be used with NOFIELDS");
   if (prefixes.length > prefixCountMax)

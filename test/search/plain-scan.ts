@@ -156,7 +156,7 @@ export function expectSameAsScan(random, askers, index, documents) {
     const [key, otherKey] = [sortKeyOf(one), sortKeyOf(other)];
     const byPresence = Number(key === undefined) - Number(otherKey === undefined);
     return (
-      byPresence || compared(key, otherKey) * (direction === "ASC" ? 1 : -1) || compared(one.key, other.key)
+      byPresence || (compared(key, otherKey) || compared(one.key, other.key)) * (direction === "ASC" ? 1 : -1)
     );
   };
   const keys = documents

@@ -8,7 +8,7 @@ import type { IndexView, SortKey } from "../../search/index-view.ts";
 import { resultBytesMax, SearchError } from "../../search/limits.ts";
 import type { Records } from "./queries.ts";
 import type { SearchRequest } from "./search-request.ts";
-import { compareRanks, findRows, type SearchResult, type SearchRow } from "./search-rows.ts";
+import { compareRanks, findRows, keyDirectionOf, type SearchResult, type SearchRow } from "./search-rows.ts";
 
 /** The total, and then the rows. Throws as `findRows`. */
 export function* findPart(view: IndexView, request: SearchRequest): Sliced<Records> {
@@ -44,10 +44,11 @@ export function* mergeRows(
       nearestCount,
     );
   const { count, offset } = request;
-  const rows = (yield* sortBy(all, (one, other) => compareRanks(request, one, other))).slice(
-    offset,
-    offset + count,
-  );
+  const direction = keyDirectionOf(request);
+  const rows = (yield* sortBy(
+    all,
+    (one, other) => compareRanks(request, one, other) || direction * compareCells(one.key, other.key),
+  )).slice(offset, offset + count);
   let bytes = 0;
   yield* forEachInSlices(rows, budget, ({ key, fields }) => {
     if ((bytes += key.length + bytesOf(fields)) > resultBytesMax)

@@ -89,6 +89,11 @@ export function compareRanks({ sortBy }: SearchRequest, one: Rank, other: Rank):
   return one.sortKey < other.sortKey === sortBy.isDescending ? 1 : -1;
 }
 
+/** The factor for a comparison of keys. As in Redis, DESC also reverses rows of the same rank. */
+export function keyDirectionOf({ sortBy }: SearchRequest): number {
+  return sortBy?.isDescending === true ? -1 : 1;
+}
+
 function* bestMatches(
   view: IndexView,
   matches: Matches,
@@ -99,9 +104,10 @@ function* bestMatches(
   const wanted = request.count === 0 ? 0 : request.offset + request.count;
   const sortKeyOf = sortKeysOf(view, matches, request);
   const needsScores = request.hasScores || request.sortBy === null || request.sortBy.isThenByScore === true;
+  const direction = keyDirectionOf(request);
   const compare = (one: Candidate, other: Candidate): number => {
     budget.spend(3);
-    return compareRanks(request, one, other) || texts.compare(one.document, other.document);
+    return compareRanks(request, one, other) || direction * texts.compare(one.document, other.document);
   };
   const best = new Best({ count: wanted, compare });
   let total = 0;

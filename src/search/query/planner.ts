@@ -174,7 +174,7 @@ export class Planner implements MatchContext {
     const { field, index } = this.#view.contents.fields.get(node.field)!;
     if (node.kind === "tags") return yield* this.#tags(node.patterns, index as TagIndex, weight);
     return condition(
-      field.type,
+      field.type === "GEOSHAPE" ? "GEO-SHAPE" : field.type,
       yield* index!.match!(node, this),
       Number(node.kind === "range" || node.kind === "circle"),
     );

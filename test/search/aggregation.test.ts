@@ -227,9 +227,10 @@ test("cursors end after their idle time, and are limited in count and memory", (
   expect(add(1)).toContain("limited");
 });
 
+const tagOf = (at) => `Tag${at % 4200}${at % 1000 === 0 ? "x".repeat(200) : ""}`;
+
 test("groups of tags keep their case, also with more values and longer ones than the index caches", () => {
   const own = new NodeState();
-  const tagOf = (at) => `Tag${at % 4200}${at % 1000 === 0 ? "x".repeat(200) : ""}`;
   own.ask("FT.CREATE i SCHEMA g TAG".split(" "));
   for (const shift of [100, 0]) {
     for (let at = 0; at < 4400; at++)

@@ -66,15 +66,16 @@ test.each([
   ["14 54 30", notched, "INTERSECTS"],
 ])("%s to %s: %s", expectRelations);
 
+const turn = ([ax, ay], [bx, by], [x, y]) => Math.sign((bx - ax) * (y - ay) - (by - ay) * (x - ax));
+const sides = (one, other) =>
+  one.map((from, at) => other.map((corner) => turn(from, one[(at + 1) % 3], corner)));
+
 test("random triangles lie to each other as their corners say", () => {
   const random = new SeededRandom(1);
-  const turn = ([ax, ay], [bx, by], [x, y]) => Math.sign((bx - ax) * (y - ay) - (by - ay) * (x - ax));
   const triangle = () => {
     const corners = [0, 1, 2].map(() => `${random.below(5)}${random.below(5)}`);
     return turn(...corners) > 0 ? corners : triangle();
   };
-  const sides = (one, other) =>
-    one.map((from, at) => other.map((corner) => turn(from, one[(at + 1) % 3], corner)));
   for (let round = 0; round < 50; round++) {
     const [one, other] = [triangle(), triangle()];
     const [ofOne, ofOther] = [sides(one, other), sides(other, one)];

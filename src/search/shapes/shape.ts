@@ -25,7 +25,7 @@ export interface Shape extends Bounds {
 }
 
 /** Just below the distance from a pole to the equator. */
-const sphereRadiusMax = 1.414;
+const sphereRadiusMax = Math.SQRT2 - 1e-4;
 
 /** Throws ShapeError. */
 export function shapeOf(text: string, system: CoordinateSystem): Shape {

@@ -44,7 +44,7 @@ export class Arguments {
 
   /** Passes the next argument if it is `keyword`, which is in upper case. */
   take(keyword: string): boolean {
-    if (this.keyword !== keyword) return false;
+    if (this.#args[this.#at]?.length !== keyword.length || this.keyword !== keyword) return false;
     this.#at++;
     return true;
   }

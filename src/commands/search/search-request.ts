@@ -28,8 +28,8 @@ interface SearchOptions {
   hasSortKeys: boolean;
   /** Null for the whole document. */
   returned: readonly ReturnedField[] | null;
-  /** Null for the order of scores. A KNN without SORTBY is sorted by its distance, and then by score. */
-  sortBy: { readonly name: string; readonly isDescending: boolean; readonly isThenByScore?: true } | null;
+  /** Null for the order of scores. A KNN without SORTBY is sorted by its distance, and with a filter then by score. */
+  sortBy: { readonly name: string; readonly isDescending: boolean; readonly isThenByScore?: boolean } | null;
   readonly excerpts: Excerpts;
 }
 
@@ -73,7 +73,8 @@ export function parseSearch(list: readonly string[], defaults: QueryDefaults): S
   const { dialect, matching, parameters, timeoutMs } = common;
   options.hasCount = options.count === 0 || (options.hasCount ?? dialect < 4);
   const { filter, knn } = parseQuery(list[2]!, dialect, parameters);
-  if (knn !== null) options.sortBy ??= { name: knn.distanceName!, isDescending: false, isThenByScore: true };
+  if (knn !== null)
+    options.sortBy ??= { name: knn.distanceName!, isDescending: false, isThenByScore: filter.kind !== "all" };
   const query: Query = {
     filter: filters.length === 0 ? filter : { kind: "and", children: [filter, ...filters] },
     knn,

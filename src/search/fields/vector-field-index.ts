@@ -110,7 +110,7 @@ export class VectorFieldIndex implements FieldIndex {
           `SEARCH_VECTOR_LEN_BAD Invalid vector length. Expected ${dimensions}, got ${value.length}`,
         );
       const { nearest } = elementTypes[elementType];
-      vector = new Float64Array(dimensions);
+      vector = this.#newVector();
       for (let at = 0; at < dimensions; at++) {
         const element = value[at]!;
         vector[at] = isNumber(element) ? nearest(Number(numericOf(element))) : NaN;
@@ -132,6 +132,11 @@ export class VectorFieldIndex implements FieldIndex {
     return vector;
   }
 
+  #newVector(): Vector {
+    const { dimensions, elementType } = this.#field;
+    return elementType === "FLOAT64" ? new Float64Array(dimensions) : new Float32Array(dimensions);
+  }
+
   /** Null unless all elements are finite. */
   #decoded(text: string): Vector | null {
     const { bytes, get } = elementTypes[this.#field.elementType];
@@ -141,9 +146,10 @@ export class VectorFieldIndex implements FieldIndex {
     }
     blob.bytes.write(text, "latin1");
     const { view } = blob;
-    const vector = new Float64Array(this.#field.dimensions);
-    for (let at = 0; at < vector.length; at++)
-      if (!Number.isFinite((vector[at] = get(view, at * bytes)))) return null;
-    return vector;
+    const vector = this.#newVector();
+    // The sum is NaN if any element is not finite.
+    let sum = 0;
+    for (let at = 0; at < vector.length; at++) sum += 0 * (vector[at] = get(view, at * bytes));
+    return sum === 0 ? vector : null;
   }
 }

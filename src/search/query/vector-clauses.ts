@@ -37,7 +37,8 @@ export function parseKnn(scanner: Scanner): Knn {
   takeTrailing(scanner, attributes, aliases);
   const distanceName = aliases[0] ?? `__${name.field}_score`;
   return {
-    ...name,
+    field: name.field,
+    offset: name.offset,
     count: Number(countText),
     vector,
     written: { parameterName, attributes },

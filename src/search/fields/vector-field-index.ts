@@ -147,9 +147,11 @@ export class VectorFieldIndex implements FieldIndex {
     blob.bytes.write(text, "latin1");
     const { view } = blob;
     const vector = this.#newVector();
-    // The sum is NaN if any element is not finite.
-    let sum = 0;
-    for (let at = 0; at < vector.length; at++) sum += 0 * (vector[at] = get(view, at * bytes));
-    return sum === 0 ? vector : null;
+    for (let at = 0; at < vector.length; at++) {
+      const element = get(view, at * bytes);
+      if (!Number.isFinite(element)) return null;
+      vector[at] = element;
+    }
+    return vector;
   }
 }

@@ -40,7 +40,7 @@ export class Term {
   readonly #isSearchedEverywhere: boolean;
   #documentCount: number | null = null;
   #idf: number | null = null;
-  /** The last result of `frequencyIn`. */
+  /** The last result of `#countIn`. */
   #document = 0;
   #frequency = 0;
 
@@ -61,8 +61,9 @@ export class Term {
 
   /** The inverse document frequency of BM25STD. */
   get idf(): number {
+    if (this.#idf !== null) return this.#idf;
     const count = this.documentCount;
-    return (this.#idf ??= Math.log(1 + (this.#context.documentCount - count + 0.5) / (count + 0.5)));
+    return (this.#idf = Math.log(1 + (this.#context.documentCount - count + 0.5) / (count + 0.5)));
   }
 
   /** The inverse document frequency of TFIDF and BM25: an integer. */
@@ -94,10 +95,15 @@ export class Term {
   }
 
   has(document: number): boolean {
-    return this.#isSearchedEverywhere ? this.frequencyIn(document) > 0 : this.matcher.has(document);
+    return this.#isSearchedEverywhere ? this.#countIn(document) > 0 : this.matcher.has(document);
   }
 
+  /** The document has the term. */
   frequencyIn(document: number): number {
+    return this.#context.hasFrequencies ? this.#countIn(document) : 1;
+  }
+
+  #countIn(document: number): number {
     if (document === this.#document) return this.#frequency;
     const { sources } = this;
     let sum = 0;
@@ -107,7 +113,7 @@ export class Term {
         sum += frequency * this.#counters[at]!(document, Infinity);
     }
     this.#document = document;
-    return (this.#frequency = this.#context.hasFrequencies ? sum : Math.min(1, sum));
+    return (this.#frequency = sum);
   }
 
   positionsIn(document: number, isInAnyField: boolean): number[] {

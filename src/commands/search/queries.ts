@@ -120,16 +120,21 @@ export function runQuery(
   const monotonicMs = (): number => context.monotonicMs();
   const budget = continuation === null ? context.budget : new Budget(context.budget.limits);
   const random = new SeededRandom(context.random.below(2 ** 32));
-  function* onView(reply: Reply): Sliced {
-    const view = new IndexView(keyspace, index, limitQueryTime(budget, monotonicMs, timeoutMs), slots);
-    try {
-      yield* work(view, { reply, budget, random, leave: continuation?.leave ?? null });
-    } finally {
-      view.close();
-    }
-  }
+  const open = (): IndexView =>
+    new IndexView(keyspace, index, limitQueryTime(budget, monotonicMs, timeoutMs), slots);
+  const onView = (reply: Reply): Sliced =>
+    withView(open, (view) => work(view, { reply, budget, random, leave: continuation?.leave ?? null }));
   if (continuation === null) completed(onView(context.reply));
   else continuation.run(budget, (reply) => withErrorReply(onView(reply), budget));
+}
+
+function* withView(open: () => IndexView, work: (view: IndexView) => Sliced): Sliced {
+  const view = open();
+  try {
+    yield* work(view);
+  } finally {
+    view.close();
+  }
 }
 
 /** Returns the error reply by which `work` has failed, or null. */

@@ -37,22 +37,19 @@ export const ftSearchCommand: DataCommand = queryCommand({
 export function searchQueryOf(request: SearchRequest): IndexQuery {
   const query: IndexQuery = {
     timeoutMs: request.timeoutMs,
-    *answer(view, context) {
-      yield* writeSearchReply(request, yield* findRows(view, request), context);
-    },
+    answer: (view, context) => writeSearchReply(request, findRows(view, request), context),
     part: (view) => findPart(view, request),
-    *merge(parts, context) {
-      yield* writeSearchReply(request, yield* mergeRows(request, parts, context.budget), context);
-    },
+    merge: (parts, context) => writeSearchReply(request, mergeRows(request, parts, context.budget), context),
   };
   return withFormatChecks(query, request);
 }
 
 function* writeSearchReply(
   request: SearchRequest,
-  { rows, total: matchCount }: SearchResult,
+  search: Sliced<SearchResult>,
   { budget, reply }: ReplyContext,
 ): Sliced {
+  const { rows, total: matchCount } = yield* search;
   const expandedRow = (row: SearchRow): ShownRow => ({
     ...row,
     values: row.fields.map((text, at) => (at % 2 === 0 ? text : expandedValueOf(text, budget))),

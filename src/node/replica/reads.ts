@@ -14,7 +14,7 @@ import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import type { Intake } from "../requests/intake.ts";
 import { ReadBatch, ReadQueue } from "../requests/read-queue.ts";
 import type { RoundWatch } from "../requests/round-watch.ts";
-import type { Request, Requester } from "../requests/request.ts";
+import { Request, type Requester } from "../requests/request.ts";
 import { commandCountOf, requestsOf, someRequest, type Submission } from "../requests/run.ts";
 import { type ReadProof, type ReadProofOptions, readProofOf, requestRead } from "./read-proof.ts";
 import { RequestCursor } from "./request-cursor.ts";
@@ -27,6 +27,8 @@ import { OpenQueries, type OpenQueriesOptions } from "./open-queries.ts";
 const answerSliceMs = 10;
 /** The same for reads that are answered as they come. */
 const atOnceMsMax = 1;
+/** So much longer for queries of indexes. A pipeline of them gets only one more answered in each turn. */
+const queriesAtOnceMs = 3;
 
 /** In the place of a waiter's number: the read is a query that goes on, and is answered by `OpenQueries`. */
 export const openQueryId = -Infinity;
@@ -106,7 +108,14 @@ export class Reads {
   answerAtOnce(reads: Submission): boolean {
     const { appliedIndex, isLoaded, nextDeadlineMs } = this.#stateMachine;
     if (this.#cursorAtOnce.isInUse) return false;
-    if (this.#atOnceMs <= 0 || !this.#writable || !isLoaded || appliedIndex < this.#raft.commitIndex)
+    const extraMs =
+      reads instanceof Request && reads.command.queriedIndex !== undefined ? queriesAtOnceMs : 0;
+    if (
+      this.#atOnceMs + extraMs <= 0 ||
+      !this.#writable ||
+      !isLoaded ||
+      appliedIndex < this.#raft.commitIndex
+    )
       return false;
     // Whoever is the only voter has a lease for ever, however it is set.
     const proof = this.#raft.leaseEndMs === Infinity ? "lease" : this.proof();

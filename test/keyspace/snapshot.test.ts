@@ -231,7 +231,7 @@ describe("KeyspaceLoader refuses", () => {
   const newer: readonly [what: string, chunks: Uint8Array[], message: string][] = [
     ["a newer format", forged(0, ({ numbers }) => (numbers[0] = 2)), "format 2, known up to 1"],
     ["an unknown kind", forged(4, (parts) => (parts.kind = "functions")), 'chunk of kind "functions"'],
-    ["an unknown type", forged(5, ({ numbers }) => (numbers[1] = 41)), "value of form 40"],
+    ["an unknown type", forged(5, ({ numbers }) => (numbers[1] = 401)), "value of form 400"],
   ];
   test.each(newer)("%s, and names it", (_what, chunks, message) => {
     const error = errorOf(() => loaded(chunks));

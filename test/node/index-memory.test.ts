@@ -120,3 +120,14 @@ test("near the limit, writes that add to an index are refused, until documents a
   world.run(100);
   expect(follower.ask(write(count))).toEqual(["1"]);
 });
+
+test("an index whose memory grows in large steps gets refusals before it is suspended", () => {
+  const world = new VirtualWorld({ seed: 1, machines: 1, settings: { "search-max-memory": "1000000" } });
+  world.formCluster();
+  const talk = new Talk(world, "n1", "FT.CREATE a PREFIX 1 a: SCHEMA t TEXT");
+  let replies = [];
+  for (let at = 0; at < 20_000 && replies.every((reply) => reply === "1"); world.run(10))
+    replies = talk.ask(...Array.from({ length: 100 }, () => `HSET a:${++at} t "hello word${at}"`));
+  expect(replies.at(-1)).toStartWith("-OOM");
+  expect(talk.ask("FT.SEARCH a word7 NOCONTENT")).toEqual(["[1, a:7]"]);
+});

@@ -27,6 +27,8 @@ const processBytes = 128 * megabyte;
 const harmlessBytes = 16 * megabyte;
 /** Of the limit. The rest is for writes that are under way or in scripts, and for the graphs of vectors that are stored already. */
 const refusedShare = 0.8;
+/** A small index doubles its memory, and a larger one grows by up to so much at once. */
+const growthBytes = megabyte;
 const deathsMax = 2;
 /** The share of the indexes' size at the crash that becomes the new limit. */
 const survivableShare = 3 / 4;
@@ -78,9 +80,9 @@ export class IndexMemory {
       index.suspend(`the indexes need more than ${Math.floor(limitBytes)} bytes, ${cause}`);
     }
     for (const index of indexes.all) this.#report(index);
+    const fullBytes = Math.min(refusedShare * limitBytes, Math.max(limitBytes / 2, limitBytes - growthBytes));
     const isFull =
-      bytes > refusedShare * limitBytes &&
-      indexes.all.reduce((sum, index) => sum + usedBytesOf(index), 0) > refusedShare * limitBytes;
+      bytes > fullBytes && indexes.all.reduce((sum, index) => sum + usedBytesOf(index), 0) > fullBytes;
     this.#refuse(isFull ? searchErrors.indexesFull(limitBytes, cause) : null);
     this.#mark([...indexes.working].some(isBeingBuilt), bytes);
   }

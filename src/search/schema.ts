@@ -161,12 +161,11 @@ function parseSchema([list = [], ...added]: ArgumentLists, uses: ExtensionListen
     if (args.isAtEnd) throw new SearchError("SEARCH_PARSE_ARGS No schema found");
     const { keyword } = args;
     takeOption(args, options);
-    if (!(options.defaultScore >= 0 && options.defaultScore <= 1))
-      throw new SearchError("SEARCH_ADD_ARGS Invalid score");
     if (!firstOptions.has(keyword)) uses(keyword);
     if (options.defaultLanguage !== "english") uses(`LANGUAGE ${options.defaultLanguage}`);
   }
   const { filter, flags, keyType, languageField, payloadField, prefixes, scoreField } = options;
+  if (!(options.defaultScore >= 0 && options.defaultScore <= 1)) throw invalidScore();
   if (flags.has("NOFIELDS") && flags.has("MAXTEXTFIELDS"))
     throw new SearchError("SEARCH_QUERY_BAD MAXTEXTFIELDS cannot be used with NOFIELDS");
   if (prefixes.length > prefixCountMax)
@@ -184,6 +183,16 @@ function parseSchema([list = [], ...added]: ArgumentLists, uses: ExtensionListen
   };
 }
 
+/** NaN if more follows the number: Redis then reports an unknown argument first. */
+function scoreIn(text: string): number {
+  if (Number.isNaN(Number.parseFloat(text))) throw invalidScore();
+  return numberOf(text) ?? NaN;
+}
+
+function invalidScore(): SearchError {
+  return new SearchError("SEARCH_ADD_ARGS Invalid score");
+}
+
 function takeOption(args: Arguments, options: IndexOptions): void {
   const { keyword } = args;
   const flag = indexFlags.find((each) => args.take(each));
@@ -193,7 +202,7 @@ function takeOption(args: Arguments, options: IndexOptions): void {
   // It is compiled again when the fields are known.
   else if (args.take("FILTER")) options.filter = new IndexFilter(args.text(keyword), new Map()).text;
   else if (args.take("LANGUAGE_FIELD")) options.languageField = args.text(keyword);
-  else if (args.take("SCORE")) options.defaultScore = numberOf(args.text(keyword)) ?? NaN;
+  else if (args.take("SCORE")) options.defaultScore = scoreIn(args.text(keyword));
   else if (args.take("SCORE_FIELD")) options.scoreField = args.text(keyword);
   else if (args.take("PAYLOAD_FIELD")) options.payloadField = args.text(keyword);
   else if (args.take("STOPWORDS")) options.stopWords = new Set(args.list(keyword).map(lowerCase));

@@ -34,6 +34,7 @@ type Host = Pick<ServerPort, "after" | "wallMs"> & {
 
 const byServer = new WeakMap<Host, OpenCursors>();
 
+/** Those of one node; made on first use. */
 export function cursorsOf(server: Host): OpenCursors {
   if (!byServer.has(server)) byServer.set(server, new OpenCursors(server));
   return byServer.get(server)!;

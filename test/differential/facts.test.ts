@@ -73,7 +73,7 @@ withRedis(
           // Since 0.10.0, the second number of a version is its feature level.
           // Reads are not logged, and so have no level.
           const isCrossShard = crossShardCommands.some(({ name }) => name === fullName);
-          const level = ["raft.tokens", "raft.relayed"].includes(fullName)
+          const level = ["raft.tokens", "raft.relayed", "raft.query"].includes(fullName)
             ? guaranteesLevel
             : (command.level ?? (isCrossShard ? crossShardLevel : 0));
           const since = level > 10 ? `0.${level}.0` : "0.1.0";

@@ -172,7 +172,7 @@ const suggestions = `
 `;
 
 const others = `
-  ! LPUSH short value | ! SET new value <bytes> | ! <bytes> | ! GET | ! FT.SEARCH index * | ! FT.AGGREGATE index * | PING | ECHO <bytes> | TIME
+  ! LPUSH short value | ! SET new value <bytes> | ! <bytes> | ! GET | ! FT.SEARCH index * | ! FT.AGGREGATE index * | ! FT.HYBRID index SEARCH a VSIM @v $v PARAMS 2 v x | PING | ECHO <bytes> | TIME
   [one pattern] GET short | [many patterns] GET short | [many patterns] ! GET none | [many patterns] ACL_CHECK_CMD GET short | ACL_CHECK_CMD GET <bytes>
 `;
 

@@ -11,6 +11,7 @@ import { exempt, inherent } from "./exceptions.ts";
 import { ProbedNode, requestOf } from "./probed-node.ts";
 import { commands, probesOf } from "./probes.ts";
 import { picked, preludes } from "./samples.ts";
+import { indexFilePace } from "../../sim/world/virtual-process.ts";
 
 /** Of the probes that are not core probes, one in so many runs. */
 const share = Number(process.argv[2] ?? 1);
@@ -48,6 +49,8 @@ let charged = 0;
 let node = null;
 let isSpoiled = false;
 
+// Saving an index is background work that would fall into some probe.
+indexFilePace.changesMin = Infinity;
 watchLimits();
 const report = { probes: 0, commands: [], refused: {}, inherent: [], faults: {} };
 for (const fullName of commands.keys()) {

@@ -154,7 +154,12 @@ async function compares({ clients, documents, one, random }, rounds) {
       Array(2).fill(documents.filter(({ note }) => note.includes("cat")).length),
     );
     expect(scores).toEqual(scores.toSorted((a, b) => b - a));
-    expect(infoOf(await client.ask("FT.INFO", "json"), "num_docs")).toBe(documents.length);
+    // FT.INFO does not wait until a shard has indexed the keys that have just migrated to it.
+    const info = await until("a complete index", async () => {
+      const reply = await client.ask("FT.INFO", "json");
+      return infoOf(reply, "indexing") === 0 && reply;
+    });
+    expect(infoOf(info, "num_docs")).toBe(documents.length);
   }
 }
 

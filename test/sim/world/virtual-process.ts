@@ -34,6 +34,8 @@ import { tinyMigrationLimits } from "../../support/migration-limits.ts";
 export const virtualPort = 6379;
 /** Where each machine has its data. */
 export const dataPath = "/data";
+/** Of all virtual processes: they save their indexes after a few changes. */
+export const indexFilePace = { changesMin: 3, checkMs: 30, quietIntervalMs: 200, busyIntervalMs: 400 };
 const commandTable = new CommandTable(allCommands);
 
 export interface ProcessOptions {
@@ -137,7 +139,7 @@ export class VirtualProcess implements Station {
       featureLevel: options.featureLevel,
       migrationLimits: options.seed % 3 === 0 ? undefined : tinyMigrationLimits,
       sliceStepsMax: 200,
-      indexFilePace: { changesMin: 3, checkMs: 30, quietIntervalMs: 200, busyIntervalMs: 400 },
+      indexFilePace,
       siblings: options.siblings && siblingsAt(options.siblings),
       archive: store?.archiveFor(this),
       snapshotWorker: this.snapshotWorker,

@@ -41,9 +41,7 @@ export const inapplicableSearchGroups: readonly InapplicableGroup[] = [
     settings: {
       "search-cursor-max-idle": "300000",
       "search-index-cursor-limit": ["1024", "128"],
-      "search-max-aggregate-results": ["1000000", "2147483648"],
       "search-max-prefix-expansions": ["250000", "200"],
-      "search-max-search-results": "1000000",
     },
   },
   {
@@ -55,7 +53,6 @@ export const inapplicableSearchGroups: readonly InapplicableGroup[] = [
     kind: "fixed",
     why: "all nodes must find and score the same documents",
     settings: {
-      "search-bm25std-tanh-factor": "4",
       "search-min-phonetic-term-len": "3",
       "search-min-prefix": ["1", "2"],
       "search-min-stem-len": "4",

@@ -1,4 +1,4 @@
-// What applies to a query of a search index that names no DIALECT, SCORER or TIMEOUT.
+// What the options say about a query of a search index: the defaults of its arguments, and the limits of its result.
 
 import type { Config } from "../config/config.ts";
 
@@ -6,18 +6,32 @@ export interface QueryDefaults {
   readonly dialect: number;
   /** In upper case. */
   readonly scorer: string;
+  readonly tanhFactor: number;
+  /** Of FT.SEARCH, and of FT.AGGREGATE; -1 for no limit. */
+  readonly searchResultsMax: number;
+  readonly aggregateResultsMax: number;
   /** 0 for the longest time that a query may have. */
   readonly timeoutMs: number;
 }
 
 /** For an execution without a node. */
-export const builtInQueryDefaults: QueryDefaults = { dialect: 1, scorer: "BM25STD", timeoutMs: 5000 };
+export const builtInQueryDefaults: QueryDefaults = {
+  dialect: 1,
+  scorer: "BM25STD",
+  tanhFactor: 4,
+  searchResultsMax: 1_000_000,
+  aggregateResultsMax: -1,
+  timeoutMs: 5000,
+};
 
 /** As the options are now. */
 export function queryDefaultsOf(config: Config): QueryDefaults {
   return {
     dialect: config.get("search-default-dialect"),
     scorer: config.get("search-default-scorer"),
+    tanhFactor: config.get("search-bm25std-tanh-factor"),
+    searchResultsMax: config.get("search-max-search-results"),
+    aggregateResultsMax: config.get("search-max-aggregate-results"),
     timeoutMs: config.get("search-timeout"),
   };
 }

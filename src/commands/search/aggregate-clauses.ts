@@ -40,6 +40,13 @@ export class Clauses {
     return true;
   }
 
+  /** Applies `search-max-aggregate-results`, after the last option. */
+  limitTo(rowsMax: number, hasCursor: boolean): void {
+    if (this.clauses.some((each) => each.kind === "sort" && each.isLimited && (each.count ?? 0) > rowsMax))
+      throw new SearchError(`SEARCH_LIMIT_OVER LIMIT exceeds maximum of ${rowsMax}`);
+    if (!hasCursor) this.clauses.push({ kind: "sort", keys: [], offset: 0, count: rowsMax, isLimited: true });
+  }
+
   #expression(args: Arguments, option: string): string {
     const text = args.text(option);
     if ((this.#expressionBytes += text.length) <= expressionBytesMax) return text;

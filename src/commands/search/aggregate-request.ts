@@ -38,6 +38,7 @@ export function parseAggregate(list: readonly string[], defaults: QueryDefaults)
   const { clauses, loaded, loadsAll } = steps;
   const { dialect, matching, parameters, timeoutMs } = common;
   if (matching.isExpanded === true && cursor !== null) throw notSupported("FORMAT EXPAND with WITHCURSOR");
+  if (defaults.aggregateResultsMax >= 0) steps.limitTo(defaults.aggregateResultsMax, cursor !== null);
   const query = parseQuery(list[2]!, dialect, parameters);
   const plan = planAggregation({
     query,

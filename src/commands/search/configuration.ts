@@ -39,7 +39,7 @@ const get: LocalCommand = {
     for (const [name, value] of found) {
       if (reply.protocol === 2) reply.array(2);
       reply.bulk(name);
-      reply.bulk(value);
+      reply.bulk(value === "-1" ? "unlimited" : value);
     }
   },
 };

@@ -21,8 +21,8 @@ export class CommonQueryOptions {
   readonly parameters = new Map<string, string>();
   #hasDialect = false;
 
-  constructor({ dialect, scorer, timeoutMs }: QueryDefaults) {
-    this.matching = { dialect, scorer: scorerNamed(scorer) };
+  constructor({ dialect, scorer, tanhFactor, timeoutMs }: QueryDefaults) {
+    this.matching = { dialect, scorer: scorerNamed(scorer), tanhFactor };
     this.timeoutMs = Math.min(timeoutMs || timeoutMsMax, timeoutMsMax);
   }
 

@@ -1,7 +1,7 @@
 // The arguments of FT.SEARCH. They are parsed without an index, so a node that only merges the rows of shards can do it too.
 
 import { Arguments, numberOf, shown } from "../../search/arguments.ts";
-import { fieldCountMax, queryClausesMax, resultCountMax, SearchError } from "../../search/limits.ts";
+import { fieldCountMax, queryClausesMax, SearchError } from "../../search/limits.ts";
 import type { QueryOptions } from "../../search/query/executor.ts";
 import { circleOf } from "../../search/query/field-clauses.ts";
 import { parseQuery } from "../../search/query/parser.ts";
@@ -63,9 +63,10 @@ export function parseSearch(list: readonly string[], defaults: QueryDefaults): S
   }
   if (filters.length > queryClausesMax)
     throw new SearchError(`ERR a query is limited to ${queryClausesMax} clauses`);
-  if (options.offset + options.count > resultCountMax)
+  const { searchResultsMax } = defaults;
+  if (searchResultsMax >= 0 && options.offset + options.count > searchResultsMax)
     throw new SearchError(
-      `SEARCH_LIMIT_OVER ${options.offset > resultCountMax ? "OFFSET" : "LIMIT"} exceeds maximum of ${resultCountMax}`,
+      `SEARCH_LIMIT_OVER ${options.offset > searchResultsMax ? "OFFSET" : "LIMIT"} exceeds maximum of ${searchResultsMax}`,
     );
   if (options.explainsScores && !options.hasScores)
     throw new SearchError("SEARCH_PARSE_ARGS EXPLAINSCORE must be accompanied with WITHSCORES");

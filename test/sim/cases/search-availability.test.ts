@@ -132,6 +132,28 @@ test("the default dialect and timeout are set on all nodes, and other settings a
   expect(
     third.ask(query, "CONFIG GET search-timeout", "FT.CONFIG GET DEFAULT_DIALECT", "FT.CONFIG GET minprefix"),
   ).toEqual(["[1, k300]", "[search-timeout, 700]", "[[DEFAULT_DIALECT, 2]]", "[[MINPREFIX, 1]]"]);
+  const scored = "FT.SEARCH i * SCORER BM25STD.TANH WITHSCORES NOCONTENT LIMIT 0 1";
+  const [byArgument] = third.ask(`${scored} BM25STD_TANH_FACTOR 9`);
+  expect(third.ask(scored)).not.toEqual([byArgument]);
+  second.ask(
+    "FT.CONFIG SET BM25STD_TANH_FACTOR 9",
+    "FT.CONFIG SET MAXSEARCHRESULTS -1",
+    "FT.CONFIG SET MAXAGGREGATERESULTS 2",
+  );
+  expect(
+    third.ask(
+      scored,
+      "FT.CONFIG GET MAXSEARCHRESULTS",
+      "FT.SEARCH i @n>=300 NOCONTENT LIMIT 0 2000000",
+      "FT.AGGREGATE i * LIMIT 0 3",
+    ),
+  ).toEqual([
+    byArgument,
+    "[[MAXSEARCHRESULTS, unlimited]]",
+    "[1, k300]",
+    "-SEARCH_LIMIT_OVER LIMIT exceeds maximum of 2",
+  ]);
+  expect(third.ask("FT.AGGREGATE i * LOAD 1 @n")[0].match(/\[n, /g)).toHaveLength(2);
   const refused = [
     "CONFIG SET search-nonsense 1",
     "FT.CONFIG SET NONSENSE 1",

@@ -33,6 +33,7 @@ import { systemRandom } from "./platform/system-random.ts";
 import { platform } from "./platform/platform.ts";
 import { serve } from "./serve.ts";
 import { supervisorOf } from "./server/supervision.ts";
+import { useDefaultTier } from "./cli/subcommand-tier.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -124,6 +125,7 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
 async function runSubcommand(name: string, args: readonly string[], env: Environment): Promise<never> {
   const tell = tellUnexpectedErrors(name);
   try {
+    useDefaultTier(name, env);
     process.exit(await subcommands[name]?.run(args, env));
   } catch (error) {
     if (error instanceof ConfigError) throw error;

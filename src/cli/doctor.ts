@@ -7,6 +7,7 @@ import { isEncrypting } from "./encryption.ts";
 import { pause } from "./pause.ts";
 import { printable } from "./printable.ts";
 import { polledCluster } from "./polled-cluster.ts";
+import { tierLines } from "../health/tier-view.ts";
 
 /** The time between the two polls, over which the disks' latency is measured. */
 const pollIntervalMs = 1000;
@@ -45,13 +46,13 @@ function reportOf({ cluster: { nodes, findings }, shards }: WholeView): string {
       ? `${leaders.length} of ${shards.length} shards have a leader`
       : `${leaders[0]?.address ?? "no node"} is the leader`;
   const head = `${answering.length} of ${nodes.length} nodes answer, ${leads}.`;
-  const archive = archiveLines(archiveSummary(shards));
-  if (findings.length === 0) return [`${head} No problems found.`, ...archive].join("\n");
+  const facts = [...archiveLines(archiveSummary(shards)), ...tierLines(nodes).map(printable)];
+  if (findings.length === 0) return [`${head} No problems found.`, ...facts].join("\n");
   const needsFlags = isEncrypting() && findings.some(({ command }) => /^(redis-cli|vlot) /.test(command));
   const reminder = needsFlags
     ? ["Add your TLS flags and login to the redis-cli and vlot commands above."]
     : [];
-  return [[head, ...archive].join("\n"), ...findings.map(paragraphOf), ...reminder].join("\n\n");
+  return [[head, ...facts].join("\n"), ...findings.map(paragraphOf), ...reminder].join("\n\n");
 }
 
 function paragraphOf({ severity, text, advice, command }: Finding): string {

@@ -29,6 +29,7 @@ import { counted } from "./counted.ts";
 import { subcommandFlags } from "./flags.ts";
 import { checkedBootstrapLevel, holdAtLevel } from "./bootstrap-level.ts";
 import { YoungGarbage } from "./import/young-garbage.ts";
+import { useTierOf } from "./subcommand-tier.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -60,6 +61,7 @@ export function foundingArguments(
   if (invocation.kind !== "serve")
     throw new ConfigError("BAD_ARGUMENTS", `unexpected flag for vlot ${name}`, usageExitStatus);
   for (const warning of invocation.warnings) console.error(`vlot ${name}: ${warning}`);
+  useTierOf(invocation.config);
   return { ...mine, config: invocation.config };
 }
 

@@ -23,6 +23,7 @@ import { ReadOnlyDisk } from "../storage/disk/read-only-disk.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
 import { lowerPriority } from "./lower-priority.ts";
 import { selfCommand } from "./self-command.ts";
+import { useTemporaryTier } from "../node/tier/temporary-tier.ts";
 
 export const makeSnapshotCommand = "make-snapshot";
 /** So long it works at least before it rests. */
@@ -83,6 +84,11 @@ export async function runSnapshotProcess(args: readonly string[]): Promise<numbe
   const parent = process.ppid;
   const task = taskOf(args[0] ?? "");
   if (!task.isUrgent) lowerPriority();
+  if (task.tier != null)
+    useTemporaryTier(task.tier, (error) => {
+      console.error(error.message);
+      process.exit(startExitStatus);
+    });
   try {
     // Without mapping the log: the node shortens segments that it has removed.
     const steps = makeSnapshot(new SystemDisk(), new CommandTable(allCommands), task, new ReadOnlyDisk());

@@ -344,6 +344,16 @@ export const vlotOptions = [
     help: "Milliseconds that a search query without TIMEOUT may run, not counting its pauses for other work. 0 and values above 10000 mean 10000. In a transaction or script, at most 1000.",
   },
   {
+    name: "tier-memory",
+    group: "process",
+    type: "memory",
+    min: 0,
+    max: Number.MAX_SAFE_INTEGER,
+    default: "0",
+    when: "runtime",
+    help: "Memory for values on this node. Beyond it, the values that are used least move to files in the data directory, and are read from there when a command needs them. Key names stay in memory. 0 keeps all values in memory.",
+  },
+  {
     name: "search-max-memory",
     group: "process",
     type: "memory",

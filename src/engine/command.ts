@@ -189,6 +189,8 @@ export interface DataCommand extends CommandFacts, ShardFacts {
   changesUnnamedKeys?(args: readonly string[]): boolean;
   /** Whether its reply can differ between replicas under these rules. Then only read-only scripts may call it. */
   differsBetweenNodes?(rules: LevelRules): boolean;
+  /** It needs only what stays in memory of a key whose value is in the tier, so that value is not prefetched. */
+  readonly ignoresValues?: true;
   /** It exchanges two databases. */
   readonly swapsDatabases?: true;
   /** Redis may send it to replicas although it lacks the flag `write`, so CLIENT PAUSE WRITE holds it. */

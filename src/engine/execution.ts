@@ -284,6 +284,7 @@ export class Execution implements DataContext {
     const outerIsScript = this.#isScript;
     const outerIsOfScript = this.#isOfScript;
     const { errorCount } = reply;
+    this.keyspace.tier?.makeRoom();
     this.#select(dbIndex, reply);
     this.keyspace.observer?.commandBegins(command, null);
     this.#events.progressed();

@@ -21,7 +21,7 @@ const neutralFacts: ReadonlySet<string> = new Set<keyof DataCommand>([
     "flags",
   ] as const),
   ...(["categories", "keySpecs", "arguments", "tips", "level", "scope", "work", "effects", "event"] as const),
-  ...(["addedBytes", "drawsRandom", "replayOn", "run", "runOnBytes"] as const),
+  ...(["addedBytes", "drawsRandom", "ignoresValues", "replayOn", "run", "runOnBytes"] as const),
 ]);
 
 export function isSingleKey(command: RunnableCommand): boolean {

@@ -40,6 +40,7 @@ export const question: readonly string[] = [
     "archive",
     "crossshard",
     "search",
+    "tier",
     "cluster",
   ],
 ];

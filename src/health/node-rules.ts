@@ -5,6 +5,7 @@ import { formatAddress } from "../config/parse-value.ts";
 import { partsOf } from "./info-fields.ts";
 import { type NodeAnswer, type NodeView, numberOf } from "./node-view.ts";
 import { bytesText, cliAddress, durationText } from "./phrases.ts";
+import { tierFinding } from "./tier-view.ts";
 
 interface Subject {
   readonly node: NodeView;
@@ -37,6 +38,7 @@ const rules: readonly NodeRule[] = [
   diskNearlyFull,
   slowSyncs,
   memoryNearlyFull,
+  ({ node }) => tierFinding(node),
   indexesSuspended,
   clientsNearlyFull,
   unlimitedInContainer,
@@ -166,7 +168,7 @@ function indexesSuspended({ node, number, text }: Subject): Finding | null {
 
 function unlimitedInContainer({ node, number }: Subject): Finding | null {
   const limitBytes = number("machine_memory_limit_bytes");
-  if (limitBytes === null || node.memoryMaxBytes !== 0) return null;
+  if (limitBytes === null || node.memoryMaxBytes !== 0 || node.tier !== null) return null;
   return {
     severity: "hint",
     text: `${node.address} has a cgroup memory limit of ${bytesText(limitBytes)} (from a container or systemd, for example) but no maxmemory: the kernel will kill the node if it exceeds the limit.`,

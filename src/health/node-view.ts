@@ -10,6 +10,7 @@ import { InfoSections, partsOf } from "./info-fields.ts";
 import { type OptionValues, sharedOptionsIn } from "./option-rules.ts";
 import { prefixesIn, type PrefixView } from "./prefix-rules.ts";
 import { workloadIn } from "./workload.ts";
+import { tierIn, type TierView } from "./tier-view.ts";
 
 /** What a node has answered, or why it has not. */
 export interface NodeAnswer {
@@ -88,6 +89,8 @@ export interface NodeView {
   readonly memoryBytes: number | null;
   /** 0 for no limit. */
   readonly memoryMaxBytes: number | null;
+  /** Null without one. */
+  readonly tier: TierView | null;
   /** Its time of day less ours, as far as the way there leaves it certain: 0 when both may be the same. */
   readonly clockOffMs: number | null;
   readonly uptimeSeconds: number | null;
@@ -144,6 +147,7 @@ export function nodeView(
     keys: keysIn(info),
     memoryBytes: number("used_memory"),
     memoryMaxBytes: number("maxmemory"),
+    tier: tierIn((field) => info.get(field)),
     clockOffMs: clockOffMs(answer),
     uptimeSeconds: number("uptime_in_seconds"),
     consolePort: numberOf(answer.settings?.get("metrics-port") ?? "") || null,

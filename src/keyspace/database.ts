@@ -21,6 +21,9 @@ import type { ChangeDetails, Timeline } from "./timeline.ts";
 import type { StoredString } from "../values/string/string-value.ts";
 import { type NewValue, valueType } from "../values/value.ts";
 import { PastValues } from "./snapshots/past-values.ts";
+import type { ColdValue } from "./records/cold-value.ts";
+import type { Tier } from "./tier/tier.ts";
+import type { TieredKeys } from "./tier/tiered-keys.ts";
 
 /** Smaller databases are in the processor's cache anyway. */
 const lookAheadSizeMin = 5000;
@@ -62,6 +65,11 @@ export class Database {
   /** See `Collection.overheadBytes`. */
   get overheadBytes(): number {
     return this.#keys.records.overheadBytes;
+  }
+
+  /** The part of both that is in values in memory. */
+  get hotBytes(): number {
+    return this.#keys.records.hotBytes;
   }
 
   /** What keys and values take of memory, but for objects. */
@@ -326,9 +334,30 @@ export class Database {
     this.#past = this.#past.filter((each) => each !== past);
   }
 
+  /** What `retain` has given can no longer be read. */
+  loseRetained(why: string): void {
+    for (const past of this.#past) past.lose(why);
+  }
+
+  /** For the tier of this keyspace, or of the one that stages these keys. */
+  tieredIn(tier: Tier): TieredKeys {
+    return tier.keysOf(this.#keys);
+  }
+
+  /** Nobody reads these keys any more. */
+  leaveTier(): void {
+    for (const keys of [this.#keys, ...this.#discarded]) keys.tiered?.release();
+  }
+
+  /** Null unless the key exists and its value is cold. */
+  coldOf(key: ByteString): ColdValue | null {
+    const { records, table, tiered } = this.#keys;
+    return tiered === null || tiered.coldCount === 0 ? null : records.coldOf(table.rowOf(key));
+  }
+
   /** Removes all keys; the order of creation counts on. */
   clear(): void {
-    for (const past of this.#past) past.lose("the database was flushed");
+    this.loseRetained("the database was flushed");
     this.#timeline.openCollections.close();
     this.#timeline.removedKeys?.addFlushed(this.index, this.#keys);
     if (this.#frozen === null) this.#discarded.push(this.#keys);
@@ -442,6 +471,7 @@ export class Database {
   /** `accessMs` is 0 for an access that shall leave no trace. */
   #noteAccess(entry: KeyEntry, accessMs: number): void {
     const { frequency } = this.#timeline;
+    this.#counters.accesses++;
     if (frequency === null) {
       if (accessMs > entry.accessedMs) entry.accessedMs = accessMs;
     } else if (accessMs !== 0) entry.accessedMs = frequency.afterAccess(entry.accessedMs, accessMs);

@@ -6,6 +6,7 @@ import type { TextOutput } from "../values/collections/listpack-entry.ts";
 import type { ObjectValue } from "./records/key-records.ts";
 import type { KeyStore } from "./table/key-store.ts";
 import type { Value, ValueType } from "../values/value.ts";
+import type { Collection } from "../values/collections/collection.ts";
 
 /** What replicas share of a key. */
 export interface StoredKey {
@@ -21,10 +22,17 @@ export interface StoredKey {
   readonly rawEncoded: boolean;
 }
 
+/** A collection that can be written to a snapshot without being decoded. */
+export interface EncodedValue extends Pick<Collection, "write"> {
+  readonly form: number;
+}
+
 /** A key that can be written without making strings of its bytes. */
 export interface WrittenKey extends StoredKey {
   /** The value is a string, and no integer. */
   readonly isText: boolean;
+  /** The value if it is a cold collection. Each use reads it from the tier. */
+  readonly encoded?: EncodedValue | null | undefined;
   writeName(output: TextOutput): void;
   /** Writes the bytes of the value, which is a string. */
   writeString(output: TextOutput): void;
@@ -140,7 +148,21 @@ export class KeyEntry implements WrittenKey {
   }
 
   writeString(output: TextOutput): void {
-    this.store.records.writeString(this.row, output);
+    this.store.records.writeString(this.row, output, this.isSeenOnly);
+  }
+
+  get encoded(): EncodedValue | null {
+    return this.store.tiered?.encodedOf(this.row) ?? null;
+  }
+
+  get isCold(): boolean {
+    return this.store.records.coldOf(this.row) !== null;
+  }
+
+  /** Gives this key the value of `other`, which is cold and has the same name, without reading it. Announces nothing. */
+  shareColdValue(other: KeyEntry): void {
+    const { records, tiered } = other.store;
+    tiered!.tier.keysOf(this.store).setCold(this.row, records.coldOf(other.row)!);
   }
 
   /** See `KeyRecords.packText`: for a command that has just stored the value, and is charged for its length. */

@@ -8,6 +8,9 @@ export class KeyspaceCounters {
   hits = 0;
   /** Those that did not. */
   misses = 0;
+  /** Uses of existing keys by any command, and those that needed a cold value. */
+  accesses = 0;
+  coldAccesses = 0;
   /** Keys freed because their deadline had passed. */
   expired = 0;
   /** Keys removed to make room. */
@@ -25,9 +28,11 @@ export class KeyspaceCounters {
   }
 
   /** Goes on from what another keyspace of this node has counted. */
-  takeOver({ hits, misses, expired, evicted, shortMs }: KeyspaceCounters): void {
+  takeOver({ accesses, coldAccesses, hits, misses, expired, evicted, shortMs }: KeyspaceCounters): void {
     this.hits += hits;
     this.misses += misses;
+    this.accesses += accesses;
+    this.coldAccesses += coldAccesses;
     this.expired += expired;
     this.evicted += evicted;
     this.shortMs += shortMs;
@@ -36,6 +41,8 @@ export class KeyspaceCounters {
   reset(): void {
     this.hits = 0;
     this.misses = 0;
+    this.accesses = 0;
+    this.coldAccesses = 0;
     this.expired = 0;
     this.evicted = 0;
     this.shortMs = 0;

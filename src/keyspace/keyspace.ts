@@ -38,6 +38,8 @@ import { SubscriberCounts } from "./subscriber-counts.ts";
 import { revisionMax, Timeline } from "./timeline.ts";
 import type { Waiters } from "./waiters.ts";
 import { isEarliestLocked, isExpiryPaused } from "./expiry-pause.ts";
+import type { Tier } from "./tier/tier.ts";
+import { databaseCount as usualDatabaseCount } from "./database-count.ts";
 
 /** 1 to 3 ms of work, the latter with a million keys stored. */
 const freedKeysPerEntryMax = 1000;
@@ -45,6 +47,13 @@ const freedKeysPerCommandMax = 2;
 /** Records and rows that change their place between two entries, and whenever there is time. */
 const defragmentedPerEntryMax = 500;
 const defragmentedAtOnceMax = 2000;
+
+let newTier: ((keyspace: Keyspace) => Tier) | null = null;
+
+/** For a process that is no node: each later keyspace with the usual number of databases gets a tier from `make`. */
+export function setTierOfNewKeyspaces(make: ((keyspace: Keyspace) => Tier) | null): void {
+  newTier = make;
+}
 
 export class Keyspace {
   readonly databases: readonly Database[];
@@ -78,6 +87,8 @@ export class Keyspace {
   readonly remoteSubscribers = new RemoteSubscribers();
   /** Replicated; what Redis replicas read. Null while none has asked for it lately. */
   replicationStream: ReplicationStream | null = null;
+  /** Null while all values stay in memory. */
+  tier: Tier | null = null;
   readonly #timeline = new Timeline();
   readonly #migrations = new MigrationChanges(this.#timeline);
   #isBehind = false;
@@ -91,6 +102,7 @@ export class Keyspace {
     for (let index = 0; index < databaseCount; index++)
       databases.push(new Database(index, this.#timeline, this.counters));
     this.databases = databases;
+    if (databaseCount === usualDatabaseCount) this.tier = newTier?.(this) ?? null;
   }
 
   /** Those of `level`. */
@@ -175,6 +187,26 @@ export class Keyspace {
       bytes += database.dataBytes + (this.rules.countsOverhead ? database.overheadBytes : 0);
     }
     return bytes;
+  }
+
+  /** The part of `dataBytes` that is not in the tier. */
+  get residentBytes(): number {
+    return Math.max(0, this.dataBytes - (this.tier?.cold.bytes ?? 0));
+  }
+
+  /** False if no command can need the tier's files. */
+  get hasColdValues(): boolean {
+    return this.tier !== null && !this.tier.store.isEmpty;
+  }
+
+  /** No database from this number on has ever had a key. */
+  get usedDatabaseCount(): number {
+    return this.#timeline.usedDatabases;
+  }
+
+  /** Between `freeze` and `thaw`. */
+  get isFrozen(): boolean {
+    return this.#frozen.length > 0;
   }
 
   /** What the blocks of all databases take of memory. */
@@ -271,6 +303,7 @@ export class Keyspace {
    */
   packCollections(): void {
     this.openCollections.close();
+    this.tier?.makeRoom();
     // Looking at each database after every entry would take longer than many a command.
     if (!someBlocksAreScarce()) return;
     let isFull = false;
@@ -306,6 +339,7 @@ export class Keyspace {
     const timeline = this.#timeline;
     timeline.accessMs = timeline.clockMs;
     timeline.isRead = false;
+    this.tier?.makeRoom();
     if (this.#isBehind) this.#isBehind = this.#freeDueKeys(freedKeysPerCommandMax);
   }
 
@@ -318,6 +352,7 @@ export class Keyspace {
     // Whole milliseconds: the fraction is for `AccessFrequency`.
     timeline.accessMs = noTouch ? 0 : Math.floor(Math.max(nowMs, timeline.clockMs));
     timeline.isRead = true;
+    this.tier?.makeRoom();
   }
 
   /**

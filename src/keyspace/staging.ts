@@ -98,7 +98,12 @@ export class Staging {
         // `find` tells a snapshot in progress that the value is about to change.
         const entry = large.find(name) as KeyEntry;
         large.release(entry);
-        storeKey(database, entry);
+        if (!entry.isCold) storeKey(database, entry);
+        else {
+          const { expireAtMs, rawEncoded } = entry;
+          storeKey(database, { key: name, value: 0, expireAtMs, rawEncoded });
+          database.peekStored(name)?.shareColdValue(entry);
+        }
       }
     }
   }

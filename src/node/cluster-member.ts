@@ -60,6 +60,8 @@ import type { UnheardAnswers } from "./requests/unheard-answers.ts";
 import { WriteTrace } from "./requests/write-trace.ts";
 import { queryDefaultsOf } from "../engine/query-defaults.ts";
 import { FollowerQueries } from "./search/follower-queries.ts";
+import { Tiering } from "./tier/tiering.ts";
+import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
 
 export class ClusterMember {
   readonly id: NodeId;
@@ -81,6 +83,7 @@ export class ClusterMember {
   readonly staleReads: StaleReads;
   readonly sharding: Sharding;
   readonly indexing: Indexing;
+  readonly tiering: Tiering;
   readonly followerQueries: FollowerQueries;
   readonly trace: WriteTrace;
   readonly readIndexService: ReadIndexService;
@@ -126,12 +129,31 @@ export class ClusterMember {
     this.blocked = new BlockedRequests(clock, this.unheard);
     const linkOptions = transportOptionsOf(config, formatAddress(identity.address));
     this.#relocation = new Relocation({ ...options, ...files, member: this, links: linkOptions });
-    this.exchange = new SnapshotExchange({ ...options, snapshots: files.snapshots, member: this });
+    this.exchange = new SnapshotExchange({
+      ...options,
+      snapshots: files.snapshots,
+      member: this,
+      prepare: (keyspace) => this.tiering.prepare(keyspace),
+    });
     this.transport = newTransport(this, options, linkOptions);
     this.stoppedScripts = new StoppedScripts(options);
     this.followerQueries = new FollowerQueries({ ...options, clusterId, member: this });
     this.replica = this.#newReplica(room);
     const { stateMachine } = this.replica;
+    this.tiering = new Tiering({
+      ...options,
+      keyspace: () => stateMachine.keyspace,
+      failed: (error) => {
+        this.replica.guard.excuse();
+        options.events.failed(error);
+      },
+    });
+    const worker: SnapshotWorker = {
+      get isPreferred() {
+        return options.snapshotWorker.isPreferred === true;
+      },
+      make: (task, done) => options.snapshotWorker.make({ ...task, tier: this.tiering.forChild }, done),
+    };
     this.#dataLoading = new DataLoading({ clock, files, raft: this.raft, stateMachine });
     this.ticks = new Ticks({ ...options, member: this, look: () => this.#reactions.tick() });
     this.indexing = newIndexing(this, options);
@@ -153,13 +175,13 @@ export class ClusterMember {
     this.compactor = new Compactor({
       ...options,
       replica: this.replica,
-      worker: options.snapshotWorker,
+      worker,
       neededIndex: () => this.exchange.neededIndex,
       unarchivedIndex: () => this.archiver?.unarchivedIndex ?? Infinity,
       failed: (error) => options.events.failed(error),
     });
     this.archiver = newArchiver(this, options);
-    this.lending = new SnapshotLending({ ...options, worker: options.snapshotWorker, member: this });
+    this.lending = new SnapshotLending({ ...options, worker, member: this });
     this.administration = new Administration({ member: this, config, clock, logger, random, log, clusterId });
     this.proxyOrigin = newProxyOrigin(this, options);
     this.replica.stateMachine.passed = this.proxyOrigin.outcomes;
@@ -214,6 +236,7 @@ export class ClusterMember {
       events: {
         changed: () => this.#changed(),
         repliesWritten: () => events.repliesWritten(),
+        fetched: () => this.followerReads.fetched(),
         truncating: () => this.transport.dropQueuedEntries(),
         applied: (index, tookMs) => this.#reactions.applied(index, tookMs),
         restored: () => this.#reactions.restored(),
@@ -224,6 +247,7 @@ export class ClusterMember {
 
   /** Takes up work. A cluster of one serves as soon as this returns. */
   begin(): void {
+    this.tiering.poll();
     this.#reactions.loadOwnSnapshot();
     this.replica.begin();
     this.#changed();
@@ -246,6 +270,7 @@ export class ClusterMember {
     this.#relocation.stop();
     this.replica.stop();
     this.replica.guard.rest();
+    this.tiering.stop();
     this.transport.stop();
   }
 

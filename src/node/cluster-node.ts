@@ -330,10 +330,11 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   keyspaceStatus(): KeyspaceStatus {
-    return keyspaceStatusOf(this.keyspace, this.#options.clock.wallMs());
+    return keyspaceStatusOf(this.keyspace, this.#options.clock.wallMs(), this.#member?.tiering.status);
   }
 
   resetKeyspaceCounters(): void {
+    this.#member?.tiering.resetCounters();
     this.keyspace?.counters.reset();
   }
 

@@ -14,6 +14,7 @@ import type { LogIndex } from "../raft/types.ts";
 import { type DiskError, failureOf } from "../storage/disk/disk.ts";
 import type { StorageError } from "../storage/errors.ts";
 import type { ClusterMember } from "./cluster-member.ts";
+import type { Keyspace } from "../keyspace/keyspace.ts";
 
 export interface MemberReactionsOptions extends ClusterMemberOptions {
   readonly limits: LeaderLimits;
@@ -63,11 +64,13 @@ export class MemberReactions {
         this.#continueFrom(outcome);
       }
     };
-    this.loading = loadState(this.#options, snapshot.path, loaded, mayDrop);
+    const prepare = (keyspace: Keyspace): void => this.#member.tiering.prepare(keyspace);
+    this.loading = loadState({ ...this.#options, prepare }, snapshot.path, loaded, mayDrop);
   }
 
   #continueFrom(state: LoadedState): void {
     this.#member.replica.stateMachine.restore(state);
+    this.#member.tiering.poll();
     this.#followUsers();
     this.#options.logger.notice(`Loaded the snapshot at index ${state.head.point.index}`);
     this.#member.settle();
@@ -109,7 +112,9 @@ export class MemberReactions {
     // This node's own snapshot may still be loading, and would replace the newer one.
     this.loading?.cancel();
     member.compactor.abandon();
+    this.#undecodable?.state.keyspace.tier?.close();
     this.#undecodable = null;
+    member.tiering.poll();
     member.administration.restored();
     this.#followUsers();
     member.proxyOrigin.outcomes.restored();
@@ -127,6 +132,7 @@ export class MemberReactions {
     limits.poll();
     member.sharding.poll();
     member.indexing.poll();
+    member.tiering.poll();
     this.#slowDiskHandover.tick();
     this.#lostSubscribers.poll();
     raiseLevel(member, this.#options);

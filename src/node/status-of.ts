@@ -5,7 +5,7 @@ import type { Keyspace } from "../keyspace/keyspace.ts";
 import { indexesOf } from "../search/indexes.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { priorityOf } from "./membership/leader-priority.ts";
-import type { KeyspaceStatus, PeerStatus, RaftStatus, SnapshotStatus } from "./status.ts";
+import type { KeyspaceStatus, PeerStatus, RaftStatus, SnapshotStatus, TierStatus } from "./status.ts";
 
 /** What INFO tells of a member. */
 type ShownMember = Pick<
@@ -172,7 +172,11 @@ function peersOf(member: ShownMember, nowMs: number): PeerStatus[] {
 }
 
 /** The databases of a keyspace that hold keys. */
-export function keyspaceStatusOf(keyspace: Keyspace | null, nowMs: number): KeyspaceStatus {
+export function keyspaceStatusOf(
+  keyspace: Keyspace | null,
+  nowMs: number,
+  tier: TierStatus | null = null,
+): KeyspaceStatus {
   const used = (keyspace?.databases ?? []).filter(({ size }) => size > 0);
   const shortSinceMs = keyspace?.counters.shortSinceMs ?? 0;
   const shortNowMs = shortSinceMs === 0 ? 0 : Math.max(0, Math.floor(nowMs - shortSinceMs));
@@ -195,6 +199,7 @@ export function keyspaceStatusOf(keyspace: Keyspace | null, nowMs: number): Keys
       agoMs: Math.max(0, nowMs - lastMs),
     })),
     search: keyspace === null ? null : searchStatusOf(keyspace),
+    tier,
   };
 }
 

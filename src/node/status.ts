@@ -12,6 +12,7 @@ import type { LongWait } from "./requests/long-waits.ts";
 import type { SlowSyncs } from "./replica/sync-statistics.ts";
 import type { LinkState } from "../peer/outgoing-link.ts";
 import type { LogIndex, NodeId, Role, Term } from "../raft/types.ts";
+import type { TierCounters } from "../storage/tier/tier-directory.ts";
 
 /** The life of a node, in RedisRaft's words, and one of ours: `replacing` a node whose files are damaged. */
 export type NodeState = "uninitialized" | "joining" | "replacing" | "loading" | "up";
@@ -183,6 +184,24 @@ export interface KeyspaceStatus {
   readonly prefixes: readonly (Omit<PrefixCounts, "lastMs"> & { readonly agoMs: number })[];
   /** Null without an index. */
   readonly search: SearchStatus | null;
+  /** Null if this node has had no tier since it loaded its data. */
+  readonly tier: TierStatus | null;
+}
+
+/** The values of this node in memory and on disk. */
+export interface TierStatus extends Readonly<TierCounters> {
+  /** `tier-memory`, and what counts towards it. */
+  readonly budgetBytes: number;
+  readonly memoryBytes: number;
+  readonly coldCount: number;
+  readonly coldBytes: number;
+  readonly fileBytes: number;
+  readonly deadBytes: number;
+  /** Uses of keys that needed no cold value, and those that did. */
+  readonly hits: number;
+  readonly misses: number;
+  /** The system's error code while the files cannot be written; else "". */
+  readonly writeError: string;
 }
 
 /** The search indexes of this node. */

@@ -42,7 +42,7 @@ const restMs = 5000;
 /** So many looks in turn must find nothing before a node rests. */
 const looksBeforeRest = 10;
 /** What may have an effect by itself, without anything else being wanted. */
-const wakingOptions = ["periodic-interval", "log-max-file-size"] as const;
+const wakingOptions = ["periodic-interval", "log-max-file-size", "tier-memory"] as const;
 
 export class Ticks {
   readonly #options: TicksOptions;

@@ -22,6 +22,8 @@ export interface FileCalls {
   readonly freeBlocks: (fd: number, offset: number, sizeBytes: number) => void;
   /** Drops the clean pages of a range from the page cache, if possible. */
   readonly dropFromCache: (fd: number, offset: number, sizeBytes: number) => void;
+  /** Fills all of `into` if that needs no disk access. Otherwise false; the read has then begun, if possible. */
+  readonly readCached: (fd: number, into: Uint8Array, offset: number) => boolean;
   /** Whether an append would first have to read the file's last page; if so, starts that read. False if unknown. */
   readonly fetchEndOf: (fd: number) => boolean;
 }

@@ -18,6 +18,7 @@ export const portable: Platform = {
   takeBlocks: no,
   freeBlocks: nothing,
   dropFromCache: nothing,
+  readCached: no,
   fetchEndOf: no,
 
   duplicate: posix.duplicate,

@@ -7,7 +7,7 @@ import type { Clock } from "../base/clock.ts";
 
 export interface GarbageLimitOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
-  /** maxmemory; 0 for no limit. */
+  /** The lower of maxmemory and tier-memory; 0 for no limit. */
   readonly limitBytes: () => number;
   readonly dataBytes: () => number;
   /** Bytes of removed values that only a collection frees, since the start. */

@@ -114,9 +114,10 @@ export class Server implements ServerPort, ClientHost {
     this.statistics = new Statistics(options.commands, slowCommands, this.traffic);
     this.#history = new WorkloadHistory(this.statistics.commands, options.status);
     this.plainRedirects = new PlainRedirects(options.clock, options.logger);
+    const [dataBytesMax, tierBytes] = [config.watch("maxmemory"), config.watch("tier-memory")];
     this.#garbageLimit = new GarbageLimit({
       clock: options.clock,
-      limitBytes: config.watch("maxmemory"),
+      limitBytes: () => Math.min(dataBytesMax() || tierBytes(), tierBytes() || dataBytesMax()),
       dataBytes: () => options.cluster.keyspace?.dataBytes ?? 0,
       removedBytes: bytesLeftBehind,
       collect: () => this.#memory.collect(),

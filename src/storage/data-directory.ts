@@ -63,6 +63,7 @@ import { UsersFile } from "./notes/users-note.ts";
 export const lockName: string = "LOCK";
 export const nodeName: string = "node";
 export const indexesName: string = "indexes";
+export const tierName: string = "tier";
 export const unfinishedName: string = "node.new";
 
 export interface DataDirectoryOptions {
@@ -89,8 +90,9 @@ export interface NodeFiles {
   readonly log: Log;
   readonly snapshots: SnapshotStore;
   readonly users: UsersFile;
-  /** The directory need not exist. */
+  /** These directories need not exist. */
   readonly indexesPath: string;
+  readonly tierPath: string;
   /** What opening the log found and did. */
   readonly recovery: RecoveryReport;
 }
@@ -425,6 +427,7 @@ export class DataDirectory {
         snapshots,
         users,
         indexesPath: `${this.#nodePath}/${indexesName}`,
+        tierPath: `${this.#nodePath}/${tierName}`,
         recovery,
       };
       // All that was claimed is there.

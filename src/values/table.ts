@@ -10,7 +10,7 @@ import { sortedSetType } from "./sorted-set/record.ts";
 import { streamType } from "./stream/record.ts";
 import { stringType } from "./string/record.ts";
 import { suggestionsType } from "./suggestions/record.ts";
-import type { CollectionRecord, TypeRecord } from "./value-type.ts";
+import type { CollectionRecord, SnapshotCodec, TypeRecord } from "./value-type.ts";
 
 /** As TYPE spells them, in lower case. */
 export type CollectionType =
@@ -33,6 +33,23 @@ export const valueTypes: Readonly<Record<ValueType, TypeRecord>> = { string: str
 export const valueTypeNames = Object.keys(valueTypes) as readonly ValueType[];
 
 export const typeRecords: readonly TypeRecord[] = Object.values(valueTypes);
+
+/** By the form of a value in a snapshot. */
+export const collectionReaders: SnapshotCodec<Value>["readers"] = Object.assign(
+  {},
+  ...typeRecords.map(({ snapshot }) => snapshot.readers),
+);
+
+const typesByForm: ReadonlyMap<number, ValueType> = new Map(
+  valueTypeNames.flatMap((name) =>
+    Object.keys(valueTypes[name].snapshot.readers).map((form) => [Number(form), name] as const),
+  ),
+);
+
+/** The type of a value that has this form in a snapshot. */
+export function typeOfForm(form: number): ValueType {
+  return typesByForm.get(form) ?? "string";
+}
 
 /** The record of the type of `value`. */
 export function recordOf(value: Value): TypeRecord {

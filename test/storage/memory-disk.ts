@@ -63,6 +63,8 @@ export class MemoryDisk implements Disk {
   watch: ((operation: "write" | "sync", path: string, bytes: Uint8Array | null) => void) | null = null;
   /** Whether a power cut may leave of a sector only what comes first in it, as some flash does. */
   tearsSectors = false;
+  /** Whether the next `readCached` finds its bytes. */
+  isCached = (): boolean => false;
   #powerCutAt = Number.MAX_SAFE_INTEGER;
   #epoch = 0;
   #nextSyncError: { readonly code: string; readonly after: number } | null = null;
@@ -355,6 +357,10 @@ export class MemoryDisk implements Disk {
         checkOpen();
         return disk.#read(path, file, into, offset);
       },
+      readCached: (into, offset) => {
+        checkOpen();
+        return disk.isCached() && failureOf(() => disk.#read(path, file, into, offset)) === null;
+      },
       readInBackground: (into, offset, done) => {
         checkOpen();
         let count = 0;
@@ -364,6 +370,12 @@ export class MemoryDisk implements Disk {
       write: (bytes, offset) => {
         checkOpen();
         disk.#write(path, file, bytes, offset);
+      },
+      writeInBackground: (bytes, offset, done) => {
+        checkOpen();
+        disk.#schedule(() => {
+          if (epoch === disk.#epoch) done(failureOf(() => disk.#write(path, file, bytes, offset)));
+        });
       },
       append: (bytes, offset) => {
         checkOpen();

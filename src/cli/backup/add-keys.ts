@@ -35,6 +35,7 @@ export function addKeys(
   withFormatFaults(path, () => {
     for (const chunk of chunksOf(reader)) {
       loader.load(chunk);
+      keyspace.packCollections();
       progress.show(reader.offset, reader.sizeBytes);
     }
     loader.finish();

@@ -41,6 +41,7 @@ const expire = {
   flags: ["write", "fast"],
   effects: addExpiry,
   work: changesKeys,
+  ignoresValues: true,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "seconds", type: "integer" }, condition],
   run(context, args) {
@@ -60,6 +61,7 @@ const pexpire = {
   flags: ["write", "fast"],
   effects: addExpiry,
   work: changesKeys,
+  ignoresValues: true,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "milliseconds", type: "integer" }, condition],
   run(context, args) {
@@ -79,6 +81,7 @@ const expireat = {
   flags: ["write", "fast"],
   effects: addExpiry,
   work: changesKeys,
+  ignoresValues: true,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "unix-time-seconds", type: "unix-time" }, condition],
   run(context, args) {
@@ -98,6 +101,7 @@ const pexpireat = {
   flags: ["write", "fast"],
   effects: addExpiry,
   work: changesKeys,
+  ignoresValues: true,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key, { name: "unix-time-milliseconds", type: "unix-time" }, condition],
   run(context, args) {
@@ -116,6 +120,7 @@ const persist = {
   flags: ["write", "fast"],
   effects: "as-called",
   work: plain,
+  ignoresValues: true,
   keySpecs: [oneKey(1, "RW", "update")],
   arguments: [key],
   run(context, args) {

@@ -59,6 +59,7 @@ const exists = {
   arity: -2,
   flags: ["readonly", "fast"],
   work: plain,
+  ignoresValues: true,
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [keys],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
@@ -80,6 +81,7 @@ const touch = {
   arity: -2,
   flags: ["readonly", "fast"],
   work: plain,
+  ignoresValues: true,
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [keys],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
@@ -103,6 +105,7 @@ const type = {
   arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
+  ignoresValues: true,
   keySpecs: [oneKey(1, "RO")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
   run(context, args) {

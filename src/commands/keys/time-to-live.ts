@@ -19,6 +19,7 @@ const ttl = {
   arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
+  ignoresValues: true,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   tips: ["nondeterministic_output"],
@@ -38,6 +39,7 @@ const pttl = {
   arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
+  ignoresValues: true,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   tips: ["nondeterministic_output"],
@@ -56,6 +58,7 @@ const expiretime = {
   arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
+  ignoresValues: true,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   run(context, args) {
@@ -73,6 +76,7 @@ const pexpiretime = {
   arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
+  ignoresValues: true,
   keySpecs: [oneKey(1, "RO", "access")],
   arguments: [key],
   run(context, args) {

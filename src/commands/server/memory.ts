@@ -26,6 +26,7 @@ const usage = {
   arity: -3,
   flags: ["readonly"],
   work: plain,
+  ignoresValues: true,
   keySpecs: [oneKey(2, "RO")],
   arguments: [
     { name: "key", type: "key", keySpecIndex: 0 },

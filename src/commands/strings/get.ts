@@ -41,6 +41,7 @@ const strlen = {
   arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
+  ignoresValues: true,
   keySpecs: [oneKey(1, "RO")],
   arguments: [key],
   ...onBytes((context, args) => {

@@ -36,6 +36,7 @@ const facts = {
   flags: ["noscript", "no_multi"],
   internal: true,
   split: listingKeys,
+  ignoresValues: true,
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, multiple: true }],
 } as const satisfies Partial<DataCommand>;

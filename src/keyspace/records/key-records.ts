@@ -17,6 +17,15 @@ import { PackedTexts } from "./packed-texts.ts";
 import { Objects } from "./objects.ts";
 import type { CollectionStore, OpenCollections } from "./open-collections.ts";
 import {
+  type ColdValue,
+  coldValueBytes,
+  type ColdValues,
+  readColdValue,
+  writeColdValue,
+} from "./cold-value.ts";
+import { typeOfForm } from "../../values/table.ts";
+import {
+  coldKind,
   fitsPacked,
   headBytes,
   integerKind,
@@ -61,6 +70,8 @@ export type ObjectValue = Exclude<Value, string | number>;
 
 export class KeyRecords implements CollectionStore {
   readonly rows = new KeyRows();
+  /** Null until a tier looks at these keys. */
+  coldValues: ColdValues | null = null;
   readonly #blocks = new Blocks();
   readonly #objects = new Objects<Value>(dataBytesOf, overheadBytesOf);
   readonly #packedTexts = new PackedTexts();
@@ -69,8 +80,12 @@ export class KeyRecords implements CollectionStore {
   /** Rows of collections that can perhaps be packed. */
   #unpacked: number[] = [];
   readonly #open: OpenCollections;
-  /** The part of `dataBytes` that is in the records. */
+  /** The part of `dataBytes` that is in the records or in the tier. */
   #recordBytes = 0;
+  /** Of that, what counts for the keys themselves, and for cold values. */
+  #keyBytes = 0;
+  #coldDataBytes = 0;
+  #coldOverheadBytes = 0;
 
   constructor(open: OpenCollections) {
     this.#open = open;
@@ -88,7 +103,17 @@ export class KeyRecords implements CollectionStore {
 
   /** The same for {@link overheadBytesOf}. */
   get overheadBytes(): number {
-    return this.#objects.overheadBytes;
+    return this.#objects.overheadBytes + this.#coldOverheadBytes;
+  }
+
+  /** The part of both sums that is in values in memory. */
+  get hotBytes(): number {
+    return this.dataBytes + this.#objects.overheadBytes - this.#keyBytes - this.#coldDataBytes;
+  }
+
+  /** And in the tier. */
+  get coldBytes(): number {
+    return this.#coldDataBytes + this.#coldOverheadBytes;
   }
 
   /** What names and values take, but for objects. */
@@ -111,6 +136,7 @@ export class KeyRecords implements CollectionStore {
     const isLong = name.length > nameBytesMax;
     if (isLong) this.#longNames.set(row, asString(name));
     this.#recordBytes += keyBytes + name.length;
+    this.#keyBytes += keyBytes + name.length;
     const record = this.#write(row, isLong ? isApart : name.length, value, mayPack);
     if (!isLong) writeBytes(this.#blocks.bytes[record >>> placeBits]!, this.#nameFrom(record), name);
   }
@@ -159,7 +185,9 @@ export class KeyRecords implements CollectionStore {
   delete(row: number): void {
     const record = this.rows.recordOf(row);
     const head = this.#headOf(record);
-    this.#recordBytes -= this.#bytesInRecord(row, head);
+    const bytes = this.#bytesInRecord(row, head);
+    this.#recordBytes -= bytes;
+    this.#keyBytes -= bytes - valueBytesIn(head);
     this.#dropValue(row, record, head & kindMask);
     if (((head >>> nameShift) & nameMask) === isApart) this.#longNames.delete(row);
     this.#blocks.free(record);
@@ -190,6 +218,7 @@ export class KeyRecords implements CollectionStore {
     if (kind === integerKind)
       return this.#blocks.doubles[record >>> placeBits]![((record & placeMask) << 1) + 1]!;
     if (kind === longTextKind) return this.#unpackText(record);
+    if (kind === coldKind) return this.valueOf(this.#loaded(row));
     // The key may be gone.
     return kind === 0 ? "" : this.#opened(row, record, kind);
   }
@@ -200,6 +229,7 @@ export class KeyRecords implements CollectionStore {
     const kind = this.#headOf(record) & kindMask;
     if (kind === objectKind) return this.#objects.get(this.#objectPlaceOf(record));
     if (kind === longTextKind) return this.#packedTexts.textOf(this.#objectPlaceOf(record));
+    if (kind === coldKind) return this.coldValues!.copyOf(row);
     if (!isPackedKind(kind)) return this.valueOf(row);
     return this.#open.slotOfRow(this, row)?.value ?? this.#copyOfPacked(record, kind);
   }
@@ -216,6 +246,7 @@ export class KeyRecords implements CollectionStore {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
     if (isPackedKind(kind)) return this.#opened(row, record, kind);
+    if (kind === coldKind && !this.isText(row)) return this.objectOf(this.#loaded(row));
     return kind === objectKind ? this.#objectAt(record) : null;
   }
 
@@ -230,6 +261,7 @@ export class KeyRecords implements CollectionStore {
   typeOf(row: number): ValueType {
     const kind = this.#headOf(this.rows.recordOf(row)) & kindMask;
     if (kind <= packedKinds) return typeOfPackedForm(kind);
+    if (kind === coldKind) return typeOfForm(this.coldOf(row)!.form);
     const object = this.heldObjectOf(row);
     return object === null ? "string" : valueType(object);
   }
@@ -238,6 +270,7 @@ export class KeyRecords implements CollectionStore {
   isText(row: number): boolean {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
+    if (kind === coldKind) return this.typeOf(row) === "string";
     if (kind !== objectKind) return kind === textKind || kind === longTextKind;
     const value = this.#objects.get(this.#objectPlaceOf(record));
     return typeof value === "string" || value instanceof StringBuffer;
@@ -251,14 +284,14 @@ export class KeyRecords implements CollectionStore {
     output.bulkSlice(this.#blocks.bytes[record >>> placeBits]!, from, from + length);
   }
 
-  /** Writes the bytes of a string, without making one of them where they are packed or in a block. */
-  writeString(row: number, output: TextOutput): void {
+  /** Writes the bytes of a string, without making one of them where they are packed or in a block. `isSeenOnly`: a cold one stays cold. */
+  writeString(row: number, output: TextOutput, isSeenOnly: boolean): void {
     const record = this.rows.recordOf(row);
     const at = (record & placeMask) << 2;
     const head = this.#blocks.words[record >>> placeBits]![at + 1]!;
     if ((head & kindMask) === longTextKind)
       return this.#packedTexts.write(this.#objectPlaceOf(record), output);
-    if ((head & kindMask) !== textKind) return this.#writeUnpackedString(row, output);
+    if ((head & kindMask) !== textKind) return this.#writeUnpackedString(row, output, isSeenOnly);
     const from = (at << 2) + headBytes + nameLengthOf(head);
     output.bulkSlice(this.#blocks.bytes[record >>> placeBits]!, from, from + (head >>> textShift));
   }
@@ -268,6 +301,7 @@ export class KeyRecords implements CollectionStore {
     const record = this.rows.recordOf(row);
     const head = this.#headOf(record);
     if ((head & kindMask) === longTextKind) return this.#packedTexts.lengthOf(this.#objectPlaceOf(record));
+    if ((head & kindMask) === coldKind) return this.coldOf(row)!.dataBytes;
     return (head & kindMask) === textKind ? head >>> textShift : lengthOf(this.valueOf(row) as StringValue);
   }
 
@@ -288,14 +322,64 @@ export class KeyRecords implements CollectionStore {
     const head = this.#headOf(record);
     const bytes = this.#bytesInRecord(row, head);
     if ((head & kindMask) === longTextKind) return bytes + this.stringLengthOf(row);
+    if ((head & kindMask) === coldKind) return bytes + this.coldOf(row)!.dataBytes;
     if ((head & kindMask) !== objectKind) return bytes + (this.#open.slotOfRow(this, row)?.grownBytes ?? 0);
     return bytes + dataBytesOf(this.#objects.get(this.#objectPlaceOf(record)));
   }
 
   overheadBytesOf(row: number): number {
     const record = this.rows.recordOf(row);
-    if ((this.#headOf(record) & kindMask) !== objectKind) return 0;
+    if ((this.#headOf(record) & kindMask) !== objectKind) return this.coldOf(row)?.overheadBytes ?? 0;
     return overheadBytesOf(this.#objects.get(this.#objectPlaceOf(record)));
+  }
+
+  /** Whether the running command has the key's packed collection open. */
+  isOpen(row: number): boolean {
+    return this.#open.slotOfRow(this, row) !== null;
+  }
+
+  /** The size of a value that could be made cold; 0 for any other, and for one in its record that is below `bytesMin`. */
+  movableBytesOf(row: number, bytesMin: number): number {
+    const head = this.#headOf(this.rows.recordOf(row));
+    const kind = head & kindMask;
+    if (kind === coldKind || kind === integerKind || ((head >>> nameShift) & nameMask) === isApart) return 0;
+    if (kind <= textKind) return head >>> textShift >= bytesMin ? head >>> textShift : 0;
+    return Math.max(1, this.dataBytesOf(row) + this.overheadBytesOf(row) - this.#bytesInRecord(row, head));
+  }
+
+  /** Null unless the value is cold. */
+  coldOf(row: number): ColdValue | null {
+    const record = this.rows.recordOf(row);
+    return (this.#headOf(record) & kindMask) === coldKind ? this.#coldAt(record) : null;
+  }
+
+  /** Gives the key a cold value, and keeps whether it is raw. */
+  setCold(row: number, cold: ColdValue): void {
+    const old = this.rows.recordOf(row);
+    const head = this.#headOf(old);
+    this.#recordBytes -= valueBytesIn(head);
+    this.#dropValue(row, old, head & kindMask);
+    this.#countCold(cold, 1);
+    const record = this.#blocks.allocate(headBytes + nameLengthOf(head) + coldValueBytes);
+    const words = this.#blocks.words[record >>> placeBits]!;
+    words[(record & placeMask) << 2] = row;
+    words[((record & placeMask) << 2) + 1] = (head & 0xffff & ~kindMask) | coldKind;
+    this.rows.setRecord(row, record);
+    this.#moveName(old, record);
+    this.#writeCold(record, cold);
+  }
+
+  /** Changes `ColdValue.stamp`. */
+  stampCold(row: number, stamp: number): void {
+    const record = this.rows.recordOf(row);
+    this.#writeCold(record, { ...this.#coldAt(record), stamp });
+  }
+
+  /** Puts the value itself in the place of a cold one. */
+  setLoaded(row: number, value: NewValue): void {
+    const isRaw = this.isRaw(row);
+    this.#rewrite(row, value, true);
+    this.setRaw(row, isRaw);
   }
 
   /** Measures the objects that were used since `dataBytes` was last read, so that no single read has many to measure. */
@@ -412,12 +496,18 @@ export class KeyRecords implements CollectionStore {
     this.#recordBytes -= valueBytesIn(head);
     this.#dropValue(row, old, head & kindMask);
     const record = this.#write(row, (head >>> nameShift) & nameMask, value, mayPack);
+    this.#moveName(old, record);
+    this.coldValues?.rewritten(row);
+  }
+
+  /** Copies the name of `old` to `record`, and frees `old`. */
+  #moveName(old: number, record: number): void {
     const from = this.#nameFrom(old);
     this.#blocks.bytes[old >>> placeBits]!.copy(
       this.#blocks.bytes[record >>> placeBits]!,
       this.#nameFrom(record),
       from,
-      from + nameLengthOf(head),
+      from + nameLengthOf(this.#headOf(old)),
     );
     this.#blocks.free(old);
   }
@@ -427,9 +517,42 @@ export class KeyRecords implements CollectionStore {
     if (isPackedKind(kind)) this.#open.slotOfRow(this, row)?.detach();
     else if (kind === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(record)));
     else if (kind === longTextKind) this.#packedTexts.delete(this.#objectPlaceOf(record));
+    else if (kind === coldKind) this.#dropCold(this.#coldAt(record));
   }
 
-  #writeUnpackedString(row: number, output: TextOutput): void {
+  #dropCold(cold: ColdValue): void {
+    this.#countCold(cold, -1);
+    this.coldValues!.dropped(cold);
+  }
+
+  #countCold({ dataBytes, overheadBytes }: ColdValue, sign: 1 | -1): void {
+    this.#recordBytes += sign * dataBytes;
+    this.#coldDataBytes += sign * dataBytes;
+    this.#coldOverheadBytes += sign * overheadBytes;
+  }
+
+  #coldAt(record: number): ColdValue {
+    const from = this.#nameFrom(record) + nameLengthOf(this.#headOf(record));
+    return readColdValue(this.#blocks.bytes[record >>> placeBits]!, from);
+  }
+
+  #writeCold(record: number, cold: ColdValue): void {
+    const from = this.#nameFrom(record) + nameLengthOf(this.#headOf(record));
+    writeColdValue(this.#blocks.bytes[record >>> placeBits]!, from, cold);
+  }
+
+  /** Returns `row`, whose value is no longer cold. */
+  #loaded(row: number): number {
+    this.coldValues!.load(row);
+    return row;
+  }
+
+  #kindOf(row: number): number {
+    return this.#headOf(this.rows.recordOf(row)) & kindMask;
+  }
+
+  #writeUnpackedString(row: number, output: TextOutput, isSeenOnly: boolean): void {
+    if (this.#kindOf(row) === coldKind) return this.coldValues!.writeString(row, output, isSeenOnly);
     const value = this.valueOf(row);
     if (typeof value === "number") writeDigits(value, output);
     else output.bulk(value instanceof StringBuffer ? value.text : String(value));

@@ -1,7 +1,7 @@
 // What a database keeps about each key beside its name and value: a row of 32 bytes. Its number stays while commands run, whereas the record
 // with name and value changes its place when it grows; whoever holds the number of a row need not know.
 //
-//   0 version: 8   8 sequence: 8   16 last access: 8   24 record: 4   28 place among the deadlines + 1: 4, or 0 for none
+//   0 version: 8   8 sequence: 8   16 last access: 8   24 record: 4   28 place among the deadlines + 1, or 0 for none: 31 bits; queued: 1
 //
 // Rows lie in blocks, and a number is a reference into them. Row 0 belongs to nobody, nor does the record at reference 0.
 
@@ -15,6 +15,7 @@ const sequenceAt = 1;
 const accessedAt = 2;
 const recordAt = 6;
 const placeAt = 7;
+const queuedFlag = 1 << 31;
 
 export class KeyRows {
   readonly #blocks = new Blocks();
@@ -49,7 +50,7 @@ export class KeyRows {
     doubles[at + sequenceAt] = sequence;
     doubles[at + accessedAt] = accessedMs;
     this.setRecord(row, 0);
-    this.setPlace(row, -1);
+    this.#blocks.words[row >>> placeBits]![((row & placeMask) << 2) + placeAt] = 0;
     return row;
   }
 
@@ -90,11 +91,24 @@ export class KeyRows {
 
   /** Place among the deadlines; -1 for a key without one. */
   placeOf(row: number): number {
-    return this.#blocks.words[row >>> placeBits]![((row & placeMask) << 2) + placeAt]! - 1;
+    return (this.#blocks.words[row >>> placeBits]![((row & placeMask) << 2) + placeAt]! & ~queuedFlag) - 1;
   }
 
   setPlace(row: number, place: number): void {
-    this.#blocks.words[row >>> placeBits]![((row & placeMask) << 2) + placeAt] = place + 1;
+    const words = this.#blocks.words[row >>> placeBits]!;
+    const at = ((row & placeMask) << 2) + placeAt;
+    words[at] = (words[at]! & queuedFlag) | (place + 1);
+  }
+
+  /** Whether the key is in a queue of the tier (tier/replacement.ts). */
+  isQueued(row: number): boolean {
+    return this.#blocks.words[row >>> placeBits]![((row & placeMask) << 2) + placeAt]! < 0;
+  }
+
+  setQueued(row: number, isQueued: boolean): void {
+    const words = this.#blocks.words[row >>> placeBits]!;
+    const at = ((row & placeMask) << 2) + placeAt;
+    words[at] = isQueued ? words[at]! | queuedFlag : words[at]! & ~queuedFlag;
   }
 
   /** Goes on with giving back what rows no longer need: see `Blocks.defragment`. `move` is told of each row that gets another number, after it has. */
@@ -105,6 +119,7 @@ export class KeyRows {
         const to = this.add(this.versionOf(from), this.sequenceOf(from), this.accessedMsOf(from));
         this.setRecord(to, this.recordOf(from));
         this.setPlace(to, this.placeOf(from));
+        this.setQueued(to, this.isQueued(from));
         move(from, to);
         this.delete(from);
       },

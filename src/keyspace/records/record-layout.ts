@@ -15,9 +15,11 @@ import type { NewValue, Value } from "../../values/value.ts";
 /** Kinds up to `packedKinds` are packed collections, by their form. */
 export const packedKinds = packedFormMax;
 export const textKind = packedKinds + 1;
-export const integerKind = packedKinds + 2;
-export const objectKind = packedKinds + 3;
-export const longTextKind = packedKinds + 4;
+/** Has a `ColdValue` in place of the text. */
+export const coldKind = packedKinds + 2;
+export const integerKind = packedKinds + 3;
+export const objectKind = packedKinds + 4;
+export const longTextKind = packedKinds + 5;
 export const kindMask = 15;
 export const rawFlag = 16;
 export const nameShift = 5;
@@ -44,7 +46,7 @@ export function nameLengthOf(head: number): number {
   return length === isApart ? 0 : length;
 }
 
-/** `dataBytesOf` a value that is in its record; 0 for an object. */
+/** `dataBytesOf` a value that is in its record; 0 for an object or a cold value. */
 export function valueBytesIn(head: number): number {
   return (head & kindMask) === integerKind ? integerBytes : head >>> textShift;
 }

@@ -110,16 +110,17 @@ export class FrozenKeys {
   /** To be called before anything about `entry` changes but its time of access. `isValueDone`: its value is never used again. */
   keep(entry: KeyEntry, isValueDone = false): void {
     if (!this.#isOwed(entry)) return;
-    this.#kept ??= new KeptKeys();
+    this.#kept ??= new KeptKeys(this.#keys.tiered?.tier);
+    if (entry.isCold) return this.#kept.addCold(entry);
     const { longText } = entry;
     if (longText !== null) return this.#kept.add(entry, longText);
     const { value } = entry;
     this.#kept.add(entry, isValueDone ? value : this.#moment.copyOf(value));
   }
 
-  /** The size of the keys that are kept. */
+  /** The memory of the keys that are kept. */
   get keptBytes(): number {
-    return this.#kept?.store.dataBytes ?? 0;
+    return this.#kept === null ? 0 : this.#kept.store.dataBytes - this.#kept.store.records.coldBytes;
   }
 
   /** Their database has let go of all keys at once: they stay as they are from now on. */

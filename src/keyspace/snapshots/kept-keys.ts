@@ -2,9 +2,11 @@
 // stored in blocks like live keys: as objects they stalled the node for a quarter of a second at a time.
 
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
-import { KeyEntry, type WrittenKey } from "../key-entry.ts";
+import { type EncodedValue, KeyEntry, type WrittenKey } from "../key-entry.ts";
 import { KeyStore } from "../table/key-store.ts";
 import type { NewValue, Value } from "../../values/value.ts";
+import type { Tier } from "../tier/tier.ts";
+import { coldBytesMax } from "../tier/tiered-keys.ts";
 
 /** Keys with different names, which are added in any order and taken oldest first. */
 export class KeptKeys {
@@ -15,6 +17,12 @@ export class KeptKeys {
   readonly store = new KeyStore();
   /** The row of the key that was taken last, whose long text may still be read; 0 before the first. */
   #takenRow = 0;
+  readonly #tier: Tier | null;
+
+  /** `tier` is that of the live keys. */
+  constructor(tier: Tier | null = null) {
+    this.#tier = tier;
+  }
 
   /** The sequence of the oldest key; Infinity if there is none. */
   get firstSequence(): number {
@@ -25,14 +33,28 @@ export class KeptKeys {
     return this.store.table.rowOf(key) !== 0;
   }
 
-  /** Keeps `entry` as it is, with a `value` that is no longer changed. */
+  /** Keeps `entry` as it is, with a `value` that is no longer changed. That goes to the tier if live values do. */
   add(entry: KeyEntry, value: NewValue): void {
+    const row = this.#place(entry, value);
+    if (this.#tier === null || this.#tier.hasRoomFor(this.store.records.hotBytes)) return;
+    const tiered = this.#tier.keysOf(this.store);
+    const bytes = tiered.movableBytesOf(row);
+    if (bytes > 0 && bytes <= coldBytesMax) tiered.spill(row, null);
+  }
+
+  /** The same for a key whose value is cold. */
+  addCold(entry: KeyEntry): void {
+    new KeyEntry(this.store, this.#place(entry, 0), null).shareColdValue(entry);
+  }
+
+  #place(entry: KeyEntry, value: NewValue): number {
     const { deadlines, records, rows, table } = this.store;
     const row = rows.add(entry.version, entry.sequence, entry.expireAtMs);
     records.create(row, entry.key, value, true);
     records.setRaw(row, entry.rawEncoded);
     table.add(entry.key, row);
     deadlines.push(row, entry.sequence);
+    return row;
   }
 
   /** Removes and returns the oldest key, which must exist. The result is valid until the next call. */
@@ -72,6 +94,10 @@ class TakenKey implements WrittenKey {
 
   get value(): Value {
     return (this.#value ??= this.#entry.value);
+  }
+
+  get encoded(): EncodedValue | null {
+    return this.#entry.encoded;
   }
 
   get isText(): boolean {

@@ -2,7 +2,7 @@
 
 import { assert } from "../../base/assert.ts";
 import { stringForms } from "../../values/string/record.ts";
-import { typeRecords } from "../../values/table.ts";
+import { collectionReaders, typeRecords } from "../../values/table.ts";
 import type { SnapshotCodec } from "../../values/value-type.ts";
 import type { Collection, PartSteps } from "../../values/collections/collection.ts";
 import { RawValue } from "../../values/collections/raw-value.ts";
@@ -16,12 +16,6 @@ import { formatVersion, hasDeadline, isRawEncoded } from "./snapshot-writer.ts";
 import type { StatePart } from "./state-part.ts";
 
 const { MAX_SAFE_INTEGER } = Number;
-
-/** By form. */
-const collectionReaders: SnapshotCodec<Value>["readers"] = Object.assign(
-  {},
-  ...typeRecords.map(({ snapshot }) => snapshot.readers),
-);
 
 const collectionLayouts: SnapshotCodec<Value>["layouts"] = Object.assign(
   {},
@@ -93,6 +87,7 @@ export class KeyspaceLoader {
     else this.#loadContent(reader, this.#head);
     reader.end();
     this.#chunkCount += 1;
+    this.#keyspace.tier?.makeRoom();
   }
 
   /** To be called after the last chunk; throws a {@link SnapshotFormatError} when it was not the last. */

@@ -4,7 +4,7 @@ import { recordOf } from "../../values/table.ts";
 import type { StoredKey, WrittenKey } from "../key-entry.ts";
 import { Keyspace } from "../keyspace.ts";
 import { ChunkWriter } from "./snapshot-chunk.ts";
-import { isString, type Value } from "../../values/value.ts";
+import { isString } from "../../values/value.ts";
 import { presentParts, type StatePart } from "./state-part.ts";
 
 /** Counts up when older versions would misread a chunk of a kind that they know. */
@@ -122,15 +122,17 @@ function* keyChunks(database: KeySource, writer: ChunkWriter): Generator<Uint8Ar
   let before: StoredKey | null = null;
   for (let entry = database.next(); entry !== undefined; entry = database.next()) {
     // A string's bytes are copied straight from its record into the chunk.
-    const value = entry.isText ? "" : entry.value;
+    const encoded = entry.encoded ?? null;
+    const value = encoded !== null || entry.isText ? "" : entry.value;
+    const collection = encoded ?? (isString(value) ? null : value);
     if (before === null) writer.number(database.index);
-    writeHead(writer, entry, value, before);
+    writeHead(writer, entry, encoded?.form ?? recordOf(value).snapshot.formOf(value), before);
     before = entry;
     if (typeof value === "number") writer.number(value);
-    else if (isString(value)) entry.writeString(writer);
+    else if (collection === null) entry.writeString(writer);
     else {
       const ready: Uint8Array[] = [];
-      for (const _ of value.write(writer)) {
+      for (const _ of collection.write(writer)) {
         if (!writer.isFull) continue;
         ready.push(...writer.take("keys"));
         before = null;
@@ -149,9 +151,8 @@ function* keyChunks(database: KeySource, writer: ChunkWriter): Generator<Uint8Ar
 }
 
 /** Writes everything about a key except its value. */
-function writeHead(writer: ChunkWriter, entry: WrittenKey, value: Value, before: StoredKey | null): void {
+function writeHead(writer: ChunkWriter, entry: WrittenKey, form: number, before: StoredKey | null): void {
   const { expireAtMs } = entry;
-  const form = recordOf(value).snapshot.formOf(value);
   writer.number(form + (expireAtMs === 0 ? 0 : hasDeadline) + (entry.rawEncoded ? isRawEncoded : 0));
   writer.number(entry.sequence - (before === null ? 0 : before.sequence));
   writer.number(entry.version - (before === null ? 0 : before.version));

@@ -18,6 +18,7 @@ import { KeyOrder } from "./key-order.ts";
 import { KeyRecords } from "../records/key-records.ts";
 import { KeyTable } from "./key-table.ts";
 import type { NewValue } from "../../values/value.ts";
+import type { TieredKeys } from "../tier/tiered-keys.ts";
 
 /** INFO's average time to live looks at fewer than twice this many keys of a database. */
 const ttlSamplesMax = 1000;
@@ -32,6 +33,8 @@ export class KeyStore {
   readonly order: KeyOrder;
   readonly deadlines: DeadlineHeap;
   readonly hashExpiries: HashExpiries;
+  /** Null until a tier looks at these keys. */
+  tiered: TieredKeys | null = null;
   /** The entry of the key that was looked up by a range last. */
   readonly #entryByRange = new KeyEntry(this, 0, null);
 
@@ -114,6 +117,7 @@ export class KeyStore {
 
   /** Gives back the memory of keys that nobody needs any more, some MB at a time. False when nothing is left. */
   discard(): boolean {
+    this.tiered?.release();
     const parts = [this.table, this.order, this.deadlines, this.records, this.rows];
     return parts.some((part) => part.discard(discardedAtOnce));
   }

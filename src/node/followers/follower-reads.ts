@@ -136,6 +136,11 @@ export class FollowerReads {
     return true;
   }
 
+  /** The cold values of some reads have been fetched. */
+  fetched(): void {
+    this.#schedule();
+  }
+
   #schedule(): void {
     if (this.#isScheduled || this.#asked.length > 0 || this.#gathered.length === 0) return;
     this.#isScheduled = true;
@@ -145,9 +150,11 @@ export class FollowerReads {
   readonly #ask = (): void => {
     this.#isScheduled = false;
     if (this.#asked.length > 0 || this.#gathered.length === 0) return;
-    const { raft, transport } = this.#member;
-    this.#asked = this.#gathered;
-    this.#gathered = [];
+    const { raft, replica, transport } = this.#member;
+    const unready = replica.reads.prefetch.unready(this.#gathered);
+    if (unready.size === this.#gathered.length) return;
+    this.#asked = unready.size === 0 ? this.#gathered : this.#gathered.filter((read) => !unready.has(read));
+    this.#gathered = [...unready];
     this.#answer = null;
     this.#sinceMs = this.#clock.monotonicMs();
     const question = { number: ++this.#number, term: raft.currentTerm };

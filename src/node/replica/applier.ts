@@ -5,9 +5,12 @@ import type { LogIndex } from "../../raft/types.ts";
 import type { EntryRunner } from "./entry-runner.ts";
 import type { Proposer } from "./proposer.ts";
 import type { Replica } from "./replica.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import { EntryPrefetch } from "../tier/entry-prefetch.ts";
 
 export interface ApplierOptions {
   readonly clock: Clock;
+  readonly commands: CommandTable;
   readonly runner: EntryRunner;
   readonly proposer: Proposer;
   /** Asks for another turn. */
@@ -21,10 +24,21 @@ type AppliedReplica = Pick<Replica, "guard" | "log" | "stateMachine" | "syncs">;
 export class Applier {
   readonly #replica: AppliedReplica;
   readonly #options: ApplierOptions;
+  readonly #prefetch: EntryPrefetch;
 
   constructor(replica: AppliedReplica, options: ApplierOptions) {
     this.#replica = replica;
     this.#options = options;
+    this.#prefetch = new EntryPrefetch({ ...options, log: replica.log, stateMachine: replica.stateMachine });
+  }
+
+  /** To be called when the log has grown. */
+  prefetch(): void {
+    try {
+      this.#prefetch.advance();
+    } catch (error) {
+      this.#options.failed(error);
+    }
   }
 
   /** Applies entries until `target` or `untilMs` is reached. Returns the time then; null when nothing could be applied, or this node stops. */
@@ -55,6 +69,7 @@ export class Applier {
   #applyEntry(index: LogIndex, untilMs: number): boolean {
     const { guard, log, stateMachine } = this.#replica;
     const { proposer, runner } = this.#options;
+    if (!this.#prefetch.advance()) return false;
     const plan = guard.planFor(index);
     if (plan === "wait") return false;
     const entry = log.entry(index);

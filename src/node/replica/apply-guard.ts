@@ -112,6 +112,11 @@ export class ApplyGuard {
     if (this.#markedIndex !== 0 && !this.#options.stateMachine.isWithinEntry) this.#mark(0);
   }
 
+  /** The process is about to end for a cause that is not the running command. */
+  excuse(): void {
+    if (this.#markedIndex !== 0) this.#mark(0);
+  }
+
   readonly #watcher: EntryPlan["watcher"] = {
     began: (index, position) => this.#write(index, position),
     ended: () => this.#write(this.#markedIndex, 0),

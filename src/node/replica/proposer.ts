@@ -112,6 +112,11 @@ export class Proposer {
     return this.#proposals.takeApplied(index, term)?.requests ?? null;
   }
 
+  /** What `takeRequestsOf` will return. */
+  requestsAt(index: LogIndex, term: Term): readonly Submission[] | null {
+    return this.#proposals.find(index, term)?.requests ?? null;
+  }
+
   // ── Writes of unknown outcome ───────────────────────────────────────────────────────────────────────────────────
 
   /** The log continues from `index` with another leader's entries. */

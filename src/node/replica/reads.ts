@@ -22,6 +22,7 @@ import type { StateMachine } from "./state-machine.ts";
 import { readBegan, readEnded } from "../requests/pending-work.ts";
 import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
 import { OpenQueries, type OpenQueriesOptions } from "./open-queries.ts";
+import { ReadPrefetch, type ReadPrefetchOptions } from "../tier/read-prefetch.ts";
 
 /** Longest stretch of answering reads before other work gets its turn, unless a single one takes longer. */
 const answerSliceMs = 10;
@@ -33,7 +34,7 @@ const queriesAtOnceMs = 3;
 /** In the place of a waiter's number: the read is a query that goes on, and is answered by `OpenQueries`. */
 export const openQueryId = -Infinity;
 
-export interface ReadsOptions extends ReadProofOptions, OpenQueriesOptions {
+export interface ReadsOptions extends ReadProofOptions, OpenQueriesOptions, ReadPrefetchOptions {
   readonly raft: Raft;
   readonly clock: Clock;
   readonly intake: Intake;
@@ -57,6 +58,7 @@ export class Reads {
   readonly #stateMachine: StateMachine;
   readonly #blocked: BlockedRequests;
   readonly queries: OpenQueries;
+  readonly prefetch: ReadPrefetch;
   readonly proof: () => ReadProof;
   readonly #queue = new ReadQueue();
   readonly #cursor: RequestCursor;
@@ -83,6 +85,7 @@ export class Reads {
     this.#stateMachine = options.stateMachine;
     this.#blocked = options.blocked;
     this.queries = new OpenQueries(options);
+    this.prefetch = new ReadPrefetch(options);
     this.#cursor = new RequestCursor(options.stateMachine);
     this.#cursorAtOnce = new RequestCursor(options.stateMachine);
     this.proof = readProofOf(options);
@@ -119,7 +122,7 @@ export class Reads {
       return false;
     // Whoever is the only voter has a lease for ever, however it is set.
     const proof = this.#raft.leaseEndMs === Infinity ? "lease" : this.proof();
-    if (proof === "majority") return false;
+    if (proof === "majority" || !this.prefetch.isReady(reads)) return false;
     const startMs = this.#clock.monotonicMs();
     const isLeading = requestRead(this.#raft, proof, startMs) === 0;
     // It may have asked for the next lease.
@@ -140,11 +143,15 @@ export class Reads {
     this.#atOnceMs = atOnceMsMax;
     if (!this.#intake.hasReads) return;
     const arrivedMs = this.#clock.wallMs();
+    const unready = this.prefetch.unready(this.#intake.reads);
+    if (unready.size > 0) this.#intake.filterReads((read) => !unready.has(read));
     const reads = writable ? this.#withoutDue(arrivedMs) : this.#intake.takeReadsWithoutWrites();
+    if (unready.size > 0) this.#intake.putBackReads(unready);
     if (reads.length === 0) return;
     // Read after they have come: a lease may have ended while this process stood still.
     const round = requestRead(this.#raft, this.proof(), this.#clock.monotonicMs());
-    if (round === null || !this.#raft.canServe) takeBack(reads);
+    if (round === null || !this.#raft.canServe)
+      takeBack(unready.size === 0 ? reads : [...reads, ...this.#intake.takeReads()]);
     else
       this.#queue.push(
         new ReadBatch(round, this.#indexFor(reads), reads, { arrivedMs, clockStands: !writable }),

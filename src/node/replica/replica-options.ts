@@ -14,8 +14,10 @@ import type { LogRoom } from "./log-room.ts";
 import type { LoadedState } from "./state-loader.ts";
 import type { StateMachine } from "./state-machine.ts";
 import type { OpenQueriesOptions } from "./open-queries.ts";
+import type { CommandTable } from "../../engine/table.ts";
 
 export interface ReplicaOptions extends Pick<OpenQueriesOptions, "askFollowers" | "sliceStepsMax"> {
+  readonly commands: CommandTable;
   readonly config: Config;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -48,6 +50,8 @@ export interface ReplicaEvents {
   changed(): void;
   /** Replies have been written: let them leave. */
   repliesWritten(): void;
+  /** The cold values of some reads have been fetched. */
+  fetched?(): void;
   /** Entries of the log are about to be replaced: nobody may go on using views of them. */
   truncating(): void;
   /** All entries up to `index` have been applied; the turn that did so took `tookMs`. */

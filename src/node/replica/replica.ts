@@ -121,7 +121,11 @@ export class Replica {
     this.groupCommit = new GroupCommit({ ...options, sync: this.sync, wake: () => this.#schedule() });
     this.roundWatch = new RoundWatch({ ...options, wake: () => this.#schedule() });
     const wake = (): void => this.#schedule();
-    this.reads = new Reads({ ...options, intake: this.#intake, roundWatch: this.roundWatch, wake });
+    const fetched = (): void => {
+      wake();
+      this.#events.fetched?.();
+    };
+    this.reads = new Reads({ ...options, intake: this.#intake, roundWatch: this.roundWatch, wake, fetched });
     this.#proposer = new Proposer({
       ...options,
       intake: this.#intake,
@@ -346,6 +350,8 @@ export class Replica {
     this.reads.start(!this.#fullness.refusesWrites);
     this.#proposer.flush();
     this.#handleReady();
+    this.#applier.prefetch();
+    if (this.#stopped) return;
     this.sync.begin();
     this.#apply();
     // Reads that had to wait for those before them may start now.

@@ -29,8 +29,9 @@ export interface LoadedState {
 /** One loading, of one file. */
 export class StateLoader {
   readonly #reader: SnapshotReader;
-  readonly #keyspace = new Keyspace(databaseCount);
-  readonly #loader = snapshotLoader(this.#keyspace);
+  /** Not to be used before the end. */
+  readonly keyspace = new Keyspace(databaseCount);
+  readonly #loader = snapshotLoader(this.keyspace);
   #result: LoadedState | null = null;
 
   /** Takes over the reader, and closes it at the end. With `mayDrop`, a value that cannot be decoded is no error. */
@@ -50,11 +51,11 @@ export class StateLoader {
       }
       this.#loader.finish();
       const dropped = this.#loader.dropped ?? [];
-      this.#result = { keyspace: this.#keyspace, head: reader.head, size: reader.size, dropped };
+      this.#result = { keyspace: this.keyspace, head: reader.head, size: reader.size, dropped };
       reader.close();
       return false;
     } catch (error) {
-      reader.close();
+      this.abandon();
       throw error instanceof SnapshotFormatError ? storageErrorOf(error, reader.path) : error;
     }
   }
@@ -72,7 +73,9 @@ export class StateLoader {
 
   /** Gives it up before its end. */
   abandon(): void {
-    if (this.#result === null) this.#reader.close();
+    if (this.#result !== null) return;
+    this.#reader.close();
+    this.keyspace.tier?.close();
   }
 }
 
@@ -103,9 +106,16 @@ export interface Loading {
   cancel(): void;
 }
 
+export interface LoadingOptions {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  /** As `Tiering.prepare`. */
+  readonly prepare?: (keyspace: Keyspace) => void;
+}
+
 /** Loads the snapshot at `path` between everything else that the node does; `done` is called once, later, unless cancelled. */
 export function loadState(
-  { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
+  { disk, clock, prepare }: LoadingOptions,
   path: string,
   done: (outcome: LoadedState | DiskError | StorageError) => void,
   mayDrop = false,
@@ -116,7 +126,10 @@ export function loadState(
     if (isCancelled) return;
     const untilMs = clock.monotonicMs() + sliceMs;
     try {
-      loader ??= new StateLoader(new SnapshotReader(disk, path), mayDrop);
+      if (loader === null) {
+        loader = new StateLoader(new SnapshotReader(disk, path), mayDrop);
+        prepare?.(loader.keyspace);
+      }
       while (loader.step()) if (clock.monotonicMs() >= untilMs) return clock.endOfTurn(slice);
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof StorageError)) throw error;

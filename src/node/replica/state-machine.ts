@@ -139,6 +139,7 @@ export class StateMachine {
     keyspace.observer = this.#keyspace.observer;
     keyspace.frequency = this.#keyspace.frequency;
     keyspace.level = levelOf(head.membership.membership);
+    this.#keyspace.tier?.close();
     this.#keyspace = keyspace;
     this.savedRevision = keyspace.revision;
     this.#execution = this.#newExecution();

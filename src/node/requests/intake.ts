@@ -116,6 +116,11 @@ export class Intake {
     this.#reads = this.#reads.filter(isKept);
   }
 
+  /** For reads that `filterReads` has taken out, and that are the last ones of their requesters. */
+  putBackReads(reads: Iterable<Submission>): void {
+    this.#reads = [...this.#reads, ...reads];
+  }
+
   get hasReads(): boolean {
     return this.#reads.length > 0;
   }

@@ -48,6 +48,16 @@ export class ProposalQueue {
     return proposal;
   }
 
+  /** This node's own proposal at `index` from `term`, if there is one. O(later proposals). */
+  find(index: LogIndex, term: Term): Proposal | null {
+    for (let at = this.#proposals.length - 1; at >= this.#head; at--) {
+      const proposal = this.#proposals[at]!;
+      if (proposal.index < index) break;
+      if (proposal.index === index && proposal.term === term && proposal.refusal === null) return proposal;
+    }
+    return null;
+  }
+
   /** Takes out the proposal at `index` if it is this node's own from `term`; null when nobody here waits for it. */
   takeApplied(index: LogIndex, term: Term): Proposal | null {
     const proposal = this.#proposals[this.#head];

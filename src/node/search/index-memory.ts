@@ -92,13 +92,13 @@ export class IndexMemory {
     return this.#limitFor(keyspace).limitBytes - indexesOf(keyspace).bytes;
   }
 
-  #limitFor({ dataBytes }: Keyspace): { readonly limitBytes: number; readonly cause: string } {
+  #limitFor({ residentBytes }: Keyspace): { readonly limitBytes: number; readonly cause: string } {
     const { machineBytes = Infinity } = this.#options;
     const usual =
       this.#configuredBytes > 0
         ? { limitBytes: this.#configuredBytes, cause: "the limit of search-max-memory" }
         : {
-            limitBytes: Math.max(harmlessBytes, machineBytes - processBytes - dataBytes),
+            limitBytes: Math.max(harmlessBytes, machineBytes - processBytes - residentBytes),
             cause: "which is what the machine has beside the data",
           };
     if (usual.limitBytes <= this.#survivableBytes) return usual;

@@ -66,7 +66,8 @@ export class LiveSnapshot implements SnapshotJob {
   readonly #step = (): void => {
     const { clock, state } = this.#options;
     const beganMs = clock.monotonicMs();
-    const isUrgent = state.keyspace.keptBytes > Math.max(keptBytesMin, state.keyspace.dataBytes * keptShare);
+    const { keptBytes, residentBytes } = state.keyspace;
+    const isUrgent = keptBytes > Math.max(keptBytesMin, residentBytes * keptShare);
     const dueCount = Math.max(1, Math.min(Math.floor(beganMs - this.#dueMs), piecesPerStepMax));
     const pieces = isUrgent ? urgentPiecesMax : dueCount;
     try {

@@ -27,7 +27,7 @@ import {
   snapshotPointOf,
 } from "../../storage/snapshots/snapshot-store.ts";
 import type { Replica } from "../replica/replica.ts";
-import { type LoadedState, loadState } from "../replica/state-loader.ts";
+import { type LoadedState, type LoadingOptions, loadState } from "../replica/state-loader.ts";
 import type { Compactor } from "./compactor.ts";
 
 /** The member that sends and gets snapshots. */
@@ -39,7 +39,7 @@ export interface ExchangingMember {
   readonly compactor: Compactor;
 }
 
-export interface SnapshotExchangeOptions {
+export interface SnapshotExchangeOptions extends Pick<LoadingOptions, "prepare"> {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly disk: Disk;
@@ -152,7 +152,11 @@ export class SnapshotExchange implements SnapshotHost {
       this.#loading = loadState(this.#options, incoming.path, (outcome) => {
         this.#loading = null;
         if (outcome instanceof Error) this.#giveUp(incoming, outcome);
-        else this.#offer(incoming, outcome, { sizeBytes, checksum });
+        else {
+          this.#offer(incoming, outcome, { sizeBytes, checksum });
+          const { keyspace } = outcome;
+          if (keyspace !== this.#options.member.replica.stateMachine.keyspace) keyspace.tier?.close();
+        }
       });
     });
   }

@@ -18,6 +18,7 @@ import { writeRdbFile } from "./rdb-file.ts";
 import { dropsValuesOf, planForSkips, type Skip, skipsIn } from "../replica/skipped-commands.ts";
 import { StateLoader } from "../replica/state-loader.ts";
 import { StateMachine } from "../replica/state-machine.ts";
+import type { TemporaryTier } from "../tier/temporary-tier.ts";
 
 /** Where a state stands in a node's files. */
 export interface StoredState {
@@ -43,6 +44,8 @@ export interface SnapshotTask extends StoredState {
   readonly path: string;
   /** The log grows faster than it should, or a client waits: the node's own work may have to wait. */
   readonly isUrgent: boolean;
+  /** For the process that makes it, if the node has a tier. */
+  readonly tier?: TemporaryTier | null;
 }
 
 /** The state in a node's files after the entry at `toIndex`. */

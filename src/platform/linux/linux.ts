@@ -10,7 +10,7 @@ import { fromSystemLibrary } from "../system-library.ts";
 import { memoryLimitReader } from "./cgroup.ts";
 import { hasHungUp, idleBeforeEnd } from "./end-of-input.ts";
 import { freeBlocks, takeBlocks } from "./file-blocks.ts";
-import { fetchEndOf } from "./file-end.ts";
+import { fetchEndOf, readCached } from "./cached-reads.ts";
 import { openHeartbeatCalls } from "./heartbeat-calls.ts";
 import { addressesWithoutNetlink } from "./interface-addresses.ts";
 import * as kernel from "./kernel-files.ts";
@@ -38,6 +38,7 @@ export const linux: Platform = {
   takeBlocks,
   freeBlocks,
   dropFromCache,
+  readCached,
   fetchEndOf,
 
   duplicate,

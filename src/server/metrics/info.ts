@@ -21,6 +21,7 @@ import { memoryUsage } from "./memory-usage.ts";
 import type { Messaging } from "../messaging/messaging.ts";
 import type { Statistics } from "./statistics.ts";
 import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
+import { tierSection } from "./info-tier.ts";
 
 /** Asked for at the start: once the file has been replaced, the system says so in its name. */
 const executable = process.execPath;
@@ -125,6 +126,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
       ...oneShardCalls(statistics),
       ...(raft().loading === null ? prefixFields(keys().prefixes) : []),
     ]),
+    tierSection(() => keys().tier),
     archiveSection(sources.config, () => raft().archive),
     crossShardSection(() => raft().crossShard ?? null),
     section("Keyspace", "default", () =>

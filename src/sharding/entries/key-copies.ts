@@ -19,7 +19,7 @@ import type { Collection, FrozenValue } from "../../values/collections/collectio
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KeyDigest } from "../../keyspace/key-digest.ts";
-import type { KeyEntry, StoredKey, WrittenKey } from "../../keyspace/key-entry.ts";
+import type { EncodedValue, KeyEntry, StoredKey, WrittenKey } from "../../keyspace/key-entry.ts";
 import { lookAheadMax } from "../../keyspace/table/key-table.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { ChunkWriter } from "../../keyspace/snapshots/snapshot-chunk.ts";
@@ -209,6 +209,10 @@ class CopiedKey implements WrittenKey {
 
   get rawEncoded(): boolean {
     return this.#entry.rawEncoded;
+  }
+
+  get encoded(): EncodedValue | null | undefined {
+    return this.#entry.encoded;
   }
 
   get isText(): boolean {

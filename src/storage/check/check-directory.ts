@@ -18,6 +18,7 @@ import {
 import {
   hardStatePath,
   indexesName,
+  tierName,
   lockName,
   nodeName,
   snapshotsPath,
@@ -158,10 +159,8 @@ class DirectoryCheck {
     if (log !== null && hardState !== null && log.lastTerm > hardState.currentTerm) {
       findings.addError(hardStateOutdated(hardStatePath(path), hardState.currentTerm, log.lastTerm));
     }
-    for (const name of names) {
-      if (![identityName, hardStateName, logName, snapshotsName, usersName, indexesName].includes(name))
-        this.#noteOther(`${path}/${name}`);
-    }
+    const known = [identityName, hardStateName, logName, snapshotsName, usersName, indexesName, tierName];
+    for (const name of names) if (!known.includes(name)) this.#noteOther(`${path}/${name}`);
     const founding = identity === null ? null : foundingMembership(identity, hardState?.level ?? 1);
     const membership =
       log?.membership ??

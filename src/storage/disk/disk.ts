@@ -73,11 +73,15 @@ export interface DiskFile {
   readonly sizeBytes: number;
   /** Fills `into` from `offset`; returns how many bytes there were. A bad sector is a DiskError here, not a signal. */
   read(into: Uint8Array, offset: number): number;
-  /** The same without stopping the loop; one at a time. `done` hears later of fewer bytes where something is wrong: `read` tells what. */
+  /** Fills all of `into` if that needs no disk access. Otherwise false, and the system may have begun to read. */
+  readCached(into: Uint8Array, offset: number): boolean;
+  /** As `read`, without stopping the loop. `done` hears later of fewer bytes where something is wrong: `read` tells what. */
   readInBackground(into: Uint8Array, offset: number, done: (count: number) => void): void;
   /** Writes all of `bytes` at `offset`, to the page cache; the caller keeps the buffer. Throws DiskError. */
   write(bytes: Uint8Array, offset: number): void;
-  /** The same within the file, where all behind the bytes is zeros: it need not be read from the disk first, if it is not in memory. */
+  /** The same without stopping the loop, for a file that is not mapped; `bytes` must not change until `done`. */
+  writeInBackground(bytes: Uint8Array, offset: number, done: (error: DiskError | null) => void): void;
+  /** As `write` within the file, where all behind the bytes is zeros: it need not be read from the disk first, if it is not in memory. */
   append(bytes: Uint8Array, offset: number): void;
   /** A part of the file is synced and will not be read soon: the system need not keep it in memory. */
   uncache(offset: number, sizeBytes: number): void;

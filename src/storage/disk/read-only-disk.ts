@@ -88,6 +88,10 @@ class ReadOnlyFile implements DiskFile {
     return readFully(this.#fd, this.path, into, offset);
   }
 
+  readCached(): boolean {
+    return false;
+  }
+
   /** Leaves it all to `read`. */
   readInBackground(_into: Uint8Array, _offset: number, done: (count: number) => void): void {
     queueMicrotask(() => done(0));
@@ -101,6 +105,10 @@ class ReadOnlyFile implements DiskFile {
   }
 
   write(): void {
+    refuse("write", this.path);
+  }
+
+  writeInBackground(): void {
     refuse("write", this.path);
   }
 

@@ -16,8 +16,8 @@ export class RemovedFiles {
   }
 
   /** Gives some space back; true while there is more. */
-  step(): boolean {
-    if (this.#files[0]?.dwindle(sliceBytes) === false) this.#files.shift()?.close();
+  step(bytes: number = sliceBytes): boolean {
+    if (this.#files[0]?.dwindle(bytes) === false) this.#files.shift()?.close();
     return this.#files.length > 0;
   }
 

@@ -19,6 +19,7 @@ import {
   rmSync,
   type Stats,
   statSync,
+  write,
   writeSync,
   writevSync,
 } from "node:fs";
@@ -143,8 +144,8 @@ class SystemFile implements DiskFile {
   #sizeBytes: number;
   /** What `map` has given, as long as it shows the file. */
   #views: Uint8Array[] = [];
-  /** It is being read or shortened in the background. */
-  #isBusy = false;
+  /** Reads, writes and truncations in the background. */
+  #busyCount = 0;
   #syncing = false;
   #closing = false;
 
@@ -168,10 +169,13 @@ class SystemFile implements DiskFile {
     return readFully(this.#open, this.path, into, offset);
   }
 
+  readCached(into: Uint8Array, offset: number): boolean {
+    return platform.readCached(this.#open, into, offset);
+  }
+
   readInBackground(into: Uint8Array, offset: number, done: (count: number) => void): void {
     const fd = this.#open;
-    assert(!this.#isBusy, "one background read at a time");
-    this.#isBusy = true;
+    this.#busyCount++;
     read(fd, into, 0, into.length, offset, (error, count) => {
       this.#endBusy();
       done(error === null ? count : 0);
@@ -196,6 +200,18 @@ class SystemFile implements DiskFile {
       written += count;
     }
     if (offset + bytes.length > this.#sizeBytes) this.#sizeBytes = offset + bytes.length;
+  }
+
+  writeInBackground(bytes: Uint8Array, offset: number, done: (error: DiskError | null) => void): void {
+    const fd = this.#open;
+    this.#busyCount++;
+    write(fd, bytes, 0, bytes.length, offset, (error, count) => {
+      if (error === null) this.#sizeBytes = Math.max(this.#sizeBytes, offset + count);
+      this.#endBusy();
+      // Only a full disk takes a part.
+      const code = error === null ? "ENOSPC" : codeOf(error);
+      done(error === null && count === bytes.length ? null : new DiskError("write", this.path, code, error));
+    });
   }
 
   append(bytes: Uint8Array, offset: number): void {
@@ -288,10 +304,10 @@ class SystemFile implements DiskFile {
 
   dwindle(sizeBytes: number): boolean {
     const fd = this.#open;
-    if (this.#isBusy) return true;
+    if (this.#busyCount > 0) return true;
     this.#views = this.#views.filter((view) => !platform.detachFromFile(view));
     if (this.#views.length > 0 || this.#sizeBytes === 0 || !isNameless(fd)) return false;
-    this.#isBusy = true;
+    this.#busyCount++;
     this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes);
     // Should it fail, the space comes back with the close.
     ftruncate(fd, this.#sizeBytes, () => this.#endBusy());
@@ -299,8 +315,7 @@ class SystemFile implements DiskFile {
   }
 
   #endBusy(): void {
-    this.#isBusy = false;
-    if (this.#closing) close(this.#fd, () => undefined);
+    if (--this.#busyCount === 0 && this.#closing) close(this.#fd, () => undefined);
   }
 
   close(): void {
@@ -308,7 +323,7 @@ class SystemFile implements DiskFile {
     this.#closing = true;
     // In the background: the last close of a file without a name gives its space back, which takes its time. And not while the file
     // is busy by its number, which the next one to be opened would get.
-    if (!this.#isBusy) close(this.#fd, () => undefined);
+    if (this.#busyCount === 0) close(this.#fd, () => undefined);
     this.#letGoOfBackground();
   }
 

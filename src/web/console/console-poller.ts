@@ -15,6 +15,7 @@ import { ShardsPoller, type WholeView } from "../../health/shards-poller.ts";
 import type { ConsoleView, Rights, SlowCommand } from "./console-view.ts";
 import type { NodeCalls, Unreachable } from "./node-calls.ts";
 import { shownText } from "./texts.ts";
+import { tierLines } from "../../health/tier-view.ts";
 
 /** Looks that come sooner get the last one. */
 const freshMs = 900;
@@ -50,6 +51,7 @@ const nothingSeen = {
     detail: "The user needs permission to run INFO. Grant it with ACL SETUSER and +info.",
   },
   archive: "",
+  tiers: [],
   shardNumber: 0,
   ownShardNumber: 0,
   nodes: [],
@@ -100,6 +102,7 @@ export class ConsolePoller {
       here,
       headline: headlineOf(cluster.nodes, findings, shards.length),
       archive: archiveLines(archiveSummary(shards))[0] ?? "",
+      tiers: tierLines(nodes),
       shardNumber,
       ownShardNumber,
       nodes,

@@ -17,6 +17,8 @@ export interface ConsoleView {
   readonly headline: Headline;
   /** One line about the archive of all shards; "" without an archive. */
   readonly archive: string;
+  /** One line for each shown node that has a tier. */
+  readonly tiers: readonly string[];
   /** The number of the shard that is shown, and of the one that this node belongs to; 0 where there is one alone. */
   readonly shardNumber: number;
   readonly ownShardNumber: number;

@@ -13,6 +13,7 @@ import { MetricText } from "./metric-text.ts";
 import { addCertificateMetrics, addRaftMetrics } from "./raft-metrics.ts";
 import { addRedisMetrics } from "./redis-metrics.ts";
 import { addSlowCommands } from "./slow-metrics.ts";
+import { addTierMetrics } from "./tier-metrics.ts";
 
 export interface MetricSources {
   readonly clock: Clock;
@@ -53,6 +54,7 @@ function textOf({ clock, server, status, certificateExpiresInSeconds }: MetricSo
   addRaftMetrics(text, status.raftStatus(), Math.floor(clock.wallMs() / 1000));
   addClusterMetrics(text, status);
   addArchiveMetrics(text, info.section("Archive"));
+  addTierMetrics(text, info.section("Tier"));
   addCrossShardMetrics(text, info.section("Crossshard"));
   addCertificateMetrics(text, { expiresInSeconds: certificateExpiresInSeconds() });
   return text.text;

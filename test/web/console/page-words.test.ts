@@ -10,7 +10,9 @@ import { type MadeUpNode, nowMs, seen, well } from "../../health/made-up-cluster
 async function read(...nodes: readonly MadeUpNode[]): Promise<string> {
   const { nodes: found, findings } = await seen(nodes);
   const headline = headlineOf(found, findings);
-  return [headlineView({ archive: "", headline }), ...findingsView(findings)].map(textOf).join(" ");
+  return [headlineView({ archive: "", tiers: [], headline }), ...findingsView(findings)]
+    .map(textOf)
+    .join(" ");
 }
 
 /** That it says these, in this order. */

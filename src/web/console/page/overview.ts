@@ -6,8 +6,12 @@ import { type Child, h, type Piece } from "./dom.ts";
 
 const labels = { down: "Down", risk: "Risk", hint: "Hint" } as const;
 
-/** One sentence in large letters, who leads, and the state of the archive. */
-export function headlineView({ headline, archive }: Pick<ConsoleView, "headline" | "archive">): Piece {
+/** One sentence in large letters, who leads, and the state of the archive and the tiers. */
+export function headlineView({
+  headline,
+  archive,
+  tiers,
+}: Pick<ConsoleView, "headline" | "archive" | "tiers">): Piece {
   const { state, text, detail } = headline;
   return h(
     "header",
@@ -16,6 +20,7 @@ export function headlineView({ headline, archive }: Pick<ConsoleView, "headline"
     h("p", null, detail),
     // The lag changes with every update, which a screen reader should not announce.
     archive !== "" && h("p", { "aria-live": "off" }, archive),
+    tiers.map((line) => h("p", { "aria-live": "off" }, line)),
   );
 }
 

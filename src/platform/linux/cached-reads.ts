@@ -1,5 +1,5 @@
-// Whether a file can be appended to without waiting for the disk. The system first reads the page at its end if that has left its memory, as
-// it has when the last line is old; and a log has most to say when the disk is slow.
+// Reads that never wait for the disk. They also tell whether a file can be appended to without waiting: the system first reads the page at
+// its end if that has left its memory, as it has when the last line is old; and a log has most to say when the disk is slow.
 
 import { dlopen, ptr } from "bun:ffi";
 import { closeSync, fstatSync, openSync } from "node:fs";
@@ -11,6 +11,8 @@ const withoutWaiting = 8;
 const wouldWait = 11;
 
 const lastByte = new Uint8Array(1);
+/** An iovec, as the low and high halves of the address and of the length. */
+const vector = new Uint32Array(4);
 
 const openLibrary = lazily(() =>
   fromSystemLibrary((name) => ({
@@ -36,9 +38,23 @@ export function fetchEndOf(fd: number): boolean {
   }
 }
 
+/** As `FileCalls.readCached`. */
+export function readCached(fd: number, into: Uint8Array, offset: number): boolean {
+  return readWithoutWaiting(fd, into, offset) === into.length;
+}
+
 function isOnDiskOnly(fd: number, offset: number): boolean {
+  return readWithoutWaiting(fd, lastByte, offset) === -wouldWait;
+}
+
+/** The count of bytes, or the negative error number. */
+function readWithoutWaiting(fd: number, into: Uint8Array, offset: number): number {
   const library = openLibrary();
-  if (typeof library === "string") return false;
-  const vector = new BigUint64Array([BigInt(ptr(lastByte)), 1n]);
-  return library.preadv2(fd, vector, 1, offset, withoutWaiting) < 0 && library.errno() === wouldWait;
+  if (typeof library === "string") return 0;
+  const address: number = ptr(into);
+  vector[0] = address % 2 ** 32;
+  vector[1] = address / 2 ** 32;
+  vector[2] = into.length;
+  const count = library.preadv2(fd, vector, 1, offset, withoutWaiting);
+  return count < 0 ? -library.errno() : count;
 }

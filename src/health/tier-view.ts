@@ -1,0 +1,92 @@
+// What a node's INFO says of its tier, and what its operator should know of that.
+
+import type { Finding } from "./finding.ts";
+import type { NodeView } from "./node-view.ts";
+import { bytesText } from "./phrases.ts";
+
+/** The counts are since the node's start. */
+export interface TierView {
+  readonly budgetBytes: number;
+  readonly hotBytes: number;
+  readonly coldBytes: number;
+  readonly deadBytes: number;
+  /** From 0 to 1. */
+  readonly hitRate: number;
+  readonly readCount: number;
+  readonly blockingReadCount: number;
+  /** The average. */
+  readonly readMs: number;
+  /** "" while the files can be written. */
+  readonly writeError: string;
+}
+
+/** Fewer reads say little. */
+const readCountMin = 1000;
+const slowReadMs = 5;
+const blockingShareMax = 0.25;
+const excessFactor = 1.5;
+const excessBytesMin = 16 * 1024 * 1024;
+
+/** Null for a node without a tier. */
+export function tierIn(text: (field: string) => string): TierView | null {
+  const number = (field: string): number => Number(text(`tier_${field}`));
+  if (text("tier_memory") === "" || number("memory") + number("cold_bytes") === 0) return null;
+  return {
+    budgetBytes: number("memory"),
+    hotBytes: number("hot_bytes"),
+    coldBytes: number("cold_bytes"),
+    deadBytes: number("dead_bytes"),
+    hitRate: number("hit_rate"),
+    readCount: number("reads"),
+    blockingReadCount: number("blocking_reads"),
+    readMs: number("usec_per_read") / 1000,
+    writeError: text("tier_write_error"),
+  };
+}
+
+/** A sentence for each node that has a tier. */
+export function tierLines(nodes: readonly NodeView[]): string[] {
+  return nodes.flatMap(({ address, tier }) =>
+    tier === null
+      ? []
+      : `Tier of ${address}: ${bytesText(tier.hotBytes)} in memory, ${bytesText(tier.coldBytes)} on disk, ${bytesText(tier.deadBytes)} of dead space; ` +
+        `hit rate ${(100 * tier.hitRate).toFixed(1)} %, ${tier.readMs.toFixed(2)} ms a read, ${tier.blockingReadCount} of ${tier.readCount} reads blocking.`,
+  );
+}
+
+/** The most urgent problem of the node's tier, if it has one. */
+export function tierFinding({ address, tier }: NodeView): Finding | null {
+  if (tier === null) return null;
+  const { blockingReadCount, budgetBytes, hotBytes, readCount, readMs, writeError } = tier;
+  const found = (severity: Finding["severity"], problem: string, advice: string): Finding => ({
+    severity,
+    text: `${address} ${problem}.`,
+    advice,
+    command: "",
+  });
+  if (writeError !== "")
+    return found(
+      "risk",
+      `cannot write to its tier (${writeError}), so its values stay in memory`,
+      "Free space on the disk of its data directory. The node then continues by itself.",
+    );
+  if (budgetBytes > 0 && hotBytes > excessFactor * budgetBytes + excessBytesMin)
+    return found(
+      "hint",
+      `has ${bytesText(hotBytes)} of values in memory, although tier-memory is ${bytesText(budgetBytes)}`,
+      "Values below 64 bytes or above 8 MB, and hashes with field TTLs, stay in memory. Plan the machine's memory for them.",
+    );
+  if (readCount < readCountMin) return null;
+  if (readMs > slowReadMs)
+    return found(
+      "hint",
+      `needs ${readMs.toFixed(1)} ms on average to read a value from its tier`,
+      "Put the data directory on a local SSD, or raise tier-memory.",
+    );
+  if (blockingReadCount <= blockingShareMax * readCount) return null;
+  return found(
+    "hint",
+    `could not prefetch ${blockingReadCount} of ${readCount} values from its tier, and all clients waited for those`,
+    "Pass the keys of scripts as KEYS, or raise tier-memory.",
+  );
+}

@@ -1,0 +1,153 @@
+// A value as bytes for the tier. A string is its own bytes. A collection is what it writes into a snapshot, item by item, with the places
+// where it pauses: so a snapshot can repeat the items without building the collection.
+//
+//   item   0 pause   1 integer: 4   2 double: 8   3 length: 1, text   4 length: 4, text
+
+import { assert } from "../../base/assert.ts";
+import type { Collection, PartReader, PartWriter } from "../../values/collections/collection.ts";
+import type { TextOutput } from "../../values/collections/listpack-entry.ts";
+import { collectionReaders } from "../../values/table.ts";
+
+const pause = 0;
+const integer = 1;
+const double = 2;
+const shortText = 3;
+const longText = 4;
+
+/** Encodes one value after the other. Each result is valid until the next. */
+export class ValueEncoder implements PartWriter {
+  #bytes = Buffer.alloc(0);
+  #length = 0;
+  readonly #plain: TextOutput = {
+    bulk: (text) => this.#putText(text),
+    bulkSlice: (bytes, from, to) => this.#putBytes(bytes, from, to),
+  };
+
+  encodeString(write: (output: TextOutput) => void): Buffer {
+    this.#length = 0;
+    write(this.#plain);
+    return this.#bytes.subarray(0, this.#length);
+  }
+
+  encodeCollection(value: Collection): Buffer {
+    this.#length = 0;
+    for (const _ of value.write(this)) this.#putTag(pause, 0);
+    return this.#bytes.subarray(0, this.#length);
+  }
+
+  number(value: number): void {
+    const isInteger = Object.is(value | 0, value);
+    const at = isInteger ? this.#putTag(integer, 4) : this.#putTag(double, 8);
+    if (isInteger) this.#bytes.writeInt32LE(value, at);
+    else this.#bytes.writeDoubleLE(value, at);
+  }
+
+  text(text: string): void {
+    this.#putLength(text.length);
+    this.#putText(text);
+  }
+
+  bulk(text: string): void {
+    this.text(text);
+  }
+
+  bulkSlice(bytes: Buffer, from: number, to: number): void {
+    this.#putLength(to - from);
+    this.#putBytes(bytes, from, to);
+  }
+
+  #putLength(length: number): void {
+    const at = length <= 0xff ? this.#putTag(shortText, 1) : this.#putTag(longText, 4);
+    if (length <= 0xff) this.#bytes[at] = length;
+    else this.#bytes.writeUInt32LE(length, at);
+  }
+
+  /** Returns the offset of the `length` bytes after it. */
+  #putTag(tag: number, length: number): number {
+    const at = this.#reserve(1 + length);
+    this.#bytes[at] = tag;
+    return at + 1;
+  }
+
+  #putText(text: string): void {
+    const at = this.#reserve(text.length);
+    this.#bytes.latin1Write(text, at, text.length);
+  }
+
+  #putBytes(bytes: Buffer, from: number, to: number): void {
+    const at = this.#reserve(to - from);
+    bytes.copy(this.#bytes, at, from, to);
+  }
+
+  #reserve(length: number): number {
+    const at = this.#length;
+    this.#length += length;
+    if (this.#length <= this.#bytes.length) return at;
+    const larger = Buffer.allocUnsafeSlow(2 * this.#length);
+    this.#bytes.copy(larger, 0, 0, at);
+    this.#bytes = larger;
+    return at;
+  }
+}
+
+/** Keeps nothing of `bytes`. */
+export function decodeCollection(form: number, bytes: Buffer): Collection {
+  const step = collectionReaders[form]!(new ItemReader(bytes)).next();
+  assert(step.done === true, "a whole value in the tier");
+  return step.value;
+}
+
+/** As `Collection.write` of the encoded value. */
+export function* repeatItems(bytes: Buffer, writer: PartWriter): Generator<void, void, void> {
+  const reader = new ItemReader(bytes);
+  while (reader.at < bytes.length) {
+    const tag = bytes[reader.at];
+    if (tag === pause) yield void reader.at++;
+    else if (tag === integer || tag === double) writer.number(reader.double());
+    else writer.bulkSlice(bytes, reader.passText(), reader.at);
+  }
+}
+
+/** The bytes have passed their checksum, so nothing is checked here. */
+class ItemReader implements PartReader {
+  at = 0;
+  /** All of a value is here, so its reader never has to wait for more. */
+  readonly isAtEnd = false;
+  readonly #bytes: Buffer;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+  }
+
+  integer(): number {
+    return this.double();
+  }
+
+  double(): number {
+    const isInteger = this.#nextTag() === integer;
+    const { at } = this;
+    this.at += isInteger ? 4 : 8;
+    return isInteger ? this.#bytes.readInt32LE(at) : this.#bytes.readDoubleLE(at);
+  }
+
+  text(): string {
+    return this.#bytes.latin1Slice(this.passText(), this.at);
+  }
+
+  /** Moves behind a text, and returns where that begins. */
+  passText(): number {
+    const isShort = this.#nextTag() === shortText;
+    const from = this.at + (isShort ? 1 : 4);
+    this.at = from + (isShort ? this.#bytes[this.at]! : this.#bytes.readUInt32LE(this.at));
+    return from;
+  }
+
+  damage(finding: string): Error {
+    return new Error(`a value in the tier cannot be decoded: ${finding}`);
+  }
+
+  #nextTag(): number {
+    while (this.#bytes[this.at] === pause) this.at++;
+    return this.#bytes[this.at++]!;
+  }
+}

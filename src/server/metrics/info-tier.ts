@@ -1,0 +1,32 @@
+// INFO's section about the tier: the values of this node in memory and on disk.
+
+import type { TierStatus } from "../../node/status.ts";
+import type { Field, Section } from "./info-section.ts";
+
+/** It is left out on a node without a tier. */
+export function tierSection(status: () => TierStatus | null): Section {
+  return { name: "tier", title: "Tier", level: "default", fields: () => fieldsOf(status()) };
+}
+
+function fieldsOf(tier: TierStatus | null): readonly Field[] | null {
+  if (tier === null) return null;
+  const { hits, misses, readMs, reads } = tier;
+  return [
+    ["tier_memory", tier.budgetBytes],
+    ["tier_hot_bytes", tier.memoryBytes],
+    ["tier_cold_values", tier.coldCount],
+    ["tier_cold_bytes", tier.coldBytes],
+    ["tier_file_bytes", tier.fileBytes],
+    ["tier_dead_bytes", tier.deadBytes],
+    ["tier_hits", hits],
+    ["tier_misses", misses],
+    ["tier_hit_rate", (misses === 0 ? 1 : hits / (hits + misses)).toFixed(4)],
+    ["tier_reads", reads],
+    ["tier_read_usec", Math.round(readMs * 1000)],
+    ["tier_usec_per_read", (reads === 0 ? 0 : (readMs * 1000) / reads).toFixed(2)],
+    ["tier_blocking_reads", tier.blockingReads],
+    ["tier_scan_reads", tier.scanReads],
+    ["tier_written_bytes", tier.writtenBytes],
+    ["tier_write_error", tier.writeError],
+  ];
+}

@@ -1,0 +1,127 @@
+// Frees the space of dead values: reads the segment with the smallest live share, has its live values appended again, and removes it.
+// A segment that cannot be parsed stays until its values are dead. Their checksums decide whether they can be used.
+
+import { failureOf } from "../disk/disk.ts";
+import { frameHeadBytes, frameLengthAt, nameIn } from "./frames.ts";
+import type { Segment, Segments } from "./segments.ts";
+
+/** Moves the value elsewhere if a key of this name still refers to `address`. */
+export type MoveFrame = (name: string, address: number, frame: Buffer) => void;
+
+/** Dead bytes for each live one: from which on compaction runs in the background, and from which on whoever appends has to help. */
+const dueShare = 0.4;
+const overdueShare = 0.7;
+/** In blocks: fewer dead bytes are not worth the work. */
+const deadBlocksMin = 4;
+
+/** One for each tier. */
+export class Compaction {
+  /** All segments are to be emptied. */
+  isEmptying = false;
+  readonly #segments: Segments;
+  readonly #blockBytes: () => number;
+  readonly #move: MoveFrame;
+  #segment: Segment | null = null;
+  /** Of the next frame in that segment, and its length if that is known. */
+  #offset = 0;
+  #nextLength = 0;
+  /** The target of the background read whose result is wanted. */
+  #reading: Buffer | null = null;
+  #spare: Buffer | null = null;
+
+  constructor(segments: Segments, blockBytes: () => number, move: MoveFrame) {
+    this.#segments = segments;
+    this.#blockBytes = blockBytes;
+    this.#move = move;
+  }
+
+  /** Starts to compact in the background if that is due. */
+  poll(): void {
+    const segment = this.#reading === null ? this.#segmentAbove(dueShare) : null;
+    if (segment === null) return;
+    const bytes = (this.#reading = this.#bufferFor(segment));
+    segment.file!.readInBackground(bytes, this.#offset, (count) => {
+      if (this.#reading !== bytes) return;
+      this.#reading = null;
+      this.#moveFrames(segment, bytes, count);
+      this.poll();
+    });
+  }
+
+  /** Compacts about `bytesMax` at once if background compaction does not keep up. */
+  catchUp(bytesMax: number): void {
+    for (let left = bytesMax; left > 0 && this.#hasDead(overdueShare);) {
+      const segment = this.#segmentAbove(overdueShare);
+      if (segment === null) return;
+      const bytes = this.#bufferFor(segment);
+      let count = 0;
+      failureOf(() => (count = segment.file!.read(bytes, this.#offset)));
+      this.#reading = null;
+      this.#moveFrames(segment, bytes, count);
+      left -= bytes.length;
+    }
+  }
+
+  stop(): void {
+    this.#reading = this.#segment = null;
+  }
+
+  #hasDead(share: number): boolean {
+    const { liveBytes, sizeBytes } = this.#segments;
+    return sizeBytes - liveBytes > liveBytes * share + deadBlocksMin * this.#blockBytes();
+  }
+
+  /** The segment to read from next; null if there are too few dead bytes, or no space to move live ones to. */
+  #segmentAbove(share: number): Segment | null {
+    const segments = this.#segments;
+    const isFull = segments.failure !== null;
+    if (this.#segment?.liveBytes === 0) this.stop();
+    const isDue = (): boolean => this.isEmptying || isFull || this.#hasDead(share);
+    if (this.#segment === null || isFull)
+      for (const dead of segments.all.filter(({ liveBytes }) => liveBytes === 0))
+        if (dead.isLeaving || isDue()) segments.remove(dead);
+    if (isFull && !this.isEmptying) return null;
+    if (this.#segment === null && isDue()) this.#choose();
+    return this.#segment;
+  }
+
+  #choose(): void {
+    const segments = this.#segments;
+    const liveShareOf = ({ liveBytes, sizeBytes }: Segment): number => liveBytes / sizeBytes;
+    let best: Segment | null = null;
+    for (const segment of segments.all)
+      if (!segment.isLeaving && (best === null || liveShareOf(segment) < liveShareOf(best))) best = segment;
+    if (best === null || (!this.isEmptying && liveShareOf(best) * (1 + dueShare) > 1)) return;
+    if (best === segments.current) segments.endSegment();
+    if (best.unwritten.length > 0) return;
+    best.isLeaving = true;
+    this.#segment = best;
+    this.#offset = this.#nextLength = 0;
+  }
+
+  #bufferFor({ sizeBytes }: Segment): Buffer {
+    const length = Math.min(Math.max(this.#blockBytes(), this.#nextLength), sizeBytes - this.#offset);
+    const spare = this.#spare;
+    this.#spare = null;
+    return spare?.length === length ? spare : Buffer.allocUnsafeSlow(length);
+  }
+
+  #moveFrames(segment: Segment, bytes: Buffer, count: number): void {
+    let at = 0;
+    this.#nextLength = 0;
+    while (at + frameHeadBytes <= count) {
+      const length = frameLengthAt(bytes, at);
+      if (at + length > count) {
+        this.#nextLength = length;
+        break;
+      }
+      const frame = bytes.subarray(at, at + length);
+      this.#move(nameIn(frame), segment.address + this.#offset + at, frame);
+      at += length;
+    }
+    this.#offset += at;
+    this.#spare = bytes;
+    const leftBytes = segment.sizeBytes - this.#offset;
+    if (count < bytes.length || leftBytes < Math.max(frameHeadBytes, this.#nextLength)) this.#segment = null;
+  }
+}

@@ -1,0 +1,139 @@
+// Reads values in the background and in parallel, before the commands that need them run. The bytes are kept by address until they are
+// taken. No address is used twice, so they cannot become outdated. A read that fails is forgotten: the command's own read then reports it.
+
+import { freeBytes } from "../../base/free-bytes.ts";
+import type { Place } from "./frames.ts";
+import type { Segment } from "./segments.ts";
+import type { TierDirectory } from "./tier-directory.ts";
+
+/** Some commands that wait for their values. */
+export interface FetchWait {
+  pendingCount: number;
+  /** Of all values that were asked for. */
+  bytes: number;
+  /** Called later, when none is pending any more. */
+  readonly done: () => void;
+}
+
+interface Fetch {
+  readonly address: number;
+  readonly segment: Segment;
+  readonly bytes: Buffer;
+  readonly startMs: number;
+  /** Null once the bytes are there. */
+  waits: FetchWait[] | null;
+  /** Commands that have yet to take them. */
+  userCount: number;
+}
+
+/** The I/O threads also sync the log, which must not wait behind many reads. */
+const readsMax = 32;
+const keptBytesMax = 32 * 1024 * 1024;
+const busyBytes = keptBytesMax / 4;
+/** Bytes that no command has taken after so long may be dropped. */
+const keptMsMin = 250;
+
+/** One for each tier. */
+export class Fetches {
+  readonly #directory: TierDirectory;
+  /** Oldest first. */
+  readonly #byAddress = new Map<number, Fetch>();
+  readonly #queued = new Set<Fetch>();
+  #keptBytes = 0;
+  #pendingBytes = 0;
+  #readCount = 0;
+  /** What `take` has returned last, if nobody else needs it. */
+  #taken: Buffer | null = null;
+
+  constructor(directory: TierDirectory) {
+    this.#directory = directory;
+  }
+
+  /** So much is being read that further commands should wait before they ask. */
+  get isBusy(): boolean {
+    return this.#pendingBytes >= busyBytes;
+  }
+
+  /** Does nothing if there is no memory for the value. */
+  begin(segment: Segment, { address, length }: Place, wait: FetchWait): void {
+    const fetch = this.#byAddress.get(address) ?? this.#add(segment, address, length);
+    if (fetch === null) return;
+    fetch.userCount++;
+    wait.bytes += length;
+    if (fetch.waits === null) return;
+    fetch.waits.push(wait);
+    wait.pendingCount++;
+    this.#readQueued();
+  }
+
+  /** The frame, valid until the next call; null if it is not here. */
+  take(address: number): Buffer | null {
+    if (this.#taken !== null) freeBytes(this.#taken);
+    this.#taken = null;
+    const fetch = this.#byAddress.size === 0 ? undefined : this.#byAddress.get(address);
+    if (fetch?.waits !== null) return null;
+    if (--fetch.userCount > 0) return fetch.bytes;
+    this.#forget(fetch);
+    return (this.#taken = fetch.bytes);
+  }
+
+  /** Drops old bytes that no command has taken. */
+  dropUnused(): void {
+    const untilMs = this.#directory.options.clock.monotonicMs() - keptMsMin;
+    for (const fetch of this.#byAddress.values()) {
+      if (fetch.startMs > untilMs || fetch.waits !== null) return;
+      this.#forget(fetch);
+    }
+  }
+
+  #add(segment: Segment, address: number, length: number): Fetch | null {
+    if (this.#keptBytes + length > keptBytesMax) this.dropUnused();
+    if (this.#keptBytes + length > keptBytesMax) return null;
+    const bytes = Buffer.allocUnsafeSlow(length);
+    const startMs = this.#directory.options.clock.monotonicMs();
+    const fetch: Fetch = { address, segment, bytes, startMs, waits: null, userCount: 0 };
+    this.#byAddress.set(address, fetch);
+    this.#keptBytes += length;
+    if (segment.file!.readCached(bytes, address - segment.address)) this.#count(fetch);
+    else {
+      fetch.waits = [];
+      this.#pendingBytes += length;
+      this.#queued.add(fetch);
+    }
+    return fetch;
+  }
+
+  #readQueued(): void {
+    for (const fetch of this.#queued) {
+      if (this.#readCount >= readsMax) return;
+      const { address, bytes, segment } = fetch;
+      const done = (count: number): void => this.#ended(fetch, count === bytes.length);
+      this.#queued.delete(fetch);
+      this.#readCount++;
+      if (segment.file === null) this.#directory.options.clock.after(0, () => done(0));
+      else segment.file.readInBackground(bytes, address - segment.address, done);
+    }
+  }
+
+  #ended(fetch: Fetch, isComplete: boolean): void {
+    const waits = fetch.waits!;
+    fetch.waits = null;
+    this.#readCount--;
+    this.#pendingBytes -= fetch.bytes.length;
+    if (isComplete) this.#count(fetch);
+    else this.#forget(fetch);
+    this.#readQueued();
+    for (const wait of waits) if (--wait.pendingCount === 0) wait.done();
+  }
+
+  #count({ startMs }: Fetch): void {
+    const { counters, options } = this.#directory;
+    counters.reads++;
+    counters.readMs += options.clock.monotonicMs() - startMs;
+  }
+
+  #forget({ address, bytes }: Fetch): void {
+    this.#byAddress.delete(address);
+    this.#keptBytes -= bytes.length;
+  }
+}

@@ -1,0 +1,168 @@
+// The files of a tier as one range of addresses, which only grows. Each file, a segment, holds a part of the range. Appended bytes are
+// gathered in a block, and are read from there until the block is written. Nothing is synced: no later process reads these files.
+
+import { type DiskError, type DiskFile, failureOf } from "../disk/disk.ts";
+import type { TierDirectory } from "./tier-directory.ts";
+
+interface Block {
+  readonly segment: Segment;
+  readonly address: number;
+  readonly bytes: Buffer;
+  length: number;
+}
+
+/** With more background writes under way, a block is written at once, which slows down whoever appends. */
+const backgroundWritesMax = 8;
+const blocksPerSegmentMin = 4;
+const segmentBytesMax = 1024 * 1024 * 1024;
+/** A new segment takes this share of the live bytes, so that the number of open files grows slowly. */
+const segmentShare = 1 / 16;
+
+/** One file. */
+export class Segment {
+  readonly address: number;
+  sizeBytes = 0;
+  /** Of the values that keys refer to. */
+  liveBytes = 0;
+  /** Compaction has begun, so no dead value may become live again. */
+  isLeaving = false;
+  /** Null until the first block is written. */
+  file: DiskFile | null = null;
+  readonly unwritten: Block[] = [];
+
+  constructor(address: number) {
+    this.address = address;
+  }
+
+  /** The bytes at `address` if they are not in the file yet; else null. */
+  unwrittenAt(address: number, length: number): Buffer | null {
+    for (const block of this.unwritten) {
+      const from = address - block.address;
+      if (from >= 0 && from < block.length) return block.bytes.subarray(from, from + length);
+    }
+    return null;
+  }
+}
+
+/** One for each tier. */
+export class Segments {
+  /** By address. */
+  readonly all: Segment[] = [];
+  sizeBytes = 0;
+  liveBytes = 0;
+  /** Why the last write has failed; null once all blocks are written again. */
+  failure: DiskError | null = null;
+  /** The segment that is appended to. */
+  current: Segment | null = null;
+  readonly #directory: TierDirectory;
+  readonly #blockBytes: () => number;
+  #end = 0;
+  #open: Block | null = null;
+  #failed: Block[] = [];
+  #spare: Buffer | null = null;
+  #writeCount = 0;
+
+  constructor(directory: TierDirectory, blockBytes: () => number) {
+    this.#directory = directory;
+    this.#blockBytes = blockBytes;
+  }
+
+  /** The address that the next `append` gives. */
+  get end(): number {
+    return this.#end;
+  }
+
+  /** Returns `length` bytes for the caller to fill at once. */
+  append(length: number): Buffer {
+    if (this.#open !== null && this.#open.length + length > this.#open.bytes.length) this.#closeBlock();
+    const block = (this.#open ??= this.#newBlock(length));
+    block.length += length;
+    block.segment.sizeBytes += length;
+    this.sizeBytes += length;
+    this.#end += length;
+    return block.bytes.subarray(block.length - length, block.length);
+  }
+
+  /** Null if its segment has been removed. */
+  segmentOf(address: number): Segment | null {
+    const { all } = this;
+    let low = 0;
+    for (let high = all.length; low < high;) {
+      const middle = (low + high) >>> 1;
+      if (all[middle]!.address <= address) low = middle + 1;
+      else high = middle;
+    }
+    const segment = all[low - 1];
+    return segment !== undefined && address < segment.address + segment.sizeBytes ? segment : null;
+  }
+
+  /** Later bytes go to another segment. */
+  endSegment(): void {
+    this.#closeBlock();
+    this.current = null;
+  }
+
+  /** Writes the blocks again whose writes have failed. */
+  retry(): void {
+    while (this.#failed.length > 0 && this.#writeNow(this.#failed[0]!) === null) this.#failed.shift();
+    if (this.#failed.length === 0) this.failure = null;
+  }
+
+  remove(segment: Segment): void {
+    this.all.splice(this.all.indexOf(segment), 1);
+    this.sizeBytes -= segment.sizeBytes;
+    segment.unwritten.length = 0;
+    this.#failed = this.#failed.filter((block) => block.segment !== segment);
+    if (segment === this.current) this.current = this.#open = null;
+    if (segment.file !== null) this.#directory.remove(segment.file);
+    segment.file = null;
+  }
+
+  #newBlock(length: number): Block {
+    const blockBytes = this.#blockBytes();
+    const wantedBytes = Math.max(blocksPerSegmentMin * blockBytes, this.liveBytes * segmentShare);
+    if (this.current === null || this.current.sizeBytes >= Math.min(wantedBytes, segmentBytesMax))
+      this.all.push((this.current = new Segment(this.#end)));
+    const size = Math.max(length, blockBytes);
+    const bytes = this.#spare?.length === size ? this.#spare : Buffer.allocUnsafeSlow(size);
+    this.#spare = null;
+    const block = { segment: this.current, address: this.#end, bytes, length: 0 };
+    this.current.unwritten.push(block);
+    return block;
+  }
+
+  #closeBlock(): void {
+    const block = this.#open;
+    if (block === null) return;
+    this.#open = null;
+    const { address, bytes, length, segment } = block;
+    if (segment.file === null || this.#writeCount >= backgroundWritesMax) {
+      if (this.#writeNow(block) !== null) this.#failed.push(block);
+      return;
+    }
+    this.#writeCount++;
+    segment.file.writeInBackground(bytes.subarray(0, length), address - segment.address, (error) => {
+      this.#writeCount--;
+      if (!segment.unwritten.includes(block)) return;
+      if (this.#ended(block, error) !== null) this.#failed.push(block);
+    });
+  }
+
+  #writeNow(block: Block): DiskError | null {
+    const { address, bytes, length, segment } = block;
+    const error = failureOf(() => {
+      segment.file ??= this.#directory.create();
+      segment.file.write(bytes.subarray(0, length), address - segment.address);
+    });
+    return this.#ended(block, error);
+  }
+
+  #ended(block: Block, error: DiskError | null): DiskError | null {
+    if (error !== null) return (this.failure = error);
+    const { unwritten } = block.segment;
+    unwritten.splice(unwritten.indexOf(block), 1);
+    this.#spare = block.bytes;
+    this.#directory.counters.writtenBytes += block.length;
+    return null;
+  }
+}

@@ -24,6 +24,8 @@ import { redisReplica } from "./parts/redis-replica.ts";
 import { replicated } from "./parts/replicated.ts";
 import { shardPipelines } from "./parts/shard-pipelines.ts";
 import { help, type Options, optionsFrom, type Report, type Section } from "./parts/options.ts";
+import { tierCapacity } from "./parts/tier-capacity.ts";
+import { tierSpeed } from "./parts/tier-speed.ts";
 
 const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>> = {
   applications,
@@ -48,6 +50,8 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   json: jsonFields,
   "search-availability": searchAvailability,
   vectors: vectorSearch,
+  tier: tierSpeed,
+  "tier-capacity": tierCapacity,
   nodes,
   failover,
   restart,

@@ -12,6 +12,7 @@ import { SocketTarget } from "./targets/socket-target.ts";
 import type { Target } from "./targets/target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 import { sized } from "../support/long-tests.ts";
+import { addMemoryTier } from "../support/memory-tier.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? sized({ quick: 10_000, long: 50_000 }));
@@ -42,15 +43,30 @@ withRedis(
         { timeout: 60_000 + count * 5 },
       );
     }
+    test(
+      `answer the same with nearly every value in the tier (SEED=${seed})`,
+      async () => {
+        const ours = new InProcessTarget();
+        addMemoryTier(ours.keyspace);
+        const result = await compare(redis().socketPath, "2", ours);
+        expect(result.differences.join("\n\n")).toBe("");
+        expect(ours.keyspace.counters.coldAccesses).toBeGreaterThan(count / 20);
+      },
+      { timeout: 60_000 + count * 5 },
+    );
   },
   { release: has72 ? "redis-7.2" : "any" },
 );
 
-async function compare(path: string, protocol: "2" | "3"): Promise<ComparisonResult> {
+async function compare(
+  path: string,
+  protocol: "2" | "3",
+  inProcess = new InProcessTarget(),
+): Promise<ComparisonResult> {
   const vlotPort = process.env["VLOT_PORT"];
   const ours: Target =
     vlotPort === undefined
-      ? new InProcessTarget()
+      ? inProcess
       : await SocketTarget.connect("vlot", { port: Number(vlotPort), host: "127.0.0.1" });
   const theirs = await SocketTarget.connect("redis", { path });
   const clean = [["HELLO", protocol], ["FLUSHALL"], ["FUNCTION", "FLUSH"], ["SCRIPT", "FLUSH"]];

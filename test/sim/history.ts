@@ -24,6 +24,7 @@ import type { WorkloadCounts, WorkloadMaker } from "./workload.ts";
 import { CheckedLoad } from "./workload/checked-load.ts";
 import { FeedTrial } from "./workload/feed-trial.ts";
 import { StreamReaders } from "./workload/stream-readers.ts";
+import { TierTrial } from "./workload/tier-trial.ts";
 
 export interface HistoryOptions {
   /** Lines of the history to keep as text; 0 for none. */
@@ -76,6 +77,7 @@ class History {
   readonly #injector: FaultInjector;
   readonly #archive: ArchiveTrial | null;
   readonly #streamReaders: StreamReaders | null;
+  readonly #tiers: TierTrial | null;
   #feed: FeedTrial | null = null;
   #workloadCounts: () => WorkloadCounts = () => ({ sent: 0, acknowledged: 0, unknown: 0, undecided: 0 });
   #recovery: Recovery | null = null;
@@ -85,6 +87,7 @@ class History {
     this.#options = options;
     const swarm = drawSwarm(seed, options.kinds);
     this.#swarm = swarm;
+    this.#tiers = TierTrial.of(seed);
     const world = this.#makeWorld();
     this.#world = world;
     this.#archive = ArchiveTrial.of(seed, world);
@@ -132,6 +135,7 @@ class History {
     this.#streamReaders?.start();
     world.run(calmMs);
     this.#letFaultsStrike();
+    this.#tiers?.end(world.machines);
     this.#injector.end();
     this.#feed?.stop();
     this.#streamReaders?.stop();
@@ -164,6 +168,7 @@ class History {
     while (world.time.nowMs < untilMs) {
       this.#supervisor.look();
       this.#archive?.strike();
+      this.#tiers?.strike(world.machines, this.#supervisor);
       if (world.time.nowMs >= nextMs) {
         this.#injector.strike();
         nextMs = world.time.nowMs + 1 + this.#random.below(this.#swarm.faultPauseMsMax);
@@ -178,7 +183,10 @@ class History {
       seed: this.#seed,
       machines,
       settings,
-      settingsOf: (name) => ({ "follower-proxy": proxies.has(name) ? "yes" : "no" }),
+      settingsOf: (name) => ({
+        "follower-proxy": proxies.has(name) ? "yes" : "no",
+        ...this.#tiers?.settings(),
+      }),
       tearsSectors,
       traceLinesMax: this.#options.traceLinesMax ?? 0,
       failed: (machine, error) => this.#supervisor.failed(machine, error),
@@ -202,6 +210,7 @@ class History {
         ...Object.fromEntries(this.#injector.counts),
         ...this.#archive?.counts,
         ...this.#feed?.counts,
+        ...this.#tiers?.counts,
         ...this.#streamReaders?.counts,
         duplicate: world.network.duplicates,
         ...crossings(world.invariants.committedStates.values(), boundaryOf(this.#seed)),

@@ -12,8 +12,6 @@ import { QueuedValue, queuedValueBytes, ValueQueue } from "./value-queue.ts";
 
 const probationShare = 0.1;
 const creditsMax = 3;
-/** After so many values in a row have stayed, the next one leaves anyway. */
-const staysMax = 64;
 
 /** One for each tier. A key is in at most one queue, and then its row is marked. */
 export class Replacement {
@@ -23,7 +21,6 @@ export class Replacement {
   readonly #staying = new ValueQueue();
   readonly #added = new QueuedValue();
   readonly #value = new QueuedValue();
-  #stayCount = 0;
 
   constructor(keysById: ReadonlyMap<number, TieredKeys>) {
     this.#keysById = keysById;
@@ -73,11 +70,10 @@ export class Replacement {
     if (tiered.mustStay(row, bytes)) return this.#keepIn(this.#staying);
     const accessedMs = Math.floor(rows.accessedMsOf(row));
     const isUsed = accessedMs > value.checkedMs;
-    const stays = (isUsed || value.credits > 0) && this.#stayCount++ < staysMax;
+    const stays = isUsed || value.credits > 0;
     if (isUsed) value.checkedMs = accessedMs;
     if (stays && !isProbation) value.credits = Math.min(creditsMax, value.credits + (isUsed ? 1 : -1));
     if (stays || records.isOpen(row)) return this.#keepIn(this.#main);
-    this.#stayCount = 0;
     if (!tiered.spill(row, value.version === rows.versionOf(row) ? value : null))
       return this.#keepIn(this.#probation);
     rows.setQueued(row, false);

@@ -66,6 +66,9 @@ export class Tier {
   }
 
   set budgetBytes(bytes: number) {
+    // Without a budget, `offer` has queued nothing.
+    if (this.#budgetBytes === Infinity)
+      for (const tiered of this.#keysById.values()) tiered.offeredSequence = 0;
     this.#budgetBytes = bytes;
     this.coldBytesMin = Math.max(1, Math.min(coldBytesMin, Math.floor(bytes / 1024)));
     this.store.setBudget(bytes);

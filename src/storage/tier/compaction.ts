@@ -89,8 +89,10 @@ export class Compaction {
     const segments = this.#segments;
     const liveShareOf = ({ liveBytes, sizeBytes }: Segment): number => liveBytes / sizeBytes;
     let best: Segment | null = null;
-    for (const segment of segments.all)
-      if (!segment.isLeaving && (best === null || liveShareOf(segment) < liveShareOf(best))) best = segment;
+    for (const segment of segments.all) {
+      if (segment.isLeaving || (segment.unwritten.length > 0 && segment !== segments.current)) continue;
+      if (best === null || liveShareOf(segment) < liveShareOf(best)) best = segment;
+    }
     if (best === null || (!this.isEmptying && liveShareOf(best) * (1 + dueShare) > 1)) return;
     if (best === segments.current) segments.endSegment();
     if (best.unwritten.length > 0) return;

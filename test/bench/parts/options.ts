@@ -43,6 +43,9 @@ export const sections = {
     "HNSW beside the VSIM of Redis 8.8; status 1 when it has less than 0.8 of the rate at equal recall",
   "search-availability":
     "long queries and a restart with 200,000 documents; status 1 when a GET waits over 20 ms, or the index loads in over twice the time of the keys",
+  tier: "data ten times tier-memory beside no tier, and beside bare reads; status 1 when a limit is missed",
+  "tier-capacity":
+    "4 GB of all types with tier-memory 256mb, through a snapshot and a restart; status 1 above 600 MB of memory, or for a wrong byte",
   nodes: "throughput as the cluster grows from one node to seven",
   failover: "how long writes wait when the leader is killed",
   restart: "how long a server that was killed takes to serve its data again",

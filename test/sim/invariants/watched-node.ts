@@ -331,7 +331,7 @@ export class WatchedNode {
         9,
         `${this.name} goes back from the state after entry ${this.#appliedIndex} to ${appliedIndex}`,
       );
-    reference.compare(stateMachine, this.name);
+    if (!this.#process.hasDamagedTier) reference.compare(stateMachine, this.name);
     this.#appliedIndex = appliedIndex;
   }
 }

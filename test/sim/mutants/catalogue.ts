@@ -12,6 +12,7 @@ import { slowDisks } from "./slow-disks.ts";
 import { pinsAndSearch } from "./pins-and-search.ts";
 import { shardedClusters } from "./sharded-clusters.ts";
 import { takeovers } from "./takeovers.ts";
+import { tiers } from "./tiers.ts";
 
 const nothing = "";
 
@@ -583,4 +584,5 @@ export const mutants: readonly Mutant[] = [
   ...crossShard,
   ...feeds,
   ...pinsAndSearch,
+  ...tiers,
 ];

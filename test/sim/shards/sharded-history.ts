@@ -40,6 +40,7 @@ import { PinTrial } from "./pin-trial.ts";
 import { PrefixTrial } from "./prefix-trial.ts";
 import { SearchTrial } from "./search-trial.ts";
 import { TransactionWatch } from "./transaction-watch.ts";
+import { TierTrial } from "../workload/tier-trial.ts";
 
 /** Keys with one of these are in its slot. */
 const tags = ["a", "b", "c", "d", "e"] as const;
@@ -104,12 +105,14 @@ class ShardedHistory {
   readonly #streamReaders: StreamReaders | null;
   /** The features that this seed uses beside the load. */
   readonly #trials: readonly (ContentionTrial | FeedTrial | PinTrial | PrefixTrial | SearchTrial)[];
+  readonly #tiers: TierTrial | null;
   #load: CheckedLoad | null = null;
 
   constructor(seed: number, traceLinesMax: number, isOneServer: boolean) {
     this.#seed = seed;
     this.#isOneServer = isOneServer;
     this.#random = new SeededRandom(seed);
+    this.#tiers = TierTrial.of(seed);
     this.#whole = new VirtualWorld({ seed, machines: 0, traceLinesMax });
     this.#archive = isOneServer ? null : ArchiveTrial.of(seed, this.#whole);
     this.#streamReaders = StreamReaders.of(seed, this.#whole);
@@ -181,6 +184,7 @@ class ShardedHistory {
       settings: this.#isOneServer
         ? { ...swarm.settings, "follower-mode": "standalone" }
         : { ...swarm.settings, "follower-proxy": this.#random.below(2) === 0 ? "yes" : "no" },
+      settingsOf: () => this.#tiers?.settings() ?? {},
       tearsSectors: swarm.tearsSectors,
       failed: (machine, error) => supervisors[0]?.failed(machine, error),
     });

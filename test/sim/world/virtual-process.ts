@@ -98,6 +98,8 @@ export class VirtualProcess implements Station {
   readonly name: string;
   /** How long the step under way has kept the process so far. */
   busyMs = 0;
+  /** It ends when it reads a damaged value, so nobody else may read its values. */
+  hasDamagedTier = false;
   readonly #serving: ServingNode;
   readonly #options: ProcessOptions;
   #alive = true;

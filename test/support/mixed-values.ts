@@ -26,11 +26,6 @@ export function mixedValue(at: number, round: number): MixedValue {
     return `${at}.${round}.${index}.${letters.slice(from, from + elementBytes - 10)}`;
   });
   const pairs = elements.flatMap((element, index) => [String(index), element]);
-  const whole = (write: string[], read: string[], text: string): MixedValue => ({
-    write: [...write, text],
-    read,
-    texts: [text],
-  });
   switch (at % 10) {
     case 0:
       return { write: ["HSET", key, ...pairs], read: ["HGETALL", key], texts: pairs };
@@ -51,6 +46,10 @@ export function mixedValue(at: number, round: number): MixedValue {
     default:
       return whole(["SET", key], ["GET", key], elements.join(""));
   }
+}
+
+function whole(write: readonly string[], read: readonly string[], text: string): MixedValue {
+  return { write: [...write, text], read, texts: [text] };
 }
 
 /** Replaces these keys with their values of `rounds[at]`. */

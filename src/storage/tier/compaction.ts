@@ -87,7 +87,6 @@ export class Compaction {
 
   #choose(): void {
     const segments = this.#segments;
-    const liveShareOf = ({ liveBytes, sizeBytes }: Segment): number => liveBytes / sizeBytes;
     let best: Segment | null = null;
     for (const segment of segments.all) {
       if (segment.isLeaving || (segment.unwritten.length > 0 && segment !== segments.current)) continue;
@@ -126,4 +125,8 @@ export class Compaction {
     const leftBytes = segment.sizeBytes - this.#offset;
     if (count < bytes.length || leftBytes < Math.max(frameHeadBytes, this.#nextLength)) this.#segment = null;
   }
+}
+
+function liveShareOf({ liveBytes, sizeBytes }: Segment): number {
+  return liveBytes / sizeBytes;
 }

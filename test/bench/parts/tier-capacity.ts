@@ -57,7 +57,11 @@ export async function tierCapacity({ builds }: Options): Promise<Report> {
   await phase("a snapshot beside them", async () => {
     const other = await node.connect(patienceMs);
     // It is refused while the node writes one by itself.
-    const saved = until("a snapshot", async () => (await Bun.sleep(200), await other.ask("SAVE")) === "OK", patienceMs);
+    const saved = until(
+      "a snapshot",
+      async () => (await Bun.sleep(200), await other.ask("SAVE")) === "OK",
+      patienceMs,
+    );
     await mix(client, rounds, random, () => Bun.peek.status(saved) === "pending");
     await saved;
   });

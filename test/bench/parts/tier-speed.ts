@@ -24,6 +24,7 @@ const set = (at: number): Call => [`*3\r\n$3\r\nSET\r\n$16\r\n${keyOf(at)}\r\n$4
 const getOrSet = (at: number): Call => (random.below(5) === 0 ? set(at) : get(at));
 /** With exponent 1, and scattered over the keys. */
 const zipf = (): number => (Math.floor(keyCount ** (random.uint32() / 2 ** 32)) * 7919) % keyCount;
+const medianOf = (ratios: number[]): number => ratios[ratios.length >> 1]!;
 
 export async function tierSpeed({ builds, rounds, seconds }: Options): Promise<Report> {
   const place = newPlace();
@@ -85,7 +86,6 @@ export async function tierSpeed({ builds, rounds, seconds }: Options): Promise<R
     rows.push([name, limit, ratios.slice(1).toSorted((one, other) => one - other)]);
   }
   await remove(place);
-  const medianOf = (ratios: number[]): number => ratios[ratios.length >> 1]!;
   const cells = rows.map(([name, limit, ratios]) => [
     name,
     `${digits(medianOf(ratios))} (${digits(ratios[0]!)} to ${digits(ratios.at(-1)!)})`,

@@ -110,7 +110,10 @@ test("values that change during a snapshot are kept for it in the tier", () => {
 test("a flush frees the files, and without a budget all values return to memory", () => {
   const { disk, files, keyspace, run, tier } = filled();
   tier.budgetBytes = Infinity;
-  for (const _ of [1, 2, 3]) (files.poll(), disk.completeAllSyncs());
+  for (const _ of [1, 2, 3]) {
+    files.poll();
+    disk.completeAllSyncs();
+  }
   expect([tier.cold.count, disk.list(tierPath), run("GET", "k7")]).toEqual([0, [], `"${valueOf(7)}"`]);
   tier.budgetBytes = budgetBytes;
   while (tier.step());

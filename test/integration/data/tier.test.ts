@@ -1,0 +1,95 @@
+// Nodes and subcommands whose data are several times `tier-memory`, on real files.
+
+import { expect } from "bun:test";
+import { readdirSync, rmSync, truncateSync } from "node:fs";
+import { Cluster } from "../../support/cluster.ts";
+import { foundedNode } from "../../support/founded-node.ts";
+import { checkMixed, inBatches, tierFigure, writeMixed } from "../../support/mixed-values.ts";
+import { runVlot } from "../../support/run-vlot.ts";
+import { scenario } from "../../support/scenario.ts";
+import { until } from "../../support/until.ts";
+
+const keyCount = 300;
+const batches = inBatches(keyCount);
+const tier = ["--tier-memory", "256kb"];
+
+async function checkAll(node, rounds) {
+  const client = await node.connect();
+  for (const keys of batches) await checkMixed(client, keys, rounds);
+  return client;
+}
+
+async function stateOf(node) {
+  return [await node.ask("DEBUG", "DIGEST"), /^used_memory:\d+/m.exec(await node.ask("INFO", "memory"))[0]];
+}
+
+scenario(
+  "nodes with and without a tier have equal data after kills, and after a fourth has joined",
+  120,
+  async (place) => {
+    const cluster = await Cluster.form(place, 3, {
+      flags: ["--follower-mode", "standalone", "--log-max-file-size", "1mb"],
+      envOf: (name) => ({ VLOT_TIER_MEMORY: name === "n2" ? "0" : "256kb" }),
+    });
+    const rounds = new Uint8Array(keyCount);
+    for (const [round, node] of cluster.nodes.entries()) {
+      const client = await (await cluster.leader()).connect();
+      for (const keys of round === 0 ? batches : batches.slice(round, round + 1)) {
+        for (const at of keys) rounds[at] = round;
+        await writeMixed(client, keys, rounds);
+      }
+      await node.kill();
+      await node.start();
+      await cluster.settled();
+    }
+    const fourth = await cluster.grow();
+    expect(await fourth.ask("RAFT.CLUSTER", "JOIN", (await cluster.leader()).address)).toBe("OK");
+    await cluster.settled();
+    expect(await fourth.field("snapshots_received")).not.toBe("0");
+    const [first, ...others] = await Promise.all(cluster.nodes.map(stateOf));
+    expect(others).toEqual([first, first, first]);
+    const client = await checkAll(fourth, rounds);
+    expect(await tierFigure(client, "cold_bytes")).toBeGreaterThan(2.5e6);
+    const { output } = await runVlot(place, ["doctor", fourth.address]);
+    expect(output.match(/^Tier of .* on disk, .* hit rate .* reads blocking\.$/gm)).toHaveLength(3);
+  },
+);
+
+scenario(
+  "damaged tier files lose nothing, and backups are restored and imported within a budget",
+  120,
+  async (place) => {
+    const node = await (await Cluster.form(place, 1, { flags: tier })).leader();
+    const path = `${node.directory}/node/tier`;
+    const rounds = new Uint8Array(keyCount);
+    const client = await node.connect();
+    for (const keys of batches) await writeMixed(client, keys, rounds);
+    const state = await stateOf(node);
+    for (const name of readdirSync(path)) truncateSync(`${path}/${name}`, 100);
+    await expect(checkAll(node, rounds)).rejects.toThrow(/connection/i);
+    expect([await node.exited, node.log]).toEqual([
+      6,
+      expect.stringContaining("cannot be read from the tier"),
+    ]);
+    await node.start();
+    await until("its data", async () => (await node.field("state")) === "up");
+    rmSync(path, { recursive: true });
+    await checkAll(node, rounds);
+
+    for (const [command, file, ...flags] of [
+      ["restore", "all.vlot"],
+      ["import", "all.rdb", "--rdb"],
+    ]) {
+      expect((await runVlot(place, ["backup", node.address, file, ...flags])).status).toBe(0);
+      expect((await runVlot(place, ["check", file], { VLOT_TIER_MEMORY: "256kb" })).status).toBe(0);
+      const copy = await foundedNode(place, command, [command, file, ...tier]);
+      expect((await stateOf(copy))[0]).toBe(state[0]);
+      expect(readdirSync(copy.directory).filter((name) => name.includes("tier"))).toEqual([]);
+    }
+
+    const last = await node.connect();
+    await last.ask("CONFIG", "SET", "tier-memory", "0");
+    await until("no files", async () => (await tierFigure(last, "file_bytes")) === 0);
+    expect(await stateOf(node)).toEqual(state);
+  },
+);

@@ -21,7 +21,7 @@ import type { ChangeDetails, Timeline } from "./timeline.ts";
 import type { StoredString } from "../values/string/string-value.ts";
 import { type NewValue, valueType } from "../values/value.ts";
 import { PastValues } from "./snapshots/past-values.ts";
-import type { ColdValue } from "./records/cold-value.ts";
+import type { ColdValue } from "./records/cold-records.ts";
 import type { Tier } from "./tier/tier.ts";
 import type { TieredKeys } from "./tier/tiered-keys.ts";
 
@@ -352,7 +352,7 @@ export class Database {
   /** Null unless the key exists and its value is cold. */
   coldOf(key: ByteString): ColdValue | null {
     const { records, table, tiered } = this.#keys;
-    return tiered === null || tiered.coldCount === 0 ? null : records.coldOf(table.rowOf(key));
+    return tiered === null || tiered.coldCount === 0 ? null : records.cold.of(table.rowOf(key));
   }
 
   /** Removes all keys; the order of creation counts on. */

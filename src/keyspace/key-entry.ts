@@ -156,13 +156,13 @@ export class KeyEntry implements WrittenKey {
   }
 
   get isCold(): boolean {
-    return this.store.records.coldOf(this.row) !== null;
+    return this.store.records.cold.of(this.row) !== null;
   }
 
   /** Gives this key the value of `other`, which is cold and has the same name, without reading it. Announces nothing. */
   shareColdValue(other: KeyEntry): void {
     const { records, tiered } = other.store;
-    tiered!.tier.keysOf(this.store).setCold(this.row, records.coldOf(other.row)!);
+    tiered!.tier.keysOf(this.store).setCold(this.row, records.cold.of(other.row)!);
   }
 
   /** See `KeyRecords.packText`: for a command that has just stored the value, and is charged for its length. */

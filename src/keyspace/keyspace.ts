@@ -55,6 +55,7 @@ export function setTierOfNewKeyspaces(make: ((keyspace: Keyspace) => Tier) | nul
   newTier = make;
 }
 
+/** One node's replicated state; see the file's header. */
 export class Keyspace {
   readonly databases: readonly Database[];
   readonly counters = new KeyspaceCounters();

@@ -31,11 +31,14 @@ import { LogRoom } from "./replica/log-room.ts";
 import type { ClusterMemberOptions, MemberDisposition } from "./member-options.ts";
 import {
   newArchiver,
+  newExchange,
   newIndexing,
   newProxyOrigin,
   newProxyTarget,
+  newTiering,
   newTransport,
   newUnheardAnswers,
+  tieredWorker,
 } from "./member-parts.ts";
 import { allowedLevel } from "./membership/feature-level.ts";
 import { MemberReactions } from "./member-reactions.ts";
@@ -47,7 +50,7 @@ import { ReadIndexService } from "./followers/read-index-service.ts";
 import { Relocation } from "./membership/relocation.ts";
 import { Replica } from "./replica/replica.ts";
 import type { Request } from "./requests/request.ts";
-import { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
+import type { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
 import { SnapshotLending } from "./snapshots/snapshot-lending.ts";
 import { Sharding } from "../sharding/coordination/sharding.ts";
 import { SharedSettings } from "./replica/shared-settings.ts";
@@ -60,8 +63,7 @@ import type { UnheardAnswers } from "./requests/unheard-answers.ts";
 import { WriteTrace } from "./requests/write-trace.ts";
 import { queryDefaultsOf } from "../engine/query-defaults.ts";
 import { FollowerQueries } from "./search/follower-queries.ts";
-import { Tiering } from "./tier/tiering.ts";
-import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
+import type { Tiering } from "./tier/tiering.ts";
 
 export class ClusterMember {
   readonly id: NodeId;
@@ -129,31 +131,14 @@ export class ClusterMember {
     this.blocked = new BlockedRequests(clock, this.unheard);
     const linkOptions = transportOptionsOf(config, formatAddress(identity.address));
     this.#relocation = new Relocation({ ...options, ...files, member: this, links: linkOptions });
-    this.exchange = new SnapshotExchange({
-      ...options,
-      snapshots: files.snapshots,
-      member: this,
-      prepare: (keyspace) => this.tiering.prepare(keyspace),
-    });
+    this.exchange = newExchange(this, options);
     this.transport = newTransport(this, options, linkOptions);
     this.stoppedScripts = new StoppedScripts(options);
     this.followerQueries = new FollowerQueries({ ...options, clusterId, member: this });
     this.replica = this.#newReplica(room);
     const { stateMachine } = this.replica;
-    this.tiering = new Tiering({
-      ...options,
-      keyspace: () => stateMachine.keyspace,
-      failed: (error) => {
-        this.replica.guard.excuse();
-        options.events.failed(error);
-      },
-    });
-    const worker: SnapshotWorker = {
-      get isPreferred() {
-        return options.snapshotWorker.isPreferred === true;
-      },
-      make: (task, done) => options.snapshotWorker.make({ ...task, tier: this.tiering.forChild }, done),
-    };
+    this.tiering = newTiering(this, options);
+    const worker = tieredWorker(this, options);
     this.#dataLoading = new DataLoading({ clock, files, raft: this.raft, stateMachine });
     this.ticks = new Ticks({ ...options, member: this, look: () => this.#reactions.tick() });
     this.indexing = newIndexing(this, options);

@@ -16,6 +16,9 @@ import { allowedLevel } from "./membership/feature-level.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { IndexFiles } from "./search/index-files.ts";
 import { TemporaryIndexes } from "./search/temporary-indexes.ts";
+import { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
+import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
+import { Tiering } from "./tier/tiering.ts";
 
 /** The first request id is drawn below this, which leaves enough ids for the lifetime of a process. */
 const requestIdsMax = 2 ** 48;
@@ -139,5 +142,40 @@ export function newIndexing(member: ClusterMember, options: ClusterMemberOptions
       member.proxyTarget.standingChanged();
       options.events.changed();
     },
+  });
+}
+
+/** The tiers of the member's keyspaces. */
+export function newTiering(member: ClusterMember, options: ClusterMemberOptions): Tiering {
+  return new Tiering({
+    ...options,
+    keyspace: () => member.replica.stateMachine.keyspace,
+    failed: (error) => {
+      member.replica.guard.excuse();
+      options.events.failed(error);
+    },
+  });
+}
+
+/** The snapshot worker, with a tier of its own while the member has one. */
+export function tieredWorker(
+  member: ClusterMember,
+  { snapshotWorker }: ClusterMemberOptions,
+): SnapshotWorker {
+  return {
+    get isPreferred() {
+      return snapshotWorker.isPreferred === true;
+    },
+    make: (task, done) => snapshotWorker.make({ ...task, tier: member.tiering.forChild }, done),
+  };
+}
+
+/** Sends and receives snapshots. */
+export function newExchange(member: ClusterMember, options: ClusterMemberOptions): SnapshotExchange {
+  return new SnapshotExchange({
+    ...options,
+    snapshots: options.files.snapshots,
+    member,
+    prepare: (keyspace) => member.tiering.prepare(keyspace),
   });
 }

@@ -4,6 +4,7 @@
 // A collection stalls the node: 10 ms with ten million strings, 0.1 s with a million elements in large collections.
 
 import type { Clock } from "../base/clock.ts";
+import type { Config } from "../config/config.ts";
 
 export interface GarbageLimitOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -61,4 +62,10 @@ export class GarbageLimit {
     this.#endedMs = clock.monotonicMs();
     this.#tookMs = this.#endedMs - startedMs;
   }
+}
+
+/** For `GarbageLimitOptions.limitBytes`. */
+export function memoryLimitOf(config: Config): () => number {
+  const [dataBytesMax, tierBytes] = [config.watch("maxmemory"), config.watch("tier-memory")];
+  return () => Math.min(dataBytesMax() || tierBytes(), tierBytes() || dataBytesMax());
 }

@@ -37,7 +37,7 @@ import { InnerCallLog } from "./metrics/inner-call-log.ts";
 import { infoText, type ServerFigures } from "./metrics/info.ts";
 import { raftInfoText } from "./metrics/info-raft.ts";
 import { ownMachine } from "./metrics/machine.ts";
-import { GarbageLimit } from "./garbage-limit.ts";
+import { GarbageLimit, memoryLimitOf } from "./garbage-limit.ts";
 import { type Memory, type MemoryUsage, processMemory } from "./metrics/memory-usage.ts";
 import type { ClientSocket, PeerConnection } from "./client/peer-connection.ts";
 import { SlowCommands } from "./metrics/slow-commands.ts";
@@ -114,10 +114,9 @@ export class Server implements ServerPort, ClientHost {
     this.statistics = new Statistics(options.commands, slowCommands, this.traffic);
     this.#history = new WorkloadHistory(this.statistics.commands, options.status);
     this.plainRedirects = new PlainRedirects(options.clock, options.logger);
-    const [dataBytesMax, tierBytes] = [config.watch("maxmemory"), config.watch("tier-memory")];
     this.#garbageLimit = new GarbageLimit({
       clock: options.clock,
-      limitBytes: () => Math.min(dataBytesMax() || tierBytes(), tierBytes() || dataBytesMax()),
+      limitBytes: memoryLimitOf(config),
       dataBytes: () => options.cluster.keyspace?.dataBytes ?? 0,
       removedBytes: bytesLeftBehind,
       collect: () => this.#memory.collect(),

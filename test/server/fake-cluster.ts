@@ -254,6 +254,7 @@ export class FakeCluster implements ClusterPort, StatusSource {
       hits: 9,
       misses: 2,
       search: null,
+      tier: null,
       scripts: {
         scripts: 2,
         scriptBytes: 100,

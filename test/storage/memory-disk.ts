@@ -357,10 +357,7 @@ export class MemoryDisk implements Disk {
         checkOpen();
         return disk.#read(path, file, into, offset);
       },
-      readCached: (into, offset) => {
-        checkOpen();
-        return disk.isCached() && failureOf(() => disk.#read(path, file, into, offset)) === null;
-      },
+      readCached: (into, at) => disk.isCached() && !failureOf(() => disk.#read(path, file, into, at)),
       readInBackground: (into, offset, done) => {
         checkOpen();
         let count = 0;

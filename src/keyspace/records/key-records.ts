@@ -16,13 +16,7 @@ import { leaveValue } from "../left-behind.ts";
 import { PackedTexts } from "./packed-texts.ts";
 import { Objects } from "./objects.ts";
 import type { CollectionStore, OpenCollections } from "./open-collections.ts";
-import {
-  type ColdValue,
-  coldValueBytes,
-  type ColdValues,
-  readColdValue,
-  writeColdValue,
-} from "./cold-value.ts";
+import { ColdRecords, type ColdValue } from "./cold-records.ts";
 import { typeOfForm } from "../../values/table.ts";
 import {
   coldKind,
@@ -70,9 +64,8 @@ export type ObjectValue = Exclude<Value, string | number>;
 
 export class KeyRecords implements CollectionStore {
   readonly rows = new KeyRows();
-  /** Null until a tier looks at these keys. */
-  coldValues: ColdValues | null = null;
   readonly #blocks = new Blocks();
+  readonly cold = new ColdRecords(this.rows, this.#blocks);
   readonly #objects = new Objects<Value>(dataBytesOf, overheadBytesOf);
   readonly #packedTexts = new PackedTexts();
   /** By row. */
@@ -80,12 +73,9 @@ export class KeyRecords implements CollectionStore {
   /** Rows of collections that can perhaps be packed. */
   #unpacked: number[] = [];
   readonly #open: OpenCollections;
-  /** The part of `dataBytes` that is in the records or in the tier. */
+  /** The part of `dataBytes` that is in the records, and the part of that which counts for the keys themselves. */
   #recordBytes = 0;
-  /** Of that, what counts for the keys themselves, and for cold values. */
   #keyBytes = 0;
-  #coldDataBytes = 0;
-  #coldOverheadBytes = 0;
 
   constructor(open: OpenCollections) {
     this.#open = open;
@@ -97,23 +87,19 @@ export class KeyRecords implements CollectionStore {
       this.#recordBytes +
       this.#open.grownBytesOf(this) +
       this.#objects.dataBytes +
-      this.#packedTexts.totalBytes
+      this.#packedTexts.totalBytes +
+      this.cold.dataBytes
     );
   }
 
   /** The same for {@link overheadBytesOf}. */
   get overheadBytes(): number {
-    return this.#objects.overheadBytes + this.#coldOverheadBytes;
+    return this.#objects.overheadBytes + this.cold.overheadBytes;
   }
 
   /** The part of both sums that is in values in memory. */
   get hotBytes(): number {
-    return this.dataBytes + this.#objects.overheadBytes - this.#keyBytes - this.#coldDataBytes;
-  }
-
-  /** And in the tier. */
-  get coldBytes(): number {
-    return this.#coldDataBytes + this.#coldOverheadBytes;
+    return this.dataBytes + this.#objects.overheadBytes - this.#keyBytes - this.cold.dataBytes;
   }
 
   /** What names and values take, but for objects. */
@@ -218,7 +204,7 @@ export class KeyRecords implements CollectionStore {
     if (kind === integerKind)
       return this.#blocks.doubles[record >>> placeBits]![((record & placeMask) << 1) + 1]!;
     if (kind === longTextKind) return this.#unpackText(record);
-    if (kind === coldKind) return this.valueOf(this.#loaded(row));
+    if (kind === coldKind) return this.valueOf(this.cold.loaded(row));
     // The key may be gone.
     return kind === 0 ? "" : this.#opened(row, record, kind);
   }
@@ -229,7 +215,7 @@ export class KeyRecords implements CollectionStore {
     const kind = this.#headOf(record) & kindMask;
     if (kind === objectKind) return this.#objects.get(this.#objectPlaceOf(record));
     if (kind === longTextKind) return this.#packedTexts.textOf(this.#objectPlaceOf(record));
-    if (kind === coldKind) return this.coldValues!.copyOf(row);
+    if (kind === coldKind) return this.cold.values!.copyOf(row);
     if (!isPackedKind(kind)) return this.valueOf(row);
     return this.#open.slotOfRow(this, row)?.value ?? this.#copyOfPacked(record, kind);
   }
@@ -246,7 +232,7 @@ export class KeyRecords implements CollectionStore {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
     if (isPackedKind(kind)) return this.#opened(row, record, kind);
-    if (kind === coldKind && !this.isText(row)) return this.objectOf(this.#loaded(row));
+    if (kind === coldKind && !this.isText(row)) return this.objectOf(this.cold.loaded(row));
     return kind === objectKind ? this.#objectAt(record) : null;
   }
 
@@ -261,7 +247,7 @@ export class KeyRecords implements CollectionStore {
   typeOf(row: number): ValueType {
     const kind = this.#headOf(this.rows.recordOf(row)) & kindMask;
     if (kind <= packedKinds) return typeOfPackedForm(kind);
-    if (kind === coldKind) return typeOfForm(this.coldOf(row)!.form);
+    if (kind === coldKind) return typeOfForm(this.cold.of(row)!.form);
     const object = this.heldObjectOf(row);
     return object === null ? "string" : valueType(object);
   }
@@ -301,7 +287,7 @@ export class KeyRecords implements CollectionStore {
     const record = this.rows.recordOf(row);
     const head = this.#headOf(record);
     if ((head & kindMask) === longTextKind) return this.#packedTexts.lengthOf(this.#objectPlaceOf(record));
-    if ((head & kindMask) === coldKind) return this.coldOf(row)!.dataBytes;
+    if ((head & kindMask) === coldKind) return this.cold.of(row)!.dataBytes;
     return (head & kindMask) === textKind ? head >>> textShift : lengthOf(this.valueOf(row) as StringValue);
   }
 
@@ -322,14 +308,14 @@ export class KeyRecords implements CollectionStore {
     const head = this.#headOf(record);
     const bytes = this.#bytesInRecord(row, head);
     if ((head & kindMask) === longTextKind) return bytes + this.stringLengthOf(row);
-    if ((head & kindMask) === coldKind) return bytes + this.coldOf(row)!.dataBytes;
+    if ((head & kindMask) === coldKind) return bytes + this.cold.of(row)!.dataBytes;
     if ((head & kindMask) !== objectKind) return bytes + (this.#open.slotOfRow(this, row)?.grownBytes ?? 0);
     return bytes + dataBytesOf(this.#objects.get(this.#objectPlaceOf(record)));
   }
 
   overheadBytesOf(row: number): number {
     const record = this.rows.recordOf(row);
-    if ((this.#headOf(record) & kindMask) !== objectKind) return this.coldOf(row)?.overheadBytes ?? 0;
+    if ((this.#headOf(record) & kindMask) !== objectKind) return this.cold.of(row)?.overheadBytes ?? 0;
     return overheadBytesOf(this.#objects.get(this.#objectPlaceOf(record)));
   }
 
@@ -347,32 +333,13 @@ export class KeyRecords implements CollectionStore {
     return Math.max(1, this.dataBytesOf(row) + this.overheadBytesOf(row) - this.#bytesInRecord(row, head));
   }
 
-  /** Null unless the value is cold. */
-  coldOf(row: number): ColdValue | null {
-    const record = this.rows.recordOf(row);
-    return (this.#headOf(record) & kindMask) === coldKind ? this.#coldAt(record) : null;
-  }
-
   /** Gives the key a cold value, and keeps whether it is raw. */
   setCold(row: number, cold: ColdValue): void {
     const old = this.rows.recordOf(row);
     const head = this.#headOf(old);
     this.#recordBytes -= valueBytesIn(head);
     this.#dropValue(row, old, head & kindMask);
-    this.#countCold(cold, 1);
-    const record = this.#blocks.allocate(headBytes + nameLengthOf(head) + coldValueBytes);
-    const words = this.#blocks.words[record >>> placeBits]!;
-    words[(record & placeMask) << 2] = row;
-    words[((record & placeMask) << 2) + 1] = (head & 0xffff & ~kindMask) | coldKind;
-    this.rows.setRecord(row, record);
-    this.#moveName(old, record);
-    this.#writeCold(record, cold);
-  }
-
-  /** Changes `ColdValue.stamp`. */
-  stampCold(row: number, stamp: number): void {
-    const record = this.rows.recordOf(row);
-    this.#writeCold(record, { ...this.#coldAt(record), stamp });
+    this.#moveName(old, this.cold.add(row, head, cold));
   }
 
   /** Puts the value itself in the place of a cold one. */
@@ -497,7 +464,7 @@ export class KeyRecords implements CollectionStore {
     this.#dropValue(row, old, head & kindMask);
     const record = this.#write(row, (head >>> nameShift) & nameMask, value, mayPack);
     this.#moveName(old, record);
-    this.coldValues?.rewritten(row);
+    this.cold.values?.rewritten(row);
   }
 
   /** Copies the name of `old` to `record`, and frees `old`. */
@@ -517,42 +484,11 @@ export class KeyRecords implements CollectionStore {
     if (isPackedKind(kind)) this.#open.slotOfRow(this, row)?.detach();
     else if (kind === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(record)));
     else if (kind === longTextKind) this.#packedTexts.delete(this.#objectPlaceOf(record));
-    else if (kind === coldKind) this.#dropCold(this.#coldAt(record));
-  }
-
-  #dropCold(cold: ColdValue): void {
-    this.#countCold(cold, -1);
-    this.coldValues!.dropped(cold);
-  }
-
-  #countCold({ dataBytes, overheadBytes }: ColdValue, sign: 1 | -1): void {
-    this.#recordBytes += sign * dataBytes;
-    this.#coldDataBytes += sign * dataBytes;
-    this.#coldOverheadBytes += sign * overheadBytes;
-  }
-
-  #coldAt(record: number): ColdValue {
-    const from = this.#nameFrom(record) + nameLengthOf(this.#headOf(record));
-    return readColdValue(this.#blocks.bytes[record >>> placeBits]!, from);
-  }
-
-  #writeCold(record: number, cold: ColdValue): void {
-    const from = this.#nameFrom(record) + nameLengthOf(this.#headOf(record));
-    writeColdValue(this.#blocks.bytes[record >>> placeBits]!, from, cold);
-  }
-
-  /** Returns `row`, whose value is no longer cold. */
-  #loaded(row: number): number {
-    this.coldValues!.load(row);
-    return row;
-  }
-
-  #kindOf(row: number): number {
-    return this.#headOf(this.rows.recordOf(row)) & kindMask;
+    else if (kind === coldKind) this.cold.drop(record);
   }
 
   #writeUnpackedString(row: number, output: TextOutput, isSeenOnly: boolean): void {
-    if (this.#kindOf(row) === coldKind) return this.coldValues!.writeString(row, output, isSeenOnly);
+    if (this.cold.of(row) !== null) return this.cold.values!.writeString(row, output, isSeenOnly);
     const value = this.valueOf(row);
     if (typeof value === "number") writeDigits(value, output);
     else output.bulk(value instanceof StringBuffer ? value.text : String(value));

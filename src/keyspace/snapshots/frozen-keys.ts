@@ -120,7 +120,7 @@ export class FrozenKeys {
 
   /** The memory of the keys that are kept. */
   get keptBytes(): number {
-    return this.#kept === null ? 0 : this.#kept.store.dataBytes - this.#kept.store.records.coldBytes;
+    return this.#kept === null ? 0 : this.#kept.store.dataBytes - this.#kept.store.records.cold.totalBytes;
   }
 
   /** Their database has let go of all keys at once: they stay as they are from now on. */

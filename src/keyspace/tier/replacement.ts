@@ -7,7 +7,7 @@
 // a value counts as used if its key's access time has changed. Values that have to stay in memory wait in a third queue.
 
 import type { TieredKeys } from "./tiered-keys.ts";
-import type { Place } from "./tier-store.ts";
+import type { ColdValue } from "../records/cold-records.ts";
 import { QueuedValue, queuedValueBytes, ValueQueue } from "./value-queue.ts";
 
 const probationShare = 0.1;
@@ -41,7 +41,7 @@ export class Replacement {
   }
 
   /** Adds a value that is in memory, unless it is queued already or cannot leave. */
-  add(tiered: TieredKeys, row: number, checkedMs: number, loadedFrom: Place | null, isMain = false): void {
+  add(tiered: TieredKeys, row: number, checkedMs: number, loadedFrom: ColdValue | null): void {
     const { rows } = tiered.keys;
     const value = this.#added;
     value.bytes = rows.isQueued(row) ? 0 : tiered.movableBytesOf(row);
@@ -56,7 +56,9 @@ export class Replacement {
     value.address = loadedFrom?.address ?? 0;
     value.length = loadedFrom?.length ?? 0;
     value.checksum = loadedFrom?.checksum ?? 0;
-    (isMain ? this.#main : this.#probation).push(value);
+    (loadedFrom !== null && tiered.tier.isRecent(loadedFrom.stamp) ? this.#main : this.#probation).push(
+      value,
+    );
   }
 
   /** Looks at one value, and returns the bytes that this has freed. Only if `hasCandidates`. */

@@ -45,7 +45,7 @@ export interface TierStore {
   /** The value, valid until the next call of any method. If it cannot be read, the process ends. `isScan`: no command has asked for it. */
   read(place: Place, isScan: boolean): Buffer;
   /** Begins to read in the background, for a later `read`. */
-  fetch(place: Place, wait: FetchWait): void;
+  prefetch(place: Place, wait: FetchWait): void;
   /** To be called between commands, after appending. */
   keepUp(): void;
   /** Removes the files. */

@@ -5,7 +5,7 @@ import type { ByteString } from "../../base/byte-range.ts";
 import type { Database } from "../database.ts";
 import type { KeyspaceCounters } from "../keyspace-counters.ts";
 import type { Keyspace } from "../keyspace.ts";
-import type { ColdValue } from "../records/cold-value.ts";
+import type { ColdValue } from "../records/cold-records.ts";
 import type { Staging } from "../staging.ts";
 import type { KeyStore } from "../table/key-store.ts";
 import { Replacement } from "./replacement.ts";
@@ -88,7 +88,7 @@ export class Tier {
     const all = [...this.#keysById.values()];
     return {
       count: all.reduce((sum, { coldCount }) => sum + coldCount, 0),
-      bytes: all.reduce((sum, { keys }) => sum + keys.records.coldBytes, 0),
+      bytes: all.reduce((sum, { keys }) => sum + keys.records.cold.totalBytes, 0),
     };
   }
 
@@ -112,9 +112,9 @@ export class Tier {
   }
 
   /** Begins to read the key's value if it is cold. */
-  fetch(dbIndex: number, key: ByteString, wait: FetchWait): void {
+  prefetch(dbIndex: number, key: ByteString, wait: FetchWait): void {
     const cold = this.#keyspace.db(dbIndex).coldOf(key);
-    if (cold !== null) this.store.fetch(cold, wait);
+    if (cold !== null) this.store.prefetch(cold, wait);
   }
 
   /** The keyspace is not used any more. */
@@ -129,7 +129,7 @@ export class Tier {
     if (keys.tiered !== null) return keys.tiered;
     const tiered = new TieredKeys(++this.#lastId, this, keys);
     this.#keysById.set(tiered.id, tiered);
-    keys.tiered = keys.records.coldValues = tiered;
+    keys.tiered = keys.records.cold.values = tiered;
     return tiered;
   }
 
@@ -142,7 +142,7 @@ export class Tier {
     const { rows } = tiered.keys;
     if (rows.isQueued(row) || this.#budgetBytes === Infinity) return;
     const checkedMs = Math.max(rows.accessedMsOf(row), this.#wallMs());
-    this.#replacement.add(tiered, row, checkedMs, loadedFrom, this.isRecent(loadedFrom?.stamp));
+    this.#replacement.add(tiered, row, checkedMs, loadedFrom);
   }
 
   hasRoomFor(bytes: number): boolean {
@@ -156,8 +156,8 @@ export class Tier {
   }
 
   /** Whether less than the budget has left since. */
-  isRecent(stamp: number | undefined): boolean {
-    return stamp !== undefined && ((this.stampAfter(0) - stamp) >>> 0) * stampUnitBytes < this.#budgetBytes;
+  isRecent(stamp: number): boolean {
+    return ((this.stampAfter(0) - stamp) >>> 0) * stampUnitBytes < this.#budgetBytes;
   }
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────

@@ -9,7 +9,7 @@ import { copiedBytesMax } from "../../values/string/string-value.ts";
 import { recordOf } from "../../values/table.ts";
 import type { Value } from "../../values/value.ts";
 import type { EncodedValue } from "../key-entry.ts";
-import type { ColdValue, ColdValues } from "../records/cold-value.ts";
+import type { ColdValue, ColdValues } from "../records/cold-records.ts";
 import type { KeyStore } from "../table/key-store.ts";
 import type { Tier } from "./tier.ts";
 import type { Place, References } from "./tier-store.ts";
@@ -82,13 +82,13 @@ export class TieredKeys implements ColdValues {
   }
 
   load(row: number): void {
-    const cold = this.keys.records.coldOf(row)!;
+    const cold = this.keys.records.cold.of(row)!;
     this.tier.counters.coldAccesses++;
     this.#put(row, cold, this.tier.store.read(cold, false));
   }
 
   copyOf(row: number): Value {
-    const cold = this.keys.records.coldOf(row)!;
+    const cold = this.keys.records.cold.of(row)!;
     const bytes = this.tier.store.read(cold, true);
     const value = cold.form === stringForms.text ? bytes.latin1Slice() : decodeCollection(cold.form, bytes);
     recordGarbage(cold.dataBytes + cold.overheadBytes);
@@ -97,7 +97,7 @@ export class TieredKeys implements ColdValues {
 
   /** Null unless the value is a cold collection. */
   encodedOf(row: number): EncodedValue | null {
-    const cold = this.keys.records.coldOf(row);
+    const cold = this.keys.records.cold.of(row);
     if (cold === null || cold.form === stringForms.text) return null;
     const bytes = Buffer.from(this.tier.store.read(cold, true));
     return { form: cold.form, write: (writer) => repeatItems(bytes, writer) };
@@ -106,13 +106,13 @@ export class TieredKeys implements ColdValues {
   /** A string that is read once stays cold. */
   writeString(row: number, output: TextOutput, isSeenOnly: boolean): void {
     const { tier } = this;
-    const cold = this.keys.records.coldOf(row)!;
+    const cold = this.keys.records.cold.of(row)!;
     const bytes = tier.store.read(cold, isSeenOnly);
     output.bulkSlice(bytes, 0, bytes.length);
     if (isSeenOnly) return;
     tier.counters.coldAccesses++;
     if (tier.hasRoomFor(bytes.length) || tier.isRecent(cold.stamp)) this.#put(row, cold, bytes);
-    else this.keys.records.stampCold(row, tier.stampAfter(bytes.length));
+    else this.keys.records.cold.setStamp(row, tier.stampAfter(bytes.length));
   }
 
   dropped(cold: ColdValue): void {
@@ -127,7 +127,7 @@ export class TieredKeys implements ColdValues {
   /** As `TierStore.move`. */
   move(name: string, address: number, frame: Buffer): void {
     const row = this.coldCount === 0 ? 0 : this.keys.table.rowOf(name);
-    const cold = row === 0 ? null : this.keys.records.coldOf(row);
+    const cold = row === 0 ? null : this.keys.records.cold.of(row);
     if (cold?.address !== address) return;
     const { budgetBytes, store } = this.tier;
     if (budgetBytes === Infinity) this.#put(row, cold, store.read(cold, true));

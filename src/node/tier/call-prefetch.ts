@@ -25,7 +25,7 @@ export function prefetchCall(
   if (soleKey !== null) {
     const cold = db.coldOf(soleKey);
     const spec = command.keySpecs[0]!;
-    if (cold !== null && needsValue(spec.flagsOf?.(call.args) ?? spec.flags)) tier.store.fetch(cold, wait);
+    if (cold !== null && needsValue(spec.flagsOf?.(call.args) ?? spec.flags)) tier.store.prefetch(cold, wait);
     return;
   }
   const { args } = call;
@@ -35,10 +35,10 @@ export function prefetchCall(
       if (known !== null) prefetchCall(keyspace, commands, { ...inner, command: known, soleKey: null }, wait);
     }
   else if (command.usedKeys !== undefined)
-    for (const used of command.usedKeys(args).keys) tier.fetch(used.dbIndex, used.key, wait);
+    for (const used of command.usedKeys(args).keys) tier.prefetch(used.dbIndex, used.key, wait);
   else if (keysOf(command, args).some((at) => db.coldOf(args[at]!) !== null))
     for (const { flags, key } of keyAccesses(command, args))
-      if (needsValue(flags)) tier.fetch(dbIndex, key, wait);
+      if (needsValue(flags)) tier.prefetch(dbIndex, key, wait);
 }
 
 /** By the flags of a key specification: not if the key is only overwritten or removed. */

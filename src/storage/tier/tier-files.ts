@@ -88,7 +88,7 @@ export class TierFiles {
     );
   }
 
-  fetch(place: Place, wait: FetchWait): void {
+  prefetch(place: Place, wait: FetchWait): void {
     const segment = this.#segmentOf(place.address);
     if (segment.unwrittenAt(place.address, place.length) === null) this.#fetches.begin(segment, place, wait);
   }

@@ -1,0 +1,124 @@
+// What the record of a key holds in place of a value that is in the tier: where that is, and what can be asked without reading it.
+//
+//   0 address: 8   8 length: 4   12 checksum: 4   16 data bytes: 4   20 overhead bytes: 4   24 stamp: 4   28 form: 1
+
+import type { TextOutput } from "../../values/collections/listpack-entry.ts";
+import type { Value } from "../../values/value.ts";
+import type { Place } from "../tier/tier-store.ts";
+import { type Blocks, placeBits, placeMask } from "./blocks.ts";
+import type { KeyRows } from "./key-rows.ts";
+import { coldKind, headBytes, kindMask, nameLengthOf } from "./record-layout.ts";
+
+const coldValueBytes = 29;
+
+export interface ColdValue extends Place {
+  /** As `dataBytesOf` and `overheadBytesOf` the value. */
+  readonly dataBytes: number;
+  readonly overheadBytes: number;
+  /** When it was last in use, by `Tier.stamp`. */
+  readonly stamp: number;
+  /** As in a snapshot. */
+  readonly form: number;
+}
+
+/** What the records of a database ask of the tier. */
+export interface ColdValues {
+  /** Puts the value back into its record. */
+  load(row: number): void;
+  /** A copy of the value, which stays cold. */
+  copyOf(row: number): Value;
+  writeString(row: number, output: TextOutput, isSeenOnly: boolean): void;
+  /** The record does not refer to `cold` any more. */
+  dropped(cold: ColdValue): void;
+  /** The record has another value that is not cold, or the same in another size. */
+  rewritten(row: number): void;
+}
+
+/** The part of `KeyRecords` for records of the cold kind. */
+export class ColdRecords {
+  /** Null until a tier looks at these keys. */
+  values: ColdValues | null = null;
+  /** The sums of all cold values. */
+  dataBytes = 0;
+  overheadBytes = 0;
+  readonly #rows: KeyRows;
+  readonly #blocks: Blocks;
+
+  constructor(rows: KeyRows, blocks: Blocks) {
+    this.#rows = rows;
+    this.#blocks = blocks;
+  }
+
+  get totalBytes(): number {
+    return this.dataBytes + this.overheadBytes;
+  }
+
+  /** Null unless the key's value is cold. */
+  of(row: number): ColdValue | null {
+    const record = this.#rows.recordOf(row);
+    return (this.#headOf(record) & kindMask) === coldKind ? this.#read(record) : null;
+  }
+
+  /** Puts the value back into its record, and returns `row`. */
+  loaded(row: number): number {
+    this.values!.load(row);
+    return row;
+  }
+
+  /** Changes `ColdValue.stamp`. */
+  setStamp(row: number, stamp: number): void {
+    const record = this.#rows.recordOf(row);
+    this.#blocks.bytes[record >>> placeBits]!.writeUInt32LE(stamp, this.#valueFrom(record) + 24);
+  }
+
+  /** Gives `row` a new record, without its name. `head` is that of its old one. */
+  add(row: number, head: number, cold: ColdValue): number {
+    const record = this.#blocks.allocate(headBytes + nameLengthOf(head) + coldValueBytes);
+    const words = this.#blocks.words[record >>> placeBits]!;
+    words[(record & placeMask) << 2] = row;
+    words[((record & placeMask) << 2) + 1] = (head & 0xffff & ~kindMask) | coldKind;
+    const bytes = this.#blocks.bytes[record >>> placeBits]!;
+    const at = this.#valueFrom(record);
+    bytes.writeDoubleLE(cold.address, at);
+    bytes.writeUInt32LE(cold.length, at + 8);
+    bytes.writeUInt32LE(cold.checksum, at + 12);
+    bytes.writeUInt32LE(cold.dataBytes, at + 16);
+    bytes.writeUInt32LE(cold.overheadBytes, at + 20);
+    bytes.writeUInt32LE(cold.stamp, at + 24);
+    bytes[at + 28] = cold.form;
+    this.dataBytes += cold.dataBytes;
+    this.overheadBytes += cold.overheadBytes;
+    this.#rows.setRecord(row, record);
+    return record;
+  }
+
+  /** The record is about to be freed. */
+  drop(record: number): void {
+    const cold = this.#read(record);
+    this.dataBytes -= cold.dataBytes;
+    this.overheadBytes -= cold.overheadBytes;
+    this.values!.dropped(cold);
+  }
+
+  #read(record: number): ColdValue {
+    const bytes = this.#blocks.bytes[record >>> placeBits]!;
+    const at = this.#valueFrom(record);
+    return {
+      address: bytes.readDoubleLE(at),
+      length: bytes.readUInt32LE(at + 8),
+      checksum: bytes.readUInt32LE(at + 12),
+      dataBytes: bytes.readUInt32LE(at + 16),
+      overheadBytes: bytes.readUInt32LE(at + 20),
+      stamp: bytes.readUInt32LE(at + 24),
+      form: bytes[at + 28]!,
+    };
+  }
+
+  #headOf(record: number): number {
+    return this.#blocks.words[record >>> placeBits]![((record & placeMask) << 2) + 1]!;
+  }
+
+  #valueFrom(record: number): number {
+    return ((record & placeMask) << 4) + headBytes + nameLengthOf(this.#headOf(record));
+  }
+}

@@ -30,6 +30,7 @@ const pauseFactor = 20;
 const urgentFactor = 4;
 const urgentPauseFactor = 3;
 
+/** One for each server. */
 export class GarbageLimit {
   readonly #options: GarbageLimitOptions;
   /** `removedBytes` at the last collection, when that ended, and how long it took. */

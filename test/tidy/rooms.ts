@@ -251,6 +251,7 @@ export const rooms: Readonly<Record<string, Room>> = {
 export const innerRooms: Readonly<Record<string, readonly string[]>> = {
   "storage/disk": [],
   "storage/log": ["disk", "errors.ts", "owner.ts", "uint53.ts"],
+  "storage/tier": ["disk"],
   "storage/notes": ["disk", "errors.ts", "owner.ts", "uint53.ts"],
   "storage/snapshots": ["disk", "log", "notes", "errors.ts", "owner.ts", "uint53.ts"],
   "storage/check": ["disk", "log", "notes", "snapshots", "errors.ts", "owner.ts", "data-directory.ts"],
@@ -260,7 +261,8 @@ export const innerRooms: Readonly<Record<string, readonly string[]>> = {
   "node/requests": ["configured.ts"],
   "node/replica": ["requests", "configured.ts"],
   "node/followers": ["requests", "replica"],
-  "node/snapshots": ["requests", "replica"],
+  "node/tier": ["status.ts"],
+  "node/snapshots": ["requests", "replica", "tier"],
   "node/archiving": ["replica", "snapshots"],
   "node/membership": ["requests", "configured.ts"],
   "server/messaging": [],

@@ -6,7 +6,7 @@ import type { EntryRunner } from "./entry-runner.ts";
 import type { Proposer } from "./proposer.ts";
 import type { Replica } from "./replica.ts";
 import type { CommandTable } from "../../engine/table.ts";
-import { EntryPrefetch } from "../tier/entry-prefetch.ts";
+import { EntryPrefetch } from "./entry-prefetch.ts";
 
 export interface ApplierOptions {
   readonly clock: Clock;

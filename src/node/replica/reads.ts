@@ -22,7 +22,7 @@ import type { StateMachine } from "./state-machine.ts";
 import { readBegan, readEnded } from "../requests/pending-work.ts";
 import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
 import { OpenQueries, type OpenQueriesOptions } from "./open-queries.ts";
-import { ReadPrefetch, type ReadPrefetchOptions } from "../tier/read-prefetch.ts";
+import { ReadPrefetch, type ReadPrefetchOptions } from "./read-prefetch.ts";
 
 /** Longest stretch of answering reads before other work gets its turn, unless a single one takes longer. */
 const answerSliceMs = 10;

@@ -97,9 +97,14 @@ export class KeyRecords implements CollectionStore {
     return this.#objects.overheadBytes + this.cold.overheadBytes;
   }
 
-  /** The part of both sums that is in values in memory. */
+  /**
+   * The part of both sums that is in values in memory. Objects count a quarter more: as a tier replaces them, they leave garbage and partly
+   * used pages, which blocks do not.
+   */
   get hotBytes(): number {
-    return this.dataBytes + this.#objects.overheadBytes - this.#keyBytes - this.cold.dataBytes;
+    const { dataBytes, overheadBytes } = this.#objects;
+    const slackBytes = Math.floor((dataBytes + overheadBytes) / 4);
+    return this.dataBytes + overheadBytes + slackBytes - this.#keyBytes - this.cold.dataBytes;
   }
 
   /** What names and values take, but for objects. */

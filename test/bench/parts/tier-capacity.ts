@@ -56,10 +56,14 @@ export async function tierCapacity({ builds }: Options): Promise<Report> {
   await phase("uniform reads and writes", () => mix(client, rounds, random, (done) => done < keyCount / 4));
   await phase("a snapshot beside them", async () => {
     const other = await node.connect(patienceMs);
-    // It is refused while the node writes one by itself.
+    const saveCount = async (): Promise<string> =>
+      /rdb_saves:\d+/.exec(String(await other.ask("INFO", "persistence")))![0];
+    const before = await saveCount();
+    // It is refused if the node has begun one by itself.
+    await other.ask("BGSAVE");
     const saved = until(
       "a snapshot",
-      async () => (await Bun.sleep(200), await other.ask("SAVE")) === "OK",
+      async () => (await Bun.sleep(200), (await saveCount()) !== before),
       patienceMs,
     );
     await mix(client, rounds, random, () => Bun.peek.status(saved) === "pending");

@@ -48,6 +48,9 @@ const plantedBugs = [
   "shards-in-parallel",
   "search-asks-once",
   "query-sees-index-changes",
+  "tier-without-checksum",
+  "tier-moves-dead-value",
+  "tier-drops-changed-value",
 ];
 const seedsPerBugMax = 200;
 

@@ -143,7 +143,7 @@ export function found(
     `Bootstrapped cluster ${identity.clusterId}, with node ${identity.nodeId} at ${formatAddress(identity.address)}.`,
   );
   console.log(
-    `Start it, with your usual addresses, passwords and certificates: vlot --dir ${directory.path} ${addressFlags(config)}`,
+    `Start it, with your usual addresses, passwords and certificates: vlot --dir ${directory.path} ${startFlags(config)}`,
   );
   console.log("Join other nodes to it with empty directories.");
   if (slots !== null)
@@ -153,13 +153,15 @@ export function found(
 }
 
 /** The flags with which the node listens where it is announced. Without `port`, that is the port of `addr`. */
-function addressFlags(config: Config): string {
+function startFlags(config: Config): string {
   const [addr, tlsPort] = [config.get("addr"), config.get("tls-port")];
+  const tierBytes = config.get("tier-memory");
   const isPortOfAddr = addr !== null && addr.port !== tlsPort && config.origin("port").kind === "default";
   return [
     `--port ${isPortOfAddr ? addr.port : config.get("port")}`,
     ...(tlsPort === 0 ? [] : [`--tls-port ${tlsPort}`]),
     ...(addr === null ? [] : [`--addr ${formatAddress(addr)}`]),
+    ...(tierBytes === 0 ? [] : [`--tier-memory ${tierBytes}`]),
   ].join(" ");
 }
 

@@ -49,7 +49,7 @@ export function tierLines(nodes: readonly NodeView[]): string[] {
   return nodes.flatMap(({ address, tier }) =>
     tier === null
       ? []
-      : `Tier of ${address}: ${bytesText(tier.hotBytes)} in memory, ${bytesText(tier.coldBytes)} on disk, ${bytesText(tier.deadBytes)} of dead space; ` +
+      : `Tier of ${address}: ${bytesText(tier.hotBytes)} of ${bytesText(tier.budgetBytes)} in memory, ${bytesText(tier.coldBytes)} of values on disk, ${bytesText(tier.deadBytes)} of dead space; ` +
         `hit rate ${(100 * tier.hitRate).toFixed(1)} %, ${tier.readMs.toFixed(2)} ms a read, ${tier.blockingReadCount} of ${tier.readCount} reads blocking.`,
   );
 }
@@ -87,6 +87,6 @@ export function tierFinding({ address, tier }: NodeView): Finding | null {
   return found(
     "hint",
     `could not prefetch ${blockingReadCount} of ${readCount} values from its tier, and all clients waited for those`,
-    "Pass the keys of scripts as KEYS, or raise tier-memory.",
+    "Pass the keys of scripts as KEYS, send reads to the leader instead of using READONLY, or raise tier-memory.",
   );
 }

@@ -23,6 +23,7 @@ const usage = `Usage: vlot restore SOURCE --dir DIRECTORY [--at TIME] [--port 63
 
 The first form bootstraps a new cluster in a directory that contains no node. Afterwards, start vlot on that directory, and join
 other nodes with empty directories. Server options such as --addr and --id apply as they do for RAFT.CLUSTER INIT.
+Data beyond --tier-memory, by default a quarter of the machine's memory, are kept in temporary files.
 The second form puts some keys back into a running cluster.
 
 SOURCE is an archive (s3://bucket/prefix or file:///path), the directory of a stopped node, or a backup: a file, a folder, a URL,

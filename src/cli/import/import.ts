@@ -21,6 +21,7 @@ const usage = `Usage: vlot import FILE.rdb|FILE.aof|appendonlydir --dir DIRECTOR
 Bootstraps a new cluster from Redis or Valkey data: an RDB file, an append-only file, or a running server, which keeps serving.
 For a Redis Cluster, all masters are copied. With /db, only that database is imported. The directory must not contain a node;
 afterwards, start vlot on that directory. Server options such as --addr and --id apply as they do for RAFT.CLUSTER INIT.
+Data beyond --tier-memory, by default a quarter of the machine's memory, are kept in temporary files.
 --follow runs a live import, to migrate an application with little downtime: see vlot import --follow --help.
 
   --skip-unsupported   leave out data that vlot does not support, instead of failing

@@ -92,7 +92,7 @@ export const help = `bun run bench [flags]: vlot beside redis-server on this mac
 
   --only SECTIONS     some of these, separated by commas; applications and values without it:
 ${Object.entries(sections)
-  .map(([name, text]) => `                        ${name.padEnd(17)}${text}`)
+  .map(([name, text]) => `                        ${name.padEnd(21)}${text}`)
   .join("\n")}
   --vlot NAME=PATH    another executable than that of these sources; several are compared side by side
   --rounds N          how often each server is measured under each load; 3

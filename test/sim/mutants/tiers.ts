@@ -31,15 +31,4 @@ export const tiers: readonly Mutant[] = [
       },
     ],
   },
-  {
-    name: "snapshot-skips-cold-value",
-    summary: "a cold value that changes during a snapshot is not kept for it",
-    edits: [
-      {
-        file: "keyspace/snapshots/frozen-keys.ts",
-        find: "return this.#kept.addCold(entry);",
-        replace: "return;",
-      },
-    ],
-  },
 ];

@@ -12,13 +12,16 @@ const leftOverBytesMax = 48 * 1024 * 1024;
 
 export class YoungGarbage {
   #leftBytes = betweenBytes;
+  /** The heap's size after the last full collection. */
+  #liveBytes = 0;
 
   /** To be told of all bytes that pass, as they are in memory; collects now and then. Returns whether it has. */
   passed(bytes: number): boolean {
     this.#leftBytes -= bytes;
     if (this.#leftBytes > 0) return false;
     this.#leftBytes = betweenBytes;
-    edenGC();
+    // Values that leave for a tier are old by then, and the runtime starts no full collection beside these young ones.
+    if (edenGC() > 1.5 * this.#liveBytes + leftOverBytesMax) this.#liveBytes = fullGC();
     return true;
   }
 

@@ -1,17 +1,22 @@
 // Two single nodes with 100,000 strings of 4 kB, one of them with a tenth of that as `tier-memory`. They take turns at each load.
+// So does Kvrocks, if it is on the PATH, with a block cache of that size and a sync for each write.
 
 import { closeSync, fdatasyncSync, fstatSync, openSync, read, readdirSync } from "node:fs";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { platform } from "../../../src/platform/platform.ts";
 import { Cluster } from "../../support/cluster.ts";
+import { freePorts } from "../../support/free-ports.ts";
 import { inBatches, tierFigure } from "../../support/mixed-values.ts";
+import { RespClient } from "../../support/resp-client.ts";
+import type { Place } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 import type { Options, Report } from "./options.ts";
-import { newPlace, remove } from "./servers.ts";
+import { answering, newPlace, remove } from "./servers.ts";
 import { digits, table } from "./table.ts";
 
 const keyCount = 100_000;
 const value = "x".repeat(4096);
+const budgetBytes = (keyCount * value.length) / 10;
 const clientCount = 50;
 const random = new SeededRandom(1);
 
@@ -29,20 +34,17 @@ const medianOf = (ratios: number[]): number => ratios[ratios.length >> 1]!;
 export async function tierSpeed({ builds, rounds, seconds }: Options): Promise<Report> {
   const place = newPlace();
   const nodes: VlotProcess[] = [];
-  for (const budget of [0, (keyCount * value.length) / 10]) {
+  for (const budget of [0, budgetBytes]) {
     const flags = ["--tier-memory", String(budget), "--log-segment-size", "64mb"];
     const node = await (
       await Cluster.form(place, 1, { executable: builds[0]!.path, flags, prefix: `t${budget}` })
     ).leader();
-    const client = await node.connect(600_000);
-    for (const keys of inBatches(keyCount))
-      await client.pipeline(keys.map((at) => ["SET", keyOf(at), value]));
-    await client.ask("SAVE");
+    await (await filled(node.port)).ask("SAVE");
     nodes.push(node);
   }
   const [plain, tiered] = nodes as [VlotProcess, VlotProcess];
   const ms = 2000 * seconds;
-  const rateOf = async ({ port }: VlotProcess, next: () => Call): Promise<number> =>
+  const rateOf = async ({ port }: { port: number }, next: () => Call): Promise<number> =>
     (await closedLoop(port, clientCount, ms, next)).length / ms;
   const hotWaitOf = async ({ port }: VlotProcess): Promise<number> => {
     const [waits] = await Promise.all([
@@ -51,8 +53,10 @@ export async function tierSpeed({ builds, rounds, seconds }: Options): Promise<R
     ]);
     return waits.toSorted((one, other) => one - other)[Math.floor(0.99 * waits.length)]!;
   };
-  const beside = (next: () => Call) => async (): Promise<number> =>
-    (await rateOf(tiered, next)) / (await rateOf(plain, next));
+  const beside =
+    (next: () => Call, other: { port: number } = plain) =>
+    async (): Promise<number> =>
+      (await rateOf(tiered, next)) / (await rateOf(other, next));
   const measures: [name: string, limit: number, measure: () => Promise<number>][] = [
     [
       "5,000 keys in use, a fifth writes: throughput beside no tier",
@@ -79,17 +83,31 @@ export async function tierSpeed({ builds, rounds, seconds }: Options): Promise<R
     ],
   ];
   const rows: [string, number, number[]][] = [];
-  for (const [name, limit, measure] of measures) {
+  const addRow = async (name: string, limit: number, measure: () => Promise<number>): Promise<void> => {
     const ratios: number[] = [];
     // The first round fills the memory with the keys in use.
     for (let round = 0; round <= rounds; round++) ratios.push(await measure());
     rows.push([name, limit, ratios.slice(1).toSorted((one, other) => one - other)]);
+  };
+  for (const measure of measures) await addRow(...measure);
+  if (Bun.which("kvrocks") !== null) {
+    const kvrocks = await startKvrocks(place);
+    await addRow(
+      "Zipf, a fifth writes: throughput beside Kvrocks",
+      0,
+      beside(() => getOrSet(zipf()), kvrocks),
+    );
+    await addRow(
+      "uniform reads from the page cache: throughput beside Kvrocks",
+      0,
+      beside(() => get(random.below(keyCount)), kvrocks),
+    );
   }
   await remove(place);
   const cells = rows.map(([name, limit, ratios]) => [
     name,
     `${digits(medianOf(ratios))} (${digits(ratios[0]!)} to ${digits(ratios.at(-1)!)})`,
-    limit > 0 ? `at least ${limit}` : `at most ${-limit}`,
+    limit === 0 ? "" : `${limit > 0 ? "at least" : "at most"} ${Math.abs(limit)}`,
   ]);
   return {
     title: "Data ten times tier-memory, 50 clients",
@@ -97,6 +115,37 @@ export async function tierSpeed({ builds, rounds, seconds }: Options): Promise<R
     figures: rows,
     areKept: rows.every(([, limit, ratios]) => Math.sign(limit) * medianOf(ratios) >= limit),
   };
+}
+
+async function filled(port: number): Promise<RespClient> {
+  const client = await RespClient.connect(port, { timeoutMs: 600_000 });
+  for (const keys of inBatches(keyCount)) await client.pipeline(keys.map((at) => ["SET", keyOf(at), value]));
+  return client;
+}
+
+/** Without compression, which would reduce these values to nothing. It syncs only after it has been filled. */
+async function startKvrocks(place: Place): Promise<{ port: number }> {
+  const [port = 0] = freePorts(1);
+  const settings = {
+    bind: "127.0.0.1",
+    port,
+    dir: `${place.folder}/kvrocks`,
+    "rocksdb.block_cache_size": Math.round(budgetBytes / 2 ** 20),
+    "rocksdb.compression": "no",
+  };
+  const flags = Object.entries(settings).flatMap(([name, setting]) => [`--${name}`, String(setting)]);
+  const start = async (syncs: string): Promise<Bun.Subprocess> => {
+    const command = ["kvrocks", ...flags, "--rocksdb.write_options.sync", syncs];
+    const child = place.adopt(Bun.spawn(command, { stdout: "ignore" }));
+    await answering(port);
+    return child;
+  };
+  const first = await start("no");
+  (await filled(port)).close();
+  first.kill();
+  await first.exited;
+  await start("yes");
+  return { port };
 }
 
 /** Each client sends one request at a time for `ms`. Returns how long each has taken. */

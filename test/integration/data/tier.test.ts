@@ -1,9 +1,11 @@
 // Nodes and subcommands whose data are several times `tier-memory`, on real files.
 
 import { expect } from "bun:test";
-import { readdirSync, rmSync, truncateSync } from "node:fs";
+import { appendFileSync, readdirSync, rmSync, truncateSync } from "node:fs";
 import { Cluster } from "../../support/cluster.ts";
+import { vlotExecutable } from "../../support/executable.ts";
 import { foundedNode } from "../../support/founded-node.ts";
+import { long } from "../../support/long-tests.ts";
 import { checkMixed, inBatches, tierFigure, writeMixed } from "../../support/mixed-values.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -93,3 +95,18 @@ scenario(
     expect(await stateOf(node)).toEqual(state);
   },
 );
+
+/** In an RDB file, a string with a name of 6 bytes and a value of 5,000. */
+const keyAt = (at) => `\x00\x06${100_000 + at}\x53\x88${"v".repeat(5000)}`;
+
+long(scenario)("an import of 600 MB with a small budget takes less than 400 MB", 120, async (place) => {
+  const file = `${place.folder}/large.rdb`;
+  appendFileSync(file, "REDIS0011\xfe\x00", "latin1");
+  for (const keys of inBatches(120_000)) appendFileSync(file, keys.map(keyAt).join(""), "latin1");
+  appendFileSync(file, `\xff${"\x00".repeat(8)}`, "latin1");
+  const flags = ["--dir", `${place.folder}/imported`, "--bind", "127.0.0.1", "--tier-memory", "16mb"];
+  const child = place.adopt(Bun.spawn([vlotExecutable(), "import", file, ...flags]));
+  expect(await new Response(child.stdout).text()).toContain("120000 keys");
+  expect(await child.exited).toBe(0);
+  expect(child.resourceUsage().maxRSS).toBeWithin(50e6, 400e6);
+});

@@ -8,7 +8,7 @@ import type { Config } from "../config/config.ts";
 
 export interface GarbageLimitOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
-  /** The lower of maxmemory and tier-memory; 0 for no limit. */
+  /** The lower of maxmemory and a share of tier-memory; 0 for no limit. */
   readonly limitBytes: () => number;
   readonly dataBytes: () => number;
   /** Bytes of removed values that only a collection frees, since the start. */
@@ -29,6 +29,9 @@ const pauseFactor = 20;
 /** With so many times that garbage the shorter pause applies: slower writes are better than running out of memory. */
 const urgentFactor = 4;
 const urgentPauseFactor = 3;
+
+/** A tier replaces its values far more often than eviction does, so its garbage is mostly at the urgent limit. */
+const tierShare = 0.25;
 
 /** One for each server. */
 export class GarbageLimit {
@@ -68,5 +71,6 @@ export class GarbageLimit {
 /** For `GarbageLimitOptions.limitBytes`. */
 export function memoryLimitOf(config: Config): () => number {
   const [dataBytesMax, tierBytes] = [config.watch("maxmemory"), config.watch("tier-memory")];
-  return () => Math.min(dataBytesMax() || tierBytes(), tierBytes() || dataBytesMax());
+  const ofTier = (): number => tierBytes() * tierShare;
+  return () => Math.min(dataBytesMax() || ofTier(), ofTier() || dataBytesMax());
 }

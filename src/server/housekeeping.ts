@@ -1,8 +1,10 @@
 // The server's periodic work: garbage collection, samples for rates, and closing idle or slow clients. It runs less often while no client is active.
 
 import type { Timer } from "../base/clock.ts";
+import { bytesLeftBehind } from "../keyspace/left-behind.ts";
 import { usedMemory } from "../keyspace/memory-limit.ts";
 import { guestMsMax } from "./client/admission.ts";
+import type { GarbageLimit } from "./garbage-limit.ts";
 import type { Memory } from "./metrics/memory-usage.ts";
 import type { WorkloadHistory } from "./metrics/workload-history.ts";
 import type { ServerOptions } from "./server-options.ts";
@@ -19,6 +21,7 @@ const largeProcessBytes = 512 * 1024 * 1024;
 
 export interface HousekeepingOptions extends ServerOptions {
   readonly memory: Memory;
+  readonly garbageLimit: GarbageLimit;
   readonly history: WorkloadHistory;
 }
 
@@ -29,6 +32,7 @@ export class Housekeeping {
   #timer: Timer | null = null;
   #isIdle = false;
   #readsBeforeIdle = 0;
+  #leftBytes = bytesLeftBehind();
 
   constructor(server: Server, options: HousekeepingOptions) {
     this.#server = server;
@@ -64,10 +68,11 @@ export class Housekeeping {
   }
 
   #run(dueMs: number): void {
-    const { clock, cluster, history, mappedFiles, memory, status } = this.#options;
+    const { clock, cluster, garbageLimit, history, mappedFiles, memory, status } = this.#options;
     const { messaging, statistics } = this.#server;
     const nowMs = clock.monotonicMs();
     memory.collectYoung();
+    garbageLimit.check();
     const { used, files, rss } = memory.usage(status.raftStatus().log.mappedBytes);
     memory.collectOld(used - (cluster.keyspace?.storedBytes ?? 0));
     statistics.sample(nowMs);
@@ -77,7 +82,9 @@ export class Housekeeping {
     statistics.slowCommands.latency.note("event-loop", nowMs - dueMs);
     statistics.slowCommands.latency.note("aof-fsync-always", status.takeLongestSyncMs());
     this.#closeLateClients(nowMs);
-    this.#isIdle = this.#mayIdle;
+    // Loading a snapshot into a tier leaves garbage without any client.
+    this.#isIdle = this.#mayIdle && this.#leftBytes === bytesLeftBehind();
+    this.#leftBytes = bytesLeftBehind();
     this.#readsBeforeIdle = statistics.readsProcessed;
     if (rss - files >= largeProcessBytes) mappedFiles.keepProgram();
     else if (this.#isIdle && files > idleFileBytesMax) mappedFiles.release();

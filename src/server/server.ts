@@ -119,7 +119,7 @@ export class Server implements ServerPort, ClientHost {
       limitBytes: memoryLimitOf(config),
       dataBytes: () => options.cluster.keyspace?.dataBytes ?? 0,
       removedBytes: bytesLeftBehind,
-      collect: () => this.#memory.collect(),
+      collect: () => this.#memory.collect(config.get("tier-memory") > 0),
       collectYoung: () => this.#memory.collectYoung(),
     });
     this.requestLimits = { maxBulkBytes: config.get("proto-max-bulk-len") };
@@ -147,7 +147,12 @@ export class Server implements ServerPort, ClientHost {
     });
     this.#replicas = new RedisReplicas({ ...options, statistics: this.statistics });
     this.#context = new ReusedContext(this, options);
-    this.#housekeeping = new Housekeeping(this, { ...options, memory: this.#memory, history: this.#history });
+    this.#housekeeping = new Housekeeping(this, {
+      ...options,
+      memory: this.#memory,
+      garbageLimit: this.#garbageLimit,
+      history: this.#history,
+    });
     this.#acceptor = new Acceptor(this, {
       ...options,
       housekeeping: this.#housekeeping,

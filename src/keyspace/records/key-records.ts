@@ -98,12 +98,12 @@ export class KeyRecords implements CollectionStore {
   }
 
   /**
-   * The part of both sums that is in values in memory. Objects count a quarter more: as a tier replaces them, they leave garbage and partly
+   * The part of both sums that is in values in memory. Objects count half as much again: as a tier replaces them, they leave garbage and partly
    * used pages, which blocks do not.
    */
   get hotBytes(): number {
     const { dataBytes, overheadBytes } = this.#objects;
-    const slackBytes = Math.floor((dataBytes + overheadBytes) / 4);
+    const slackBytes = Math.floor((dataBytes + overheadBytes) / 2);
     return this.dataBytes + overheadBytes + slackBytes - this.#keyBytes - this.cold.dataBytes;
   }
 

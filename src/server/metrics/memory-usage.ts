@@ -1,6 +1,6 @@
 // What the process takes of memory, for INFO and the collection of garbage.
 
-import { fullGC } from "bun:jsc";
+import { fullGC, gcAndSweep } from "bun:jsc";
 import { bytesLeftBehind } from "../../keyspace/left-behind.ts";
 import { platform } from "../../platform/platform.ts";
 import { OldGarbage } from "./old-garbage.ts";
@@ -21,7 +21,7 @@ export interface Memory {
   /** As {@link memoryUsage}. */
   usage(mappedBytes: number): MemoryUsage;
   /** As {@link collectGarbage}. */
-  collect(): void;
+  collect(sweeps?: boolean): void;
   /** As {@link collectYoungGarbage}. */
   collectYoung(): void;
   /** Collects all garbage if removed keys have left enough of it among the `heapBytes` that are in use outside of blocks. */
@@ -51,10 +51,12 @@ export function memoryUsage(mappedBytes: number): MemoryUsage {
 
 /**
  * Collects all garbage. Nothing else runs meanwhile: 0.1 s for 300 MB of large collections. `Bun.gc(true)` takes twice as long, as it throws
- * away compiled code, too; `Bun.gc(false)` frees nothing in an idle process.
+ * away compiled code, too; `Bun.gc(false)` frees nothing in an idle process. With `sweeps` it takes longer, and frees the memory of dead
+ * strings at once, which a busy process otherwise does much later.
  */
-export function collectGarbage(): void {
-  fullGC();
+export function collectGarbage(sweeps = false): void {
+  if (sweeps) gcAndSweep();
+  else fullGC();
 }
 
 function isSystemError(error: unknown): boolean {

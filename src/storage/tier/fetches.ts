@@ -32,6 +32,7 @@ const keptBytesMax = 32 * 1024 * 1024;
 const busyBytes = keptBytesMax / 4;
 /** Bytes that no command has taken after so long may be dropped. */
 const keptMsMin = 250;
+const skippedReadsMax = 256;
 
 /** One for each tier. */
 export class Fetches {
@@ -42,6 +43,9 @@ export class Fetches {
   #keptBytes = 0;
   #pendingBytes = 0;
   #readCount = 0;
+  /** Reads that do not try the page cache after a miss, and how many of them are left. */
+  #skippedCount = 0;
+  #skipsLeft = 0;
   /** What `take` has returned last, if nobody else needs it. */
   #taken: Buffer | null = null;
 
@@ -94,13 +98,23 @@ export class Fetches {
     const fetch: Fetch = { address, segment, bytes, startMs, waits: null, userCount: 0 };
     this.#byAddress.set(address, fetch);
     this.#keptBytes += length;
-    if (segment.file!.readCached(bytes, address - segment.address)) this.#count(fetch);
+    if (this.#readCached(fetch)) this.#count(fetch);
     else {
       fetch.waits = [];
       this.#pendingBytes += length;
       this.#queued.add(fetch);
     }
     return fetch;
+  }
+
+  /** A hit saves the trip to an I/O thread. But a miss starts the disk's read on this thread, which can take milliseconds, so misses make it try less often. */
+  #readCached({ address, bytes, segment }: Fetch): boolean {
+    if (this.#skipsLeft-- > 0) return false;
+    const isHit = segment.file!.readCached(bytes, address - segment.address);
+    const count = this.#skippedCount;
+    this.#skippedCount = isHit ? Math.max(0, count - 1) : Math.min(2 * count + 1, skippedReadsMax);
+    this.#skipsLeft = isHit ? 0 : this.#skippedCount;
+    return isHit;
   }
 
   #readQueued(): void {

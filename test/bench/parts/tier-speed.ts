@@ -3,7 +3,6 @@
 
 import { closeSync, fdatasyncSync, fstatSync, openSync, read, readdirSync } from "node:fs";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { platform } from "../../../src/platform/platform.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { inBatches, tierFigure } from "../../support/mixed-values.ts";
@@ -178,13 +177,12 @@ async function closedLoop(port: number, clients: number, ms: number, next: () =>
 async function uncached(node: VlotProcess, work: (files: number[]) => Promise<number>): Promise<number> {
   const path = `${node.directory}/node/tier`;
   await Bun.sleep(1000);
-  const files = readdirSync(path).map((name) => openSync(`${path}/${name}`, "r"));
-  const drop = (): void => files.forEach((fd) => platform.dropFromCache(fd, 0, fstatSync(fd).size));
+  const paths = readdirSync(path).map((name) => `${path}/${name}`);
+  const files = paths.map((each) => openSync(each, "r"));
   for (const fd of files) fdatasyncSync(fd);
-  drop();
-  const timer = setInterval(drop, 100);
-  const result = await work(files);
-  clearInterval(timer);
+  const dropper = Bun.spawn([process.execPath, `${import.meta.dir}/cache-dropper.ts`, ...paths]);
+  await dropper.stdout.getReader().read();
+  const result = await work(files).finally(() => dropper.kill());
   for (const fd of files) closeSync(fd);
   return result;
 }

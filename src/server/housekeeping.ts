@@ -4,7 +4,6 @@ import type { Timer } from "../base/clock.ts";
 import { bytesLeftBehind } from "../keyspace/left-behind.ts";
 import { usedMemory } from "../keyspace/memory-limit.ts";
 import { guestMsMax } from "./client/admission.ts";
-import type { GarbageLimit } from "./garbage-limit.ts";
 import type { Memory } from "./metrics/memory-usage.ts";
 import type { WorkloadHistory } from "./metrics/workload-history.ts";
 import type { ServerOptions } from "./server-options.ts";
@@ -21,7 +20,6 @@ const largeProcessBytes = 512 * 1024 * 1024;
 
 export interface HousekeepingOptions extends ServerOptions {
   readonly memory: Memory;
-  readonly garbageLimit: GarbageLimit;
   readonly history: WorkloadHistory;
 }
 
@@ -68,8 +66,8 @@ export class Housekeeping {
   }
 
   #run(dueMs: number): void {
-    const { clock, cluster, garbageLimit, history, mappedFiles, memory, status } = this.#options;
-    const { messaging, statistics } = this.#server;
+    const { clock, cluster, history, mappedFiles, memory, status } = this.#options;
+    const { garbageLimit, messaging, statistics } = this.#server;
     const nowMs = clock.monotonicMs();
     memory.collectYoung();
     garbageLimit.check();

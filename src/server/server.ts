@@ -83,7 +83,7 @@ export class Server implements ServerPort, ClientHost {
   readonly #startedAtMs: number;
   readonly #memory: Memory;
   readonly #startMemoryBytes: number;
-  readonly #garbageLimit: GarbageLimit;
+  readonly garbageLimit: GarbageLimit;
   readonly #acceptor: Acceptor;
   readonly #housekeeping: Housekeeping;
   readonly #replicas: RedisReplicas;
@@ -114,7 +114,7 @@ export class Server implements ServerPort, ClientHost {
     this.statistics = new Statistics(options.commands, slowCommands, this.traffic);
     this.#history = new WorkloadHistory(this.statistics.commands, options.status);
     this.plainRedirects = new PlainRedirects(options.clock, options.logger);
-    this.#garbageLimit = new GarbageLimit({
+    this.garbageLimit = new GarbageLimit({
       clock: options.clock,
       limitBytes: memoryLimitOf(config),
       dataBytes: () => options.cluster.keyspace?.dataBytes ?? 0,
@@ -147,12 +147,7 @@ export class Server implements ServerPort, ClientHost {
     });
     this.#replicas = new RedisReplicas({ ...options, statistics: this.statistics });
     this.#context = new ReusedContext(this, options);
-    this.#housekeeping = new Housekeeping(this, {
-      ...options,
-      memory: this.#memory,
-      garbageLimit: this.#garbageLimit,
-      history: this.#history,
-    });
+    this.#housekeeping = new Housekeeping(this, { ...options, memory: this.#memory, history: this.#history });
     this.#acceptor = new Acceptor(this, {
       ...options,
       housekeeping: this.#housekeeping,
@@ -201,7 +196,7 @@ export class Server implements ServerPort, ClientHost {
   /** Sends the replies written so far. */
   flush(): void {
     this.#turn.flush();
-    this.#garbageLimit.check();
+    this.garbageLimit.check();
   }
 
   // ── What commands see ───────────────────────────────────────────────────────────────────────────────────────────

@@ -63,8 +63,8 @@ export const moves: readonly Mutant[] = [
       },
       {
         file: "sharding/entries/migration-entries.ts",
-        find: "if (keys?.digest !== digest)",
-        replace: "if (keys === null)",
+        find: "if (keys?.digest !== digest ||",
+        replace: "if (keys === null ||",
       },
     ],
   },
@@ -80,8 +80,8 @@ export const moves: readonly Mutant[] = [
       },
       {
         file: "sharding/entries/migration-entries.ts",
-        find: "if (keys?.digest !== digest)",
-        replace: "if (keys === null)",
+        find: "if (keys?.digest !== digest ||",
+        replace: "if (keys === null ||",
       },
     ],
   },
@@ -122,8 +122,8 @@ export const moves: readonly Mutant[] = [
       },
       {
         file: "sharding/entries/migration-entries.ts",
-        find: "if (keys?.digest !== digest)",
-        replace: "if (keys === null)",
+        find: "if (keys?.digest !== digest ||",
+        replace: "if (keys === null ||",
       },
     ],
   },

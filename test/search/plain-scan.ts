@@ -68,7 +68,11 @@ function textClause(random) {
   const [text, fits] = pick(random, [
     [
       word.toUpperCase(),
-      (list, field) => list.some((each) => (field === "title" ? family.includes(each) : each === word)),
+      // As in Redis, a query that names no field finds the stem itself in a NOSTEM field too.
+      (list, field) =>
+        list.some((each) =>
+          field === "title" ? family.includes(each) : each === word || (prefix === "" && each === family[0]),
+        ),
     ],
     [`${word.slice(0, 2)}*`, (list) => list.some((each) => each.startsWith(word.slice(0, 2)))],
     [`*${word.slice(-2)}`, (list) => list.some((each) => each.endsWith(word.slice(-2)))],

@@ -72,7 +72,7 @@ export function piecesOf(contents: IndexContents, head: IndexFileHead): Iterator
 }
 
 /**
- * Reads a file of `sizeBytes`: the caller fills each piece with the file's next bytes. `accept` is told of the head before much is allocated.
+ * Reads a file of `sizeBytes`: the caller fills each piece with the file's next bytes. `accept` gets the header before any large allocation.
  * Throws IndexFileError, and what `accept` throws.
  */
 export function* piecesToFill(

@@ -31,7 +31,7 @@ const atOnceMsMax = 1;
 /** So much longer for queries of indexes. A pipeline of them gets only one more answered in each turn. */
 const queriesAtOnceMs = 3;
 
-/** In the place of a waiter's number: the read is a query that goes on, and is answered by `OpenQueries`. */
+/** A waiter id that means: the read is a query that is still running, and `OpenQueries` sends its reply. */
 export const openQueryId = -Infinity;
 
 export interface ReadsOptions extends ReadProofOptions, OpenQueriesOptions, ReadPrefetchOptions {

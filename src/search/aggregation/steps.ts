@@ -33,7 +33,7 @@ export interface PendingResult extends Pick<AggregateResult, "total"> {
 /** Adds the cells that only the rows which were kept need. The row's `order` is its key. */
 export type LateLoader = (row: Row, resources: Resources) => void;
 
-/** The rows in `[from, to)`, whose memory is accounted for anew. Throws SearchError. */
+/** The rows in `[from, to)`, whose memory is counted again. Throws SearchError. */
 export function* completeRows(
   { complete, rows, total }: PendingResult,
   resources: Resources,

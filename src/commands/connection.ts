@@ -95,7 +95,7 @@ function runHello(context: LocalContext, args: readonly string[]): void {
 
 function writeHello(context: LocalContext): void {
   const { reply, client } = context;
-  const isStandalone = context.config.get("follower-mode") === "standalone";
+  const isStandalone = client.followerMode === "standalone";
   reply.map(7);
   reply.bulk("server");
   reply.bulk("redis");

@@ -103,7 +103,6 @@ export class ClusterMember {
   /** Whom this node, as a leader, told last to take over. */
   #successorId: NodeId = noNode;
   readonly #options: ClusterMemberOptions;
-  readonly #followerMode: () => string;
   readonly #relocation: Relocation;
   #members: readonly Member[] = [];
   readonly #dataLoading: DataLoading;
@@ -171,8 +170,6 @@ export class ClusterMember {
     this.proxyOrigin = newProxyOrigin(this, options);
     this.replica.stateMachine.passed = this.proxyOrigin.outcomes;
     this.proxyTarget = newProxyTarget(this, options);
-    this.#followerMode = config.watch("follower-mode");
-    config.onChange("follower-mode", () => this.#changed());
     this.followerReads = new FollowerReads(this, clock);
     this.catchUp = new CatchUp({ ...options, member: this });
     this.readIndexService = new ReadIndexService(this, clock, () => this.sharding.lostShards.isHolding);
@@ -429,7 +426,7 @@ export class ClusterMember {
     if (this.raft.role === "leader") return this.#canServe ? "serve" : "wait";
     // Whoever was removed hears of no other leader: its clients have nothing to wait for.
     if (this.leader === undefined) return this.raft.isRemoved ? "redirect" : "wait";
-    return this.#followerMode() === "redirect" ? "redirect" : "proxy";
+    return "proxy";
   }
 
   #noticeMembers(): void {

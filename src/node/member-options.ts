@@ -57,5 +57,5 @@ export interface MemberEvents {
   failed(error: Error): void;
 }
 
-/** What becomes of a data command that comes to a member now. */
+/** What a member can do with a data command now. In place of `proxy`, a client may be redirected (server/client-routing.ts). */
 export type MemberDisposition = "serve" | "proxy" | "redirect" | "wait";

@@ -1,12 +1,12 @@
 // Listens for connections, admits each one within `maxclients`, and passes socket events on to its client.
 
 import type { Socket, SocketHandler } from "bun";
+import { unknownHost } from "../peer/connection.ts";
 import { keepAlive } from "../peer/sockets/keep-alive.ts";
 import { errors } from "../resp/errors.ts";
 import type { Security } from "../tls/security.ts";
 import { guestsFor, refusalOf } from "./client/admission.ts";
 import type { Client } from "./client/client.ts";
-import type { ClientMemory } from "./client/client-memory.ts";
 import { TlsClientSocket } from "./client/tls-client-socket.ts";
 import { clientSocketOf } from "./client/unix-client-socket.ts";
 import { Listeners } from "./listeners.ts";
@@ -18,7 +18,6 @@ import type { Server } from "./server.ts";
 
 export interface AcceptorOptions extends ServerOptions {
   readonly housekeeping: Housekeeping;
-  readonly clientMemory: ClientMemory;
 }
 
 /** One for each server. */
@@ -50,9 +49,7 @@ export class Acceptor {
     return {
       open: (socket) => this.#accept(socket, clientSocketOf(socket)),
       data: (socket, chunk) => {
-        socket.data?.connection.received(chunk);
-        if (socket.data != null) this.#options.clientMemory.check(socket.data);
-        this.#options.housekeeping.dataReceived();
+        if (socket.data != null) this.#server.receive(socket.data, chunk);
       },
       drain: (socket) => socket.data?.connection.drained(),
       end: (socket) => {
@@ -75,33 +72,41 @@ export class Acceptor {
   }
 
   #accept(socket: Socket<Client | null>, accepted: ClientSocket): void {
-    const { config } = this.#options;
-    this.#options.housekeeping.wake();
     socket.data = null;
-    this.#server.statistics.connectionsReceived++;
-    const { remoteAddress } = accepted;
-    if (remoteAddress === undefined) {
+    if (accepted.remoteAddress === undefined) {
+      this.#server.statistics.connectionsReceived++;
       socket.terminate();
       return;
     }
-    const isLocal = accepted.unixPath !== undefined;
-    const refusal = refusalOf(remoteAddress, {
-      clientCount: this.#placesTaken - this.guestCount,
-      clientCountMax: this.clientCountMax,
-      loopbackOnly: config.get("protected-mode") && !this.#server.access.passwordRequired && !isLocal,
-    });
-    const isGuest =
-      refusal === errors.maxClients && this.guestCount < guestsFor(this.#options.clientsPossible);
-    if (refusal !== null && !isGuest) {
-      this.#server.statistics.connectionsRejected++;
-      socket.write(`-${refusal}\r\n`);
+    const client = this.admit(accepted, true);
+    if (typeof client === "string") {
+      socket.write(`-${client}\r\n`);
       socket.end();
       return;
     }
-    const keepAliveSeconds = config.get("tcp-keepalive");
-    if (!isLocal) socket.setNoDelay(true);
-    if (!isLocal && keepAliveSeconds > 0) keepAlive(socket, keepAliveSeconds);
-    socket.data = this.#server.adopt(accepted, refusal);
+    socket.data = client;
+    if (accepted.unixPath !== undefined) return;
+    const keepAliveSeconds = this.#options.config.get("tcp-keepalive");
+    socket.setNoDelay(true);
+    if (keepAliveSeconds > 0) keepAlive(socket, keepAliveSeconds);
+  }
+
+  /** Returns the new client, or the error reply that refuses the connection. `mayBeNode`: it may be let in as a guest. */
+  admit(socket: ClientSocket, mayBeNode: boolean): Client | string {
+    const { config, housekeeping, clientsPossible } = this.#options;
+    const { access, statistics } = this.#server;
+    housekeeping.wake();
+    statistics.connectionsReceived++;
+    const refusal = refusalOf(socket.remoteAddress ?? unknownHost, {
+      clientCount: this.#placesTaken - this.guestCount,
+      clientCountMax: this.clientCountMax,
+      loopbackOnly: config.get("protected-mode") && !access.passwordRequired && socket.unixPath === undefined,
+    });
+    const isGuest =
+      mayBeNode && refusal === errors.maxClients && this.guestCount < guestsFor(clientsPossible);
+    if (refusal === null || isGuest) return this.#server.adopt(socket, refusal);
+    statistics.connectionsRejected++;
+    return refusal;
   }
 
   /** Clients, and connections that are still in their TLS handshake. */

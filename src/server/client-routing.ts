@@ -6,7 +6,6 @@ import type { SlottedCall } from "../engine/slots/ownership.ts";
 import { usesAllShards } from "../engine/shard-facts.ts";
 import type { FoundCommand, LookupError } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
-import type { OptionValue } from "../config/options.ts";
 import type { ClusterNode, Disposition } from "../node/cluster-node.ts";
 import { standaloneErrors } from "../resp/standalone-errors.ts";
 import type { Client } from "./client/client.ts";
@@ -16,22 +15,19 @@ type RoutedNode = Pick<ClusterNode, "crossShard" | "disposition" | "remoteShards
 /** One for all clients of a node. */
 export class ClientRouting {
   readonly #node: RoutedNode;
-  readonly #mode: () => OptionValue<"follower-mode">;
   readonly #isClusterEnabled: boolean;
 
   constructor(node: RoutedNode, config: Config) {
     this.#node = node;
-    this.#mode = config.watch("follower-mode");
     this.#isClusterEnabled = config.get("cluster-enabled");
-  }
-
-  get isStandalone(): boolean {
-    return this.#mode() === "standalone";
   }
 
   /** The client has sent a command of the group `cluster`. */
   recordClusterCommand(client: Client, command: LocalCommand): void {
-    if (this.#isClusterEnabled && (!this.isStandalone || command.marksClusterClient === true))
+    if (
+      this.#isClusterEnabled &&
+      (client.followerMode !== "standalone" || command.marksClusterClient === true)
+    )
       client.followsRedirects = true;
   }
 
@@ -42,14 +38,13 @@ export class ClientRouting {
   }
 
   /** Whether commands of the client go on to the nodes that can answer them. */
-  forwards({ followsRedirects }: Client): boolean {
-    const mode = this.#mode();
-    return mode === "auto" ? !followsRedirects : mode !== "redirect";
+  forwards({ followerMode, followsRedirects }: Client): boolean {
+    return followerMode === "auto" ? !followsRedirects : followerMode !== "redirect";
   }
 
   /** Whether the client takes the cluster for one Redis, however many shards it has. */
   seesOneServer(client: Client): boolean {
-    return this.isStandalone && !client.followsRedirects;
+    return client.followerMode === "standalone" && !client.followsRedirects;
   }
 
   /** Whether the client's commands may use the keys of several slots and shards. */

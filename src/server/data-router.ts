@@ -256,7 +256,7 @@ export class DataRouter {
       spansShards: () => this.#routing.spansShards(client),
       keepsOrder: () => this.#routing.seesOneServer(client),
       isCoordinated: (call) => this.#routing.isCoordinated(client, call),
-      hidesRedirects: () => this.#routing.isStandalone,
+      hidesRedirects: () => client.followerMode === "standalone",
       stalled: (stalled, isSoon) => this.#held.stall(stalled, isSoon),
     });
     this.#queues.set(client, queues);
@@ -293,7 +293,7 @@ export class DataRouter {
   }
 
   refuse(client: Client, args: readonly string[], error: string): true {
-    client.refuse(args, this.#routing.isStandalone ? withoutRedirection(error) : error);
+    client.refuse(args, client.followerMode === "standalone" ? withoutRedirection(error) : error);
     this.#held.release(client);
     return true;
   }

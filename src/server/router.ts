@@ -65,7 +65,7 @@ export class Router {
     client.lastCommand = found.fullName;
     if (client.inbox.awaitsReport && !isLocalWith(found, "changesSubscriptions")) return false;
     const pending = pendingCount(client);
-    const { isStandalone } = this.#routing;
+    const isStandalone = client.followerMode === "standalone";
     if (isStandalone && isSentinelCommand(found, sent))
       return pending === 0 && this.#reject(client, sent, errorFor.unknownCommand(sent));
     if (found.kind === "error") return pending === 0 && this.#reject(client, sent, found.text);

@@ -5,7 +5,7 @@
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { LocalContext } from "../engine/context.ts";
-import type { ClientPort, PeerHello } from "../engine/ports/client-port.ts";
+import type { ClientPort, FollowerMode, PeerHello } from "../engine/ports/client-port.ts";
 import type { CommandDurations, LatencyPort, SlowLogPort } from "../engine/ports/diagnosis-ports.ts";
 import type { RedisReplicaPort, SyncRequest } from "../engine/ports/redis-replicas.ts";
 import type { BufferLimits } from "../config/option.ts";
@@ -71,6 +71,7 @@ export class Server implements ServerPort, ClientHost {
   readonly logger: Logger;
   readonly dispatcher: Dispatcher;
   readonly requestLimits: RequestLimits;
+  readonly followerMode: () => FollowerMode;
   readonly outputLimits: () => BufferLimits;
   readonly queryBufferBytesMax: () => number;
   readonly messaging: Messaging;
@@ -124,6 +125,7 @@ export class Server implements ServerPort, ClientHost {
     });
     this.requestLimits = { maxBulkBytes: config.get("proto-max-bulk-len") };
     this.statistics.latencyTracked = config.get("latency-tracking");
+    this.followerMode = config.watch("follower-mode");
     this.outputLimits = config.watch("client-output-buffer-limit");
     const queryBufferLimit = config.watch("client-query-buffer-limit");
     this.queryBufferBytesMax = () => Math.min(queryBufferLimit(), commandBytesMax);
@@ -148,11 +150,7 @@ export class Server implements ServerPort, ClientHost {
     this.#replicas = new RedisReplicas({ ...options, statistics: this.statistics });
     this.#context = new ReusedContext(this, options);
     this.#housekeeping = new Housekeeping(this, { ...options, memory: this.#memory, history: this.#history });
-    this.#acceptor = new Acceptor(this, {
-      ...options,
-      housekeeping: this.#housekeeping,
-      clientMemory: this.#clientMemory,
-    });
+    this.#acceptor = new Acceptor(this, { ...options, housekeeping: this.#housekeeping });
     config.onChange("proto-max-bulk-len", (bytes) => {
       this.requestLimits.maxBulkBytes = bytes;
     });
@@ -423,6 +421,18 @@ export class Server implements ServerPort, ClientHost {
   #addressOf(nodeId: number): string {
     const node = this.#options.cluster.slots().find(({ id }) => id === nodeId);
     return node === undefined ? "" : formatAddress(node);
+  }
+
+  /** As `adopt`, within `maxclients` and protected mode. Returns the error reply if these refuse the connection. */
+  admit(socket: ClientSocket): Client | string {
+    return this.#acceptor.admit(socket, false);
+  }
+
+  /** Bytes of a client have arrived; `chunk` is the client's from now on. */
+  receive(client: Client, chunk: Buffer): void {
+    client.connection.received(chunk);
+    this.#clientMemory.check(client);
+    this.#housekeeping.dataReceived();
   }
 
   /**

@@ -115,9 +115,9 @@ function answerDigest({ client, cluster, reply, server }: LocalContext): void {
 }
 
 /** A client in `standalone` mode expects every key on every node, and would take one of another shard for missing. */
-function hasHiddenKey({ client, cluster, config }: LocalContext, keys: readonly string[]): boolean {
+function hasHiddenKey({ client, cluster }: LocalContext, keys: readonly string[]): boolean {
   const { keyspace } = cluster;
-  if (keyspace?.shard == null || config.get("follower-mode") !== "standalone") return false;
+  if (keyspace?.shard == null || client.followerMode !== "standalone") return false;
   const { pins, shard } = keyspace;
   return keys.some((key) => !shard.table.isOwn(slotOfKey(pins, client.dbIndex, key)));
 }

@@ -165,8 +165,7 @@ function fromCounts(
 /** Whether the client is told of the subscribers of all nodes. */
 function seesAllNodes({ client, cluster, config }: LocalContext): boolean {
   const isPlain =
-    !config.get("cluster-enabled") ||
-    (config.get("follower-mode") !== "redirect" && !client.followsRedirects);
+    !config.get("cluster-enabled") || (client.followerMode !== "redirect" && !client.followsRedirects);
   return isPlain && rulesAt(cluster.keyspace?.level ?? 0).countsSubscribers;
 }
 

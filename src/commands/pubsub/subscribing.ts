@@ -140,15 +140,12 @@ export const subscribingCommands: readonly Command[] = [
 ];
 
 /** Why this shard does not have these channels; null when it does. */
-function refusalOf(
-  { client, cluster: { keyspace }, config }: LocalContext,
-  names: readonly string[],
-): string | null {
+function refusalOf({ client, cluster: { keyspace } }: LocalContext, names: readonly string[]): string | null {
   if (keyspace === null || keyspace.shard === null) return null;
   const [slot, ...others] = new Set(names.map(keySlot));
   if (others.length > 0) return shardErrors.crossSlot;
   const refusal = slot === undefined ? null : refusalOfSlot(keyspace, slot, client.link);
-  const isHidden = refusal?.startsWith("MOVED ") === true && config.get("follower-mode") === "standalone";
+  const isHidden = refusal?.startsWith("MOVED ") === true && client.followerMode === "standalone";
   return isHidden ? standaloneErrors.otherShardChannel : refusal;
 }
 

@@ -16,8 +16,8 @@ import { answerTexts, readFacts } from "../../sharding/entries/cross-shard/parts
 const infoTimeoutMs = 250;
 
 /** Null unless the client's commands cover several shards. */
-export function shardsFor({ client, cluster, config }: LocalContext): ShardsPort | null {
-  return config.get("follower-mode") === "standalone" && !client.followsRedirects ? cluster.shards : null;
+export function shardsFor({ client, cluster }: LocalContext): ShardsPort | null {
+  return client.followerMode === "standalone" && !client.followsRedirects ? cluster.shards : null;
 }
 
 /** Adds up the databases of the shards that answer soon. If this node's leader does not, the node's own state counts. */

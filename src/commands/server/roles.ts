@@ -19,8 +19,8 @@ const role: LocalCommand = {
   flags: ["noscript", "loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
   arguments: [],
-  run({ client, reply, cluster, config, server }) {
-    const isStandalone = config.get("follower-mode") === "standalone";
+  run({ client, reply, cluster, server }) {
+    const isStandalone = client.followerMode === "standalone";
     const nodes = cluster.slots(client.link);
     const ownIndex = nodes.find(({ myself }) => myself)?.matchIndex ?? 0;
     const streamOffset = cluster.keyspace?.replicationStream?.offset;
@@ -96,10 +96,10 @@ const replicaOf: LocalCommand = {
   arity: 3,
   flags: ["admin", "noscript", "stale", "no_async_loading"],
   arguments: masterArguments,
-  run({ client, reply, cluster, config }, args) {
+  run({ client, reply, cluster }, args) {
     const [, host = "", port = ""] = args;
     if (/^no$/i.test(host) && /^one$/i.test(port)) {
-      if (cluster.leading || config.get("follower-mode") === "standalone") return reply.ok();
+      if (cluster.leading || client.followerMode === "standalone") return reply.ok();
       return reply.error(cluster.stateError() ?? errors.promotionRefused);
     }
     const master = cluster.leading ? undefined : masterOf(cluster.slots(client.link));

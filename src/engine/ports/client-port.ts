@@ -1,5 +1,6 @@
 // A client's connection as a local command sees it. The server implements this port.
 
+import type { OptionValue } from "../../config/options.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { ClientLink } from "../../sharding/state/client-address.ts";
 import type { LocalCommand } from "../command.ts";
@@ -70,6 +71,8 @@ export interface InboxPort {
   confirmWhenReported(): void;
 }
 
+export type FollowerMode = OptionValue<"follower-mode">;
+
 /** A client's connection as a command may see and change it. */
 export interface ClientPort {
   readonly id: number;
@@ -98,6 +101,8 @@ export interface ClientPort {
   noTouch: boolean;
   /** READONLY was sent: the client accepts reads from a replica. */
   readOnly: boolean;
+  /** That of the node, unless the kind of its connection has its own. */
+  readonly followerMode: FollowerMode;
   /** It has sent a command that only cluster clients send. */
   readonly followsRedirects: boolean;
   readonly handshake: ReplicaHandshake;

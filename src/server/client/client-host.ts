@@ -3,7 +3,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import type { PeerHello } from "../../engine/ports/client-port.ts";
+import type { FollowerMode, PeerHello } from "../../engine/ports/client-port.ts";
 import type { SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import type { BufferLimits } from "../../config/option.ts";
 import type { ConnectionHandlers } from "../../peer/connection.ts";
@@ -37,6 +37,7 @@ export interface ClientHost {
   readonly access: AccessControl;
   readonly messaging: Messaging;
   readonly innerCalls: InnerCallLog;
+  readonly followerMode: () => FollowerMode;
   readonly outputLimits: () => BufferLimits;
   readonly queryBufferBytesMax: () => number;
   /** The context of local commands, filled for this client. */

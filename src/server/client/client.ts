@@ -9,6 +9,7 @@ import type {
   ClientPort,
   ClientType,
   Encryption,
+  FollowerMode,
   LaterReply,
   PeerHello,
   PlacedCommand,
@@ -79,6 +80,7 @@ export class Client implements ClientPort, Requester {
 
   readonly #host: ClientHost;
   readonly #out: ClientOutput;
+  readonly #ownFollowerMode: FollowerMode | undefined;
   /** What the client has sent of the command that this node runs for it now, with its name; empty when none does. */
   #running: readonly string[] = noArguments;
 
@@ -89,6 +91,7 @@ export class Client implements ClientPort, Requester {
     this.unixPath = socket.unixPath ?? null;
     this.encryption = socket.encryption ?? null;
     this.#host = host;
+    this.#ownFollowerMode = socket.followerMode;
     this.access = new ClientAccess(this, host.access);
     this.#out = new ClientOutput(socket, host.statistics, host.outputLimits, this.link);
     this.connection = new ClientConnection(this, { socket, host, out: this.#out, refusal });
@@ -106,6 +109,10 @@ export class Client implements ClientPort, Requester {
 
   get type(): ClientType {
     return this.replica === null ? this.inbox.clientClass : "replica";
+  }
+
+  get followerMode(): FollowerMode {
+    return this.#ownFollowerMode ?? this.#host.followerMode();
   }
 
   get replyMode(): ReplyMode {

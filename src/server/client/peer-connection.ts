@@ -1,7 +1,7 @@
 // A client's socket in the hands of the node's transport, once RAFT.PEER has turned it into a link.
 
 import { formatAddress } from "../../config/parse-value.ts";
-import type { Encryption } from "../../engine/ports/client-port.ts";
+import type { Encryption, FollowerMode } from "../../engine/ports/client-port.ts";
 import { type Connection, unknownHost } from "../../peer/connection.ts";
 import { plainAddress } from "./admission.ts";
 
@@ -13,6 +13,8 @@ export interface ClientSocket {
   readonly encryption?: Encryption;
   /** Of the unix socket on which it was accepted, if it was. */
   readonly unixPath?: string;
+  /** Set if its client has this mode whatever the option `follower-mode` says. */
+  readonly followerMode?: FollowerMode;
   /** The runtime asks the kernel each time, so any of these can be undefined from the moment that the other end resets the connection. */
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;

@@ -175,6 +175,8 @@ export const ruleLevels = {
   followsRedisJson: 15,
   /** The target of a slot migration refuses values of the types from this level on, until it has their level. */
   checksMigratedTypes: 15,
+  /** A script's first line may have the flag `allow-key-locking`. */
+  ignoresKeyLockingFlag: 15,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

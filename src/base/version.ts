@@ -33,7 +33,7 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *   14   JSON documents and search indexes
  *   15   a record of removed keys for WATCH, pipelines that commit on several shards, corrected results of scripts, feeds and permissions,
  *        a budget for each command, the overhead of JSON trees in the size of the data, pinned prefixes, scripts that run again
- *        with an undeclared key, subscriber counts of other shards, Bloom filters, suggestion dictionaries
+ *        with an undeclared key, subscriber counts of other shards, Bloom filters, suggestion dictionaries, the script flag allow-key-locking
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
  * entries, their results or frames gets a rule in level-rules.ts.

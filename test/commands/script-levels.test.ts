@@ -36,6 +36,13 @@ test.each([
   expect(replies).toEqual([`"${present}"`, `"${older}"`, `"${present}"`]);
 });
 
+test("the flag allow-key-locking is accepted from level 15 on, whatever is cached", () => {
+  const script = "#!lua flags=allow-key-locking\nreturn redis.call('INCR', 'n')";
+  const refusal = "(error) ERR Unexpected flag in script shebang: allow-key-locking";
+  const replies = [14, 15, 14].map((level) => harnessAt(level).runArgs(["EVAL", script, "0"]));
+  expect(replies).toEqual([refusal, "(integer) 1", refusal]);
+});
+
 describe("when the cluster reaches level 9", () => {
   test("stored scripts and functions get 64-bit integers", () => {
     const harness = harnessAt(8);

@@ -16,6 +16,7 @@ export function callsNoWritesScript(
   if (command.script === undefined) return false;
   const script = readScriptText(
     command.script === "text" ? called : (bodyOf(keyspace.definitions, called.toLowerCase()) ?? ""),
+    keyspace.rules,
   );
   return typeof script !== "string" && script.flags?.has("no-writes") === true;
 }

@@ -3,24 +3,29 @@
 //     #!lua flags=no-writes,allow-stale          a script; the line may be left out
 //     #!lua name=mylib                           a library of functions
 
+import type { LevelRules } from "../../base/level-rules.ts";
 import { splitArguments } from "../../base/split-arguments.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type ScriptFlag, scriptFlagOf } from "./flags.ts";
 
 const mark = "#!";
+/** Lets Upstash run a script beside others. It has no effect here, but @upstash/ratelimit cannot leave it out. */
+const keyLockingFlag = "allow-key-locking";
 
 /** A script without its first line; `flags` is null for one that has none, which may do everything. */
 export interface ScriptText {
   readonly text: string;
   readonly flags: ReadonlySet<ScriptFlag> | null;
+  /** It has the flag that only the rule `ignoresKeyLockingFlag` permits. */
+  readonly hasKeyLockingFlag: boolean;
 }
 
 /**
  * Reads the first line of a script; gives an error text if it makes no sense. With `isOlder`, for entries from below feature level 5, only
  * spaces divide its words, and quotes are part of them.
  */
-export function readScriptText(body: string, isOlder = false): ScriptText | string {
-  if (!body.startsWith(mark)) return { text: body, flags: null };
+export function readScriptText(body: string, rules: LevelRules, isOlder = false): ScriptText | string {
+  if (!body.startsWith(mark)) return { text: body, flags: null, hasKeyLockingFlag: false };
   const end = body.indexOf("\n");
   if (end < 0) return errors.scriptLineInvalid;
   const words = wordsOf(body.slice(0, end), isOlder);
@@ -28,18 +33,20 @@ export function readScriptText(body: string, isOlder = false): ScriptText | stri
   const [engine = "", ...options] = words;
   if (engine !== `${mark}lua`) return errorFor.scriptEngineUnknown(engine);
   const flags = new Set<ScriptFlag>();
+  let hasKeyLockingFlag = false;
   for (const option of options) {
     if (!option.startsWith("flags=")) return errorFor.scriptOptionUnknown(option);
     const names = option.slice("flags=".length);
     if (names === "" && !isOlder) continue;
     for (const name of names.split(",")) {
       const flag = scriptFlagOf(name);
-      if (flag === null) return errorFor.scriptFlagUnknown(name);
-      flags.add(flag);
+      if (flag !== null) flags.add(flag);
+      else if (name === keyLockingFlag && rules.ignoresKeyLockingFlag) hasKeyLockingFlag = true;
+      else return errorFor.scriptFlagUnknown(name);
     }
   }
   // The line's end stays, so that Lua counts lines as the author does.
-  return { text: body.slice(end), flags };
+  return { text: body.slice(end), flags, hasKeyLockingFlag };
 }
 
 export interface LibraryText {

@@ -2,6 +2,7 @@
 // all keyspaces share them, and whatever is not cached is compiled when somebody asks for it.
 
 import { assert } from "../../base/assert.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { sha1Hex, ScriptEngine, type Program } from "../../script/script-engine.ts";
 import type { RegisteredFunction } from "../../script/script-engine.ts";
 import { type Variant, variantAt, variantBefore } from "../../script/variants.ts";
@@ -24,6 +25,8 @@ export interface Script {
   readonly program: Program;
   /** Null for a script that says nothing of itself. */
   readonly flags: ReadonlySet<ScriptFlag> | null;
+  /** See `ScriptText`. */
+  readonly hasKeyLockingFlag: boolean;
 }
 
 export interface LibraryFunction {
@@ -60,19 +63,20 @@ export function compiledBytes(): number {
 /** The script of this SHA-1, compiled for feature level `level`, if it is cached. */
 export function knownScript(sha: string, level: number): Script | undefined {
   const known = scripts.get(sha);
-  return known?.program.variant === variantAt(level) ? known : undefined;
+  if (known?.program.variant !== variantAt(level)) return undefined;
+  return known.hasKeyLockingFlag && !rulesAt(level).ignoresKeyLockingFlag ? undefined : known;
 }
 
 /** Compiles a script for feature level `level`; gives an error text if it has mistakes. `sha` is its SHA-1; `isOlder` as for `readScriptText`. */
 export function compiledScript(sha: string, body: string, level: number, isOlder = false): Script | string {
   const known = knownScript(sha, level);
   if (known !== undefined && !isOlder) return known;
-  const read = readScriptText(body, isOlder);
+  const read = readScriptText(body, rulesAt(level), isOlder);
   if (typeof read === "string") return read;
   if (known !== undefined) return known;
   const program = engines[variantAt(level)].compile({ text: read.text, name: sha });
   if (typeof program === "string") return errorFor.scriptInvalid(program);
-  const script: Script = { sha, program, flags: read.flags };
+  const script: Script = { sha, program, flags: read.flags, hasKeyLockingFlag: read.hasKeyLockingFlag };
   scripts.set(sha, script);
   return script;
 }

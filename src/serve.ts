@@ -41,6 +41,7 @@ import { PidFile, pidFilePath } from "./server/pid-file.ts";
 import { handleSignals } from "./server/shutdown.ts";
 import { StandardError } from "./server/log/standard-error.ts";
 import { Supervision, type Supervisor, supervisorVariables } from "./server/supervision.ts";
+import { HttpApi } from "./web/api/http-api.ts";
 import { openWebPort } from "./web/operators.ts";
 import type { WebPort } from "./web/web-port.ts";
 import { ServingNode } from "./serving-node.ts";
@@ -92,7 +93,9 @@ class ServingProcess {
   readonly #pidFile: PidFile;
   readonly #serving: ServingNode;
   readonly #supervision: Supervision;
+  readonly #commands = new CommandTable(allCommands);
   #web: WebPort | null = null;
+  #api: HttpApi | null = null;
 
   constructor(options: ServeOptions) {
     const { config, listening, supervisor } = options;
@@ -109,7 +112,7 @@ class ServingProcess {
     });
     this.#security = openSecurity({
       ...{ config, clock: this.#clock, logger: this.#logger },
-      renewed: () => this.#renewWebPort(),
+      renewed: () => this.#renewHttpPorts(),
     });
     this.#pidFile = new PidFile(pidFilePath(config, listening !== null), this.#logger);
     this.#serving = this.#makeServing();
@@ -150,6 +153,7 @@ class ServingProcess {
     try {
       this.#serving.server.listen();
       this.#openWebPort();
+      this.#openApi();
       this.#serving.node.life.start();
     } catch (error) {
       if (!(error instanceof ListenError || error instanceof StorageError || error instanceof DiskError))
@@ -185,13 +189,30 @@ class ServingProcess {
       within: (from) => new InnerNetwork({ clock, adopt: (socket) => server.adopt(socket), from }),
       here: () => node.slots().find(({ myself }) => myself) ?? { host: "127.0.0.1", port: server.port },
       largestKeys: new LargestKeys(clock, () => node.keyspace),
-      certificate: () => (this.#isEncryptedOnly ? this.#security.keyPair : null),
+      https: () => (this.#isEncryptedOnly ? this.#security.https : null),
       needsCertificate: () => this.#isEncryptedOnly && !this.#security.isWelcome(false, false),
       certificateExpiresInSeconds: () => this.#security.expiresInSeconds,
     });
     if (this.#web === null) return;
-    const { protocol, port } = this.#web;
+    const { protocol, port } = this.#web.listener;
     this.#logger.notice(`The console, metrics and health are on port ${port}, by ${protocol}`);
+  }
+
+  #openApi(): void {
+    const config = this.#config;
+    const port = config.get("http-port");
+    if (port === 0) return;
+    const isEncrypted = config.get("tls-port") !== 0;
+    this.#api = new HttpApi({
+      bind: config.get("bind"),
+      port,
+      clock: this.#clock,
+      logger: this.#logger,
+      server: this.#serving.server,
+      table: this.#commands,
+      https: () => (isEncrypted ? this.#security.https : null),
+    });
+    this.#logger.notice(`The HTTP API is on port ${port}, by ${this.#api.listener.protocol}`);
   }
 
   /** Clients have no other way in than by TLS. */
@@ -199,13 +220,14 @@ class ServingProcess {
     return this.#config.get("port") === 0 && this.#config.get("tls-port") !== 0;
   }
 
-  #renewWebPort(): void {
-    if (!this.#isEncryptedOnly) return;
-    try {
-      this.#web?.renew();
-    } catch (error) {
-      if (!(error instanceof ListenError)) throw error;
-      this.#logger.warning(`Could not reopen the HTTP port (console, metrics, health): ${error.message}`);
+  #renewHttpPorts(): void {
+    for (const listener of [this.#web?.listener, this.#api?.listener]) {
+      try {
+        listener?.renew();
+      } catch (error) {
+        if (!(error instanceof ListenError)) throw error;
+        this.#logger.warning(`Could not reopen an HTTPS port with the new TLS settings: ${error.message}`);
+      }
     }
   }
 
@@ -261,7 +283,7 @@ class ServingProcess {
       applyMarker: new ApplyMarkerFile(disk, directory, bootId),
       indexMarker: new IndexMarkerFile(disk, directory, bootId),
       machineBytes: Math.min(totalmem(), platform.memoryLimitBytes() ?? Infinity),
-      commands: new CommandTable(allCommands),
+      commands: this.#commands,
       featureLevel,
       snapshotWorker: this.#options.snapshotWorker,
       siblings: this.#options.host?.siblings,
@@ -282,8 +304,8 @@ class ServingProcess {
           this.#logger.role = this.#serving.node.leading ? "M" : "S";
           this.#supervision.changed();
         },
-        left: () => this.#exit(okExitStatus),
-        ended: () => this.#exit(okExitStatus),
+        left: () => this.#exitAfterResponses(),
+        ended: () => this.#exitAfterResponses(),
         failed: (error) => {
           this.#logger.warning(`Exiting immediately: ${error.message}`);
           if (error instanceof CommandFailure) this.#logStacks(error.cause);
@@ -324,6 +346,11 @@ class ServingProcess {
       const text = (cause instanceof Error ? cause.stack : undefined) ?? messageOf(cause);
       for (const line of text.split("\n")) this.#logger.warning(line);
     }
+  }
+
+  #exitAfterResponses(): void {
+    if (this.#api === null) this.#exit(okExitStatus);
+    this.#api.stop(() => this.#exit(okExitStatus));
   }
 
   #exit(status: number): never {

@@ -28,6 +28,7 @@ const hello: LocalCommand = {
   complexity: "O(1)",
   arity: -1,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+  needsConnection: "for-state",
   keySpecs: [],
   arguments: [
     {
@@ -122,6 +123,7 @@ const auth: LocalCommand = {
   complexity: "O(N) where N is the number of passwords defined for the user",
   arity: -2,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+  needsConnection: "for-state",
   keySpecs: [],
   arguments: [
     { name: "username", type: "string", since: "6.0.0", optional: true },
@@ -201,6 +203,7 @@ const quit: LocalCommand = {
   complexity: "O(1)",
   arity: -1,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+  needsConnection: "for-state",
   keySpecs: [],
   arguments: [],
   scope: "local",
@@ -220,6 +223,7 @@ const reset: LocalCommand = {
   complexity: "O(1)",
   arity: 1,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+  needsConnection: "for-state",
   keySpecs: [],
   arguments: [],
   scope: "local",
@@ -240,6 +244,7 @@ const select: LocalCommand = {
   complexity: "O(1)",
   arity: 2,
   flags: ["loading", "stale", "fast"],
+  needsConnection: "for-state",
   keySpecs: [],
   arguments: [{ name: "index", type: "integer" }],
   scope: "local",

@@ -18,6 +18,16 @@ export const vlotOptions = [
     help: "HTTP port on the bind addresses: the web console, /metrics for Prometheus, and /livez, /readyz and /leader for load balancers and orchestrators. protected-mode also applies to this port. With port 0 and a tls-port, it uses HTTPS. 0: none.",
   },
   {
+    name: "http-port",
+    group: "network",
+    type: "integer",
+    min: 0,
+    max: 65535,
+    default: "0",
+    when: "start",
+    help: "Port of the HTTP API on the bind addresses, for @upstash/redis and other clients of Upstash's REST protocol. With a tls-port, it uses HTTPS. Without a password, it serves only this machine. 0: none.",
+  },
+  {
     name: "init",
     group: "cluster start",
     type: "boolean",

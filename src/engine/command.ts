@@ -267,6 +267,11 @@ export interface LocalCommand extends CommandFacts {
   selectedDatabase?(args: readonly string[]): number | null;
   /** A Redis replica sends it to report its progress, so CLIENT PAUSE does not hold it for a replica. */
   readonly isSentByReplicas?: true;
+  /**
+   * It makes no sense in a request that leaves no state behind, as one by HTTP. `for-state`: it changes how the connection's later commands
+   * run or are answered. `for-messages`: replies follow without further commands.
+   */
+  readonly needsConnection?: "for-state" | "for-messages";
   /** It subscribes or unsubscribes. */
   readonly changesSubscriptions?: true;
   /** A subscriber in RESP2 may send it besides those that change subscriptions. */

@@ -25,12 +25,13 @@ const portOptions = [
   "port",
   "tls-port",
   "metrics-port",
+  "http-port",
   "cluster-announce-port",
   "cluster-announce-tls-port",
   "cluster-announce-client-port",
   "cluster-announce-client-tls-port",
 ] as const satisfies readonly OptionName[];
-const listeningOptions = ["port", "tls-port", "metrics-port"] as const;
+const listeningOptions = ["port", "tls-port", "metrics-port", "http-port"] as const;
 const portMax = 65_535;
 
 /** The nodes of this machine by the options in `config`, which come from `argv` among others. Throws ConfigError, and StorageError. */

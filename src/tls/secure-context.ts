@@ -40,9 +40,36 @@ export interface Upgrade {
   readonly rejectUnauthorized: boolean;
 }
 
+/** The option `tls` of `Bun.serve`. No client certificate is requested. */
+export interface HttpsOptions {
+  readonly cert: string;
+  readonly key: string;
+  readonly ciphers?: string;
+  readonly minVersion: number;
+  readonly maxVersion: number;
+  readonly secureOptions: number;
+}
+
+/** The same certificate, protocols and ciphers for an HTTP port. */
+export function httpsOptionsOf(
+  wanted: Omit<ContextOptions, "demand"> & { readonly keyPair: KeyPair },
+): HttpsOptions {
+  const { keyPair, ciphers, protocols } = wanted;
+  // The numbers of the protocol: 0x301 is TLS 1.0.
+  const numbers = versionsIn(protocols).map((version) => 0x301 + tlsVersions.indexOf(version));
+  return {
+    cert: keyPair.chain,
+    key: keyPair.key,
+    ...(ciphers === "" ? {} : { ciphers }),
+    minVersion: Math.min(...numbers),
+    maxVersion: Math.max(...numbers),
+    secureOptions: secureOptionsOf(wanted),
+  };
+}
+
 /** Makes one, or throws CertificateError. */
 export function makeUpgrade(wanted: ContextOptions): Upgrade {
-  const { keyPair, authorities, ciphers, prefersOwnCiphers, sessionSeconds, demand } = wanted;
+  const { keyPair, authorities, ciphers, sessionSeconds, demand } = wanted;
   const allowed = versionsIn(wanted.protocols);
   const asks = {
     requestCert: demand !== "nothing",
@@ -54,7 +81,7 @@ export function makeUpgrade(wanted: ContextOptions): Upgrade {
     ...(ciphers === "" ? {} : { ciphers }),
     minVersion: allowed[0] ?? "TLSv1.2",
     maxVersion: allowed.at(-1) ?? "TLSv1.3",
-    secureOptions: (prefersOwnCiphers ? serverPreference : 0) | (sessionSeconds === 0 ? noTickets : 0),
+    secureOptions: secureOptionsOf(wanted),
     ...(sessionSeconds === 0 ? {} : { sessionTimeout: sessionSeconds }),
     ...asks,
   };
@@ -70,6 +97,10 @@ export function makeUpgrade(wanted: ContextOptions): Upgrade {
       },
     );
   }
+}
+
+function secureOptionsOf({ prefersOwnCiphers, sessionSeconds }: Omit<ContextOptions, "demand">): number {
+  return (prefersOwnCiphers ? serverPreference : 0) | (sessionSeconds === 0 ? noTickets : 0);
 }
 
 function versionsIn(protocols: string): readonly TlsVersion[] {

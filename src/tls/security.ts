@@ -19,13 +19,20 @@ import {
 } from "./certificate-files.ts";
 import { namesIn } from "./certificate-names.ts";
 import type { Exit } from "./dial.ts";
-import { type ContextOptions, type Demand, makeUpgrade, type Upgrade } from "./secure-context.ts";
+import {
+  type ContextOptions,
+  type Demand,
+  type HttpsOptions,
+  httpsOptionsOf,
+  makeUpgrade,
+  type Upgrade,
+} from "./secure-context.ts";
 
 export interface SecurityOptions {
   readonly config: Config;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Told when another certificate is in use. */
+  /** Called when `https` has changed. */
   readonly renewed?: () => void;
 }
 
@@ -38,6 +45,7 @@ interface Materials {
   readonly uses: readonly Use[];
   /** For connections that others open. */
   readonly entrance: Upgrade;
+  readonly https: HttpsOptions;
   /** For connections that are opened from here, and what it was made of. */
   readonly exit: Upgrade;
   readonly exitRequest: ContextOptions;
@@ -125,6 +133,12 @@ export class Security {
   get keyPair(): KeyPair | null {
     this.#poll();
     return this.#materials?.keyPairs[0] ?? null;
+  }
+
+  /** For the HTTP ports; null without a certificate. */
+  get https(): HttpsOptions | null {
+    this.#poll();
+    return this.#materials?.https ?? null;
   }
 
   /** How connections that come in are encrypted. */
@@ -229,12 +243,11 @@ export class Security {
 
   #use(materials: Materials | null): void {
     const isNew = printsOf(materials) !== printsOf(this.#materials);
+    const isHttpsNew = !Bun.deepEquals(materials?.https, this.#materials?.https);
     this.#materials = materials;
     this.#problem = "";
-    if (isNew) {
-      this.#describe();
-      this.#options.renewed?.();
-    }
+    if (isNew) this.#describe();
+    if (isHttpsNew) this.#options.renewed?.();
     this.onChange?.();
   }
 
@@ -333,6 +346,7 @@ function materialsOf(read: OptionReader): Materials | null {
     keyPairs: [...new Set([keyPair, shownToNodes])],
     uses,
     entrance: makeUpgrade({ ...common, demand: asked }),
+    https: httpsOptionsOf(common),
     exit: makeUpgrade(exitRequest),
     exitRequest,
   };

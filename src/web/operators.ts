@@ -5,13 +5,14 @@ import type { ClusterPort } from "../engine/ports/cluster-port.ts";
 import type { Config } from "../config/config.ts";
 import type { ServerPort } from "../engine/ports/server-port.ts";
 import type { StatusSource } from "../node/status.ts";
+import type { HttpsOptions } from "../tls/secure-context.ts";
 import { leadership, readiness } from "./health.ts";
 import { MetricsPage } from "./metrics/metrics-page.ts";
 import { Console, type ConsoleOptions } from "./console/console.ts";
 import { consolePages } from "./console/page-files.ts";
 import { verdictPage } from "./page.ts";
 import { Posts } from "./posts.ts";
-import { type Pages, type WebCertificate, WebPort } from "./web-port.ts";
+import { type Pages, WebPort } from "./web-port.ts";
 
 export interface OperatorsOptions extends Omit<ConsoleOptions, "access"> {
   readonly config: Config;
@@ -19,7 +20,7 @@ export interface OperatorsOptions extends Omit<ConsoleOptions, "access"> {
   readonly server: Pick<ServerPort, "info" | "slowLog"> & { readonly access: ConsoleOptions["access"] };
   readonly node: ClusterPort & Pick<StatusSource, "raftStatus">;
   /** Of a node whose clients all come by TLS; null for others. */
-  readonly certificate: () => WebCertificate | null;
+  readonly https: () => HttpsOptions | null;
   /** Of the node's certificate; null without one. */
   readonly certificateExpiresInSeconds: () => number | null;
 }
@@ -29,7 +30,7 @@ const metricsType = "text/plain; version=0.0.4; charset=utf-8";
 
 /** Null when `metrics-port` says that there is to be none. Throws ListenError. */
 export function openWebPort(options: OperatorsOptions): WebPort | null {
-  const { config, logger, clock, server, node, certificate } = options;
+  const { config, logger, clock, server, node, https } = options;
   const port = config.get("metrics-port");
   if (port === 0) return null;
   const console = new Console({ ...options, access: server.access });
@@ -37,7 +38,7 @@ export function openWebPort(options: OperatorsOptions): WebPort | null {
     bind: config.get("bind"),
     port,
     logger,
-    certificate,
+    https,
     isLoopbackOnly: () => config.get("protected-mode") && !server.access.passwordRequired,
     pages: { ...pagesOf(options), ...consolePages },
     posts: new Posts({

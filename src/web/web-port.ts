@@ -1,24 +1,16 @@
 // The port for operators: HTTP, on the addresses of `bind`. The runtime bounds what a request may take: 16 kB of headers, some seconds
 // for each part of it. What GET and HEAD show changes nothing; what may (posts.ts) comes from pages of this port only.
 
-import type { Server } from "bun";
 import type { Logger } from "../base/logger.ts";
-import { messageOf } from "../base/message-of.ts";
-import { listenOnAll } from "../server/bound-addresses.ts";
 import { isLoopback } from "../server/client/admission.ts";
+import type { HttpsOptions } from "../tls/secure-context.ts";
 import { isOwnName } from "./host-names.ts";
+import { HttpListener, type HttpServer, targetOf } from "./http-listener.ts";
 import { type Page, plain } from "./page.ts";
 import { bodyBytesMax, type Posts } from "./posts.ts";
 
 /** The same for who fetches a file. */
 const fetchSecondsMax = 120;
-
-/** PEM, and the password of the key; "" without one. */
-export interface WebCertificate {
-  readonly chain: string;
-  readonly key: string;
-  readonly password: string;
-}
 
 export interface WebPortOptions {
   readonly bind: readonly string[];
@@ -29,8 +21,8 @@ export interface WebPortOptions {
   /** Protected mode is on and there is no password: nobody else may come in. */
   readonly isLoopbackOnly: () => boolean;
   readonly pages: Pages;
-  /** With one, nothing but HTTPS is spoken. */
-  readonly certificate: () => WebCertificate | null;
+  /** Null for plain HTTP. */
+  readonly https: () => HttpsOptions | null;
   readonly posts: Posts;
   /** The download at a secret path; null for any other path. */
   readonly fileAt: (path: string) => Response | null;
@@ -41,61 +33,33 @@ export type Pages = Readonly<Record<string, () => Page>>;
 
 /** Listens from its construction until `stop`. */
 export class WebPort {
-  /** Where it listens, also when the system picked one. */
-  readonly port: number;
+  readonly listener: HttpListener;
   readonly #options: WebPortOptions;
   readonly #idleSecondsMax: number;
-  #servers: readonly Server<undefined>[];
 
   /** Throws ListenError. */
   constructor(options: WebPortOptions) {
     this.#options = options;
     this.#idleSecondsMax = options.idleSecondsMax ?? 10;
-    this.#servers = this.#open(options.port);
-    this.port = this.#servers[0]?.port ?? 0;
+    this.listener = new HttpListener({
+      ...options,
+      idleSecondsMax: this.#idleSecondsMax,
+      bodyBytesMax,
+      answer: (request, server) => this.#answer(request, server),
+      failure: () => responseTo({ method: "GET" }, { status: 500, type: plain, text: "error\n" }),
+    });
   }
 
-  /** `https` or `http`. */
-  get protocol(): string {
-    return this.#options.certificate() === null ? "http" : "https";
-  }
-
-  /** There is another certificate: new connections get that, and what is under way ends as it began. Throws ListenError. */
-  renew(): void {
-    for (const server of this.#servers) void server.stop(false);
-    this.#servers = this.#open(this.port);
+  /** Where it listens, also when the system picked one. */
+  get port(): number {
+    return this.listener.port;
   }
 
   stop(): void {
-    for (const server of this.#servers) void server.stop(true);
+    void this.listener.stop(true);
   }
 
-  #open(port: number): readonly Server<undefined>[] {
-    const { bind, logger, certificate } = this.#options;
-    const shown = certificate();
-    const tls = shown === null ? {} : { tls: { cert: shown.chain, key: shown.key } };
-    const servers = listenOnAll({
-      ...{ bind, port, logger },
-      open: (hostname, openPort) =>
-        Bun.serve({
-          ...tls,
-          hostname,
-          port: openPort,
-          ipv6Only: true,
-          idleTimeout: this.#idleSecondsMax,
-          maxRequestBodySize: bodyBytesMax,
-          development: false,
-          fetch: (request, server) => this.#answer(request, server),
-          error: (error) => {
-            logger.warning(`Could not serve an HTTP request on metrics-port: ${messageOf(error)}`);
-            return responseTo({ method: "GET" }, { status: 500, type: plain, text: "error\n" });
-          },
-        }),
-    });
-    return [...servers.values()];
-  }
-
-  #answer(request: Request, server: Server<undefined>): Response | Promise<Response> {
+  #answer(request: Request, server: HttpServer): Response | Promise<Response> {
     const { address = "", port = 0 } = server.requestIP(request) ?? {};
     const { isLoopbackOnly, pages, posts, fileAt } = this.#options;
     if (isLoopbackOnly() && !(isLoopback(address) && isOwnName(request.headers.get("host"))))
@@ -104,7 +68,7 @@ export class WebPort {
         type: plain,
         text: "protected-mode is on and no password is set: connect from this machine, by IP address or as localhost\n",
       });
-    const path = pathOf(request.url);
+    const { path } = targetOf(request.url);
     if (request.method === "POST" && posts.has(path)) {
       // What is asked for may take a while, and what asks for it may not.
       const begun = (): void => server.timeout(request, 0);
@@ -135,10 +99,4 @@ function responseTo({ method }: Pick<Request, "method">, page: Page): Response {
   };
   if (status === 405) headers["allow"] = "GET, HEAD";
   return new Response(method === "HEAD" ? null : text, { status, headers });
-}
-
-/** Without the query. A request of HTTP/1.0 may name no host: then that is all there is. */
-function pathOf(url: string): string {
-  const path = /^(?:https?:\/\/[^/?]*)?([^?#]*)/.exec(url)?.[1] ?? "";
-  return path === "" ? "/" : path;
 }

@@ -17,6 +17,7 @@ import { fourShards } from "./parts/four-shards.ts";
 import { largeMoves } from "./parts/large-moves.ts";
 import { moves } from "./parts/moves.ts";
 import { searchAvailability } from "./parts/search-availability.ts";
+import { httpApi } from "./parts/http-api.ts";
 import { indexes } from "./parts/indexes.ts";
 import { ownSlot } from "./parts/own-slot.ts";
 import { failover, restart } from "./parts/recovery.ts";
@@ -47,6 +48,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   indexes,
   "redis-replica": redisReplica,
   "distant-replica": distantReplica,
+  http: httpApi,
   json: jsonFields,
   "search-availability": searchAvailability,
   vectors: vectorSearch,

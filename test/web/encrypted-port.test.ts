@@ -2,6 +2,7 @@ import { expect } from "bun:test";
 import { connect } from "node:tls";
 import { systemClock } from "../../src/platform/system-clock.ts";
 import { readKeyPair } from "../../src/tls/certificate-files.ts";
+import { httpsOptionsOf } from "../../src/tls/secure-context.ts";
 import { Posts } from "../../src/web/posts.ts";
 import { WebPort } from "../../src/web/web-port.ts";
 import { TestAuthority } from "../support/certificates.ts";
@@ -23,7 +24,15 @@ scenario(
       port: 0,
       logger: silentLogger,
       isLoopbackOnly: () => true,
-      certificate: () => certificate,
+      https: () =>
+        httpsOptionsOf({
+          keyPair: certificate,
+          authorities: [],
+          protocols: "",
+          ciphers: "",
+          prefersOwnCiphers: false,
+          sessionSeconds: 0,
+        }),
       pages: { "/page": () => ({ type: "text/plain", text: "content" }) },
       posts: new Posts({ clock: systemClock, handlers: {}, isOpenToAll: () => true, hostNames: () => [] }),
       fileAt: () => null,
@@ -40,11 +49,11 @@ scenario(
       });
     const answer = await fetch(`https://127.0.0.1:${web.port}/page`, { tls: { ca } });
     expect(await answer.text()).toBe("content");
-    expect(web.protocol).toBe("https");
+    expect(web.listener.protocol).toBe("https");
     await expect(fetch(`http://127.0.0.1:${web.port}/page`)).rejects.toThrow();
     expect(await shown()).toBe("first");
     certificate = pairOf("second");
-    web.renew();
+    web.listener.renew();
     expect(await shown()).toBe("second");
   },
 );

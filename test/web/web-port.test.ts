@@ -11,7 +11,7 @@ const port = new WebPort({
   idleSecondsMax: 1,
   logger: silentLogger,
   isLoopbackOnly: () => isLoopbackOnly,
-  certificate: () => null,
+  https: () => null,
   pages: {
     "/page": () => ({ type: "text/plain", text: "content" }),
     "/broken": () => {

@@ -27,6 +27,7 @@ const reply: LocalCommand = {
   complexity: "O(1)",
   arity: 3,
   flags: ["noscript", "loading", "stale"],
+  needsConnection: "for-state",
   keySpecs: [],
   arguments: [
     {

@@ -15,6 +15,7 @@ const tracking: LocalCommand = {
   complexity: "O(1). Some options may introduce additional complexity.",
   arity: -3,
   flags: ["noscript", "loading", "stale"],
+  needsConnection: "for-state",
   keySpecs: [],
   arguments: [
     {
@@ -67,6 +68,7 @@ const caching: LocalCommand = {
   complexity: "O(1)",
   arity: 3,
   flags: ["noscript", "loading", "stale"],
+  needsConnection: "for-state",
   keySpecs: [],
   arguments: [
     {

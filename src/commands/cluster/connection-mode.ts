@@ -20,6 +20,7 @@ function connectionMode(
     keySpecs: [],
     arguments: [],
     scope: "local",
+    needsConnection: "for-state",
     run: (context) => run(context, context.reply),
   };
 }

@@ -23,6 +23,7 @@ const peer: LocalCommand = {
   summary: "Turns this connection into a link between two nodes.",
   internal: true,
   arity: -6,
+  needsConnection: "for-state",
   arguments: [
     { name: "version", type: "integer" },
     { name: "cluster-id", type: "string" },

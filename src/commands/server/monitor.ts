@@ -12,6 +12,7 @@ export const monitorCommands: readonly Command[] = [
     complexity: "O(1); each command on this node then costs a line for each who watches.",
     arity: 1,
     flags: ["admin", "noscript", "loading", "stale"],
+    needsConnection: "for-messages",
     keySpecs: [],
     arguments: [],
     scope: "local",

@@ -18,7 +18,7 @@ import type { LocalContext } from "../../engine/context.ts";
 import type { ReplicaHandshake, SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import { streamRenewalCommand } from "./stream-renewal.ts";
 
-const facts = { group: "server", keySpecs: [], scope: "local" } as const;
+const facts = { group: "server", keySpecs: [], scope: "local", needsConnection: "for-state" } as const;
 
 const replicationConfiguration: LocalCommand = {
   ...facts,

@@ -12,6 +12,7 @@ import { tokenArgs, tokenCommands, tokensIn } from "./watched-keys.ts";
 
 const facts = {
   scope: "local",
+  needsConnection: "for-state",
   group: "transactions",
   keySpecs: [],
   arguments: [],

@@ -38,6 +38,7 @@ export const sections = {
   "redis-replica": "CPU time of a pipelined SET with one Redis replica; status 1 when it is a quarter more",
   "distant-replica":
     "write latency with a non-voting replica 100 ms away; status 1 when it is a quarter more",
+  http: "the HTTP API beside a bare Bun.serve handler",
   json: "CPU time of JSON.SET and JSON.GET of one field beside HSET and HGET; status 1 when it is twice as much",
   vectors:
     "HNSW beside the VSIM of Redis 8.8; status 1 when it has less than 0.8 of the rate at equal recall",
@@ -54,7 +55,7 @@ export const sections = {
     "a restore of ten million keys from an archive beside loading their snapshot; status 1 when a limit is missed",
 } as const;
 
-const usualSections: readonly Section[] = ["applications", "values"];
+const usualSections: readonly Section[] = ["applications", "values", "http"];
 
 export type Section = keyof typeof sections;
 
@@ -90,7 +91,7 @@ export const howToGetRedis =
 
 export const help = `bun run bench [flags]: vlot beside redis-server on this machine, in one run
 
-  --only SECTIONS     some of these, separated by commas; applications and values without it:
+  --only SECTIONS     some of these, separated by commas; applications, values and http without it:
 ${Object.entries(sections)
   .map(([name, text]) => `                        ${name.padEnd(21)}${text}`)
   .join("\n")}

@@ -78,7 +78,7 @@ export class ServingConsole {
       within: (from) => new InnerNetwork({ clock, adopt: (socket) => server.adopt(socket), from }),
       here: () => ({ host: "127.0.0.1", port: server.port }),
       largestKeys: new LargestKeys(clock, () => cluster.keyspace),
-      certificate: () => null,
+      https: () => null,
       needsCertificate: () => this.needsCertificate,
       certificateExpiresInSeconds: () => null,
     })!;

@@ -1,0 +1,198 @@
+// The HTTP API on `http-port`: Upstash's REST protocol. A request is admitted and logged in before its body is read.
+//
+// Upstash's clients send a request again if its connection breaks, but never after a response. So every request that has begun gets a
+// response, and an error of a command has status 400, on which proxies do not retry either.
+
+import type { Clock } from "../../base/clock.ts";
+import type { Logger } from "../../base/logger.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import { errors } from "../../resp/errors.ts";
+import { httpErrors } from "../../resp/http-errors.ts";
+import { isLoopback } from "../../server/client/admission.ts";
+import type { HttpsOptions } from "../../tls/secure-context.ts";
+import { isOwnName } from "../host-names.ts";
+import { HttpListener, type HttpServer, targetOf } from "../http-listener.ts";
+import { EventStream, isEventName } from "./event-stream.ts";
+import { execute, findCommand, isForEvents } from "./execution.ts";
+import { type Encoding, errorJson, replyJson } from "./reply-json.ts";
+import { type ApiServer, RequestClient } from "./request-client.ts";
+import { type Query, readCommands, readQuery, type RequestCommands } from "./request-commands.ts";
+
+const bodyMegabytesMax = 16;
+const bodyBytesMax = bodyMegabytesMax * 1024 * 1024;
+/** Longer than the 60 seconds for which most load balancers keep an idle connection. */
+const idleSecondsDefault = 65;
+/** How long a node that exits waits for its last responses to leave. */
+const stopMsMax = 1000;
+
+const noBody = new Uint8Array(0);
+const jsonHeaders = {
+  "content-type": "application/json; charset=utf-8",
+  "cache-control": "no-store",
+  "x-content-type-options": "nosniff",
+};
+const eventHeaders = { ...jsonHeaders, "content-type": "text/event-stream", "x-accel-buffering": "no" };
+
+export interface HttpApiOptions {
+  readonly bind: readonly string[];
+  readonly port: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly server: ApiServer;
+  readonly table: CommandTable;
+  /** Null for plain HTTP. It is also called for each request, so that replaced certificate files are noticed. */
+  readonly https: () => HttpsOptions | null;
+  readonly idleSecondsMax?: number;
+}
+
+/** A request whose headers have been accepted. */
+interface Call {
+  readonly request: Request;
+  readonly http: HttpServer;
+  readonly client: RequestClient;
+  readonly path: string;
+  readonly query: Query;
+  readonly token: string;
+  /** The token is in a header, which a web page can set only with a permission that this port never gives. */
+  readonly hasBearer: boolean;
+  readonly encoding: Encoding;
+}
+
+/** Listens from its construction until `stop`. */
+export class HttpApi {
+  readonly listener: HttpListener;
+  readonly #options: HttpApiOptions;
+  readonly #idleSecondsMax: number;
+  #isStopped = false;
+
+  /** Throws ListenError. */
+  constructor(options: HttpApiOptions) {
+    this.#options = options;
+    this.#idleSecondsMax = options.idleSecondsMax ?? idleSecondsDefault;
+    this.listener = new HttpListener({
+      ...options,
+      idleSecondsMax: this.#idleSecondsMax,
+      // The runtime's refusal has no JSON and closes the connection, so it is left for bodies far beyond the limit.
+      bodyBytesMax: 4 * bodyBytesMax,
+      answer: (request, http) => this.#answer(request, http),
+      failure: () => failure(500, httpErrors.outcomeUnknown),
+    });
+  }
+
+  /** To be called when the server has closed its clients. Calls `done` when their responses have left. */
+  stop(done: () => void): void {
+    this.#isStopped = true;
+    const late = new Promise<void>((resolve) => this.#options.clock.after(stopMsMax, resolve));
+    void Promise.race([this.listener.stop(false), late]).then(done);
+  }
+
+  #answer(request: Request, http: HttpServer): Response | Promise<Response> {
+    const { headers, method } = request;
+    this.#options.https();
+    if (method !== "POST" && method !== "GET" && method !== "PUT" && method !== "HEAD")
+      return failure(405, httpErrors.method, { allow: "GET, HEAD, POST, PUT" });
+    const target = targetOf(request.url);
+    const query = readQuery(target.query);
+    if (query === null) return failure(400, httpErrors.percentEncoding);
+    const bearer = bearerIn(headers.get("authorization"));
+    const token = bearer ?? query.token;
+    if (token === null) return failure(401, httpErrors.noToken, { "www-authenticate": "Bearer" });
+    const encoding = headers.get("upstash-encoding")?.toLowerCase() ?? "utf-8";
+    if (encoding !== "utf-8" && encoding !== "base64") return failure(400, httpErrors.encoding);
+    if ((headers.get("upstash-response-format")?.toLowerCase() ?? "json") !== "json")
+      return failure(400, httpErrors.responseFormat);
+    if (Number(headers.get("content-length")) > bodyBytesMax)
+      return failure(413, httpErrors.bodyTooLarge(bodyMegabytesMax));
+    const remote = http.requestIP(request);
+    if (remote === null || this.#isStopped) return failure(503, httpErrors.notSent);
+    const client = new RequestClient(this.#options.server, remote, http);
+    const refusal = client.connect();
+    if (refusal === errors.protectedMode) return failure(403, httpErrors.noPassword);
+    if (refusal !== null) return failure(503, refusal);
+    const hasBearer = bearer !== null;
+    return this.#serve({ request, http, client, path: target.path, query, token, hasBearer, encoding });
+  }
+
+  async #serve(call: Call): Promise<Response> {
+    const { client, http, request } = call;
+    let isStreaming = false;
+    try {
+      const commands = await this.#read(call);
+      if (commands instanceof Response) return commands;
+      // A command may wait for longer than a connection may be idle.
+      http.timeout(request, 0);
+      const [first = ""] = commands.commands;
+      const { table } = this.#options;
+      if (commands.kind !== "single" || typeof first === "string" || !isForEvents(findCommand(table, first)))
+        return await this.#run(call, commands);
+      if (request.method === "HEAD") return failure(405, httpErrors.method, { allow: "GET, POST, PUT" });
+      if (!first.every(isEventName)) return failure(400, httpErrors.channelName);
+      const events = await EventStream.open(client, first, this.#options.clock);
+      if (typeof events === "string") return failure(400, events);
+      isStreaming = true;
+      closeOnAbort(request, client);
+      return new Response(events, { headers: eventHeaders });
+    } finally {
+      if (!isStreaming) client.close();
+      http.timeout(request, this.#idleSecondsMax);
+    }
+  }
+
+  /** Logs the client in and reads its commands; or returns the response that refuses the request. */
+  async #read(call: Call): Promise<RequestCommands | Response> {
+    const { client, hasBearer, path, query, request, token } = call;
+    const denial = await client.logIn(token);
+    if (client.isEnded) return failure(503, httpErrors.notSent);
+    if (denial !== null) return failure(401, denial, { "www-authenticate": "Bearer" });
+    if (client.hasNoPassword) {
+      const isLocal = isLoopback(client.remoteAddress) && isOwnName(request.headers.get("host"));
+      if (!isLocal || !hasBearer) return failure(403, httpErrors.noPassword);
+    }
+    const body = request.method === "POST" || request.method === "PUT" ? await bodyOf(request) : noBody;
+    if (body === null) return failure(400, httpErrors.bodyIncomplete);
+    if (body.length > bodyBytesMax) return failure(413, httpErrors.bodyTooLarge(bodyMegabytesMax));
+    if (client.isEnded) return failure(503, httpErrors.notSent);
+    // @upstash/redis sends the body `[]` with a subscription.
+    const commands = readCommands(
+      { path, query, body },
+      (args) => !isForEvents(findCommand(this.#options.table, args)),
+    );
+    return typeof commands === "string" ? failure(400, commands) : commands;
+  }
+
+  async #run({ client, encoding, request }: Call, commands: RequestCommands): Promise<Response> {
+    const { table } = this.#options;
+    // An element that arrives after the HTTP client has gone must stay in its key.
+    if (commands.commands.some((command) => findCommand(table, command)?.command.flags.includes("blocking")))
+      closeOnAbort(request, client);
+    const isRetry = request.headers.has("upstash-telemetry-retry");
+    const replies = await execute(commands, { client, table, isRetry });
+    if (typeof replies === "string") return failure(400, replies);
+    if (commands.kind !== "single") {
+      const results = replies.map((reply) => replyJson(reply, encoding).json);
+      return new Response(`[${results.join(",")}]`, { headers: jsonHeaders });
+    }
+    const { json, isError } = replyJson(replies[0]!, encoding);
+    return new Response(json, { status: isError ? 400 : 200, headers: jsonHeaders });
+  }
+}
+
+function failure(status: number, error: string, headers: Readonly<Record<string, string>> = {}): Response {
+  return new Response(errorJson(error), { status, headers: { ...jsonHeaders, ...headers } });
+}
+
+function closeOnAbort({ signal }: Request, client: RequestClient): void {
+  if (signal.aborted) client.close();
+  else signal.addEventListener("abort", () => client.close());
+}
+
+/** The token in an `Authorization` header, as a byte string; null if it has none. */
+function bearerIn(authorization: string | null): string | null {
+  const match = authorization === null ? null : /^bearer(?: +|$)/i.exec(authorization);
+  return match === null ? null : match.input.slice(match[0].length);
+}
+
+/** Null if the sender has gone, or was idle for too long. */
+function bodyOf(request: Request): Promise<Uint8Array | null> {
+  return request.bytes().catch(() => null);
+}

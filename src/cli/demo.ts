@@ -4,7 +4,7 @@
 import { existsSync } from "node:fs";
 import { ConfigError, startExitStatus } from "../config/config-error.ts";
 import { systemClock } from "../platform/system-clock.ts";
-import { outgoingMigrationsIn, isUnderWay } from "../health/shard-places.ts";
+import { outgoingMigrationsIn, isUnderWay, shardPlacesIn } from "../health/shard-places.ts";
 import { askNode } from "./ask-node.ts";
 import { makeAll } from "./certs.ts";
 import {
@@ -136,12 +136,13 @@ async function slotsShared({ firstPort, shardCount }: DemoPlan): Promise<void> {
   const first = { host: "127.0.0.1", port: firstPort };
   const deadlineMs = systemClock.monotonicMs() + sharingTimeoutMs;
   while (systemClock.monotonicMs() < deadlineMs) {
-    const state = await askNode(first, null, ["CLUSTER", "INFO"]);
-    const text = state.kind === "bulk" || state.kind === "verbatim" ? state.text : "";
+    const listed = await askNode(first, null, ["CLUSTER", "SHARDS"]);
+    const places = listed.kind === "unreachable" ? null : shardPlacesIn(listed, false);
+    const ownerCount = places?.filter(({ slots }) => slots.length > 0).length;
     // In this order: a node that knows of a shard's first slots knows of the moves that bring it the rest.
     const moves = await askNode(first, null, ["CLUSTER", "GETSLOTMIGRATIONS"]);
     const isAtRest = moves.kind === "array" && !outgoingMigrationsIn(moves).some(isUnderWay);
-    if (text.includes(`cluster_size:${shardCount}\r\n`) && isAtRest) return;
+    if (ownerCount === shardCount && isAtRest) return;
     await pause(sharingLookMs);
   }
 }

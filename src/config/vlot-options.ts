@@ -187,7 +187,7 @@ export const vlotOptions = [
     type: "boolean",
     default: "yes",
     when: "start",
-    help: "Whether the node presents itself to clients as a Redis Cluster node. no: it presents itself as a standalone Redis, which some clients require for databases other than 0, and a follower answers READONLY instead of MOVED. Replication is not affected. Use the same value on all nodes.",
+    help: "Whether the node presents itself to clients as a Redis Cluster node. no: it presents itself as a standalone Redis, which some clients require for databases other than 0, and a follower answers READONLY instead of MOVED. CLUSTER INFO, SLOTS, NODES and SHARDS are then refused, so redis-cli --cluster does not work; the subcommands of vlot and the CLUSTER commands for administration do. Several shards then need a follower-mode that forwards commands. Use the same value on all nodes.",
   },
   {
     name: "cluster-preferred-endpoint-type",

@@ -232,6 +232,7 @@ const sameEverywhere = [
   "maxmemory",
   "maxmemory-policy",
   "follower-mode",
+  "cluster-enabled",
   "tls-cluster",
   "max-uncommitted-size",
 ] as const;
@@ -250,10 +251,16 @@ function differentOptions(answers: readonly NodeAnswer[]): readonly Finding[] {
     const places = odd.map(
       ([value, addresses]) => `${value === "" ? '""' : value} on ${addresses.join(", ")}`,
     );
+    const difference = `${name} is ${common === "" ? '""' : common} on most nodes, but ${places.join(" and ")}`;
+    if (name === "cluster-enabled") {
+      const text = `${difference}: a client that detects clusters behaves differently on each node.`;
+      const advice = "Restart the nodes one at a time with the same value.";
+      return [{ severity: "hint", text, advice, command: "" }];
+    }
     return [
       {
         severity: "hint",
-        text: `${name} is ${common === "" ? '""' : common} on most nodes, but ${places.join(" and ")}: the cluster's behaviour depends on which node is the leader.`,
+        text: `${difference}: the cluster's behaviour depends on which node is the leader.`,
         advice: "Set the same value on all nodes, and in their configuration files.",
         command: `redis-cli ${cliAddress({ address: odd[0]?.[1][0] ?? "" })} CONFIG SET ${name} ${common}`,
       },

@@ -100,7 +100,7 @@ export class ShardsPoller {
       ...differentArchives(nodes),
       ...differentShardOptions(nodes),
       ...unpinnedPrefixes(nodes, shards.filter(({ slots }) => slots !== "").length),
-      ...idle.flatMap((shard) => shard.nodes.slice(0, 1).map(shardWithoutSlots)),
+      ...idle.filter((shard) => shard.nodes.length > 0).map((shard) => shardWithoutSlots(shard.nodes)),
       ...shards.flatMap((shard) => findingsOf(shard, withRejoinAdvice(shard.findings, shard.nodes, nodes))),
     ]);
     const cluster = {

@@ -10,7 +10,6 @@ import {
 } from "../sharding/state/slots.ts";
 import type { Finding } from "./finding.ts";
 import type { NodeView } from "./node-view.ts";
-import { cliAddress } from "./phrases.ts";
 
 /** The slots that a shard owns by its own account, and one of its nodes. */
 export interface SlotClaim {
@@ -62,13 +61,14 @@ function overlap(a: readonly SlotRange[], b: readonly SlotRange[]): boolean {
   return a.some((x) => b.some((y) => x.first <= y.last && y.first <= x.last));
 }
 
-/** Of a shard that owns no slots and is not about to get any. */
-export function shardWithoutSlots(node: NodeView): Finding {
+/** Of the nodes of a shard that owns no slots and is not about to get any. */
+export function shardWithoutSlots(nodes: readonly NodeView[]): Finding {
+  const addresses = nodes.map(({ address }) => address);
   return {
     severity: "hint",
-    text: `The shard of ${node.address} owns no slots, so it holds no data.`,
-    advice: "Migrate slots to the shard, or remove it with vlot shard remove.",
-    command: `redis-cli --cluster rebalance ${node.address} --cluster-use-empty-masters`,
+    text: `The shard of ${addresses[0]} owns no slots, so it holds no data.`,
+    advice: "Give the shard its share of the slots, or remove it with vlot shard remove.",
+    command: `vlot shard add ${addresses[0]} ${addresses.join(" ")}`,
   };
 }
 
@@ -82,7 +82,7 @@ export function missingShards(nodes: readonly NodeView[], shardCount: number): r
       text: `${node.address} runs with processes ${node.processes}, but its cluster has ${shardCount === 1 ? "only one shard" : `only ${shardCount} shards`}.`,
       advice:
         "Shards connect within seconds of electing their leaders. If this persists, see the log of the first shard's leader, and check that all machines have the same processes and passwords.",
-      command: `redis-cli ${cliAddress(node)} CLUSTER SHARDS`,
+      command: `vlot status ${node.address}`,
     },
   ];
 }

@@ -114,7 +114,7 @@ function nodeDirectories(config: Config, count: number, disk: Disk): readonly No
     throw new ConfigError(
       "CONFLICT",
       `${folderOf(root, Math.max(...surplus))} has data of a shard that processes ${count} would leave without this node. ` +
-        `Start with processes ${Math.max(...surplus)}; to run fewer, migrate that shard's slots to other shards and remove it with redis-cli --cluster del-node first`,
+        `Start with processes ${Math.max(...surplus)}; to run fewer, remove that shard with vlot shard remove first`,
       foreignExitStatus,
     );
   const isTaken = hasNode(disk, root);

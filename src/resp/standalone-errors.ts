@@ -2,7 +2,7 @@
 
 export const standaloneErrors = {
   oneShard: (name: string): string =>
-    `ERR '${name}' would cover only one of the cluster's shards, so follower-mode standalone refuses it: use a cluster client, or redis-cli --cluster call`,
+    `ERR '${name}' would cover only one of the cluster's shards, so follower-mode standalone refuses it: ${/^p?sync$/.test(name) ? "use vlot backup" : "it needs feature level 12 on all shards"}`,
   otherShardChannel:
     "ERR the shard channel belongs to another shard, and follower-mode standalone cannot subscribe to it: use SUBSCRIBE and PUBLISH",
   otherShardKey: "ERR the key belongs to another shard, and DEBUG shows only the data of this node",

@@ -99,6 +99,7 @@ export async function productionSite(place, choice) {
 function configurationOf(choice, { host, ports, file }) {
   return [
     "follower-mode standalone",
+    "cluster-enabled no",
     "bootstrap-expect 3",
     `join ${ports.map((port) => `${host}:${port}`).join(",")} # all machines`,
     ...(choice.shards ? ["processes 2"] : []),

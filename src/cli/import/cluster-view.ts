@@ -32,11 +32,11 @@ const slotCount = 16_384;
 export async function isOneOfMany(address: Address, login: Credentials | null): Promise<boolean | null> {
   const info = await askNode(address, login, ["INFO", "cluster"], sourceNetwork);
   if (info.kind !== "bulk") return null;
-  if (!info.text.includes("cluster_enabled:1")) return false;
-  if ((await reportOf(address, login, sourceNetwork)).problem !== null) return true;
-  // A vlot node has all keys of its shard.
+  const isEnabled = info.text.includes("cluster_enabled:1");
+  if ((await reportOf(address, login, sourceNetwork)).problem !== null) return isEnabled;
+  // A vlot node has all keys of its shard, and can be in a sharded cluster whatever its `cluster-enabled`.
   const shards = await askNode(address, login, ["CLUSTER", "SHARDS"], sourceNetwork);
-  if (shards.kind !== "array") return null;
+  if (shards.kind !== "array") return isEnabled ? null : false;
   if (shards.items.length < 2) return false;
   throw new RedisSourceError(
     "NO_REDIS",

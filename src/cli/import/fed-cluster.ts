@@ -15,7 +15,7 @@ import { otherAddresses, reportOf } from "../ask-node.ts";
 import { pause } from "../pause.ts";
 import { type Lost, NodeConnection } from "../node-connection.ts";
 import { FollowError, TakenOverError } from "./follow-error.ts";
-import { toolClientName } from "../../node/requests/remote-call.ts";
+import { toolClientName } from "../../base/tool-client-name.ts";
 
 const answerMsMax = 10_000;
 const pauseMs = 100;

@@ -22,6 +22,9 @@ export interface AddOptions {
 /** The id of a shard that does not exist yet, in a plan. */
 const unborn = "";
 
+/** The new nodes must have been started with the cluster's values of these options. */
+const fixedOptionNames = ["cluster-password", "cluster-enabled"];
+
 /** Returns the exit status. Throws ShardError. */
 export async function addShard(
   session: ShardSession,
@@ -66,16 +69,17 @@ async function checkNewNodes(
     nodes.map((node) => session.retried(() => session.text(node, ["CLUSTER", "MYID"]))),
   );
   if (new Set(names).size < names.length) throw new ShardError("two of the addresses lead to the same node");
-  const passwordOf = (node: Address): Promise<string | undefined> =>
-    session.retried(async () =>
-      (await optionsOf(session, node, ["cluster-password"])).get("cluster-password"),
-    );
-  const password = await passwordOf(member);
-  for (const node of nodes)
-    if ((await passwordOf(node)) !== password)
+  const fixedOptionsOf = (node: Address): Promise<ReadonlyMap<string, string>> =>
+    session.retried(() => optionsOf(session, node, fixedOptionNames));
+  const wanted = await fixedOptionsOf(member);
+  for (const node of nodes) {
+    const values = await fixedOptionsOf(node);
+    const name = fixedOptionNames.find((each) => values.get(each) !== wanted.get(each));
+    if (name !== undefined)
       throw new ShardError(
-        `the cluster-password of ${formatAddress(node)} differs from that of ${formatAddress(member)}`,
+        `the ${name} of ${formatAddress(node)} differs from that of ${formatAddress(member)}`,
       );
+  }
 }
 
 /** The id of the shard that some of the nodes have formed already; null if all are new. */
@@ -108,8 +112,8 @@ async function infoOf(session: ShardSession, node: Address): Promise<InfoSection
 }
 
 async function hasNoSlots(session: ShardSession, node: Address): Promise<boolean> {
-  const reply = await session.retried(() => session.ask(node, ["CLUSTER", "SLOTS"]));
-  return reply.kind === "array" && reply.items.length === 0;
+  const places = await session.retried(() => session.placesAt(node));
+  return places.every(({ slots }) => slots.length === 0);
 }
 
 /** Prints and returns the prefixes that scripts need on one shard, while one shard has all slots. */

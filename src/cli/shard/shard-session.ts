@@ -99,10 +99,10 @@ export class ShardSession {
   /** The shards as any node knows them. */
   async places(): Promise<readonly ShardPlace[]> {
     for (const address of this.#known.slice(0, -1)) {
-      const places = await unlessTransient(this.#placesAt(address));
+      const places = await unlessTransient(this.placesAt(address));
       if (places !== null) return places;
     }
-    return this.#placesAt(this.#known.at(-1)!);
+    return this.placesAt(this.#known.at(-1)!);
   }
 
   /** Throws a transient ShardError while a shard has no leader. */
@@ -118,7 +118,8 @@ export class ShardSession {
     this.#known = shards.filter((shard) => shard.id !== id).flatMap(({ nodes }) => nodes);
   }
 
-  async #placesAt(address: Address): Promise<readonly ShardPlace[]> {
+  /** The shards as this node knows them. */
+  async placesAt(address: Address): Promise<readonly ShardPlace[]> {
     return shardPlacesIn(await this.ask(address, ["CLUSTER", "SHARDS"]), isEncrypting()) ?? [];
   }
 
@@ -128,7 +129,7 @@ export class ShardSession {
       if (info?.get("raft_role") !== "leader" || info.get("raft_dbid") !== id) continue;
       // In this order: a migration that ends in between shows as under way.
       const migrations = outgoingMigrationsIn(await this.ask(leader, ["CLUSTER", "GETSLOTMIGRATIONS"]));
-      const own = (await this.#placesAt(leader)).find((place) => place.id === id);
+      const own = (await this.placesAt(leader)).find((place) => place.id === id);
       const leaderName = await this.text(leader, ["CLUSTER", "MYID"]);
       if (own !== undefined) return { ...own, leader, leaderName, isMigrating: migrations.some(isUnderWay) };
     }

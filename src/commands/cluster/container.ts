@@ -1,6 +1,7 @@
 // CLUSTER and its kin: the cluster in the form that Redis Cluster's clients know. One shard owns all slots, or several share them; the
 // master of each is its Raft leader, its replicas are the other nodes. While no leader is known the last one stands in for it.
 
+import { toolClientName } from "../../base/tool-client-name.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Command, LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
@@ -98,12 +99,25 @@ const help = helpSubcommand({
   ],
 });
 
-/** With `cluster-enabled no` a client is to take this node for a Redis by itself, which has none of these commands. */
+/** The subcommands by which a client finds out whether a server is a cluster, and where keys are. */
+const discoveryNames: ReadonlySet<string> = new Set([
+  "help",
+  "info",
+  "keyslot",
+  "nodes",
+  "replicas",
+  "shards",
+  "slaves",
+  "slots",
+]);
+
+/** With `cluster-enabled no` the command is refused as by a standalone Redis, except on a connection with the name of vlot's tools. */
 function whereEnabled(command: LocalCommand): LocalCommand {
   return {
     ...command,
     run(context, args) {
-      if (context.config.get("cluster-enabled")) command.run(context, args);
+      if (context.config.get("cluster-enabled") || context.client.name === toolClientName)
+        command.run(context, args);
       else context.reply.error(errors.clusterDisabled);
     },
   };
@@ -136,7 +150,7 @@ export const clusterCommands: readonly Command[] = [
         ...slotStatsCommands,
         ...stateCommands,
         ...topologyCommands,
-      ].map(whereEnabled),
+      ].map((command) => (discoveryNames.has(command.name) ? whereEnabled(command) : command)),
       ...pinningCommands,
       ...prefixPinningCommands,
     ],

@@ -1,5 +1,6 @@
 // Calls that open a connection, send their commands and close it.
 
+import { toolClientName } from "../../base/tool-client-name.ts";
 import type { Address } from "../../config/option.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { type NoReply, type RemoteAnswer, RespClient, type RespClientOptions } from "./resp-client.ts";
@@ -17,9 +18,6 @@ export interface RemotePipeline {
   /** For how long the server may neither read nor write. */
   readonly timeoutMs: number;
 }
-
-/** A connection of this name is shown the addresses that nodes use, and not those that they announce to clients. */
-export const toolClientName = "vlot-tool";
 
 const portMax = 65_535;
 

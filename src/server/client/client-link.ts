@@ -2,7 +2,7 @@
 
 import type { ClientLink } from "../../sharding/state/client-address.ts";
 import type { Client } from "./client.ts";
-import { toolClientName } from "../../node/requests/remote-call.ts";
+import { toolClientName } from "../../base/tool-client-name.ts";
 
 /** Follows the client's name, by which vlot's own tools ask for the addresses that nodes use. */
 export class LinkOfClient implements ClientLink {

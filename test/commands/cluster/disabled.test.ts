@@ -12,7 +12,9 @@ test("with cluster-enabled no a node is a Redis by itself for its clients", asyn
   expect(await ask("SELECT", "3")).toBe("OK");
 });
 
-test.each(["CLUSTER INFO", "CLUSTER HELP", "CLUSTER KEYSLOT a", "READONLY", "READWRITE", "ASKING"])(
+const discovery = ["INFO", "SLOTS", "NODES", "SHARDS", "REPLICAS a", "SLAVES a", "HELP", "KEYSLOT a"];
+
+test.each([...discovery.map((words) => `CLUSTER ${words}`), "READONLY", "READWRITE", "ASKING"])(
   "%s is refused then",
   async (line) => {
     expect(await ask(...line.split(" "))).toBe("-ERR This instance has cluster support disabled");
@@ -23,4 +25,20 @@ test("what is no call of a command is refused for that, as in Redis", async () =
   expect(await ask("CLUSTER", "KEYSLOT")).toBe(
     "-ERR wrong number of arguments for 'cluster|keyslot' command",
   );
+});
+
+test("an operator's commands work", async () => {
+  expect(await ask("CLUSTER", "MYID")).toMatch(/^[\da-f]{40}$/);
+  expect(await ask("CLUSTER", "GETSLOTMIGRATIONS")).toEqual([]);
+  expect(await ask("CLUSTER", "PINPREFIX", "bull:")).toBe("OK");
+});
+
+test("a connection with the name vlot-tool sees the cluster", async () => {
+  expect(await ask("CLIENT", "SETNAME", "vlot-tool")).toBe("OK");
+  expect(await ask("CLUSTER", "SHARDS")).toHaveLength(1);
+  expect(await ask("CLUSTER", "KEYSLOT", "a")).toBe(15_495);
+});
+
+test("a node that neither redirects cluster clients nor forwards commands does not join other shards", async () => {
+  expect(await ask("RAFT.INTRODUCE")).toContain("set follower-mode standalone on all nodes");
 });

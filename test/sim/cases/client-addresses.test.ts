@@ -6,7 +6,7 @@ import { featureLevel } from "../../../src/base/version.ts";
 import { addressFor } from "../../../src/sharding/state/client-address.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
-import { toolClientName } from "../../../src/node/requests/remote-call.ts";
+import { toolClientName } from "../../../src/base/tool-client-name.ts";
 
 const announce = (last: number): string =>
   `CONFIG SET cluster-announce-client-ipv4 203.0.113.${last} cluster-announce-client-port 700${last}`;

@@ -24,7 +24,7 @@ import { top } from "./cli/top.ts";
 import { wait } from "./cli/wait.ts";
 import { firstUsers } from "./commands/acl/first-users.ts";
 import { ConfigError } from "./config/config-error.ts";
-import { helpText, printedConfig } from "./config/help.ts";
+import { type HelpFrame, helpText, printedConfig, shortHelpText } from "./config/help.ts";
 import { parseArguments } from "./config/load.ts";
 import { seedStringHash } from "./values/collections/string-hash.ts";
 import { hostLinkOf } from "./host/host-link.ts";
@@ -133,11 +133,16 @@ async function runSubcommand(name: string, args: readonly string[], env: Environ
   }
 }
 
-/** `vlot help` is `vlot --help`, and `vlot help status` is `vlot status --help`. */
+/** `vlot help` is `vlot --help`, and `vlot help status` is `vlot status --help`. Only `vlot help options` stays as it is. */
 function withHelpAsFlag(argv: readonly string[]): readonly string[] {
   const [first, name = ""] = argv;
-  if (first !== "help") return argv;
+  if (first !== "help" || name === "options") return argv;
   return Object.hasOwn(subcommands, name) ? [...argv.slice(1), "--help"] : ["--help"];
+}
+
+function printHelp(textOf: (frame: HelpFrame) => string): void {
+  const listed = Object.values(subcommands).map(({ usage, summary }) => [usage, summary] as const);
+  process.stdout.write(textOf({ version: vlotVersion, subcommands: listed }));
 }
 
 async function main(argv: readonly string[], env: Environment): Promise<void> {
@@ -145,6 +150,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
   platform.nameProcess();
   escapeOutputOf(console);
   if (argv[0] === makeSnapshotCommand) process.exit(await runSnapshotProcess(argv.slice(1)));
+  if (argv[0] === "help") return printHelp(helpText);
   const host = hostLinkOf(argv);
   const files = new StarterFiles();
   const invocation = parseArguments(host === null ? argv : argv.slice(2), {
@@ -158,13 +164,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
       console.log(`vlot ${vlotVersion} (${vlotCommit})`);
       return;
     case "help":
-      process.stdout.write(
-        helpText({
-          version: vlotVersion,
-          subcommands: Object.values(subcommands).map(({ usage, summary }) => [usage, summary]),
-        }),
-      );
-      return;
+      return printHelp(process.stdout.isTTY ? shortHelpText : helpText);
     case "print-config":
       process.stdout.write(printedConfig(invocation.config));
       return;

@@ -14,11 +14,32 @@ export interface HelpFrame {
   readonly subcommands: readonly (readonly [usage: string, summary: string])[];
 }
 
-/** `--help`: everything the command line understands, grouped, wrapped at `width` columns. */
+/** `--help` on a terminal: at most 23 lines of 80 columns, so that it fits one screen with the prompt. */
+export function shortHelpText({ version, subcommands }: HelpFrame): string {
+  const rows = subcommands.map(([usage, summary]) => [usage.split(" ")[0] ?? "", summary] as const);
+  const nameWidth = Math.max(...rows.map(([name]) => name.length), 0);
+  const lines = [
+    titleOf(version),
+    "Usage: vlot [redis.conf] [--option value ...], or vlot <subcommand> ...",
+    "",
+    ...rows.map(([name, summary]) => `  ${name.padEnd(nameWidth)}  ${summary}`),
+    "",
+    "To run one node for an application:",
+    "  vlot --dir data --init --follower-mode standalone --cluster-enabled no",
+    "vlot help options lists all options, and vlot help <subcommand> its flags.",
+  ];
+  return `${lines.join("\n")}\n`;
+}
+
+function titleOf(version: string): string {
+  return `vlot ${version}: a strongly consistent, Redis-compatible server`;
+}
+
+/** `vlot help options`, and `--help` into a file or pipe: everything the command line understands, wrapped at `width` columns. */
 export function helpText(frame: HelpFrame, width = widthDefault): string {
   const usageWidth = Math.max(...frame.subcommands.map(([usage]) => usage.length), 0);
   const lines = [
-    `vlot ${frame.version}: a strongly consistent, Redis-compatible server`,
+    titleOf(frame.version),
     "",
     "Usage: vlot [redis.conf | -] [--option value ...]",
     ...frame.subcommands.map(([usage, summary]) => `       vlot ${usage.padEnd(usageWidth)}   ${summary}`),
@@ -35,8 +56,8 @@ export function helpText(frame: HelpFrame, width = widthDefault): string {
       0,
     ),
     "",
-    "  -h, --help        print this and exit",
-    "  -v, --version     print the version and exit",
+    "  -h, --help          print this and exit; on a terminal, print only a summary",
+    "  -v, --version       print the version and exit",
     "      --print-config  print every option with its value and where it comes from, and exit",
   ];
   for (const group of optionGroups) {

@@ -62,7 +62,7 @@ function plainClientsRedirected({ node, number }: Subject): Finding | null {
     severity: "hint",
     text: `${node.address} has redirected ${count} commands to the leader in the last two minutes. A plain client does not follow MOVED, and stays stuck on a follower.`,
     advice:
-      "Unless these are cluster or Sentinel clients, set follower-mode standalone on all nodes, and in their configuration files.",
+      "Unless these are cluster or Sentinel clients, set follower-mode standalone on all nodes. Add it to their configuration files, with cluster-enabled no, which takes effect at the next start.",
     command: `redis-cli ${cliAddress(node)} CONFIG SET follower-mode standalone`,
   };
 }

@@ -21,7 +21,7 @@ export function isPrintableName(name: string): boolean {
 
 const hello: LocalCommand = {
   name: "hello",
-  summary: "Handshakes with the Redis server.",
+  summary: "Chooses RESP2 or RESP3, optionally logs in, and describes the server.",
   since: "6.0.0",
   history: [["6.2.0", "Without a version tells about the connection and keeps its protocol."]],
   group: "connection",
@@ -116,7 +116,7 @@ function writeHello(context: LocalContext): void {
 
 const auth: LocalCommand = {
   name: "auth",
-  summary: "Authenticates the connection.",
+  summary: "Logs in as a user, by default as the user named default.",
   since: "1.0.0",
   history: [["6.0.0", "Takes a user's name before the password."]],
   group: "connection",
@@ -151,7 +151,7 @@ const auth: LocalCommand = {
 
 const ping: LocalCommand = {
   name: "ping",
-  summary: "Returns the server's liveliness response.",
+  summary: "Replies with PONG, or with its argument.",
   since: "1.0.0",
   group: "connection",
   complexity: "O(1)",
@@ -179,7 +179,7 @@ const ping: LocalCommand = {
 
 const echo: LocalCommand = {
   name: "echo",
-  summary: "Returns the given string.",
+  summary: "Replies with its argument.",
   since: "1.0.0",
   group: "connection",
   complexity: "O(1)",
@@ -196,7 +196,7 @@ const echo: LocalCommand = {
 
 const quit: LocalCommand = {
   name: "quit",
-  summary: "Closes the connection.",
+  summary: "Replies OK and disconnects.",
   since: "1.0.0",
   deprecated: { since: "7.2.0", replacedBy: "closing the connection" },
   group: "connection",
@@ -217,7 +217,7 @@ const quit: LocalCommand = {
 
 const reset: LocalCommand = {
   name: "reset",
-  summary: "Resets the connection.",
+  summary: "Puts the connection back into the state of a new one.",
   since: "6.2.0",
   group: "connection",
   complexity: "O(1)",
@@ -238,7 +238,7 @@ const reset: LocalCommand = {
 
 const select: LocalCommand = {
   name: "select",
-  summary: "Changes the selected database.",
+  summary: "Chooses the database for this connection's next commands.",
   since: "1.0.0",
   group: "connection",
   complexity: "O(1)",

@@ -20,7 +20,7 @@ export function helpSubcommand(facts: HelpFacts): LocalCommand {
   const lines = [title, ...facts.lines, "HELP", "    Print this help."];
   return {
     name: "help",
-    summary: "Returns helpful text about the different subcommands.",
+    summary: "Lists the subcommands with their syntax.",
     since: facts.since ?? "5.0.0",
     group: facts.group,
     complexity: "O(1)",

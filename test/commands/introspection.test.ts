@@ -92,7 +92,7 @@ test("COMMAND DOCS documents commands, containers and subcommands", async () => 
 describe("COMMAND DOCS", () => {
   const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
   const bulks = (...texts: string[]): string => texts.map(bulk).join("");
-  const facts = ["summary", "Returns the mapping of cluster slots to nodes.", "since", "3.0.0"];
+  const facts = ["summary", "Lists the ranges of slots, each with the nodes that have it.", "since", "3.0.0"];
   facts.push("group", "cluster", "complexity", "O(N) where N is the total number of Cluster nodes");
   const deprecation = bulks("deprecated_since", "7.0.0", "replaced_by", "`CLUSTER SHARDS`");
   const changes = [

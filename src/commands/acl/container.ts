@@ -14,7 +14,7 @@ const generatedBitsMax = 4096;
 const genPass: LocalCommand = {
   ...aclFacts,
   name: "genpass",
-  summary: "Generates a pseudorandom, secure password that can be used to identify ACL users.",
+  summary: "Returns a random password in hexadecimal, by default of 256 bits.",
   since: "6.0.0",
   complexity: "O(1)",
   arity: -2,
@@ -35,7 +35,7 @@ const shownEntries = 10;
 const log: LocalCommand = {
   ...aclAdminFacts,
   name: "log",
-  summary: "Lists recent security events generated due to ACL rules.",
+  summary: "Returns or clears this node's record of denied commands and failed logins.",
   since: "6.0.0",
   history: [["7.2.0", "Shows the number of an entry, and when it was made and last changed."]],
   complexity: "O(N) with N being the number of entries shown.",
@@ -159,9 +159,9 @@ export const aclCommands: readonly Command[] = [
       ...userInspectionCommands,
       genPass,
       help,
-      fileCommand("load", "Reloads the rules from the configured ACL file."),
+      fileCommand("load", "Returns an error: there is no ACL file to load."),
       log,
-      fileCommand("save", "Saves the effective ACL rules in the configured ACL file."),
+      fileCommand("save", "Returns an error: there is no ACL file to write."),
     ],
   },
 ];

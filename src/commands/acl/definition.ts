@@ -21,7 +21,7 @@ import { usersOf } from "../../engine/permissions/users.ts";
 const setUser: DataCommand = {
   ...aclAdminFacts,
   name: "setuser",
-  summary: "Creates and modifies an ACL user and its rules.",
+  summary: "Applies rules to a user, which is created if it does not exist.",
   since: "6.0.0",
   history: [
     ["6.2.0", "Takes patterns of channels."],
@@ -95,7 +95,7 @@ function withHashedPasswords(args: readonly string[]): readonly string[] {
 const delUser: DataCommand = {
   ...aclAdminFacts,
   name: "deluser",
-  summary: "Deletes ACL users, and terminates their connections.",
+  summary: "Removes users on all nodes, and disconnects their clients.",
   since: "6.0.0",
   complexity: "O(1) amortized time considering the typical user.",
   arity: -3,

@@ -17,7 +17,7 @@ const userFacts = { ...aclAdminFacts, readsReplicated: (): boolean => true } as 
 const getUser: LocalCommand = {
   ...userFacts,
   name: "getuser",
-  summary: "Lists the ACL rules of a user.",
+  summary: "Returns a user's flags, password hashes and permissions.",
   since: "6.0.0",
   history: [
     ["6.2.0", "Shows patterns of channels."],
@@ -61,7 +61,7 @@ function writeSelector(reply: Reply, selector: Selector): void {
 const list: LocalCommand = {
   ...userFacts,
   name: "list",
-  summary: "Dumps the effective rules in ACL file format.",
+  summary: "Returns each user with its rules, one on each line.",
   since: "6.0.0",
   complexity: "O(N). Where N is the number of configured users.",
   arity: 2,
@@ -77,7 +77,7 @@ const list: LocalCommand = {
 const users: LocalCommand = {
   ...userFacts,
   name: "users",
-  summary: "Lists all ACL users.",
+  summary: "Returns the names of the users.",
   since: "6.0.0",
   complexity: "O(N). Where N is the number of configured users.",
   arity: 2,
@@ -93,7 +93,7 @@ const users: LocalCommand = {
 const whoAmI: LocalCommand = {
   ...aclFacts,
   name: "whoami",
-  summary: "Returns the authenticated username of the current connection.",
+  summary: "Returns the user that this connection is logged in as.",
   since: "6.0.0",
   complexity: "O(1)",
   arity: 2,
@@ -107,7 +107,7 @@ const whoAmI: LocalCommand = {
 const cat: LocalCommand = {
   ...aclFacts,
   name: "cat",
-  summary: "Lists the ACL categories, or the commands inside a category.",
+  summary: "Returns the names of all categories, or of the commands in one.",
   since: "6.0.0",
   complexity: "O(1) since the categories and commands are a fixed set.",
   arity: -2,
@@ -142,7 +142,7 @@ function commandsIn({ commands }: LocalContext, category: string): readonly stri
 const dryRun: LocalCommand = {
   ...userFacts,
   name: "dryrun",
-  summary: "Simulates the execution of a command by a user, without executing the command.",
+  summary: "Tells whether a user would be allowed to run a command.",
   since: "7.0.0",
   complexity: "O(1).",
   arity: -4,

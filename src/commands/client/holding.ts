@@ -15,7 +15,7 @@ const facts = {
 const unblock: LocalCommand = {
   ...facts,
   name: "unblock",
-  summary: "Unblocks a client blocked by a blocking command from a different connection.",
+  summary: "Ends another client's blocking command, with a timeout or an error.",
   since: "5.0.0",
   complexity: "O(log N) where N is the number of client connections",
   arity: -3,
@@ -50,7 +50,7 @@ const unblock: LocalCommand = {
 const pause: LocalCommand = {
   ...facts,
   name: "pause",
-  summary: "Suspends commands processing.",
+  summary: "Holds all commands, or only the writes, of this node's clients for some milliseconds.",
   since: "3.0.0",
   history: [["6.2.0", "`CLIENT PAUSE WRITE` mode added along with the `mode` option."]],
   complexity: "O(1)",
@@ -84,7 +84,7 @@ const pause: LocalCommand = {
 const unpause: LocalCommand = {
   ...facts,
   name: "unpause",
-  summary: "Resumes processing commands from paused clients.",
+  summary: "Ends CLIENT PAUSE on this node.",
   since: "6.2.0",
   complexity: "O(N) Where N is the number of paused clients",
   arity: 2,

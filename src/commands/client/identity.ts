@@ -7,7 +7,7 @@ import { isPrintableName } from "../connection.ts";
 
 const id: LocalCommand = {
   name: "id",
-  summary: "Returns the unique client ID of the connection.",
+  summary: "Returns the number by which this node identifies the connection.",
   since: "5.0.0",
   group: "connection",
   complexity: "O(1)",
@@ -23,7 +23,7 @@ const id: LocalCommand = {
 
 const info: LocalCommand = {
   name: "info",
-  summary: "Returns information about the connection.",
+  summary: "Returns this connection's line of CLIENT LIST.",
   since: "6.2.0",
   group: "connection",
   complexity: "O(1)",
@@ -40,7 +40,7 @@ const info: LocalCommand = {
 
 const getName: LocalCommand = {
   name: "getname",
-  summary: "Returns the name of the connection.",
+  summary: "Returns the name that this connection was given, or nil.",
   since: "2.6.9",
   group: "connection",
   complexity: "O(1)",
@@ -57,7 +57,7 @@ const getName: LocalCommand = {
 
 const setName: LocalCommand = {
   name: "setname",
-  summary: "Sets the connection name.",
+  summary: "Gives this connection a name, which CLIENT LIST shows.",
   since: "2.6.9",
   group: "connection",
   complexity: "O(1)",
@@ -77,7 +77,7 @@ const setName: LocalCommand = {
 
 const setInfo: LocalCommand = {
   name: "setinfo",
-  summary: "Sets information specific to the client or connection.",
+  summary: "Records the name or the version of the client's library.",
   since: "7.2.0",
   group: "connection",
   complexity: "O(1)",

@@ -21,7 +21,7 @@ function switchOf(word: string): boolean | undefined {
 
 const reply: LocalCommand = {
   name: "reply",
-  summary: "Instructs the server whether to reply to commands.",
+  summary: "Turns replies on or off, or leaves out the next one.",
   since: "3.2.0",
   group: "connection",
   complexity: "O(1)",
@@ -65,7 +65,7 @@ const reply: LocalCommand = {
 
 const noEvict: LocalCommand = {
   name: "no-evict",
-  summary: "Sets the client eviction mode of the connection.",
+  summary: "Exempts this connection from maxmemory-clients, or ends the exemption.",
   since: "7.0.0",
   group: "connection",
   complexity: "O(1)",
@@ -84,7 +84,7 @@ const noEvict: LocalCommand = {
 
 const noTouch: LocalCommand = {
   name: "no-touch",
-  summary: "Controls whether commands sent by the client affect the LRU/LFU of accessed keys.",
+  summary: "Sets whether this connection's commands count as accesses for eviction.",
   since: "7.2.0",
   group: "connection",
   complexity: "O(1)",

@@ -20,7 +20,7 @@ const skipMe: ArgumentSpec = {
 
 const list: LocalCommand = {
   name: "list",
-  summary: "Lists open connections.",
+  summary: "Describes the clients of this node, one on each line.",
   since: "2.4.0",
   history: [
     ["2.8.12", "Shows `id`, which is never used twice."],
@@ -81,7 +81,7 @@ function clientsByIds({ server }: LocalContext, ids: readonly string[]): ClientP
 
 const kill: LocalCommand = {
   name: "kill",
-  summary: "Terminates open connections.",
+  summary: "Disconnects the clients of this node that match the filters.",
   since: "2.4.0",
   history: [
     ["2.8.12", "Takes filters as options."],

@@ -29,7 +29,7 @@ function connectionMode(
 const asking = connectionMode(
   {
     name: "asking",
-    summary: "Signals that a cluster client is following an -ASK redirect.",
+    summary: "Accepted from cluster clients, which send it after an ASK redirect.",
     flags: ["fast"],
     marksClusterClient: true,
   },
@@ -39,7 +39,7 @@ const asking = connectionMode(
 const readOnly = connectionMode(
   {
     name: "readonly",
-    summary: "Enables read-only queries for a connection to a Redis Cluster replica node.",
+    summary: "Lets a follower answer this connection's reads from its own data, which may be stale.",
     flags: ["loading", "stale", "fast"],
     marksClusterClient: true,
   },
@@ -52,7 +52,7 @@ const readOnly = connectionMode(
 const readWrite = connectionMode(
   {
     name: "readwrite",
-    summary: "Enables read-write queries for a connection to a Redis Cluster replica node.",
+    summary: "Ends READONLY, so that this connection reads current data again.",
     flags: ["loading", "stale", "fast"],
   },
   ({ client }, reply) => {

@@ -11,7 +11,7 @@ import { type ClusterNodeView, nameIn, nodeName } from "../../sharding/state/vie
 const nodes: LocalCommand = {
   ...clusterFacts,
   name: "nodes",
-  summary: "Returns the cluster configuration for a node.",
+  summary: "Describes each node on one line, with its address, role and slots.",
   complexity: "O(N) where N is the total number of Cluster nodes",
   tips: ["nondeterministic_output"],
   marksClusterClient: true,

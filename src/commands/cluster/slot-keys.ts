@@ -10,7 +10,7 @@ import { slotCount } from "../../sharding/state/slots.ts";
 const slotOfKey: LocalCommand = {
   ...clusterFacts,
   name: "keyslot",
-  summary: "Returns the hash slot for a key.",
+  summary: "Computes the slot that a key belongs to.",
   complexity: "O(N) where N is the number of bytes in the key",
   arity: 3,
   arguments: [{ name: "key", type: "string" }],

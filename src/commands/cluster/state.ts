@@ -10,7 +10,7 @@ import { clusterFields } from "../../sharding/state/views/cluster-info.ts";
 const info: LocalCommand = {
   ...clusterFacts,
   name: "info",
-  summary: "Returns information about the state of a node.",
+  summary: "Tells whether the cluster serves, and counts its slots and nodes.",
   tips: ["nondeterministic_output"],
   run({ cluster, reply }) {
     reply.verbatim(
@@ -25,7 +25,7 @@ const info: LocalCommand = {
 const myId: LocalCommand = {
   ...clusterFacts,
   name: "myid",
-  summary: "Returns the ID of a node.",
+  summary: "Returns this node's id in the form that CLUSTER NODES shows.",
   run: (context) => writeName(context, (id, nodeId) => nameIn(id, nodeId)),
 };
 

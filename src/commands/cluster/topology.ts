@@ -10,7 +10,7 @@ import { type ClusterNodeView, nameIn } from "../../sharding/state/views/node-vi
 const slots: LocalCommand = {
   ...clusterFacts,
   name: "slots",
-  summary: "Returns the mapping of cluster slots to nodes.",
+  summary: "Lists the ranges of slots, each with the nodes that have it.",
   deprecated: { since: "7.0.0", replacedBy: "`CLUSTER SHARDS`" },
   history: [
     ["4.0.0", "Shows the IDs of nodes."],
@@ -55,7 +55,7 @@ function writeSlotNode(context: LocalContext, name: string, member: ClusterNodeV
 const shards: LocalCommand = {
   ...clusterFacts,
   name: "shards",
-  summary: "Returns the mapping of cluster slots to shards.",
+  summary: "Lists the shards, each with its slots and nodes.",
   since: "7.0.0",
   complexity: "O(N) where N is the total number of cluster nodes",
   flags: ["loading", "stale"],

@@ -72,7 +72,7 @@ const tools: ReadonlyMap<string, Tool> = new Map<string, Tool>([
 const debug: LocalCommand = {
   name: "debug",
   scope: "local",
-  summary: "A container for debugging commands.",
+  summary: "Shows digests and details of this node's data, and has tools for tests.",
   since: "1.0.0",
   internal: true,
   group: "server",

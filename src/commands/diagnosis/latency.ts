@@ -35,7 +35,7 @@ const doctor: LocalCommand = {
 const graph: LocalCommand = {
   ...facts,
   name: "graph",
-  summary: "Returns a latency graph for an event.",
+  summary: "Draws the samples of an event as a text chart.",
   arity: 3,
   arguments: [{ name: "event", type: "string" }],
   tips,

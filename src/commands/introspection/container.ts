@@ -28,7 +28,7 @@ const perArgument = "O(N) where N is the number of arguments to the command";
 const count: LocalCommand = {
   ...shared,
   name: "count",
-  summary: "Returns a count of commands.",
+  summary: "Returns how many commands the server has.",
   since: "2.8.13",
   complexity: "O(1)",
   arity: 2,
@@ -41,7 +41,7 @@ const count: LocalCommand = {
 const docs: LocalCommand = {
   ...shared,
   name: "docs",
-  summary: "Returns documentary information about one, multiple or all commands.",
+  summary: "Returns the summary, arguments and history of the named commands, or of all.",
   since: "7.0.0",
   complexity: perName,
   arity: -2,
@@ -61,7 +61,7 @@ const docs: LocalCommand = {
 const info: LocalCommand = {
   ...shared,
   name: "info",
-  summary: "Returns information about one, multiple or all commands.",
+  summary: "Returns the arity, flags and key positions of the named commands, or of all.",
   since: "2.8.13",
   history: [["7.0.0", "Without names describes every command."]],
   complexity: perName,
@@ -82,7 +82,7 @@ const info: LocalCommand = {
 const list: LocalCommand = {
   ...shared,
   name: "list",
-  summary: "Returns a list of command names.",
+  summary: "Returns the names of all commands, or of those that match a filter.",
   since: "7.0.0",
   complexity: perTable,
   arity: -2,
@@ -130,7 +130,7 @@ const filters: ReadonlyMap<string, (entry: Named, wanted: string, budget: Budget
 const getKeys: LocalCommand = {
   ...shared,
   name: "getkeys",
-  summary: "Extracts the key names from an arbitrary command.",
+  summary: "Tells which arguments of a call are keys.",
   since: "2.8.13",
   complexity: perArgument,
   arity: -3,
@@ -149,7 +149,7 @@ const getKeys: LocalCommand = {
 const getKeysAndFlags: LocalCommand = {
   ...shared,
   name: "getkeysandflags",
-  summary: "Extracts the key names and access flags for an arbitrary command.",
+  summary: "Tells which arguments of a call are keys, and how the call uses each.",
   since: "7.0.0",
   complexity: perArgument,
   arity: -3,
@@ -257,7 +257,7 @@ const help = helpSubcommand({
 export const introspectionCommands: readonly Command[] = [
   {
     name: "command",
-    summary: "Returns detailed information about all commands.",
+    summary: "Returns the arity, flags and key positions of every command.",
     since: "2.8.13",
     group: "server",
     complexity: perTable,

@@ -19,7 +19,7 @@ const stop: ArgumentSpec = { name: "stop", type: "integer" };
 const llen = {
   name: "llen",
   scope: "data",
-  summary: "Returns the length of a list.",
+  summary: "Counts the elements of a list.",
   since: "1.0.0",
   group: "list",
   complexity: "O(1)",

@@ -62,7 +62,7 @@ const load: DataCommand = {
 const deleteLibrary: DataCommand = {
   ...facts,
   name: "delete",
-  summary: "Deletes a library and its functions.",
+  summary: "Removes one library with all its functions.",
   complexity: "O(1)",
   arity: 3,
   flags: ["write", "noscript"],
@@ -80,7 +80,7 @@ const deleteLibrary: DataCommand = {
 const flush: DataCommand = {
   ...facts,
   name: "flush",
-  summary: "Deletes all libraries and functions.",
+  summary: "Removes every function library.",
   complexity: "O(N) where N is the number of functions deleted",
   arity: -2,
   flags: ["write", "noscript"],
@@ -252,7 +252,7 @@ const kill: LocalCommand = {
   ...facts,
   scope: "local",
   name: "kill",
-  summary: "Stops the running function.",
+  summary: "Answers NOTBUSY once no function runs: functions cannot be killed.",
   complexity: "O(1)",
   arity: 2,
   flags: ["noscript", "allow_busy"],

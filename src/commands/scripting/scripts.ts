@@ -124,7 +124,7 @@ const localFacts = { ...sharedFacts, scope: "local" } as const satisfies Partial
 const kill: LocalCommand = {
   ...localFacts,
   name: "kill",
-  summary: "Stops the running script.",
+  summary: "Answers NOTBUSY once no script runs: scripts cannot be killed.",
   complexity: "O(1)",
   arity: 2,
   flags: ["noscript", "allow_busy"],

@@ -9,7 +9,7 @@ import { isSecretOptionValue } from "./secret-options.ts";
 
 const get: LocalCommand = {
   name: "get",
-  summary: "Returns the effective values of configuration parameters.",
+  summary: "Returns the options whose names match, with their current values.",
   since: "2.0.0",
   history: [["7.0.0", "Takes several patterns."]],
   group: "server",
@@ -32,7 +32,7 @@ const get: LocalCommand = {
 
 const set: LocalCommand = {
   name: "set",
-  summary: "Sets configuration parameters in-flight.",
+  summary: "Changes options while the node runs.",
   since: "2.0.0",
   history: [["7.0.0", "Takes several parameters with their values."]],
   group: "server",
@@ -62,7 +62,7 @@ const set: LocalCommand = {
 
 const rewrite: LocalCommand = {
   name: "rewrite",
-  summary: "Persists the effective configuration to file.",
+  summary: "Writes the current options to this node's configuration file.",
   since: "2.8.0",
   group: "server",
   complexity: "O(1)",
@@ -82,7 +82,7 @@ const rewrite: LocalCommand = {
 
 const resetStat: LocalCommand = {
   name: "resetstat",
-  summary: "Resets the server's statistics.",
+  summary: "Sets this node's counters in INFO back to zero.",
   since: "2.0.0",
   group: "server",
   complexity: "O(1)",

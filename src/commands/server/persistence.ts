@@ -9,7 +9,7 @@ const facts = { group: "server", keySpecs: [], scope: "local" } as const;
 const save: LocalCommand = {
   ...facts,
   name: "save",
-  summary: "Synchronously saves the database(s) to disk.",
+  summary: "Writes a snapshot on this node, and replies when it is on disk.",
   since: "1.0.0",
   complexity: "O(N) where N is the total number of keys in all databases",
   arity: 1,
@@ -29,7 +29,7 @@ const save: LocalCommand = {
 const backgroundSave: LocalCommand = {
   ...facts,
   name: "bgsave",
-  summary: "Asynchronously saves the database(s) to disk.",
+  summary: "Starts a snapshot on this node.",
   since: "1.0.0",
   history: [["3.2.2", "Added the `SCHEDULE` option."]],
   complexity: "O(1)",
@@ -54,7 +54,7 @@ const backgroundSave: LocalCommand = {
 const rewriteLog: LocalCommand = {
   ...facts,
   name: "bgrewriteaof",
-  summary: "Asynchronously rewrites the append-only file to disk.",
+  summary: "Starts a snapshot on this node, which compacts the Raft log.",
   since: "1.0.0",
   complexity: "O(1)",
   arity: 1,
@@ -72,7 +72,7 @@ const rewriteLog: LocalCommand = {
 const lastSave: LocalCommand = {
   ...facts,
   name: "lastsave",
-  summary: "Returns the Unix timestamp of the last successful save to disk.",
+  summary: "Returns the Unix time of this node's last snapshot.",
   since: "1.0.0",
   complexity: "O(1)",
   arity: 1,

@@ -24,7 +24,7 @@ const replicationConfiguration: LocalCommand = {
   ...facts,
   name: "replconf",
   isSentByReplicas: true,
-  summary: "An internal command for configuring the replication stream.",
+  summary: "Tells the node the settings and the progress of a Redis replica.",
   since: "3.0.0",
   internal: true,
   complexity: "O(1)",
@@ -81,7 +81,7 @@ function applyHandshakeOption(handshake: ReplicaHandshake, option: string, value
 const sync: LocalCommand = {
   ...facts,
   name: "sync",
-  summary: "Internal command used for replication.",
+  summary: "Sends a Redis replica all data, and then every write.",
   since: "1.0.0",
   complexity: "O(N) where N is the size of all data, in another process",
   arity: 1,
@@ -96,7 +96,7 @@ const sync: LocalCommand = {
 const partialSync: LocalCommand = {
   ...facts,
   name: "psync",
-  summary: "Internal command used for replication.",
+  summary: "Sends a Redis replica all data or only what it has missed, and then every write.",
   since: "2.8.0",
   complexity: "O(N) where N is the size of all data, in another process",
   arity: -3,

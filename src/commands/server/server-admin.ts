@@ -7,7 +7,7 @@ import { askDatabases, shardsFor } from "./other-shards.ts";
 
 const info: LocalCommand = {
   name: "info",
-  summary: "Returns information and statistics about the server.",
+  summary: "Returns this node's state and counters as text, in sections.",
   since: "1.0.0",
   history: [["7.0.0", "Takes several sections."]],
   group: "server",
@@ -42,7 +42,7 @@ function countsAllShards(sections: readonly string[]): boolean {
 
 const time: LocalCommand = {
   name: "time",
-  summary: "Returns the server time.",
+  summary: "Returns the time in Unix seconds and microseconds.",
   since: "2.6.0",
   group: "server",
   complexity: "O(1)",
@@ -67,7 +67,7 @@ const time: LocalCommand = {
 
 const shutdown: LocalCommand = {
   name: "shutdown",
-  summary: "Synchronously saves the database(s) to disk and shuts down the Redis server.",
+  summary: "Makes this node exit; a leader first transfers leadership.",
   since: "1.0.0",
   history: [["7.0.0", "Takes `NOW`, `FORCE` and `ABORT`."]],
   group: "server",

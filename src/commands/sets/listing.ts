@@ -14,7 +14,7 @@ const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 const smembers = {
   name: "smembers",
   scope: "data",
-  summary: "Returns all members of a set.",
+  summary: "Lists every member that a set has.",
   since: "1.0.0",
   group: "set",
   complexity: "O(N) with N members of the set",

@@ -62,7 +62,7 @@ const smove = {
   name: "smove",
   scope: "data",
   event: "sadd",
-  summary: "Moves a member from one set to another.",
+  summary: "Takes a member out of one set and adds it to another, atomically.",
   since: "1.0.0",
   group: "set",
   complexity: "O(1)",

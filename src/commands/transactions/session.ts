@@ -21,7 +21,7 @@ const facts = {
 export const multi: LocalCommand = {
   ...facts,
   name: "multi",
-  summary: "Starts a transaction.",
+  summary: "Queues the following commands until EXEC or DISCARD.",
   since: "1.2.0",
   complexity: "O(1)",
   arity: 1,
@@ -37,7 +37,7 @@ export const multi: LocalCommand = {
 export const exec: LocalCommand = {
   ...facts,
   name: "exec",
-  summary: "Executes all commands in a transaction.",
+  summary: "Runs the commands queued since MULTI atomically, unless a watched key has changed.",
   since: "1.2.0",
   complexity: "Depends on commands in the transaction",
   arity: 1,
@@ -83,7 +83,7 @@ function answerExec({ client }: LocalContext, encoded: Uint8Array): void {
 const discard: LocalCommand = {
   ...facts,
   name: "discard",
-  summary: "Discards a transaction.",
+  summary: "Drops the commands queued since MULTI, and ends all watches.",
   since: "2.0.0",
   complexity: "O(N), when N is the number of queued commands",
   arity: 1,
@@ -99,7 +99,7 @@ const discard: LocalCommand = {
 const watch: LocalCommand = {
   ...facts,
   name: "watch",
-  summary: "Monitors changes to keys to determine the execution of a transaction.",
+  summary: "Makes the next EXEC fail if one of the keys changes before it.",
   since: "2.2.0",
   complexity: "O(1) for every key.",
   arity: -2,
@@ -131,7 +131,7 @@ function answerWatch({ client }: LocalContext, keys: readonly string[], encoded:
 const unwatch: LocalCommand = {
   ...facts,
   name: "unwatch",
-  summary: "Forgets about watched keys of a transaction.",
+  summary: "Ends all watches of this connection.",
   since: "2.2.0",
   complexity: "O(1)",
   arity: 1,

@@ -22,8 +22,7 @@ const facts = {
 const wait: LocalCommand = {
   ...facts,
   name: "wait",
-  summary:
-    "Blocks until the asynchronous replication of all preceding write commands sent by the connection is completed.",
+  summary: "Waits until a number of other nodes have this connection's writes, and returns how many do.",
   since: "3.0.0",
   arity: 3,
   arguments: [replicas, timeout],
@@ -38,7 +37,7 @@ const waitAof: LocalCommand = {
   ...facts,
   name: "waitaof",
   summary:
-    "Blocks until all of the preceding write commands sent by the connection are written to the append-only file of the master and/or replicas.",
+    "Waits until this connection's writes are on the disks of this node and of a number of other nodes.",
   since: "7.2.0",
   arity: 4,
   arguments: [{ name: "numlocal", type: "integer" }, replicas, timeout],

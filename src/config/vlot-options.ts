@@ -245,7 +245,7 @@ export const vlotOptions = [
     values: ["redirect", "proxy", "auto", "standalone"],
     default: "redirect",
     when: "runtime",
-    help: "How a follower handles commands. redirect: it answers MOVED, which cluster clients follow to the leader. proxy: it forwards commands to the leader, so non-cluster clients can use any node; in a sharded cluster, leaders also forward commands for other shards. auto: redirect for connections that have sent CLUSTER, READONLY, READWRITE or ASKING, and proxy for all other connections. standalone: like proxy, and the node presents itself as a standalone Redis master; recommended for applications.",
+    help: "How a follower handles commands. redirect: it answers MOVED, which cluster clients follow to the leader. proxy: it forwards commands to the leader, so non-cluster clients can use any node; in a sharded cluster, leaders also forward commands for other shards. auto: redirect for connections that have sent CLUSTER, READONLY, READWRITE or ASKING, and proxy for all other connections. standalone: like proxy, and the node presents itself as a standalone Redis master; recommended for applications, together with cluster-enabled no.",
   },
   {
     name: "follower-read-max-age",

@@ -2,9 +2,10 @@
 // test or marked, and no measured figure stands in two places.
 
 import { expect, test } from "bun:test";
-import { existsSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { differencesTable } from "../differential/comparison/expected-differences.ts";
+import { commandTables, internalCommandList } from "./command-reference.ts";
 import { readPages, root } from "./pages.ts";
 import { inapplicableTable, optionTable } from "./option-table.ts";
 
@@ -28,10 +29,19 @@ function leadsSomewhere(from: string, link: string): boolean {
   return anchor === undefined || pages.some(({ path, anchors }) => path === target && anchors.has(anchor));
 }
 
-test("README.md names every page", () => {
-  const readme = pages.find(({ path }) => path === "README.md");
-  const others = pages.filter((page) => page !== readme).map(({ path }) => path);
-  expect(others.filter((path) => readme?.text.includes(`(${path})`) !== true)).toEqual([]);
+test("the index names every page, and README.md names the index", () => {
+  const [readme, ...others] = pages;
+  const index = others.find(({ path }) => path === "docs/README.md");
+  const names = others.filter((page) => page !== index).map(({ path }) => basename(path));
+  expect(names.filter((name) => index?.text.includes(`(${name})`) !== true)).toEqual([]);
+  expect(readme?.text).toContain("(docs/README.md)");
+});
+
+test("a command line with follower-mode standalone also has cluster-enabled no", () => {
+  const lines = pages.flatMap(({ text }) => text.split("\n"));
+  const recommended = lines.filter((line) => line.includes("--follower-mode standalone"));
+  expect(recommended.length).toBeGreaterThan(0);
+  expect(recommended.filter((line) => !line.includes("--cluster-enabled no"))).toEqual([]);
 });
 
 test("README.md can be read to its end", () => {
@@ -43,8 +53,11 @@ test.each([
   ["docs/configuration.md", "options", optionTable],
   ["docs/configuration.md", "inapplicable", inapplicableTable],
   ["docs/differences.md", "differences", differencesTable],
+  // It reads the pages again, because it repeats the table above.
+  ["docs/commands.md", "commands", () => commandTables(readPages())],
+  ["docs/raft-commands.md", "internal", internalCommandList],
 ])("%s holds the table of %s", (path, name, table) => {
-  const text = pages.find((page) => page.path === path)?.text ?? "";
+  const text = readFileSync(join(root, path), "utf8");
   const from = text.indexOf("\n", text.indexOf(`<!-- ${name}: generated`)) + 1;
   const to = text.indexOf(`<!-- ${name} end -->`);
   expect(from).toBeGreaterThan(1);

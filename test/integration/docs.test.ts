@@ -8,6 +8,7 @@ import { type Page, readPages } from "../docs/pages.ts";
 import { Cluster } from "../support/cluster.ts";
 import { vlotExecutable } from "../support/executable.ts";
 import { freePorts } from "../support/free-ports.ts";
+import { long } from "../support/long-tests.ts";
 import { redisCliPath } from "../support/redis-cli.ts";
 import { type Place, scenario } from "../support/scenario.ts";
 import { until } from "../support/until.ts";
@@ -28,7 +29,9 @@ if (redisCliPath === null) {
   });
 } else {
   for (const page of pages) {
-    scenario(`the examples of ${page.path} do what they say`, 60, async (place) => {
+    // The tutorial restarts nodes and waits for the archive, which takes half a minute.
+    const define = page.path === "docs/tutorial.md" ? long(scenario) : scenario;
+    define(`the examples of ${page.path} do what they say`, 60, async (place) => {
       const startsNodes = examplesOf(page).some(({ command }) => command.endsWith("&"));
       const ports = startsNodes ? freePorts(3) : (await Cluster.form(place, 3)).ports;
       const shell = new Shell(place, ports);

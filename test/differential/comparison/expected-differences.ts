@@ -113,14 +113,14 @@ const expectedDifferences: readonly ExpectedDifference[] = [
   },
   {
     commands: ["hgetall"],
-    reason: "Same as HKEYS.",
+    reason: "The fields of a large hash are returned in creation order; Redis uses hash table order.",
     isLasting: true,
     accepts: samePairs,
   },
   {
     commands: ["hrandfield"],
     reason:
-      "Results are random. A negative count of more than a million is refused; Redis attempts it and can run out of memory.",
+      "Results are random. Where a count may be negative, one beyond a million is refused; Redis attempts it and can run out of memory.",
     isLasting: true,
     accepts: sameCount,
   },
@@ -138,7 +138,8 @@ const expectedDifferences: readonly ExpectedDifference[] = [
   },
   {
     commands: ["spop", "srandmember", "zrandmember"],
-    reason: "Same as HRANDFIELD.",
+    reason:
+      "Results are random. Where a count may be negative, one beyond a million is refused; Redis attempts it and can run out of memory.",
     isLasting: true,
     accepts: sameCount,
   },

@@ -53,8 +53,8 @@ export const inapplicableSearchGroups: readonly InapplicableGroup[] = [
     kind: "fixed",
     why: "all nodes must find and score the same documents",
     settings: {
+      "search-_numeric-compress": ["no", "false"],
       "search-min-phonetic-term-len": "3",
-      "search-min-prefix": ["1", "2"],
       "search-min-stem-len": "4",
       "search-multi-text-slop": "100",
     },
@@ -70,7 +70,6 @@ export const inapplicableSearchGroups: readonly InapplicableGroup[] = [
       "search-_info-on-zero-indexes": "no",
       "search-_max-trim-delay-ms": "5000",
       "search-_min-trim-delay-ms": "2000",
-      "search-_numeric-compress": "no",
       "search-_numeric-ranges-parents": "0",
       "search-_print-profile-clock": "yes",
       "search-_prioritize-intersect-union-children": "no",

@@ -321,6 +321,17 @@ export const vlotOptions = [
     help: "What the scorer BM25STD.TANH divides by in a query that has no BM25STD_TANH_FACTOR.",
   },
   {
+    name: "search-min-prefix",
+    group: "process",
+    type: "integer",
+    min: 1,
+    max: 4_294_967_295,
+    default: "2",
+    when: "runtime",
+    scope: "cluster",
+    help: "A prefix, suffix or infix term of a query with fewer bytes matches nothing, as in Redis. With 1, a* finds the words that begin with a.",
+  },
+  {
     name: "search-max-search-results",
     group: "process",
     type: "integer",
@@ -329,7 +340,7 @@ export const vlotOptions = [
     default: "1000000",
     when: "runtime",
     scope: "cluster",
-    help: "FT.SEARCH is refused if the offset and count of its LIMIT add up to more. -1 means no limit.",
+    help: "FT.SEARCH returns no rows beyond this rank, and is refused if the offset or the count of its LIMIT is larger. -1 means no limit.",
   },
   {
     name: "search-max-aggregate-results",

@@ -7,6 +7,7 @@ export interface QueryDefaults {
   /** In upper case. */
   readonly scorer: string;
   readonly tanhFactor: number;
+  readonly prefixBytesMin: number;
   /** Of FT.SEARCH, and of FT.AGGREGATE; -1 for no limit. */
   readonly searchResultsMax: number;
   readonly aggregateResultsMax: number;
@@ -19,6 +20,7 @@ export const builtInQueryDefaults: QueryDefaults = {
   dialect: 1,
   scorer: "BM25STD",
   tanhFactor: 4,
+  prefixBytesMin: 2,
   searchResultsMax: 1_000_000,
   aggregateResultsMax: -1,
   timeoutMs: 5000,
@@ -30,6 +32,7 @@ export function queryDefaultsOf(config: Config): QueryDefaults {
     dialect: config.get("search-default-dialect"),
     scorer: config.get("search-default-scorer"),
     tanhFactor: config.get("search-bm25std-tanh-factor"),
+    prefixBytesMin: config.get("search-min-prefix"),
     searchResultsMax: config.get("search-max-search-results"),
     aggregateResultsMax: config.get("search-max-aggregate-results"),
     timeoutMs: config.get("search-timeout"),

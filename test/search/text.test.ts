@@ -335,3 +335,18 @@ test("below feature level 15 the newer options of an index are refused", () => {
   expect(ask("FT.ALTER i SCHEMA ADD n TEXT PHONETIC dm:en")).toEndWith("needs feature level 15");
   expect(ask("FT.CREATE x LANGUAGE english NOHL MAXTEXTFIELDS SCHEMA t TEXT")).toBe("OK");
 });
+
+test("a prefix, suffix or infix of one byte matches nothing", () => {
+  const { keys } = after("FT.CREATE i SCHEMA t TEXT g TAG", "HSET a t 'fox été' g fox", "HSET b t dog g dog");
+  for (const query of ["f*", "*x", "*o*", "@g:{f*}", "@g:{*x}", "'fox f*'"])
+    expect([query, keys(`i ${query}`)]).toEqual([query, []]);
+  for (const query of ["fo*", "é*", "'d*|fox'", "'@g:{d*|fo*}'", "'fox -f*'", `"w'f*'"`])
+    expect([query, keys(`i ${query} DIALECT 2`)]).toEqual([query, ["a"]]);
+});
+
+test("from dialect 2 on, $ in a phrase is part of a word", () => {
+  const { keys } = after("FT.CREATE i SCHEMA t TEXT", "HSET a t 'buy \\$abc'", "HSET b t 'buy $abc'");
+  expect(keys(`i '"buy $abc"' PARAMS 2 abc other DIALECT 2`)).toEqual(["a"]);
+  expect(keys(`i '"buy \\$abc"' DIALECT 2`)).toEqual(["a"]);
+  expect(keys(`i '"buy $abc"'`)).toEqual(["b"]);
+});

@@ -124,12 +124,12 @@ test("what is beyond a limit is refused, and nothing is answered in part", () =>
   expect(search("$p $p", "PARAMS", "2", "p", "x".repeat(2 ** 19), "DIALECT", "2")).toContain(
     "limited to 1048576 bytes",
   );
-  expect(search("w* ".repeat(126))).toContain("more than 250000 terms");
+  expect(search("w1* ".repeat(226))).toContain("more than 250000 terms");
   const manyFields = Array.from({ length: 1025 }, (_, at) => [`f${at}`, "TAG"]).flat();
   expect(node.ask(["FT.CREATE", "wide", "SCHEMA", ...manyFields])).toContain("limited to 1024 fields");
-  expect(totalOf(node, "*9*")).toBe(1);
+  expect(totalOf(node, "*99*")).toBe(1);
   node.tickMs = 10;
-  expect(search("*9*", "TIMEOUT", "5")).toStartWith("-Timeout limit was reached");
+  expect(search("*99*", "TIMEOUT", "5")).toStartWith("-Timeout limit was reached");
   for (let at = 0; at < 300; at++) node.ask(["HSET", `more${at}`, "n", "1"]);
   expect(search("*")).toStartWith("-TRYAGAIN the index i is still being built or updated");
 });

@@ -21,8 +21,8 @@ export class CommonQueryOptions {
   readonly parameters = new Map<string, string>();
   #hasDialect = false;
 
-  constructor({ dialect, scorer, tanhFactor, timeoutMs }: QueryDefaults) {
-    this.matching = { dialect, scorer: scorerNamed(scorer), tanhFactor };
+  constructor({ dialect, prefixBytesMin, scorer, tanhFactor, timeoutMs }: QueryDefaults) {
+    this.matching = { dialect, prefixBytesMin, scorer: scorerNamed(scorer), tanhFactor };
     this.timeoutMs = Math.min(timeoutMs || timeoutMsMax, timeoutMsMax);
   }
 

@@ -43,9 +43,10 @@ export function parseSearch(list: readonly string[], defaults: QueryDefaults): S
   const args = new Arguments(list, 3);
   const common = new CommonQueryOptions(defaults);
   const filters: QueryNode[] = [];
+  const rowsMax = defaults.searchResultsMax < 0 ? Infinity : defaults.searchResultsMax;
   const options: SearchOptions = {
     offset: 0,
-    count: 10,
+    count: Math.min(10, rowsMax),
     hasContent: true,
     hasCount: null,
     hasScores: false,
@@ -63,16 +64,16 @@ export function parseSearch(list: readonly string[], defaults: QueryDefaults): S
   }
   if (filters.length > queryClausesMax)
     throw new SearchError(`ERR a query is limited to ${queryClausesMax} clauses`);
-  const { searchResultsMax } = defaults;
-  if (searchResultsMax >= 0 && options.offset + options.count > searchResultsMax)
+  if (Math.max(options.count, options.offset) > rowsMax)
     throw new SearchError(
-      `SEARCH_LIMIT_OVER ${options.offset > searchResultsMax ? "OFFSET" : "LIMIT"} exceeds maximum of ${searchResultsMax}`,
+      `SEARCH_LIMIT_OVER ${options.count > rowsMax ? "LIMIT" : "OFFSET"} exceeds maximum of ${rowsMax}`,
     );
   if (options.explainsScores && !options.hasScores)
     throw new SearchError("SEARCH_PARSE_ARGS EXPLAINSCORE must be accompanied with WITHSCORES");
   if (options.returned?.length === 0) options.hasContent = false;
   const { dialect, matching, parameters, timeoutMs } = common;
   options.hasCount = options.count === 0 || (options.hasCount ?? dialect < 4);
+  options.count = Math.min(options.count, rowsMax - options.offset);
   const { filter, knn } = parseQuery(list[2]!, dialect, parameters);
   if (knn !== null)
     options.sortBy ??= { name: knn.distanceName!, isDescending: false, isThenByScore: filter.kind !== "all" };

@@ -170,7 +170,9 @@ function resolveWord(
 function resolvePhrase(text: string, context: ClauseContext, fields: ClauseOptions["fields"]): Clause | null {
   if (text === "") return resolveWord({ kind: "exact", text }, context, fields);
   const words: string[] = [];
-  appendWords(words, text, context.stopWords);
+  // As in Redis, from dialect 2 on a `$` in a phrase is part of a word, as if it were escaped.
+  const escaped = context.dialect === 1 ? text : text.replace(/\\.|\$/gs, (it) => (it === "$" ? "\\$" : it));
+  appendWords(words, escaped, context.stopWords);
   context.budget.spend(text.length + 50 * words.length);
   if (words.length > queryClausesMax)
     throw new SearchError(`ERR a phrase is limited to ${queryClausesMax} words`);

@@ -20,6 +20,8 @@ export interface PlanOptions {
   /** For the intersections that have no attributes of their own. */
   readonly slop?: number | null;
   readonly isInOrder?: boolean;
+  /** A shorter prefix, suffix or infix matches nothing. */
+  readonly prefixBytesMin?: number;
   /** Tags add nothing to a score. */
   readonly ignoresTagScores?: boolean;
 }
@@ -61,6 +63,7 @@ export class Planner implements MatchContext {
       case "term":
         return scoredTerm(this.#counted(this.textFields.term(clause.form, clause.text, fields)), weight);
       case "pattern": {
+        if (this.#isTooShort(clause.pattern)) return none;
         const words = yield* this.textFields.pattern(clause.pattern, fields);
         return scoredPattern(words, weight, (word) => this.textFields.term("word", word, fields));
       }
@@ -106,6 +109,11 @@ export class Planner implements MatchContext {
       default:
         return unreachable(clause);
     }
+  }
+
+  #isTooShort({ kind, text }: Pattern): boolean {
+    const isAffix = kind === "prefix" || kind === "suffix" || kind === "infix";
+    return isAffix && text.length < (this.#options.prefixBytesMin ?? 0);
   }
 
   /** The first score counts the documents of all terms without a pause. So those of a long query are counted here, between pauses. */
@@ -188,6 +196,7 @@ export class Planner implements MatchContext {
     const tagWeight = this.#options.ignoresTagScores === true ? 0 : weight;
     const parts: Scored[] = [];
     for (const pattern of patterns) {
+      if (this.#isTooShort(pattern)) continue;
       const tags = termOf(pattern.text, yield* index.tagsOf(pattern, this));
       parts.push(
         scoredPattern(tags, tagWeight, (tag) => termOf(tag, new Set([postings.dictionary.idOf(tag)]))),

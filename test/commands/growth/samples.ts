@@ -47,7 +47,7 @@ const query = sample("word", {
   words: (n) => joined(n, (at) => `w${at}`, "|"),
   repetition: (n) => joined(n / 5, () => "word", " "),
   phrase: (n) => `"${joined(n / 5, (at) => `word w${at}`, " ")}"`,
-  prefixes: (n) => joined(n / 5, () => "w*", "|"),
+  prefixes: (n) => joined(n / 5, () => "w1*", "|"),
   negations: (n) => joined(n / 5, (at) => `-w${at}`, " "),
   ranges: (n) => joined(n / 5, (at) => `@n:[${at} +inf]`, "|"),
   tags: (n) => `@g:{${joined(n, (at) => `g${at}`, "|")}}`,

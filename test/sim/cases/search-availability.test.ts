@@ -131,7 +131,7 @@ test("the default dialect and timeout are set on all nodes, and other settings a
   ]);
   expect(
     third.ask(query, "CONFIG GET search-timeout", "FT.CONFIG GET DEFAULT_DIALECT", "FT.CONFIG GET minprefix"),
-  ).toEqual(["[1, k300]", "[search-timeout, 700]", "[[DEFAULT_DIALECT, 2]]", "[[MINPREFIX, 1]]"]);
+  ).toEqual(["[1, k300]", "[search-timeout, 700]", "[[DEFAULT_DIALECT, 2]]", "[[MINPREFIX, 2]]"]);
   const scored = "FT.SEARCH i * SCORER BM25STD.TANH WITHSCORES NOCONTENT LIMIT 0 1";
   const [byArgument] = third.ask(`${scored} BM25STD_TANH_FACTOR 9`);
   expect(third.ask(scored)).not.toEqual([byArgument]);
@@ -154,7 +154,15 @@ test("the default dialect and timeout are set on all nodes, and other settings a
     "-SEARCH_LIMIT_OVER LIMIT exceeds maximum of 2",
   ]);
   expect(third.ask("FT.AGGREGATE i * LOAD 1 @n")[0].match(/\[n, /g)).toHaveLength(2);
+  second.ask("FT.CONFIG SET MAXSEARCHRESULTS 3");
+  const pages = ["", "LIMIT 2 3", "LIMIT 3 3"].map((limit) => `FT.SEARCH i @n>=296 NOCONTENT ${limit}`);
+  expect(third.ask(...pages)).toEqual(["[5, k296, k297, k298]", "[5, k298]", "[5]"]);
+  second.ask("FT.CREATE words PREFIX 1 w SCHEMA t TEXT", "HSET w t fox");
+  expect(third.ask("FT.SEARCH words f* NOCONTENT")).toEqual(["[0]"]);
+  second.ask("FT.CONFIG SET MINPREFIX 1");
+  expect(third.ask("FT.SEARCH words f* NOCONTENT")).toEqual(["[1, w]"]);
   const refused = [
+    "FT.CONFIG SET _NUMERIC_COMPRESS true",
     "CONFIG SET search-nonsense 1",
     "FT.CONFIG SET NONSENSE 1",
     "FT.CONFIG SET DEFAULT_DIALECT 9",

@@ -31,6 +31,8 @@ const jsonHeaders = {
   "cache-control": "no-store",
   "x-content-type-options": "nosniff",
 };
+/** A response copies these faster than a plain object. */
+const resultHeaders = new Headers(jsonHeaders);
 const eventHeaders = { ...jsonHeaders, "content-type": "text/event-stream", "x-accel-buffering": "no" };
 
 export interface HttpApiOptions {
@@ -105,7 +107,10 @@ export class HttpApi {
       return failure(413, httpErrors.bodyTooLarge(bodyMegabytesMax));
     const remote = http.requestIP(request);
     if (remote === null || this.#isStopped) return failure(503, httpErrors.notSent);
-    const client = new RequestClient(this.#options.server, remote, http);
+    const client = new RequestClient(this.#options.server, remote, {
+      address: http.hostname ?? "",
+      port: this.listener.port,
+    });
     const refusal = client.connect();
     if (refusal === errors.protectedMode) return failure(403, httpErrors.noPassword);
     if (refusal !== null) return failure(503, refusal);
@@ -170,10 +175,10 @@ export class HttpApi {
     if (typeof replies === "string") return failure(400, replies);
     if (commands.kind !== "single") {
       const results = replies.map((reply) => replyJson(reply, encoding).json);
-      return new Response(`[${results.join(",")}]`, { headers: jsonHeaders });
+      return new Response(`[${results.join(",")}]`, { headers: resultHeaders });
     }
     const { json, isError } = replyJson(replies[0]!, encoding);
-    return new Response(json, { status: isError ? 400 : 200, headers: jsonHeaders });
+    return new Response(json, { status: isError ? 400 : 200, headers: resultHeaders });
   }
 }
 

@@ -21,9 +21,15 @@ export interface ReplyReader {
   ended(error: string): void;
 }
 
+interface Endpoint {
+  readonly address: string;
+  readonly port: number;
+}
+
 const replyMegabytesMax = 64;
 const limits: ReplyLimits = { maxDepth: 1000, maxReplyBytes: replyMegabytesMax * 1024 * 1024 };
 
+/** Call `connect` first, and `close` at the end. */
 export class RequestClient implements ClientSocket {
   /** An HTTP client cannot follow a redirection to a RESP port. */
   readonly followerMode = "standalone";
@@ -38,16 +44,12 @@ export class RequestClient implements ClientSocket {
   #replyBytesLeft = limits.maxReplyBytes;
   #isEnded = false;
 
-  constructor(
-    server: ApiServer,
-    remote: { readonly address: string; readonly port: number },
-    local: { readonly hostname?: string | undefined; readonly port?: number | undefined },
-  ) {
+  constructor(server: ApiServer, remote: Endpoint, local: Endpoint) {
     this.#server = server;
     this.remoteAddress = remote.address;
     this.remotePort = remote.port;
-    this.localAddress = local.hostname ?? "";
-    this.localPort = local.port ?? 0;
+    this.localAddress = local.address;
+    this.localPort = local.port;
   }
 
   /** The node has closed the client, or `close` was called. */

@@ -103,7 +103,10 @@ fi
 /** And before they are removed. */
 const beforeRemoval = `#!/bin/sh
 set -e
-if [ "$1" = remove ] && [ -d /run/systemd/system ]; then systemctl disable --now vlot; fi
+if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
+  systemctl disable --now vlot
+  systemctl stop 'vlot@*.service'
+fi
 `;
 
 /** What lintian would report as errors, and why it has to be so. */
@@ -227,6 +230,8 @@ function writePackage(executable: string, platform: string): void {
   if (architecture === undefined)
     return console.log(`skipped the package: Debian has no architecture for ${platform}`);
   const source = (name: string): string => readFileSync(join(import.meta.dir, name), "utf8");
+  const unit = (name: string): string =>
+    source(`docs/deploy/${name}`).replaceAll("/usr/local/bin/", "/usr/bin/");
   const program = readFileSync(executable);
   const maintainer = `vlot authors <${process.env["DEBEMAIL"] ?? "maintainer@vlot.invalid"}>`;
   const date = new Date().toUTCString().replace("GMT", "+0000");
@@ -235,11 +240,8 @@ function writePackage(executable: string, platform: string): void {
     ["etc/logrotate.d/vlot", 0o644, source("docs/deploy/vlot.logrotate")],
     ["etc/vlot/vlot.conf", 0o640, source("docs/deploy/vlot.conf")],
     ["usr/bin/vlot", 0o755, program],
-    [
-      "usr/lib/systemd/system/vlot.service",
-      0o644,
-      source("docs/deploy/vlot.service").replaceAll("/usr/local/bin/", "/usr/bin/"),
-    ],
+    ["usr/lib/systemd/system/vlot.service", 0o644, unit("vlot.service")],
+    ["usr/lib/systemd/system/vlot@.service", 0o644, unit("vlot@.service")],
     ["usr/share/doc/vlot/changelog.gz", 0o644, Bun.gzipSync(changelog, { level: 9 })],
     ["usr/share/doc/vlot/copyright", 0o644, source("LICENSE")],
     ["usr/share/lintian/overrides/vlot", 0o644, lintianOverrides],

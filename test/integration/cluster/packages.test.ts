@@ -42,6 +42,10 @@ scenario("the package for Debian holds a service with its options", 60, async (p
   const [config] = await run(place, [...words, "--print-config"]);
   expect(config).toContain("\ndir /var/lib/vlot\n");
   expect(config).toContain("\nsupervised systemd\n");
+  expect(config).toContain("\nfollower-mode standalone\n");
+  expect(config).toContain("\ncluster-enabled no\n");
+  const template = readFileSync(join(files, "usr/lib/systemd/system/vlot@.service"), "utf8");
+  expect(template).toContain("\nExecStart=/usr/bin/vlot /etc/vlot/%i.conf ");
 });
 
 long(scenario)("the npm package has a command that builds what it needs, once", 60, async (place) => {

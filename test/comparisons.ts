@@ -5,6 +5,8 @@ import { redisServerPath } from "./differential/targets/redis-server.ts";
 import { chromiumPath } from "./support/browser.ts";
 import { goWithRedis } from "./support/go-redis.ts";
 import { haproxyPath } from "./support/haproxy.ts";
+import { apiServerPaths, helmPath } from "./support/helm.ts";
+import { sized } from "./support/long-tests.ts";
 import { opensslPath } from "./support/openssl.ts";
 import { promtoolPath } from "./support/promtool.ts";
 import { redisCliPath } from "./support/redis-cli.ts";
@@ -89,4 +91,16 @@ export function s3LeftOut(): string[] {
   return [
     "LEFT OUT, there is no minio-server: s3:// against a real server; file:// and a mock of S3 are tested. Install it from conda-forge and set MINIO_SERVER to its path",
   ];
+}
+
+/** The same for Helm, and for the API server that only the long run uses. */
+export function helmLeftOut(): string[] {
+  if (helmPath === null)
+    return [
+      "LEFT OUT, there is no kubernetes-helm: the chart, and nodes that are started from it. Install it from conda-forge and set HELM to its path",
+    ];
+  if (apiServerPaths !== null) return [];
+  const line =
+    "LEFT OUT, there is no kubernetes-server or no etcd: installing and upgrading the chart. Install them from conda-forge, and set KUBE_APISERVER and ETCD to the paths of kube-apiserver and etcd";
+  return sized({ quick: [], long: [line] });
 }

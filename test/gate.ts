@@ -5,7 +5,7 @@ import { Glob } from "bun";
 import { mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { leftOut, otherPrograms, releasesLeftOut, s3LeftOut } from "./comparisons.ts";
+import { helmLeftOut, leftOut, otherPrograms, releasesLeftOut, s3LeftOut } from "./comparisons.ts";
 import { runStages, type Stage } from "./stages.ts";
 import { upgradesLeftOut } from "./support/history.ts";
 import { sized } from "./support/long-tests.ts";
@@ -150,7 +150,13 @@ const stages: readonly Stage[] = [
 const isWell = runStages(stages, {
   print: (line) => console.log(line),
   nowMs: () => Bun.nanoseconds() / 1e6,
-  leftOut: [...leftOut(otherPrograms), ...releasesLeftOut(), ...s3LeftOut(), ...upgradesLeftOut()],
+  leftOut: [
+    ...leftOut(otherPrograms),
+    ...releasesLeftOut(),
+    ...s3LeftOut(),
+    ...helmLeftOut(),
+    ...upgradesLeftOut(),
+  ],
 });
 for (const folder of [reports, nodesFolder]) rmSync(folder, { recursive: true });
 process.exit(isWell ? 0 : 1);

@@ -19,34 +19,29 @@ function faultsIn(variables: readonly (readonly [name: string, value: string])[]
   });
 }
 
-interface ClusterObject {
-  readonly kind: string;
-  readonly spec: {
-    readonly template?: {
-      readonly spec: {
-        readonly containers: readonly {
-          readonly env: readonly { readonly name: string; readonly value?: string }[];
-        }[];
-      };
-    };
-  };
-}
-
-test("the options in kubernetes.yml and in the Containerfile are options", () => {
-  const objects = ["kubernetes.yml", "kubernetes-tls.yml"].flatMap((name) =>
-    Bun.YAML.parse(read(name)),
-  ) as readonly ClusterObject[];
-  const env = objects.flatMap(({ spec }) => spec.template?.spec.containers[0]?.env ?? []);
-  const given = env
-    .filter(({ name }) => name.startsWith("VLOT_"))
-    .map(({ name, value = "secret" }) => [name, value.replaceAll(/\$\((\w+)\)/g, "$1")] as const);
-  expect(given.length).toBeGreaterThan(5);
-  expect(faultsIn(given)).toEqual([]);
+test("the Containerfile and compose.yml set options, and are standalone for applications", () => {
   const image = [...read("Containerfile").matchAll(/(VLOT_\w+)=(\S+)/g)].map(
     ([, name = "", value = ""]) => [name, value] as const,
   );
-  expect(image).toHaveLength(3);
-  expect(faultsIn(image)).toEqual([]);
+  const { services } = Bun.YAML.parse(read("compose.yml")) as {
+    services: Record<string, { environment: Record<string, string> }>;
+  };
+  const all = [image, ...Object.values(services).map(({ environment }) => Object.entries(environment))];
+  expect(all).toHaveLength(4);
+  for (const variables of all) {
+    expect(faultsIn(variables)).toEqual([]);
+    expect(Object.fromEntries(variables)).toMatchObject({
+      VLOT_FOLLOWER_MODE: "standalone",
+      VLOT_CLUSTER_ENABLED: "no",
+    });
+  }
+});
+
+test("the logrotate rule covers the log files of both units", () => {
+  const patterns = read("vlot.logrotate").split(" {")[0]!.split(" ");
+  const files = [/^logfile (\S+)/m.exec(read("vlot.conf")), /--logfile (\S+)/.exec(read("vlot@.service"))];
+  const isCovered = (file: string): boolean => patterns.some((pattern) => new Bun.Glob(pattern).match(file));
+  expect(files.map((match) => isCovered(match?.[1] ?? ""))).toEqual([true, true]);
 });
 
 test("vlot@.service is vlot.service for one of several", () => {

@@ -1,0 +1,180 @@
+{{- include "vlot.check" . -}}
+{{- $values := .Values -}}
+{{- $scheme := $values.tls.enabled | ternary "HTTPS" "HTTP" -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ include "vlot.name" . | quote }}
+  namespace: {{ quote .Release.Namespace }}
+  labels: {{- include "vlot.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ include "vlot.nodes" . | quote }}
+  replicas: {{ int $values.replicas }}
+  # Start pods in parallel: the first pod cannot become ready without the others.
+  podManagementPolicy: Parallel
+  minReadySeconds: {{ int $values.minReadySeconds }}
+  selector:
+    matchLabels: {{- include "vlot.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{ merge (include "vlot.labels" . | fromYaml) ($values.podLabels | default dict) | toJson }}
+      {{- with $values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
+    spec:
+      terminationGracePeriodSeconds: {{ int $values.terminationGracePeriodSeconds }}
+      automountServiceAccountToken: false
+      # A Service named vlot-http would otherwise set the option VLOT_HTTP_PORT.
+      enableServiceLinks: false
+      {{- with $values.podSecurityContext }}
+      securityContext: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with $values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ quote . }}
+        {{- end }}
+      {{- end }}
+      {{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
+      {{- with get $values $field }}
+      {{ $field }}: {{ toJson . }}
+      {{- end }}
+      {{- end }}
+      # One pod per machine: losing a machine with two pods would lose the majority.
+      affinity:
+        podAntiAffinity:
+          {{- $machine := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "vlot.selector" . | fromYaml)) }}
+          {{- if eq $values.spread.machines "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {{ toJson $machine }}
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm: {{ toJson $machine }}
+          {{- end }}
+      {{- if ne $values.spread.zones "ignored" }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          {{- if eq $values.spread.zones "required" }}
+          whenUnsatisfiable: DoNotSchedule
+          minDomains: 3
+          {{- else }}
+          whenUnsatisfiable: ScheduleAnyway
+          {{- end }}
+          labelSelector:
+            matchLabels: {{- include "vlot.selector" . | nindent 14 }}
+      {{- end }}
+      containers:
+        - name: vlot
+          image: {{ printf "%s:%s" $values.image.repository ($values.image.tag | default .Chart.AppVersion) | toJson }}
+          imagePullPolicy: {{ $values.image.pullPolicy }}
+          command:
+            - sh
+            - -c
+            - |
+              # Pods beyond the first three leave the cluster when they stop, so that scaling down leaves no voters behind.
+              case $POD in *-[012]) ;; *) export VLOT_LEAVE_ON_SHUTDOWN=yes ;; esac
+              {{- if eq (int $values.shards) 1 }}
+              # The volume may have had several shards. A single node does not look at their folders.
+              for node in "$VLOT_DIR"/shard-*/node; do
+                if [ -e "$node" ] && [ "$node" != "$VLOT_DIR/shard-1/node" ]; then
+                  echo "${node%/node} has data of another shard. Restore the value of shards, and run vlot shard remove first." >&2
+                  exit 3
+                fi
+              done
+              rm -f "$VLOT_DIR"/shard-*.member
+              if [ -d "$VLOT_DIR/shard-1" ]; then export VLOT_DIR="$VLOT_DIR/shard-1"; fi
+              {{- end }}
+              exec vlot "$@"
+            - vlot
+          {{- with include "vlot.args" . | fromJsonArray }}
+          args: {{ toJson . }}
+          {{- end }}
+          ports:
+            {{- range include "vlot.ports" . | fromJsonArray }}
+            - { name: {{ .name }}, containerPort: {{ int .port }} }
+            {{- end }}
+          env: {{- include "vlot.env" . | nindent 12 }}
+          resources: {{ merge (deepCopy $values.resources) (dict "requests" (pick $values.resources.limits "memory")) | toJson }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          {{- if and (gt (int $values.shards) 1) $values.probes.waitForAllShards }}
+          # The other probes see only the first node. Without this one, a rolling update could stop a second node of a shard that is still loading.
+          startupProbe:
+            exec:
+              command:
+                - sh
+                - -c
+                # It skips a node that has never been a member: a new shard forms only when the update has reached the first three pods.
+                - |
+                  while [ $# -gt 0 ]; do
+                    [ ! -e "$VLOT_DIR/$1" ] || vlot wait "${VLOT_ADDR%:*}:$2" --timeout 1{{ if $values.tls.enabled }} --tls{{ end }} || exit 1
+                    shift 2
+                  done
+                - probe
+                {{- range until (int $values.shards) }}
+                - shard-{{ add1 . }}.member
+                - {{ add 6379 . | quote }}
+                {{- end }}
+            periodSeconds: 5
+            timeoutSeconds: {{ add 10 (mul 2 $values.shards) }}
+            # A restart does not help a node that is loading or waiting for others.
+            failureThreshold: 1000000
+          {{- end }}
+          readinessProbe:
+            httpGet: { path: /readyz, port: operators, scheme: {{ $scheme }} }
+            {{- range $field, $number := $values.probes.readiness }}
+            {{ $field }}: {{ int $number }}
+            {{- end }}
+          livenessProbe:
+            httpGet: { path: /livez, port: operators, scheme: {{ $scheme }} }
+            {{- range $field, $number := $values.probes.liveness }}
+            {{ $field }}: {{ int $number }}
+            {{- end }}
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: temporary, mountPath: /tmp }
+            {{- if $values.tls.enabled }}
+            - { name: tls, mountPath: /tls, readOnly: true }
+            {{- end }}
+            {{- if $values.archive.claimName }}
+            - { name: archive, mountPath: /archive }
+            {{- end }}
+            {{- if $values.archive.keySecretName }}
+            - { name: archive-key, mountPath: /archive-key, readOnly: true }
+            {{- end }}
+            {{- range $values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+      volumes:
+        - {{ merge (dict "name" "temporary") ($values.storage.temporary | default (dict "emptyDir" dict)) | toJson }}
+        {{- /* Mode 288 is 0440. */}}
+        {{- if $values.tls.enabled }}
+        - name: tls
+          secret: { secretName: {{ include "vlot.tlsSecret" . | quote }}, defaultMode: 288 }
+        {{- end }}
+        {{- with $values.archive.claimName }}
+        - name: archive
+          persistentVolumeClaim: { claimName: {{ quote . }} }
+        {{- end }}
+        {{- with $values.archive.keySecretName }}
+        - name: archive-key
+          secret: { secretName: {{ quote . }}, defaultMode: 288 }
+        {{- end }}
+        {{- range $values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ quote $values.storage.size }}

@@ -350,3 +350,15 @@ test("from dialect 2 on, $ in a phrase is part of a word", () => {
   expect(keys(`i '"buy \\$abc"' DIALECT 2`)).toEqual(["a"]);
   expect(keys(`i '"buy $abc"'`)).toEqual(["b"]);
 });
+
+test("simplified and traditional Chinese match each other", () => {
+  const { ask, keys } = after(
+    "FT.CREATE i LANGUAGE chinese SCHEMA t TEXT",
+    "HSET s t 那时我们学习数据库，马",
+    "HSET t t 那時我們學習數據庫，馬",
+  );
+  for (const query of ["那时", "那時", "马", "馬", "学习数据库", "學習數據庫"])
+    expect([query, keys(`i ${query}`).sort()]).toEqual([query, ["s", "t"]]);
+  expect([keys(`i '"那時"'`), keys("i 那时 VERBATIM")]).toEqual([["t"], ["s"]]);
+  expect(ask("FT.SEARCH i 学习 HIGHLIGHT INKEYS 1 t")[2][1]).toBe(bytesIn("那時我們<b>學習</b>數據庫，馬"));
+});

@@ -78,6 +78,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     modules: [
       "porter2",
       "double-metaphone",
+      "opencc-js/dict/TSCharacters",
       "node:fs",
       "../../../node_modules/multilingual-stemmer/dist/browser/index.js",
       "../../../node_modules/multilingual-stemmer/dist/browser/index_bg.wasm",

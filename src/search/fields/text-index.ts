@@ -127,8 +127,8 @@ export class TextIndex implements FieldIndex {
   }
 
   #stemForms(text: string, language: Language): string[] {
-    const stem =
-      text.length < stemmedBytesMin || this.field.flags.has("NOSTEM") ? null : stemOf(text, language);
+    const isShort = text.length < stemmedBytesMin && language !== "chinese";
+    const stem = isShort || this.field.flags.has("NOSTEM") ? null : stemOf(text, language);
     return stem === null || stem === text ? [] : [markOf(language) + stem];
   }
 

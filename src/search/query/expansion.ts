@@ -76,10 +76,19 @@ function expansionsOf(
       );
     budget.spend(100 * written.length);
     const children = Array.from(spansOf(written, schema.stopWords, language), ({ word }) =>
-      wordClause(word, fields),
+      written === text && uses("SBSTEM") ? inBothScripts(word, fields) : wordClause(word, fields),
     );
     if (children.length > 1)
       others.push(clauseOf({ kind: written === text ? "and" : "phrase", children }, fields));
   }
   return others;
+}
+
+/** The clause for a Chinese word in simplified or traditional characters. */
+function inBothScripts(word: string, fields: Clause["fields"]): Clause {
+  const stem = stemOf(word, "chinese");
+  if (stem === null) return wordClause(word, fields);
+  const other = clauseOf({ kind: "term", form: "stem", text: stem, isExpansion: true }, fields);
+  const words = Array.from(new Set([word, stem]), (each) => wordClause(each, fields));
+  return clauseOf({ kind: "or", children: [...words, other] }, fields);
 }

@@ -5,6 +5,7 @@ import { textOf } from "../../base/byte-strings.ts";
 import { lazily } from "../../base/lazily.ts";
 import { isUtf8 } from "../../values/json/utf8.ts";
 import { bytesIn } from "../words.ts";
+import { simplified } from "./simplified-chinese.ts";
 
 /** Redis' languages, except Tagalog, for which Snowball has no stemmer. Indexes store positions in this list, and sets of them in 32 bits. */
 export const languages = [
@@ -56,9 +57,10 @@ export function languageNamed(name: string): Language | null {
   return languages.find((each) => each === lower) ?? null;
 }
 
-/** Null for a language without a stemmer. */
+/** In Chinese it is the word in simplified characters, and null for a word that has only ASCII. */
 export function stemOf(word: string, language: Language): string | null {
-  if (language === "chinese") return null;
+  if (language === "chinese")
+    return /[\x80-\xff]/.test(word) && isUtf8(word) ? bytesIn(simplified(textOf(word))) : null;
   if (word.length > wordBytesMax) return word;
   if (language === "english") return word.length < 3 ? word : english().stem(word);
   return isUtf8(word) ? bytesIn(snowball().stemIn(language, textOf(word))) : word;

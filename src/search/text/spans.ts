@@ -5,6 +5,7 @@ import { lazily } from "../../base/lazily.ts";
 import { isUtf8 } from "../../values/json/utf8.ts";
 import { bytesIn, lowerAscii, lowerCase, unescaped, wordEnd } from "../words.ts";
 import type { Language } from "./languages.ts";
+import { simplified } from "./simplified-chinese.ts";
 
 /** `[from, to)` in bytes. */
 export interface Span {
@@ -45,6 +46,9 @@ function* piecesOf(bytes: string): Generator<readonly [piece: string, isWord: bo
     if (index > end) yield [bytesIn(text.slice(end, index)), false];
     end = index + run.length;
     if (han === undefined) yield [bytesIn(run), true];
-    else for (const { segment } of segmenter().segment(han)) yield [bytesIn(segment), true];
+    // The simplified text is divided, so that both scripts have the same words.
+    else
+      for (const { segment, index: from } of segmenter().segment(simplified(han)))
+        yield [bytesIn(han.slice(from, from + segment.length)), true];
   }
 }

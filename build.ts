@@ -151,6 +151,7 @@ async function run(target: string, entry: string): Promise<number> {
     if (!(await compile(entry, platform, file))) return 1;
     if (flags.package) writePackage(file, platform);
   }
+  writeFileSync(join(output, "LICENSES"), licences());
   writeFileSync(join(output, "SHA256SUMS"), files.map(checksumLine).join(""));
   return 0;
 }
@@ -213,6 +214,20 @@ function commit(): string {
   return show.success ? show.stdout.toString().trim() : "unknown";
 }
 
+/** vlot's licence, and those of the libraries in the executable, which must accompany it. */
+function licences(): string {
+  const { dependencies }: { dependencies: object } = JSON.parse(
+    readFileSync(join(import.meta.dir, "package.json"), "utf8"),
+  );
+  const patterns = ["{LICENSE,license,THIRD_PARTY_*}", "LICENSES/*"];
+  const texts = Object.keys(dependencies).flatMap((name) => {
+    const folder = join(import.meta.dir, "node_modules", name);
+    const names = patterns.flatMap((pattern) => [...new Bun.Glob(pattern).scanSync(folder)].sort());
+    return names.map((file) => `── ${name}: ${file}\n\n${readFileSync(join(folder, file), "utf8")}`);
+  });
+  return [readFileSync(join(import.meta.dir, "LICENSE"), "utf8"), ...texts].join("\n");
+}
+
 function checksumLine(file: string): string {
   return `${createHash("sha256").update(readFileSync(file)).digest("hex")}  ${basename(file)}\n`;
 }
@@ -243,7 +258,7 @@ function writePackage(executable: string, platform: string): void {
     ["usr/lib/systemd/system/vlot.service", 0o644, unit("vlot.service")],
     ["usr/lib/systemd/system/vlot@.service", 0o644, unit("vlot@.service")],
     ["usr/share/doc/vlot/changelog.gz", 0o644, Bun.gzipSync(changelog, { level: 9 })],
-    ["usr/share/doc/vlot/copyright", 0o644, source("LICENSE")],
+    ["usr/share/doc/vlot/copyright", 0o644, licences()],
     ["usr/share/lintian/overrides/vlot", 0o644, lintianOverrides],
   ];
   const data = packed(files);

@@ -28,11 +28,14 @@ import { type HelpFrame, helpText, printedConfig, shortHelpText } from "./config
 import { parseArguments } from "./config/load.ts";
 import { seedStringHash } from "./values/collections/string-hash.ts";
 import { hostLinkOf } from "./host/host-link.ts";
+import { removeMarksBeyond } from "./host/member-marks.ts";
+import { needsHost } from "./host/plan.ts";
 import { serveSeveral } from "./host/serve-several.ts";
 import { systemRandom } from "./platform/system-random.ts";
 import { platform } from "./platform/platform.ts";
 import { serve } from "./serve.ts";
 import { supervisorOf } from "./server/supervision.ts";
+import { SystemDisk } from "./storage/disk/system-disk.ts";
 import { useDefaultTier } from "./cli/subcommand-tier.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -181,11 +184,12 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
       if (isDaemon && !isInBackground()) process.exit(await runInBackground(argv, files.input));
       const listening = isDaemon ? releaseStarter : null;
       const { config } = invocation;
-      if (config.get("processes") > 1)
+      if (needsHost(config, new SystemDisk()))
         return serveSeveral({
           ...{ argv, config, input: files.input, supervisor, listening },
           command: selfCommand,
         });
+      removeMarksBeyond(config.get("dir"), 1);
       serve({ ...invocation, supervisor, listening, host: null, snapshotWorker: snapshotProcesses });
     }
   }

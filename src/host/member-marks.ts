@@ -25,6 +25,7 @@ const markText =
 /** Keeps the marks from now on, and returns the nodes with arguments that follow them at each start. */
 export function withMemberMarks(options: MemberMarksOptions): readonly PlannedNode[] {
   const { root, nodes, disk, logger } = options;
+  removeMarksBeyond(root, nodes.length);
   keepMarks(options);
   return nodes.map((node, at) => ({
     port: node.port,
@@ -41,13 +42,20 @@ export function withMemberMarks(options: MemberMarksOptions): readonly PlannedNo
   }));
 }
 
+/** The shards beyond `count` have been removed, or the start would have been refused. A directory that cannot be changed is left to the nodes to report. */
+export function removeMarksBeyond(root: string, count: number): void {
+  try {
+    for (const name of readdirSync(root))
+      if (Number(/^shard-(\d+)\.member$/.exec(name)?.[1]) > count) rmSync(join(root, name));
+  } catch (error) {
+    if (!(error instanceof Error && "syscall" in error)) throw error;
+  }
+}
+
 /** Polls until every node has its mark. */
 function keepMarks(options: MemberMarksOptions): void {
   const { root, nodes, disk, clock, logger } = options;
   try {
-    // Shards beyond `processes` have been removed, or `planNodes` would have refused.
-    for (const name of existsSync(root) ? readdirSync(root) : [])
-      if (Number(/^shard-(\d+)\.member$/.exec(name)?.[1]) > nodes.length) rmSync(join(root, name));
     let isComplete = true;
     for (const [at, { directory }] of nodes.entries()) {
       if (existsSync(markPath(root, at + 1))) continue;

@@ -9,7 +9,7 @@ import { findOption, type OptionName } from "../config/options.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { placeProblem } from "../node/membership/new-node.ts";
 import { nodeName } from "../storage/data-directory.ts";
-import type { Disk } from "../storage/disk/disk.ts";
+import { type Disk, DiskError } from "../storage/disk/disk.ts";
 import { replacementNotePath } from "../storage/notes/replacement-note.ts";
 import { hostedWords } from "./host-link.ts";
 
@@ -33,6 +33,24 @@ const portOptions = [
 ] as const satisfies readonly OptionName[];
 const listeningOptions = ["port", "tls-port", "metrics-port", "http-port"] as const;
 const portMax = 65_535;
+
+/**
+ * Whether a host runs the nodes: there are several, or the only one has been the first of several and has its data in that one's folder.
+ * Throws ConfigError if a single node would leave the data of another shard unused.
+ */
+export function needsHost(config: Config, disk: Disk): boolean {
+  if (config.get("processes") > 1) return true;
+  const root = resolve(config.get("dir"));
+  try {
+    return (
+      shardFoldersIn(disk, root, 1).length > 0 && !hasNode(disk, root) && hasNode(disk, folderOf(root, 1))
+    );
+  } catch (error) {
+    // The node reports a directory that it cannot read.
+    if (error instanceof DiskError) return false;
+    throw error;
+  }
+}
 
 /** The nodes of this machine by the options in `config`, which come from `argv` among others. Throws ConfigError, and StorageError. */
 export function planNodes(argv: readonly string[], config: Config, disk: Disk): readonly PlannedNode[] {
@@ -106,6 +124,18 @@ interface NodeDirectory {
  */
 function nodeDirectories(config: Config, count: number, disk: Disk): readonly NodeDirectory[] {
   const root = resolve(config.get("dir"));
+  const folders = shardFoldersIn(disk, root, count);
+  const isTaken = hasNode(disk, root);
+  const misplaced = isTaken || folders.length > 0 ? null : placeProblem({ config, disk, directory: root });
+  if (misplaced !== null) throw misplaced;
+  return Array.from({ length: count }, (_, at) => ({
+    path: isTaken && at === 0 ? root : folderOf(root, at + 1),
+    isBesideData: isTaken && at > 0,
+  }));
+}
+
+/** The numbers of the folders. Throws ConfigError if one beyond `count` has data. */
+function shardFoldersIn(disk: Disk, root: string, count: number): readonly string[] {
   const folders = disk.list(root).flatMap((name) => /^shard-(\d+)$/.exec(name)?.[1] ?? []);
   const surplus = folders
     .map(Number)
@@ -117,13 +147,7 @@ function nodeDirectories(config: Config, count: number, disk: Disk): readonly No
         `Start with processes ${Math.max(...surplus)}; to run fewer, remove that shard with vlot shard remove first`,
       foreignExitStatus,
     );
-  const isTaken = hasNode(disk, root);
-  const misplaced = isTaken || folders.length > 0 ? null : placeProblem({ config, disk, directory: root });
-  if (misplaced !== null) throw misplaced;
-  return Array.from({ length: count }, (_, at) => ({
-    path: isTaken && at === 0 ? root : folderOf(root, at + 1),
-    isBesideData: isTaken && at > 0,
-  }));
+  return folders;
 }
 
 function folderOf(root: string, number: number): string {

@@ -60,9 +60,11 @@ export function serveSeveral(options: SeveralOptions): void {
     },
   });
   const ports = nodes.map(({ port }) => port);
-  logger.notice(
-    `vlot ${vlotVersion} (${vlotCommit}) runs ${nodes.length} nodes, on ports ${ports[0]} to ${ports.at(-1)}, process ${process.pid}`,
-  );
+  const running =
+    ports.length === 1
+      ? `one node, on port ${ports[0]}`
+      : `${ports.length} nodes, on ports ${ports[0]} to ${ports.at(-1)}`;
+  logger.notice(`vlot ${vlotVersion} (${vlotCommit}) runs ${running}, process ${process.pid}`);
   for (const name of ["SIGINT", "SIGTERM"] as const)
     process.on(name, () => {
       logger.notice(`Received ${name}, forwarded to all nodes`);

@@ -2,23 +2,29 @@
 
 import { expect, test } from "bun:test";
 import { ConfigError } from "../../src/config/config-error.ts";
-import { planNodes } from "../../src/host/plan.ts";
+import { needsHost, planNodes } from "../../src/host/plan.ts";
 import { StorageError } from "../../src/storage/errors.ts";
 import { writeIdentity } from "../../src/storage/notes/identity.ts";
 import { served } from "../config/in-memory-files.ts";
 import { MemoryDisk } from "../storage/memory-disk.ts";
 
-/** Of `vlot` with these arguments, on a machine where there are data in `taken`. */
-function linesOf(argv: readonly string[], taken: readonly string[] = []): readonly string[] {
+function diskWithDataIn(taken: readonly string[]): MemoryDisk {
   const disk = new MemoryDisk();
   for (const path of taken) {
     disk.makeDirectory(`${path}/node`);
     const address = { host: "127.0.0.1", port: 1 };
     writeIdentity(disk, `${path}/node`, { clusterId: "c".repeat(32), nodeId: 7, founder: null, address });
   }
-  const all = [...argv, "--dir", "/d"];
-  return planNodes(all, served(all).config, disk).map(({ args }) => args.join(" "));
+  return disk;
 }
+
+/** Of `vlot` with these arguments, on a machine where there are data in `taken`. */
+function linesOf(argv: readonly string[], taken: readonly string[] = []): readonly string[] {
+  const all = [...argv, "--dir", "/d"];
+  return planNodes(all, served(all).config, diskWithDataIn(taken)).map(({ args }) => args.join(" "));
+}
+
+const isHosted = (...taken: string[]) => needsHost(served(["--dir", "/d"]).config, diskWithDataIn(taken));
 
 test("each node has ports, addresses and a folder of its own, and all else in common", () => {
   const line = "--port 7000 --metrics-port 9000 --join m1,m2:7010 --addr m1:7000 --logfile x.log --bind a b";
@@ -39,6 +45,13 @@ test("a shard is not left without its node by starting fewer", () => {
   expect(() => linesOf(["--processes", "2"], ["/d/shard-1", "/d/shard-2", "/d/shard-3"])).toThrow(
     "/d/shard-3 has data of a shard that processes 2 would leave without this node",
   );
+});
+
+test("a single node refuses to leave a second shard unused, and continues in the folder of the first", () => {
+  for (const first of ["/d", "/d/shard-1"])
+    expect(() => isHosted(first, "/d/shard-2")).toThrow("/d/shard-2 has data of a shard that processes 1");
+  expect([isHosted(), isHosted("/d"), isHosted("/d/shard-1")]).toEqual([false, false, true]);
+  expect(linesOf([], ["/d/shard-1"])).toEqual(["run-node 0 --port=6379 --dir=/d/shard-1"]);
 });
 
 test("what looks like the wrong directory is refused as for a single node", () => {

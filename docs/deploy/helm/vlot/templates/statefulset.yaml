@@ -75,17 +75,6 @@ spec:
             - |
               # Pods beyond the first three leave the cluster when they stop, so that scaling down leaves no voters behind.
               case $POD in *-[012]) ;; *) export VLOT_LEAVE_ON_SHUTDOWN=yes ;; esac
-              {{- if eq (int $values.shards) 1 }}
-              # The volume may have had several shards. A single node does not look at their folders.
-              for node in "$VLOT_DIR"/shard-*/node; do
-                if [ -e "$node" ] && [ "$node" != "$VLOT_DIR/shard-1/node" ]; then
-                  echo "${node%/node} has data of another shard. Restore the value of shards, and run vlot shard remove first." >&2
-                  exit 3
-                fi
-              done
-              rm -f "$VLOT_DIR"/shard-*.member
-              if [ -d "$VLOT_DIR/shard-1" ]; then export VLOT_DIR="$VLOT_DIR/shard-1"; fi
-              {{- end }}
               exec vlot "$@"
             - vlot
           {{- with include "vlot.args" . | fromJsonArray }}

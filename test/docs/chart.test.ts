@@ -44,7 +44,7 @@ const everything = {
 const refusals: readonly (readonly [message: string, values: ChartValues])[] = [
   ["replicas must be at least 3", { replicas: 2 }],
   ["'replicaCount' not allowed", { replicaCount: 5 }],
-  ["image.repository is required", { image: {} }],
+  ["image.repository is required", { image: { repository: "" } }],
   ["cannot be part of a pod's host name", { fullnameOverride: "a.b" }],
   ["maxUnavailable must be at most 1", { replicas: 4, disruptionBudget: { maxUnavailable: 2 } }],
   ["must differ", { auth: { clusterPasswordKey: "password" } }],

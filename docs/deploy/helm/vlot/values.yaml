@@ -4,8 +4,8 @@
 fullnameOverride: ""
 
 image:
-  # Required: where you have pushed the image of docs/deploy/Containerfile.
-  repository: ""
+  # Where you have pushed the image of docs/deploy/Containerfile. The default suits an image that is loaded into kind or minikube.
+  repository: localhost/vlot
   # Empty: the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent

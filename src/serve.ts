@@ -190,6 +190,7 @@ class ServingProcess {
       here: () => node.slots().find(({ myself }) => myself) ?? { host: "127.0.0.1", port: server.port },
       largestKeys: new LargestKeys(clock, () => node.keyspace),
       https: () => (this.#isEncryptedOnly ? this.#security.https : null),
+      isShuttingDown: () => this.#serving.shutdown.isUnderWay,
       needsCertificate: () => this.#isEncryptedOnly && !this.#security.isWelcome(false, false),
       certificateExpiresInSeconds: () => this.#security.expiresInSeconds,
     });
@@ -210,6 +211,7 @@ class ServingProcess {
       logger: this.#logger,
       server: this.#serving.server,
       table: this.#commands,
+      isShuttingDown: () => this.#serving.shutdown.isUnderWay,
       https: () => (isEncrypted ? this.#security.https : null),
     });
     this.#logger.notice(`The HTTP API is on port ${port}, by ${this.#api.listener.protocol}`);
@@ -291,6 +293,7 @@ class ServingProcess {
       firstSlots: this.#options.host?.firstSlots,
       clientsPossible: clientsFor(this.#openFilesMax),
       mappedFiles: { release: platform.releaseMappedFiles, keepProgram: platform.keepProgramInMemory },
+      isHttpInUse: () => this.#api?.isInUse === true,
       lostLogLines: () => this.#logFile.lostLines,
       supervisor: this.#options.supervisor ?? "no",
       advertised: (before) => {

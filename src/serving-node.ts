@@ -32,6 +32,8 @@ export interface ServingNodeOptions extends Omit<ClusterNodeOptions, "events"> {
   readonly lostLogLines: () => number;
   /** For encrypted connections. */
   readonly security?: Security | undefined;
+  /** See `HttpApi.isInUse`; left out without an HTTP API. */
+  readonly isHttpInUse?: () => boolean;
   /** As INFO names who supervises the process. */
   readonly supervisor: string;
   readonly events: ServingNodeEvents;
@@ -179,7 +181,7 @@ export class ServingNode {
     events.left();
   }
 
-  #makeShutdown({ config, clock, logger, events }: ServingNodeOptions): Shutdown {
+  #makeShutdown({ config, clock, logger, events, isHttpInUse }: ServingNodeOptions): Shutdown {
     return new Shutdown({
       clock,
       logger,
@@ -188,6 +190,7 @@ export class ServingNode {
       clientCount: () => this.server.clientCount - this.server.redisReplicas.length,
       openRequests: () => this.node.openRequests,
       isLeading: () => this.node.leading,
+      isHttpInUse,
       prepare: (done) =>
         this.node.life.prepareShutdown(() => leaveIfAsked({ clock, config, logger, node: this.node }, done)),
       end: () => {

@@ -37,6 +37,11 @@ export function flatCopyOf(text: string): string {
   return scratch.latin1Slice(0, scratch.latin1Write(text, 0, text.length));
 }
 
+/** Whether a text is its own byte string in UTF-8. */
+export function isAscii(text: string): boolean {
+  return !/[\u0080-\uffff]/.test(text);
+}
+
 /** The text that a byte string holds as UTF-8, for messages. */
 export function textOf(bytes: string): string {
   return Buffer.from(bytes, "latin1").toString("utf8");

@@ -295,13 +295,10 @@ function conflictIn(config: Config): string | null {
   const init = config.get("init");
   const expect = config.get("bootstrap-expect");
   const joinCount = config.get("join").length;
-  const followerMode = config.get("follower-mode");
   if (config.get("port") === 0 && config.get("unixsocket") !== "")
     return "port 0 with a unixsocket disables TCP, but nodes need TCP: set a port, and bind 127.0.0.1";
   if (config.get("processes") > 1 && config.get("port") + config.get("tls-port") === 0)
     return "processes needs a fixed port: the nodes use consecutive ports starting there";
-  if (config.get("processes") > 1 && !config.get("cluster-enabled") && followerMode === "redirect")
-    return "processes with cluster-enabled no needs follower-mode standalone, so that clients reach the keys of all shards";
   if (init && joinCount > 0)
     return "init bootstraps a new cluster and join joins an existing one: give only one of them";
   if (init && expect > 0)

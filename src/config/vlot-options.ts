@@ -187,7 +187,7 @@ export const vlotOptions = [
     type: "boolean",
     default: "yes",
     when: "start",
-    help: "Whether the node presents itself to clients as a Redis Cluster node. no: it presents itself as a standalone Redis, which some clients require for databases other than 0, and a follower answers READONLY instead of MOVED. CLUSTER INFO, SLOTS, NODES and SHARDS are then refused, so redis-cli --cluster does not work; the subcommands of vlot and the CLUSTER commands for administration do. Several shards then need a follower-mode that forwards commands. Use the same value on all nodes.",
+    help: "Whether the node presents itself to clients as a Redis Cluster node. no: it presents itself as a standalone Redis, which some clients require for databases other than 0, and a follower answers READONLY instead of MOVED. CLUSTER INFO, SLOTS, NODES and SHARDS are then refused, so redis-cli --cluster does not work; the subcommands of vlot and the CLUSTER commands for administration do. Several shards then act as in follower-mode standalone, whatever that option is. Use the same value on all nodes.",
   },
   {
     name: "cluster-preferred-endpoint-type",
@@ -226,7 +226,7 @@ export const vlotOptions = [
     unit: "ms",
     default: "5000",
     when: "runtime",
-    help: "How long a stopping node keeps redirecting or forwarding commands after it has transferred leadership, so that clients switch without errors. The node exits sooner if all clients have disconnected.",
+    help: "How long a stopping node keeps redirecting or forwarding commands after it has transferred leadership, so that clients switch without errors. The node exits sooner if all clients have disconnected. Before that, it serves the HTTP API for at most as long, until requests stop arriving.",
   },
   {
     name: "max-uncommitted-size",

@@ -26,6 +26,9 @@ export const builtInQueryDefaults: QueryDefaults = {
   timeoutMs: 5000,
 };
 
+/** Of a query on several shards below feature level 15, which older builds may answer too. */
+export const olderQueryDefaults: QueryDefaults = { ...builtInQueryDefaults, prefixBytesMin: 1 };
+
 /** As the options are now. */
 export function queryDefaultsOf(config: Config): QueryDefaults {
   return {

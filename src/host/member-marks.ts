@@ -7,7 +7,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import { messageOf } from "../base/message-of.ts";
 import type { Disk } from "../storage/disk/disk.ts";
-import { hasNode, type PlannedNode } from "./plan.ts";
+import { hasNode, markName, type PlannedNode } from "./plan.ts";
 
 export interface MemberMarksOptions {
   /** The option `dir`. */
@@ -69,5 +69,5 @@ function keepMarks(options: MemberMarksOptions): void {
 }
 
 function markPath(root: string, number: number): string {
-  return join(root, `shard-${number}.member`);
+  return join(root, markName(number));
 }

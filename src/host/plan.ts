@@ -35,16 +35,16 @@ const listeningOptions = ["port", "tls-port", "metrics-port", "http-port"] as co
 const portMax = 65_535;
 
 /**
- * Whether a host runs the nodes: there are several, or the only one has been the first of several and has its data in that one's folder.
+ * Whether a host runs the nodes: with several `processes`, and with one if an earlier start with several has put its data into `shard-1`.
  * Throws ConfigError if a single node would leave the data of another shard unused.
  */
 export function needsHost(config: Config, disk: Disk): boolean {
   if (config.get("processes") > 1) return true;
   const root = resolve(config.get("dir"));
   try {
-    return (
-      shardFoldersIn(disk, root, 1).length > 0 && !hasNode(disk, root) && hasNode(disk, folderOf(root, 1))
-    );
+    shardFoldersIn(disk, root, 1);
+    if (hasNode(disk, root)) return false;
+    return disk.list(root).includes(markName(1)) || hasNode(disk, folderOf(root, 1));
   } catch (error) {
     // The node reports a directory that it cannot read.
     if (error instanceof DiskError) return false;
@@ -148,6 +148,11 @@ function shardFoldersIn(disk: Disk, root: string, count: number): readonly strin
       foreignExitStatus,
     );
   return folders;
+}
+
+/** Of the file beside a shard's folder that member-marks.ts keeps. */
+export function markName(number: number): string {
+  return `shard-${number}.member`;
 }
 
 function folderOf(root: string, number: number): string {

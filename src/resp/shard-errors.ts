@@ -24,8 +24,6 @@ export const shardErrors = {
   shardedClusterForming: "TRYAGAIN this cluster is about to become part of another one",
   introductionOld: "TRYAGAIN a node's view of its cluster's slots is out of date",
   founderUnknown: "TRYAGAIN this node does not yet know the shard that assigns unowned slots",
-  keysUnreachable:
-    "ERR with cluster-enabled no, several shards need nodes that forward commands: set follower-mode standalone on all nodes",
   hasLeft: "ERR this node has left its cluster: run CLUSTER RESET to reuse it as a new node",
   /** REPLICATE and RESET, as Redis has them. */
   replicaNotEmpty: "ERR To set a master the node must be empty and without assigned slots.",

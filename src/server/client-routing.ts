@@ -24,6 +24,7 @@ export class ClientRouting {
 
   /** The client has sent a command of the group `cluster`. */
   recordClusterCommand(client: Client, command: LocalCommand): void {
+    if (client.ownFollowerMode !== undefined) return;
     if (
       this.#isClusterEnabled &&
       (client.followerMode !== "standalone" || command.marksClusterClient === true)

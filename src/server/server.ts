@@ -5,6 +5,7 @@
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { LocalContext } from "../engine/context.ts";
+import { watchFollowerMode } from "../engine/follower-mode.ts";
 import type { ClientPort, FollowerMode, PeerHello } from "../engine/ports/client-port.ts";
 import type { CommandDurations, LatencyPort, SlowLogPort } from "../engine/ports/diagnosis-ports.ts";
 import type { RedisReplicaPort, SyncRequest } from "../engine/ports/redis-replicas.ts";
@@ -125,7 +126,7 @@ export class Server implements ServerPort, ClientHost {
     });
     this.requestLimits = { maxBulkBytes: config.get("proto-max-bulk-len") };
     this.statistics.latencyTracked = config.get("latency-tracking");
-    this.followerMode = config.watch("follower-mode");
+    this.followerMode = watchFollowerMode(config, options.cluster);
     this.outputLimits = config.watch("client-output-buffer-limit");
     const queryBufferLimit = config.watch("client-query-buffer-limit");
     this.queryBufferBytesMax = () => Math.min(queryBufferLimit(), commandBytesMax);
@@ -458,7 +459,7 @@ export class Server implements ServerPort, ClientHost {
       certificateReloadError: this.#options.security?.reloadError ?? "",
       certificateExpiresInSeconds: this.#options.security?.expiresInSeconds ?? null,
       isClusterEnabled: config.get("cluster-enabled"),
-      isStandalone: config.get("follower-mode") === "standalone",
+      isStandalone: this.followerMode() === "standalone",
       recentPlainRedirects: this.plainRedirects.recentCount,
       bind: config.get("bind"),
       unixSocket: config.get("unixsocket"),

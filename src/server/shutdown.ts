@@ -2,7 +2,10 @@
 // client nothing and a closed port costs it seconds, the node goes on answering until its clients have left or the drain
 // is over. Everything acknowledged is on disk already, so nothing else must be waited for.
 //
-//   running ──start──► handing over ──► draining ──► ended           abort leads back from any of the first two
+//   running ──start──► serving HTTP ──► handing over ──► draining ──► ended           abort leads back from any before the end
+//
+// An HTTP client cannot tell whether a request on a closed connection was executed. So first, while the node reports that it is not ready,
+// it serves HTTP requests until they have stopped arriving.
 //
 // A second signal ends the process at once, which is as safe as a crash: quite.
 
@@ -17,6 +20,8 @@ export interface ShutdownPorts {
   /** Requests whose answers are still open, of clients here and of those whose commands other nodes pass on. */
   readonly openRequests: () => number;
   readonly isLeading: () => boolean;
+  /** Left out without an HTTP API. */
+  readonly isHttpInUse?: (() => boolean) | undefined;
   /** Hands leadership over; `done` is called when that has succeeded or failed for good. */
   readonly prepare: (done: () => void) => void;
   /** Closes everything, then ends the process with status 0. */
@@ -39,7 +44,7 @@ const drainMinMs = 200;
 /** One for the process; it can be started, hurried, taken back, and started again. */
 export class Shutdown {
   readonly #ports: ShutdownPorts;
-  #phase: "running" | "handing over" | "draining" | "ended" = "running";
+  #phase: "running" | "serving HTTP" | "handing over" | "draining" | "ended" = "running";
   /** Tells a late answer to an aborted attempt from one to the current. */
   #attempt = 0;
   #now = false;
@@ -63,8 +68,18 @@ export class Shutdown {
     if (request.now) this.#now = true;
     if (this.#phase === "draining") this.#drain();
     if (this.#phase !== "running") return;
-    const { logger, isLeading, prepare } = this.#ports;
+    const { clock, drainTimeoutMs, logger } = this.#ports;
     logger.notice(`${request.reason}, shutting down`);
+    this.#phase = "serving HTTP";
+    this.#handOverAfterHttp(clock.monotonicMs() + drainTimeoutMs());
+  }
+
+  #handOverAfterHttp(untilMs: number): void {
+    const { clock, isHttpInUse, isLeading, prepare } = this.#ports;
+    if (!this.#now && isHttpInUse?.() === true && clock.monotonicMs() < untilMs) {
+      this.#timer = clock.after(drainCheckMs, () => this.#handOverAfterHttp(untilMs));
+      return;
+    }
     this.#phase = "handing over";
     const attempt = ++this.#attempt;
     const led = isLeading();
@@ -79,7 +94,7 @@ export class Shutdown {
    * under way is no harm: it is let go on.
    */
   abort(): boolean {
-    if (this.#phase !== "handing over" && this.#phase !== "draining") return false;
+    if (this.#phase === "running" || this.#phase === "ended") return false;
     this.#phase = "running";
     this.#now = false;
     this.#timer?.cancel();

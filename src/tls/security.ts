@@ -129,12 +129,6 @@ export class Security {
     return this.#problem;
   }
 
-  /** What this node shows to clients; null when it has none. */
-  get keyPair(): KeyPair | null {
-    this.#poll();
-    return this.#materials?.keyPairs[0] ?? null;
-  }
-
   /** For the HTTP ports; null without a certificate. */
   get https(): HttpsOptions | null {
     this.#poll();

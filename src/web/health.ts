@@ -12,6 +12,8 @@ export interface Verdict {
   readonly text: string;
 }
 
+export const shuttingDown: Verdict = { isWell: false, text: "not ready: this node is shutting down" };
+
 /**
  * Whether clients may be sent here. The leader can do all. A follower can do what `followerMode` says: it points to a leader or passes
  * commands on, for which there has to be one.

@@ -6,7 +6,7 @@ import type { Config } from "../config/config.ts";
 import type { ServerPort } from "../engine/ports/server-port.ts";
 import type { StatusSource } from "../node/status.ts";
 import type { HttpsOptions } from "../tls/secure-context.ts";
-import { leadership, readiness } from "./health.ts";
+import { leadership, readiness, shuttingDown } from "./health.ts";
 import { MetricsPage } from "./metrics/metrics-page.ts";
 import { Console, type ConsoleOptions } from "./console/console.ts";
 import { consolePages } from "./console/page-files.ts";
@@ -21,6 +21,7 @@ export interface OperatorsOptions extends Omit<ConsoleOptions, "access"> {
   readonly node: ClusterPort & Pick<StatusSource, "raftStatus">;
   /** Of a node whose clients all come by TLS; null for others. */
   readonly https: () => HttpsOptions | null;
+  readonly isShuttingDown: () => boolean;
   /** Of the node's certificate; null without one. */
   readonly certificateExpiresInSeconds: () => number | null;
 }
@@ -51,12 +52,14 @@ export function openWebPort(options: OperatorsOptions): WebPort | null {
   });
 }
 
-function pagesOf({ config, clock, server, node, certificateExpiresInSeconds }: OperatorsOptions): Pages {
+function pagesOf(options: OperatorsOptions): Pages {
+  const { config, clock, server, node, certificateExpiresInSeconds, isShuttingDown } = options;
   const metrics = new MetricsPage({ clock, server, status: node, certificateExpiresInSeconds });
   return {
     "/metrics": () => ({ type: metricsType, text: metrics.text() }),
     "/livez": () => verdictPage({ isWell: true, text: "alive" }),
-    "/readyz": () => verdictPage(readiness(node, config.get("follower-mode"))),
+    "/readyz": () =>
+      verdictPage(isShuttingDown() ? shuttingDown : readiness(node, config.get("follower-mode"))),
     "/leader": () => verdictPage(leadership(node)),
   };
 }

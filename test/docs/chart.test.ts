@@ -50,8 +50,8 @@ const refusals: readonly (readonly [message: string, values: ChartValues])[] = [
   ["must differ", { auth: { clusterPasswordKey: "password" } }],
   ["podLabels cannot set app", { podLabels: { app: "shop" } }],
   ["need tls.enabled", { tls: { secretName: "certificate" } }],
-  ["http.port needs 2 free ports", { shards: 2, http: { enabled: true, port: 6378 } }],
-  ["http.port needs 2 free ports", { shards: 2, http: { enabled: true, port: 65_535 } }],
+  ["choose another http.port", { shards: 2, http: { enabled: true, port: 6378 } }],
+  ["choose another http.port", { shards: 2, http: { enabled: true, port: 65_535 } }],
   ["at least 256Mi for each shard", { shards: 9 }],
   ["does not match pattern", limit("2gb")],
   ["maxmemory must be at most 1269Mi", { maxmemory: "2Gi" }],
@@ -66,10 +66,6 @@ const refusals: readonly (readonly [message: string, values: ChartValues])[] = [
   ["cannot set dir", { options: { dir: "/tmp" } }],
   ["cannot set init", { extraEnv: [{ name: "VLOT_INIT", value: "yes" }] }],
   ["extraEnv cannot set POD", { extraEnv: [{ name: "POD", value: "vlot-9" }] }],
-  [
-    "need cluster-enabled yes",
-    { shards: 2, options: { "follower-mode": "redirect", "cluster-enabled": false } },
-  ],
 ];
 
 test("the chart has vlot's version", () => {

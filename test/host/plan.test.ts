@@ -51,6 +51,9 @@ test("a single node refuses to leave a second shard unused, and continues in the
   for (const first of ["/d", "/d/shard-1"])
     expect(() => isHosted(first, "/d/shard-2")).toThrow("/d/shard-2 has data of a shard that processes 1");
   expect([isHosted(), isHosted("/d"), isHosted("/d/shard-1")]).toEqual([false, false, true]);
+  const emptied = diskWithDataIn([]);
+  emptied.makeDirectory("/d/shard-1.member");
+  expect(needsHost(served(["--dir", "/d"]).config, emptied)).toBe(true);
   expect(linesOf([], ["/d/shard-1"])).toEqual(["run-node 0 --port=6379 --dir=/d/shard-1"]);
 });
 

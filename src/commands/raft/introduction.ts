@@ -89,9 +89,6 @@ const introduce: LocalCommand = {
   },
   run({ reply, client, cluster, config }, args) {
     if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
-    // Its clients would not understand where keys are.
-    if (!config.get("cluster-enabled") && config.get("follower-mode") === "redirect")
-      return reply.error(shardErrors.keysUnreachable);
     const isToJoin = config.get("join").length > 0 || config.get("bootstrap-expect") > 0;
     if (args[1] === "begin" && cluster.clusterId === "" && !isToJoin) {
       const initialized = cluster.life.init(undefined, []);

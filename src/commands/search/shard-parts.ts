@@ -18,7 +18,7 @@ import { resolveName } from "../../search/indexes.ts";
 import { formatSlots, parseSlots, type SlotRange } from "../../sharding/state/slots.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { builtInQueryDefaults, type QueryDefaults } from "../../engine/query-defaults.ts";
+import { olderQueryDefaults, type QueryDefaults } from "../../engine/query-defaults.ts";
 import { eachTextIn } from "../../engine/slots/encoded-replies.ts";
 import { denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
 import { answeringErrors } from "./access.ts";
@@ -84,9 +84,7 @@ export const searchPartCommand: DataCommand = {
     const { shard } = keyspace;
     const args = all.slice(commandAtIn(all));
     const defaults =
-      commandAtIn(all) === defaultsAt
-        ? builtInQueryDefaults
-        : (JSON.parse(all[defaultsAt]!) as QueryDefaults);
+      commandAtIn(all) === defaultsAt ? olderQueryDefaults : (JSON.parse(all[defaultsAt]!) as QueryDefaults);
     const wanted = parseSlots(all[2]!);
     const read = shardReadOf(args[0]?.toLowerCase() ?? "");
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);

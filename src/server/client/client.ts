@@ -46,6 +46,8 @@ export class Client implements ClientPort, Requester {
   readonly encryption: Encryption | null;
   /** Of the unix socket through which it came; null for TCP. */
   readonly unixPath: string | null;
+  /** Set if the kind of its connection decides that, and no command can change it. */
+  readonly ownFollowerMode: FollowerMode | undefined;
   readonly createdAtMs: number;
   readonly inbox: Inbox;
   readonly account: Account;
@@ -80,7 +82,6 @@ export class Client implements ClientPort, Requester {
 
   readonly #host: ClientHost;
   readonly #out: ClientOutput;
-  readonly #ownFollowerMode: FollowerMode | undefined;
   /** What the client has sent of the command that this node runs for it now, with its name; empty when none does. */
   #running: readonly string[] = noArguments;
 
@@ -91,7 +92,7 @@ export class Client implements ClientPort, Requester {
     this.unixPath = socket.unixPath ?? null;
     this.encryption = socket.encryption ?? null;
     this.#host = host;
-    this.#ownFollowerMode = socket.followerMode;
+    this.ownFollowerMode = socket.followerMode;
     this.access = new ClientAccess(this, host.access);
     this.#out = new ClientOutput(socket, host.statistics, host.outputLimits, this.link);
     this.connection = new ClientConnection(this, { socket, host, out: this.#out, refusal });
@@ -112,7 +113,7 @@ export class Client implements ClientPort, Requester {
   }
 
   get followerMode(): FollowerMode {
-    return this.#ownFollowerMode ?? this.#host.followerMode();
+    return this.ownFollowerMode ?? this.#host.followerMode();
   }
 
   get replyMode(): ReplyMode {

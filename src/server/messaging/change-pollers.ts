@@ -2,6 +2,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import type { ChangeCursor, ChangeKind } from "../../engine/ports/changes-port.ts";
+import type { FollowerMode } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import { batchIn, changesArgs, pollWaitMs } from "../../commands/raft/changes.ts";
 import type { Config } from "../../config/config.ts";
@@ -12,6 +13,7 @@ export interface ChangePollersOptions {
   readonly clock: Clock;
   readonly config: Config;
   readonly cluster: Pick<ClusterPort, "keyspace" | "shards">;
+  readonly followerMode: () => FollowerMode;
   readonly isWanted: () => boolean;
   readonly heard: (texts: readonly string[]) => void;
   /** Changes may have been missed, or will be. */
@@ -51,8 +53,8 @@ export class ChangePollers {
 
   /** Starts and ends readers as clients and shards come and go. Cheap. */
   poll(): void {
-    const { cluster, config, isWanted, missed } = this.#options;
-    const isOn = isWanted() && !this.#isStopped && config.get("follower-mode") === "standalone";
+    const { cluster, followerMode, isWanted, missed } = this.#options;
+    const isOn = isWanted() && !this.#isStopped && followerMode() === "standalone";
     const shard = isOn && cluster.shards !== null ? cluster.keyspace!.shard : null;
     if (shard === null && this.#readers.size === 0) return;
     const hasMigrated = this.#readers.size > 0 && shard?.table.revision !== this.#tableRevision;

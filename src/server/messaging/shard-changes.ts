@@ -3,8 +3,9 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
+import { watchFollowerMode } from "../../engine/follower-mode.ts";
 import type { ChangeBatch, ChangeCursor, ChangeKind, ChangesPort } from "../../engine/ports/changes-port.ts";
-import type { SubscriptionKind } from "../../engine/ports/client-port.ts";
+import type { FollowerMode, SubscriptionKind } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { Config } from "../../config/config.ts";
 import { errors } from "../../resp/errors.ts";
@@ -38,6 +39,7 @@ export class ShardChanges implements ChangesPort {
   readonly eventReaders: ChangePollers;
   readonly #events: ChangeBuffer;
   readonly #options: ShardChangesOptions;
+  readonly #followerMode: () => FollowerMode;
   /** The channels and patterns with subscribers here that a notification can match. */
   readonly #eventNames = new Set<string>();
 
@@ -45,11 +47,13 @@ export class ShardChanges implements ChangesPort {
     const { cluster, subscriptions, tracking } = options;
     const revision = (): number => cluster.keyspace?.revision ?? 0;
     this.#options = options;
+    this.#followerMode = watchFollowerMode(options.config, cluster);
     this.keys = new ChangeBuffer({ ...options, revision });
     const filledAfter = (): number => cluster.keyspace?.loadedRevision ?? 0;
     this.#events = new ChangeBuffer({ ...options, revision, filledAfter });
     this.keyReaders = new ChangePollers({
       ...options,
+      followerMode: this.#followerMode,
       kind: "keys",
       isWanted: () => tracking.clientCount > 0,
       heard: (keys) => tracking.changedElsewhere(keys),
@@ -62,6 +66,7 @@ export class ShardChanges implements ChangesPort {
     });
     this.eventReaders = new ChangePollers({
       ...options,
+      followerMode: this.#followerMode,
       kind: "events",
       isWanted: () => this.#eventNames.size > 0,
       heard: (texts) => subscriptions.publishFromElsewhere(texts),
@@ -85,8 +90,8 @@ export class ShardChanges implements ChangesPort {
 
   /** Records a keyspace notification; also without a reader, since one may come from a node of this shard that has died. */
   notified(channel: string, message: string, isLogged: boolean): void {
-    const { cluster, config } = this.#options;
-    if (this.#events.isRead || (cluster.shards !== null && config.get("follower-mode") === "standalone"))
+    const { cluster } = this.#options;
+    if (this.#events.isRead || (cluster.shards !== null && this.#followerMode() === "standalone"))
       this.#events.add([channel, message], isLogged);
   }
 

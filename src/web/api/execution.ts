@@ -1,8 +1,10 @@
 // Runs the commands of one HTTP request on its client, which is logged in.
 
 import type { CommandTable, FoundCommand } from "../../engine/table.ts";
+import { errorFor } from "../../resp/errors.ts";
 import { httpErrors } from "../../resp/http-errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { beginsHttpLine } from "../../server/client/admission.ts";
 import type { RequestClient } from "./request-client.ts";
 import type { RequestCommand, RequestCommands } from "./request-commands.ts";
 
@@ -35,12 +37,15 @@ export function isForEvents(found: FoundCommand | null): boolean {
 
 function refusalOf(sent: RequestCommand, { table, isRetry }: ExecutionOptions): string | null {
   const found = findCommand(table, sent);
-  if (found === null) return null;
+  // The router would close the client for such a name, taking it for a line of HTTP on the RESP port.
+  if (found === null)
+    return isRunnable(sent) && beginsHttpLine(sent[0]!) ? errorFor.unknownCommand(sent) : null;
   const { command, fullName, isWrite } = found;
   if (isForEvents(found)) return httpErrors.needsOwnRequest(fullName);
   if (command.scope === "local" && command.needsConnection !== undefined)
     return httpErrors.needsConnection(fullName);
-  return isRetry && (isWrite || command.flags.includes("write")) ? httpErrors.retried : null;
+  const changesNothing = command.scope === "data" ? !isWrite : command.group === "connection";
+  return isRetry && !changesNothing ? httpErrors.retried : null;
 }
 
 async function runAll(

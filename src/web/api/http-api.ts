@@ -11,17 +11,20 @@ import { httpErrors } from "../../resp/http-errors.ts";
 import { isLoopback } from "../../server/client/admission.ts";
 import type { HttpsOptions } from "../../tls/secure-context.ts";
 import { isOwnName } from "../host-names.ts";
-import { HttpListener, type HttpServer, targetOf } from "../http-listener.ts";
+import { HttpListener, type HttpServer, isPathAsSent, targetOf } from "../http-listener.ts";
 import { EventStream, isEventName } from "./event-stream.ts";
 import { execute, findCommand, isForEvents } from "./execution.ts";
-import { type Encoding, errorJson, replyJson } from "./reply-json.ts";
+import { type Encoding, errorJson, ReplyJson } from "./reply-json.ts";
 import { type ApiServer, RequestClient } from "./request-client.ts";
 import { type Query, readCommands, readQuery, type RequestCommands } from "./request-commands.ts";
 
 const bodyMegabytesMax = 16;
 const bodyBytesMax = bodyMegabytesMax * 1024 * 1024;
 /** Longer than the 60 seconds for which most load balancers keep an idle connection. */
-const idleSecondsDefault = 65;
+const idleSecondsMax = 65;
+const segmentsMax = 100;
+/** After so long without a request, load balancers are taken to have removed a node that is shutting down. */
+const quietMs = 1000;
 /** How long a node that exits waits for its last responses to leave. */
 const stopMsMax = 1000;
 
@@ -33,6 +36,7 @@ const jsonHeaders = {
 };
 /** A response copies these faster than a plain object. */
 const resultHeaders = new Headers(jsonHeaders);
+const lastHeaders = new Headers({ ...jsonHeaders, connection: "close" });
 const eventHeaders = { ...jsonHeaders, "content-type": "text/event-stream", "x-accel-buffering": "no" };
 
 export interface HttpApiOptions {
@@ -42,9 +46,10 @@ export interface HttpApiOptions {
   readonly logger: Logger;
   readonly server: ApiServer;
   readonly table: CommandTable;
+  /** Responses then ask their clients to use another connection. */
+  readonly isShuttingDown: () => boolean;
   /** Null for plain HTTP. It is also called for each request, so that replaced certificate files are noticed. */
   readonly https: () => HttpsOptions | null;
-  readonly idleSecondsMax?: number;
 }
 
 /** A request whose headers have been accepted. */
@@ -64,21 +69,27 @@ interface Call {
 export class HttpApi {
   readonly listener: HttpListener;
   readonly #options: HttpApiOptions;
-  readonly #idleSecondsMax: number;
   #isStopped = false;
+  #openCount = 0;
+  #lastEndedAtMs = -Infinity;
 
   /** Throws ListenError. */
   constructor(options: HttpApiOptions) {
     this.#options = options;
-    this.#idleSecondsMax = options.idleSecondsMax ?? idleSecondsDefault;
     this.listener = new HttpListener({
       ...options,
-      idleSecondsMax: this.#idleSecondsMax,
+      idleSecondsMax,
+      segmentsMax,
       // The runtime's refusal has no JSON and closes the connection, so it is left for bodies far beyond the limit.
       bodyBytesMax: 4 * bodyBytesMax,
       answer: (request, http) => this.#answer(request, http),
       failure: () => failure(500, httpErrors.outcomeUnknown),
     });
+  }
+
+  /** Requests are open, or keep arriving. Streams of events do not count. */
+  get isInUse(): boolean {
+    return this.#openCount > 0 || this.#options.clock.monotonicMs() - this.#lastEndedAtMs < quietMs;
   }
 
   /** To be called when the server has closed its clients. Calls `done` when their responses have left. */
@@ -112,7 +123,7 @@ export class HttpApi {
       port: this.listener.port,
     });
     const refusal = client.connect();
-    if (refusal === errors.protectedMode) return failure(403, httpErrors.noPassword);
+    if (refusal === errors.protectedMode) return failure(403, httpErrors.protectedMode);
     if (refusal !== null) return failure(503, refusal);
     const hasBearer = bearer !== null;
     return this.#serve({ request, http, client, path: target.path, query, token, hasBearer, encoding });
@@ -121,6 +132,7 @@ export class HttpApi {
   async #serve(call: Call): Promise<Response> {
     const { client, http, request } = call;
     let isStreaming = false;
+    this.#openCount++;
     try {
       const commands = await this.#read(call);
       if (commands instanceof Response) return commands;
@@ -130,7 +142,8 @@ export class HttpApi {
       const { table } = this.#options;
       if (commands.kind !== "single" || typeof first === "string" || !isForEvents(findCommand(table, first)))
         return await this.#run(call, commands);
-      if (request.method === "HEAD") return failure(405, httpErrors.method, { allow: "GET, POST, PUT" });
+      if (request.method === "HEAD")
+        return failure(405, httpErrors.methodForEvents, { allow: "GET, POST, PUT" });
       if (!first.every(isEventName)) return failure(400, httpErrors.channelName);
       const events = await EventStream.open(client, first, this.#options.clock);
       if (typeof events === "string") return failure(400, events);
@@ -138,8 +151,10 @@ export class HttpApi {
       closeOnAbort(request, client);
       return new Response(events, { headers: eventHeaders });
     } finally {
+      this.#openCount--;
+      this.#lastEndedAtMs = this.#options.clock.monotonicMs();
       if (!isStreaming) client.close();
-      http.timeout(request, this.#idleSecondsMax);
+      http.timeout(request, idleSecondsMax);
     }
   }
 
@@ -153,15 +168,17 @@ export class HttpApi {
       const isLocal = isLoopback(client.remoteAddress) && isOwnName(request.headers.get("host"));
       if (!isLocal || !hasBearer) return failure(403, httpErrors.noPassword);
     }
-    const body = request.method === "POST" || request.method === "PUT" ? await bodyOf(request) : noBody;
+    const hasBody = request.method === "POST" || request.method === "PUT";
+    const body = hasBody ? await bodyOf(request) : noBody;
     if (body === null) return failure(400, httpErrors.bodyIncomplete);
     if (body.length > bodyBytesMax) return failure(413, httpErrors.bodyTooLarge(bodyMegabytesMax));
     if (client.isEnded) return failure(503, httpErrors.notSent);
-    // @upstash/redis sends the body `[]` with a subscription.
-    const commands = readCommands(
-      { path, query, body },
-      (args) => !isForEvents(findCommand(this.#options.table, args)),
-    );
+    if (path !== "/" && !isPathAsSent(request, path)) return failure(400, httpErrors.pathForm(segmentsMax));
+    const commands = readCommands({ path, query, body }, (args) => {
+      const found = findCommand(this.#options.table, args);
+      // An empty body is a value only where one is missing. @upstash/redis sends the body `[]` with a subscription.
+      return body.length === 0 ? hasBody && found === null : !isForEvents(found);
+    });
     return typeof commands === "string" ? failure(400, commands) : commands;
   }
 
@@ -173,12 +190,11 @@ export class HttpApi {
     const isRetry = request.headers.has("upstash-telemetry-retry");
     const replies = await execute(commands, { client, table, isRetry });
     if (typeof replies === "string") return failure(400, replies);
-    if (commands.kind !== "single") {
-      const results = replies.map((reply) => replyJson(reply, encoding).json);
-      return new Response(`[${results.join(",")}]`, { headers: resultHeaders });
-    }
-    const { json, isError } = replyJson(replies[0]!, encoding);
-    return new Response(json, { status: isError ? 400 : 200, headers: resultHeaders });
+    const writer = new ReplyJson(encoding);
+    const json = replies.map((reply) => writer.of(reply)).join(",");
+    const headers = this.#options.isShuttingDown() ? lastHeaders : resultHeaders;
+    if (commands.kind !== "single") return new Response(`[${json}]`, { headers });
+    return new Response(json, { status: writer.isError ? 400 : 200, headers });
   }
 }
 

@@ -1,29 +1,58 @@
 // Replies as the JSON of Upstash's REST API: {"result": …} or {"error": "…"}. The replies are those of RESP2.
 
 import { isUtf8 } from "node:buffer";
-import { bytesOf, textOf } from "../../base/byte-strings.ts";
+import { bytesOf, isAscii, textOf } from "../../base/byte-strings.ts";
 import { httpErrors } from "../../resp/http-errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { isAscii } from "./request-commands.ts";
 
 /** How strings are written. */
 export type Encoding = "utf-8" | "base64";
 
-export interface ReplyJson {
-  readonly json: string;
-  readonly isError: boolean;
-}
+/** Above the base64 of the largest replies. As JSON, a control character takes six bytes. */
+const responseMegabytesMax = 96;
+const escapedLengthMax = 6;
 
-const ok: ReplyJson = { json: '{"result":"OK"}', isError: false };
+/** Writes the replies of one response. A reply that it cannot write becomes an error. */
+export class ReplyJson {
+  /** The last reply was written as an error. */
+  isError = false;
+  readonly #encoding: Encoding;
+  #lengthLeft = responseMegabytesMax * 1024 * 1024;
+  #problem: string | null = null;
 
-/** A reply that cannot be written in this encoding becomes an error. */
-export function replyJson(reply: ReplyValue, encoding: Encoding): ReplyJson {
-  if (reply.kind === "error") return { json: errorJson(reply.text), isError: true };
-  // Clients decode every string from base64 except this one.
-  if (reply.kind === "simple" && reply.text === "OK") return ok;
-  const json = valueJson(reply, encoding);
-  if (json === null) return { json: errorJson(httpErrors.notUtf8), isError: true };
-  return { json: `{"result":${json}}`, isError: false };
+  constructor(encoding: Encoding) {
+    this.#encoding = encoding;
+  }
+
+  of(reply: ReplyValue): string {
+    this.#problem = reply.kind === "error" ? reply.text : null;
+    // Clients decode every string from base64 except this one.
+    const json = reply.kind === "simple" && reply.text === "OK" ? '"OK"' : this.#value(reply);
+    this.isError = this.#problem !== null;
+    return this.#problem === null ? `{"result":${json}}` : errorJson(this.#problem);
+  }
+
+  #value(value: ReplyValue): string {
+    if (this.#problem !== null) return "";
+    if (value.kind === "integer") return String(value.value);
+    if (value.kind === "error") return errorJson(value.text);
+    if (value.kind === "bulk" || value.kind === "simple") return this.#string(value.text);
+    return value.kind === "array" ? `[${value.items.map((item) => this.#value(item)).join(",")}]` : "null";
+  }
+
+  #string(bytes: string): string {
+    if (this.#encoding === "base64") return `"${btoa(bytes)}"`;
+    const fits =
+      escapedLengthMax * bytes.length <= this.#lengthLeft || escapedLengthOf(bytes) <= this.#lengthLeft;
+    const text = fits ? exactTextOf(bytes) : null;
+    if (text === null) {
+      this.#problem = fits ? httpErrors.notUtf8 : httpErrors.responseTooLarge(responseMegabytesMax);
+      return "";
+    }
+    const json = JSON.stringify(text);
+    this.#lengthLeft -= json.length;
+    return json;
+  }
 }
 
 /** `text` is a byte string. */
@@ -38,16 +67,13 @@ export function exactTextOf(bytes: string): string | null {
   return isUtf8(buffer) ? buffer.toString("utf8") : null;
 }
 
-/** Null if a string cannot be written in this encoding. */
-function valueJson(value: ReplyValue, encoding: Encoding): string | null {
-  if (value.kind === "integer") return String(value.value);
-  if (value.kind === "error") return errorJson(value.text);
-  if (value.kind === "bulk" || value.kind === "simple") {
-    if (encoding === "base64") return `"${btoa(value.text)}"`;
-    const text = exactTextOf(value.text);
-    return text === null ? null : JSON.stringify(text);
+/** At least the length of the JSON string of `bytes`, without its quotes. */
+function escapedLengthOf(bytes: string): number {
+  let length = bytes.length;
+  for (let at = 0; at < bytes.length; at++) {
+    const code = bytes.charCodeAt(at);
+    if (code < 0x20) length += escapedLengthMax - 1;
+    else if (code === 0x22 || code === 0x5c) length++;
   }
-  if (value.kind !== "array") return "null";
-  const items = value.items.map((item) => valueJson(item, encoding));
-  return items.includes(null) ? null : `[${items.join(",")}]`;
+  return length;
 }

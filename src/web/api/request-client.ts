@@ -139,10 +139,17 @@ export class RequestClient implements ClientSocket {
     const client = this.#client;
     if (client === null || this.#isEnded) return reader.ended(httpErrors.notSent);
     this.#reader = reader;
-    this.#server.receive(client, encodeRequests(commands));
-    // What has been answered at once does not wait for the end of the turn.
-    client.connection.checkOutputLimit();
-    client.connection.flush();
+    try {
+      this.#server.receive(client, encodeRequests(commands));
+      // What has been answered at once does not wait for the end of the turn.
+      client.connection.checkOutputLimit();
+      client.connection.flush();
+    } catch (error) {
+      // A bug may have left the node's state half changed. The runtime would answer with status 500 and continue.
+      queueMicrotask(() => {
+        throw error;
+      });
+    }
   }
 
   #end(error: string): void {

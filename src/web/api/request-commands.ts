@@ -4,12 +4,12 @@
 //   POST /pipeline              [["SET", "key", "value"], ["GET", "key"]]       /multi-exec likewise
 //   GET  /set/key/value?EX=10                                                   a body is one more argument, before those of the query
 
-import { byteStringOf } from "../../base/byte-strings.ts";
+import { byteStringOf, isAscii } from "../../base/byte-strings.ts";
 import { httpErrors } from "../../resp/http-errors.ts";
 
-const commandsMax = 100_000;
+const commandsMax = 50_000;
 /** Of all commands together; each command of a pipeline counts as one too. */
-const argumentsMax = 1_000_000;
+const argumentsMax = 250_000;
 
 /** A command's name and arguments as byte strings, or the error reply that takes its place. */
 export type RequestCommand = readonly string[] | string;
@@ -48,7 +48,7 @@ export function readQuery(query: string): Query | null {
   return { token, args };
 }
 
-/** Returns an error reply if the request as a whole is wrong. `takesBody` tells whether a body is an argument of the command in the path. */
+/** Returns an error reply if the request as a whole is wrong. `takesBody` tells whether the body is an argument of the command in the path. */
 export function readCommands(
   { path, query, body }: { readonly path: string; readonly query: Query; readonly body: Uint8Array },
   takesBody: (args: readonly string[]) => boolean,
@@ -62,11 +62,12 @@ export function readCommands(
     if (arg === null) return httpErrors.percentEncoding;
     args.push(arg);
   }
-  if (body.length > 0 && takesBody(args)) args.push(byteStringOf(body));
+  if (takesBody(args)) args.push(byteStringOf(body));
   return { kind: "single", commands: [args.concat(query.args)] };
 }
 
 function readJson(body: Uint8Array, kind: RequestCommands["kind"]): RequestCommands | string {
+  if (body.length === 0) return kind === "single" ? httpErrors.notACommand : httpErrors.notCommands;
   // Counted first, because parsing takes time and memory for each element.
   if (body.length > argumentsMax && countElements(body) > argumentsMax)
     return httpErrors.tooManyArguments(argumentsMax);
@@ -117,11 +118,6 @@ function commandOf(row: readonly unknown[]): RequestCommand {
     else return httpErrors.loneSurrogate;
   }
   return args;
-}
-
-/** Such a text is its own byte string. */
-export function isAscii(text: string): boolean {
-  return !/[\u0080-\uffff]/.test(text);
 }
 
 /** The byte string of a part of a URL, which is ASCII; null if an escape is invalid. */

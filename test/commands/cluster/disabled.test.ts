@@ -38,7 +38,3 @@ test("a connection with the name vlot-tool sees the cluster", async () => {
   expect(await ask("CLUSTER", "SHARDS")).toHaveLength(1);
   expect(await ask("CLUSTER", "KEYSLOT", "a")).toBe(15_495);
 });
-
-test("a node that neither redirects cluster clients nor forwards commands does not join other shards", async () => {
-  expect(await ask("RAFT.INTRODUCE")).toContain("set follower-mode standalone on all nodes");
-});

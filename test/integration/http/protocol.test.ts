@@ -1,6 +1,7 @@
 // The HTTP API of one node: forms of requests, replies, limits and logins.
 
 import { expect } from "bun:test";
+import { once } from "node:events";
 import { connect } from "node:net";
 import { connect as connectByTls } from "node:tls";
 import { allCommands } from "../../../src/commands/all-commands.ts";
@@ -68,6 +69,27 @@ scenario("a command is a JSON array, or a path with a body and a query", 20, asy
   expect(await ask("/", ["EVAL", "return {1, {err='NO x'}, {'a'}}", 0])).toEqual(
     result([1, { error: "NO x" }, ["a"]]),
   );
+});
+
+scenario("a path is taken as it was sent, and an empty body as a missing value", 20, async (place) => {
+  const { ask, node, url } = await open(place);
+  await node.ask("MSET", "a", "1", "b", "2", "a\\b", "3");
+  for (const path of [
+    "/del/a\\b",
+    "/del/x/../a",
+    "/del/x/%2e%2E/a",
+    "/del/a/.",
+    "/del/a//b",
+    "/del/x/../a\\b",
+  ]) {
+    const socket = connect(Number(new URL(url).port), "127.0.0.1");
+    socket.write(`GET ${path} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer any\r\n\r\n`);
+    expect(String(await once(socket, "data"))).toEndWith(JSON.stringify({ error: httpErrors.pathForm(100) }));
+    socket.destroy();
+  }
+  expect(await ask(`/exists/a%5Cb${"/a".repeat(98)}`)).toEqual(result(99));
+  expect(await ask(`/exists${"/a".repeat(100)}`)).toEqual(refused(400, httpErrors.pathForm(100)));
+  expect([await ask("/set/empty?NX", ""), await ask("/get/empty", "")]).toEqual([result("OK"), result("")]);
 });
 
 scenario("integers keep all their digits, and binary values need base64", 20, async (place) => {
@@ -147,10 +169,11 @@ scenario("a wrong or oversized request is refused, and changes nothing", 30, asy
     ["/pipeline", [set, []], refused(400, httpErrors.notACommand)],
     [
       "/pipeline",
-      Array.from({ length: 100_001 }, () => set),
-      refused(400, httpErrors.tooManyCommands(100_000)),
+      Array.from({ length: 50_001 }, () => set),
+      refused(400, httpErrors.tooManyCommands(50_000)),
     ],
-    ["/", `["SADD","k"${",1".repeat(1_000_000)}]`, refused(400, httpErrors.tooManyArguments(1_000_000))],
+    ["/", `["SADD","k"${",1".repeat(250_000)}]`, refused(400, httpErrors.tooManyArguments(250_000))],
+    ["/post/1", undefined, refused(400, expect.stringMatching(/^ERR unknown command 'post'/))],
     ["/set/k/%zz", undefined, refused(400, httpErrors.percentEncoding)],
     ["/set/k", new Uint8Array(2 ** 24 + 1), refused(413, httpErrors.bodyTooLarge(16))],
     ["/", set, refused(400, httpErrors.encoding), { "upstash-encoding": "hex" }],
@@ -175,6 +198,7 @@ long(scenario)("the replies to one request are limited", 60, async (place) => {
     error,
     error,
   ]);
+  expect(await ask("/get/big")).toEqual(refused(400, httpErrors.responseTooLarge(96)));
 });
 
 scenario("without a password, what a web page can send runs no command", 20, async (place) => {
@@ -229,6 +253,26 @@ scenario("a request counts for maxclients, and gets a response when the node exi
   expect(await node.stop()).toBe(0);
   expect(await blocked).toEqual({ status: 200, body: [{ result: 1 }, { error: httpErrors.outcomeUnknown }] });
 });
+
+scenario(
+  "a node that shuts down is not ready, and serves until requests stop arriving",
+  20,
+  async (place) => {
+    const [metricsPort] = freePorts(1);
+    const flags = ["--metrics-port", String(metricsPort), "--shutdown-drain-timeout", "60000"];
+    const { ask, node, url } = await open(place, { flags });
+    const blocked = ask("/blpop/list/0");
+    await until("it waits", async () => /cmd=blpop/.test(await node.ask("CLIENT", "LIST")));
+    const stopped = node.stop();
+    await until(
+      "not ready",
+      async () => (await fetch(`http://127.0.0.1:${metricsPort}/readyz`)).status === 503,
+    );
+    const pushed = await fetch(`${url}/rpush/list/a`, { headers: bearer("any") });
+    expect([pushed.headers.get("connection"), await pushed.json()]).toEqual(["close", { result: 1 }]);
+    expect([await blocked, await stopped]).toEqual([result(["list", "a"]), 0]);
+  },
+);
 
 scenario("a blocked request whose sender has gone takes no element", 20, async (place) => {
   const { node, url } = await open(place);

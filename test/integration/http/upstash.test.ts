@@ -6,7 +6,7 @@ import { expect } from "bun:test";
 import { createServer, connect } from "node:net";
 import { httpErrors } from "../../../src/resp/http-errors.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { HttpPorts } from "../../support/http-nodes.ts";
+import { askByHttp, HttpPorts } from "../../support/http-nodes.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { until } from "../../support/until.ts";
@@ -86,6 +86,8 @@ scenario("a node in redirect mode serves all shards by HTTP", 60, async (place) 
       at + 2,
       2,
     ]);
+    const afterSlots = await askByHttp(`${ports.urlOf(node)}/pipeline`, [["CLUSTER", "SLOTS"], ["DBSIZE"]]);
+    expect(afterSlots.body[1]).toEqual({ result: 2 });
     expect(await redis.multi().rename(b, a).mget(a, b).exec()).toEqual(["OK", [{ at }, null]]);
     for (const limit of limitsOn(redis, 1))
       for (const user of ["x", "y", "z"])

@@ -141,3 +141,25 @@ long(scenario)("two shards take a live import, and a lost one is replaced", 170,
   await until("all keys", async () => (await node.ask("DBSIZE")) === keys.length, 30_000);
   await expectOneRedis(successor);
 });
+
+long(scenario)(
+  "shards act as one server in any follower mode, also below feature level 15",
+  60,
+  async (place) => {
+    const flags = ["--cluster-enabled", "no", "--max-feature-level", "14", "--search-min-prefix", "1"];
+    const first = await Cluster.form(place, 1, { flags });
+    await grown(place, first, 1, flags);
+    const node = first.nodes[0]!;
+    await node.ask("FT.CREATE", "i", "SCHEMA", "t", "TEXT");
+    for (const mode of ["redirect", "auto", "proxy"]) {
+      await node.ask("CONFIG", "SET", "follower-mode", mode);
+      await node.ask("MSET", ...pairs);
+      await expectOneRedis(node);
+      for (const key of ["a", "b"]) await node.ask("HSET", key, "t", "apple");
+      expect([await node.ask("DBSIZE"), await node.ask("FT.SEARCH", "i", "a*", "LIMIT", "0", "0")]).toEqual([
+        202,
+        [2],
+      ]);
+    }
+  },
+);

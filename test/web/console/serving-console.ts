@@ -79,6 +79,7 @@ export class ServingConsole {
       here: () => ({ host: "127.0.0.1", port: server.port }),
       largestKeys: new LargestKeys(clock, () => cluster.keyspace),
       https: () => null,
+      isShuttingDown: () => false,
       needsCertificate: () => this.needsCertificate,
       certificateExpiresInSeconds: () => null,
     })!;

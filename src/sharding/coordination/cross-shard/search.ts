@@ -17,7 +17,7 @@ import {
   searchPartOf,
 } from "../../../commands/search/shard-parts.ts";
 import { shardReadOf } from "../../../commands/search/shard-reads.ts";
-import { builtInQueryDefaults, type QueryDefaults, queryDefaultsOf } from "../../../engine/query-defaults.ts";
+import { olderQueryDefaults, type QueryDefaults, queryDefaultsOf } from "../../../engine/query-defaults.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { ReplyBuffer } from "../../../resp/reply-buffer.ts";
 import { searchErrors } from "../../../resp/search-errors.ts";
@@ -49,7 +49,7 @@ export function* readIndex(session: Session, call: FoundCall): Task<string> {
       session.counts.retries++;
       continue;
     }
-    return yield* merge(session, call, covering, defaults ?? builtInQueryDefaults);
+    return yield* merge(session, call, covering, defaults ?? olderQueryDefaults);
   }
 }
 

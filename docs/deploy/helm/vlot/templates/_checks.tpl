@@ -38,7 +38,7 @@
   {{- $port := int .Values.http.port -}}
   {{- range $other := list 6379 9121 65536 -}}
     {{- if and (lt $port (add $other $shards)) (lt $other (add $port $shards)) -}}
-      {{- fail (printf "http.port needs %d free ports in a row below 65536, and as many are taken from 6379 and from 9121 on" $shards) -}}
+      {{- fail (printf "choose another http.port: the ports %d to %d must be below 65536, and must not overlap those of clients (from 6379) or metrics (from 9121)" $port (sub (add $port $shards) 1)) -}}
     {{- end -}}
   {{- end -}}
 {{- end -}}
@@ -113,10 +113,6 @@
       {{- fail (printf "options and extraEnv cannot set %s: %s" . $advice) -}}
     {{- end -}}
   {{- end -}}
-{{- end -}}
-{{- $isClusterEnabled := include "vlot.literal" (dig "cluster-enabled" true $options) | eq "yes" -}}
-{{- if and (gt (int .Values.shards) 1) (not $isClusterEnabled) (dig "follower-mode" "" $options | toString | eq "redirect") -}}
-  {{- fail "several shards with follower-mode redirect need cluster-enabled yes, so that clients can find the node that has a key" -}}
 {{- end -}}
 {{- end -}}
 

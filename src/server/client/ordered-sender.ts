@@ -11,6 +11,7 @@ import type { ClusterNode } from "../../node/cluster-node.ts";
 import {
   batchBytesMax,
   batchCallsMax,
+  type BatchResult,
   type PipelinedCall,
 } from "../../sharding/coordination/cross-shard/pipeline-batches.ts";
 import type { Client } from "./client.ts";
@@ -33,7 +34,9 @@ export interface OrderedSenderOptions {
 /** As many as a transaction takes. */
 const roundsPerTransaction = 3;
 /** After a transaction could not run, commands go shard after shard for this long. */
-const pauseMs = 250;
+const pauseMsMin = 250;
+/** And at least so many times as long as a refused one took: it may have fetched all its values from the tier, and the next is nearly the same. */
+const pauseFactor = 10;
 
 /** Owned by one client's `ShardQueues`. */
 export class OrderedSender {
@@ -90,11 +93,14 @@ export class OrderedSender {
     const shardIds = [...new Set(calls.flatMap((call) => call.shardIds))];
     for (const shardId of isWrite ? shardIds : [])
       if (shardId !== node.clusterId) node.remoteShards?.writesTo(client, shardId);
-    const done = (replies: readonly string[] | null): void => {
+    const startedMs = clock.monotonicMs();
+    const done = (result: BatchResult): void => {
       this.#isInTransaction = false;
-      if (replies !== null) return answered(places, replies);
+      if (typeof result !== "string") return answered(places, result);
       this.unsent = [...places, ...this.unsent];
-      this.#pausedUntilMs = clock.monotonicMs() + pauseMs;
+      const nowMs = clock.monotonicMs();
+      const wastedMs = result === "refused" ? nowMs - startedMs : 0;
+      this.#pausedUntilMs = nowMs + Math.max(pauseMsMin, pauseFactor * wastedMs);
       handedBack();
     };
     this.#isInTransaction = true;

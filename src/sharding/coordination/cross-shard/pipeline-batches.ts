@@ -31,8 +31,8 @@ export interface Series {
   readonly isWrite: boolean;
   /** Of all arguments. */
   readonly sizeBytes: number;
-  /** Gets the encoded replies in a later turn; null if nothing was executed. */
-  readonly done: (replies: readonly string[] | null) => void;
+  /** Called in a later turn. */
+  readonly done: (result: BatchResult) => void;
 }
 
 /** Limits of a series and of a transaction: a part runs without a pause. */
@@ -45,8 +45,8 @@ const sendingMsMax = 50;
 const preparingShare = 1 / 4;
 const attemptsMax = 3;
 
-/** The replies; "refused" if the cause may be one of the commands; "unavailable" if it is a shard. */
-type BatchResult = readonly string[] | "refused" | "unavailable";
+/** The encoded replies. If nothing was executed: "refused" if the cause may be one of the commands, "unavailable" if it is a shard. */
+export type BatchResult = readonly string[] | "refused" | "unavailable";
 
 interface Group {
   /** The series that the group began with. */
@@ -131,7 +131,7 @@ function takeBatch(waiting: Series[]): readonly Series[] {
 function answer(batch: readonly Series[], result: BatchResult): void {
   let end = 0;
   for (const { calls, done } of batch)
-    done(typeof result === "string" ? null : result.slice(end, (end += calls.length)));
+    done(typeof result === "string" ? result : result.slice(end, (end += calls.length)));
 }
 
 /** `replies` gives those of the calls once the plan has run, and null until then. The own shard is the home if it can be, which saves a round trip. */

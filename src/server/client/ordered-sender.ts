@@ -37,6 +37,8 @@ const roundsPerTransaction = 3;
 const pauseMsMin = 250;
 /** And at least so many times as long as a refused one took: it may have fetched all its values from the tier, and the next is nearly the same. */
 const pauseFactor = 10;
+/** A series may have failed for its length, as one that a busy shard cannot read in time. The next is a quarter as long, but not below this. */
+const shortenedCallsMin = 64;
 
 /** Owned by one client's `ShardQueues`. */
 export class OrderedSender {
@@ -49,6 +51,8 @@ export class OrderedSender {
   /** The newest command under way is a PUBLISH. */
   #isPublishing = false;
   #pausedUntilMs = 0;
+  /** Grows by an eighth with each transaction that succeeds. */
+  #callsMax = batchCallsMax;
 
   constructor(options: OrderedSenderOptions) {
     this.#options = options;
@@ -96,7 +100,11 @@ export class OrderedSender {
     const startedMs = clock.monotonicMs();
     const done = (result: BatchResult): void => {
       this.#isInTransaction = false;
-      if (typeof result !== "string") return answered(places, result);
+      if (typeof result !== "string") {
+        this.#callsMax = Math.min(batchCallsMax, this.#callsMax + (this.#callsMax >> 3));
+        return answered(places, result);
+      }
+      this.#callsMax = Math.max(shortenedCallsMin, calls.length >> 2);
       this.unsent = [...places, ...this.unsent];
       const nowMs = clock.monotonicMs();
       const wastedMs = result === "refused" ? nowMs - startedMs : 0;
@@ -128,7 +136,7 @@ export class OrderedSender {
     for (const { asker, call, request } of this.unsent) {
       const { command, args, dbIndex } = call;
       const bytes = args.reduce((sum, { length }) => sum + length, 0);
-      if (calls.length === batchCallsMax || sizeBytes + bytes > batchBytesMax) break;
+      if (calls.length === this.#callsMax || sizeBytes + bytes > batchBytesMax) break;
       // A report of the keys that were read comes only with a reply of its own.
       const keys =
         asker === client && request.report === null ? pipelinedKeysOf(client.context.commands, call) : null;

@@ -122,7 +122,7 @@ const sismember = {
 const smismember = {
   name: "smismember",
   scope: "data",
-  summary: "Tells of each of several members whether a set has it.",
+  summary: "Returns for each member whether it is in a set.",
   since: "6.2.0",
   group: "set",
   complexity: "O(N) with N members to look up",

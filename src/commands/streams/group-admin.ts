@@ -64,7 +64,7 @@ const setid = {
   name: "setid",
   scope: "data",
   event: "xgroup-setid",
-  summary: "Sets the ID behind which a consumer group goes on.",
+  summary: "Sets the last delivered ID of a consumer group.",
   since: "5.0.0",
   history: [["7.0.0", "Knows `ENTRIESREAD`."]],
   group: "stream",

@@ -23,7 +23,7 @@ const stream = {
   name: "stream",
   scope: "data",
   summary:
-    "Tells of a stream how long it is, its IDs, and its first and last entry; or, with `FULL`, everything.",
+    "Returns the length, the IDs and the first and last entry of a stream; with `FULL`, its whole state.",
   since: "5.0.0",
   history: [
     ["6.0.0", "Knows `FULL`."],

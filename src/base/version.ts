@@ -4,7 +4,7 @@
 declare const VLOT_COMMIT: string | undefined;
 
 /** vlot's own version, the same as in package.json. Its second number is `featureLevel`; docs/upgrades.md has a row for each. */
-export const vlotVersion = "0.15.0";
+export const vlotVersion = "0.16.0";
 
 /** The git commit that this executable was built from: 12 hex digits, with `-dirty` when files had changed. */
 export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unknown";
@@ -34,11 +34,12 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *   15   a record of removed keys for WATCH, pipelines that commit on several shards, corrected results of scripts, feeds and permissions,
  *        a budget for each command, the overhead of JSON trees in the size of the data, pinned prefixes, scripts that run again
  *        with an undeclared key, subscriber counts of other shards, Bloom filters, suggestion dictionaries, the script flag allow-key-locking
+ *   16   permissions that are checked again when a command is applied
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
  * entries, their results or frames gets a rule in level-rules.ts.
  */
-export const featureLevel = 15;
+export const featureLevel = 16;
 
 /** The level of the first release. No cluster runs at a lower one. */
 export const oldestLevel = 4;

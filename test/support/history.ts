@@ -10,6 +10,7 @@ export const releasedCommits = {
   level7: "3b9bbf8",
   level8: "37b9cdc",
   level14: "b293d9d",
+  level15: "3d20673f",
 };
 
 export function hasCommit(commit) {

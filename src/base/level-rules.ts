@@ -177,6 +177,9 @@ export const ruleLevels = {
   checksMigratedTypes: 15,
   /** A script's first line may have the flag `allow-key-locking`. */
   ignoresKeyLockingFlag: 15,
+
+  /** A logged command needs its user's permission when it is applied, and the log marks the node's own commands. */
+  checksPermissionsWhenApplied: 16,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

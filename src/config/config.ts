@@ -112,6 +112,8 @@ export interface PlannedSet {
   readonly shared: readonly string[];
   /** Sets all others on this node. */
   readonly setOwn: () => void;
+  /** The new text of an option; undefined if it is not set. */
+  readonly textOf: (name: OptionName) => string | undefined;
 }
 
 /** What a listing has found, by the name in lower case. */
@@ -215,6 +217,7 @@ export class Config {
         setting.row.scope === "cluster" ? [setting.row.name, text] : [],
       ),
       setOwn: () => this.#apply({ options: own, ignored }),
+      textOf: (name) => all.find(({ setting }) => setting.row.name === name)?.text,
     };
   }
 

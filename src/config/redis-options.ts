@@ -67,7 +67,7 @@ export const redisOptions = [
     default: "",
     when: "runtime",
     secret: true,
-    help: "Password of the user `default`, which clients must give with AUTH before anything else. Empty: no password. Ignored after ACL SETUSER default with resetpass, nopass or reset.",
+    help: "Password of the user `default`, which clients must give with AUTH before anything else. Empty: no password. At startup it applies to this node, until the user gets passwords of its own. CONFIG SET replaces the passwords of that user on all nodes and shards.",
   },
   {
     name: "acllog-max-len",

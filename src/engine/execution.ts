@@ -39,6 +39,8 @@ import { FeedWriter } from "./feeds/writer.ts";
 import { unheardCalls } from "./inner-calls.ts";
 import { keysOf } from "./keys-of.ts";
 import { MemoryGuard, needsMemory } from "./limits/memory-guard.ts";
+import { CallPermissions } from "./permissions/call-permissions.ts";
+import { defaultUserName } from "./permissions/user.ts";
 import { runWatched } from "./slots/migration-watcher.ts";
 import { innerRefusalOf, lockRefusalOf, slotRefusalOf } from "./slots/refusals.ts";
 import { BlockedCommands } from "./waiting/blocked-commands.ts";
@@ -64,6 +66,7 @@ export class Execution implements DataContext {
   readonly #memory: MemoryGuard;
   readonly #budgets: CommandBudgets;
   readonly #blocked: BlockedCommands;
+  readonly #permissions: CallPermissions;
   /** The running command is logged, and there is a memory limit. */
   #isLimited = false;
   #index = 0;
@@ -109,6 +112,7 @@ export class Execution implements DataContext {
     this.effects = new EffectRecorder(keyspace, commands);
     this.#memory = new MemoryGuard(keyspace);
     this.#budgets = new CommandBudgets(keyspace);
+    this.#permissions = new CallPermissions(keyspace.definitions, commands);
     this.#blocked = new BlockedCommands(keyspace, commands, events.waiting, (call, reply, isShared) =>
       this.#rerun(call, reply, isShared),
     );
@@ -160,7 +164,10 @@ export class Execution implements DataContext {
     this.#beginCommand(call, reply);
     const refusal = this.#conflictsWithImport(call.command)
       ? errors.following
-      : (slotRefusalOf(this, call) ?? lockRefusalOf(this, call) ?? refusalOfWork(this, call));
+      : (this.#denialOf(call, this.#loggedUserOf(call)) ??
+        slotRefusalOf(this, call) ??
+        lockRefusalOf(this, call) ??
+        refusalOfWork(this, call));
     if (refusal !== null) reply.error(refusal);
     else if (this.keyspace.limits.memoryBytes === 0) this.#perform(call.command, call.views ?? call.args);
     else this.#performWithinLimit(call);
@@ -201,7 +208,7 @@ export class Execution implements DataContext {
     this.#reader = user;
     this.#continuation = continuation ?? null;
     this.nowMs = Math.max(nowMs, this.keyspace.clockMs);
-    const refusal = slotRefusalOf(this, call) ?? refusalOfWork(this, call);
+    const refusal = this.#denialOf(call, user) ?? slotRefusalOf(this, call) ?? refusalOfWork(this, call);
     if (refusal !== null) reply.error(refusal);
     else {
       if (this.#readsReport !== null) this.#trackKeys(call.command, call.args);
@@ -392,6 +399,20 @@ export class Execution implements DataContext {
   }
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** Whose permission a logged command needs; "" for none. */
+  #loggedUserOf({ caller }: Call): string {
+    if (caller.isNode === true || !this.keyspace.rules.checksPermissionsWhenApplied) return "";
+    return caller.user || defaultUserName;
+  }
+
+  /** The error reply if `user` may not run the call. The commands of a pipeline's part were checked when it was prepared. */
+  #denialOf(call: Call, user: string): string | null {
+    const denied = this.#isSeparate ? null : this.#permissions.denialOf(call, user);
+    if (denied === null) return null;
+    this.denied(denied);
+    return denied.denial.text;
+  }
 
   /** As in Redis, a script counts by the commands that it calls, and not by the keys that it is given. */
   #trackKeys(command: DataCommand, args: readonly string[]): void {

@@ -234,12 +234,13 @@ function wanderingLeader({ node, text, number, option }: Subject): Finding | nul
 }
 
 function openToAll({ node, option }: Subject): Finding | null {
-  if (option("requirepass") !== "" || option("protected-mode") !== "no") return null;
+  const needsPassword = node.needsPassword ?? option("requirepass") !== "";
+  if (needsPassword || option("protected-mode") !== "no") return null;
   return {
     severity: "hint",
     text: `${node.address} accepts commands from anyone who can reach it: it has no password, and protected-mode is off.`,
-    advice: "Set requirepass and cluster-password on all nodes.",
-    command: `redis-cli ${cliAddress(node)} CONFIG SET requirepass "$PASSWORD" cluster-password "$PASSWORD"`,
+    advice: "Set the same cluster-password on every node, and then requirepass on one of them.",
+    command: `redis-cli ${cliAddress(node)} CONFIG SET cluster-password "$CLUSTER_PASSWORD"`,
   };
 }
 

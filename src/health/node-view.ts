@@ -106,6 +106,8 @@ export interface NodeView {
   readonly prefixes: readonly PrefixView[];
   /** Null when its options are not known. */
   readonly sharedOptions: OptionValues | null;
+  /** Whether clients have to log in; null when that is not known. */
+  readonly needsPassword: boolean | null;
 }
 
 /** `before` is the last answer of the same node, if there is one; `leaderIndex` the leader's last entry. */
@@ -154,6 +156,7 @@ export function nodeView(
     unresolved: unresolvedIn((field) => info.get(field)),
     prefixes: prefixesIn(info),
     sharedOptions: answer.settings === null ? null : sharedOptionsIn(answer.settings),
+    needsPassword: needsPassword(answer),
     archive: archiveIn((field) => info.get(field)),
     archiveUrl: bytesOf(answer.settings?.get("archive-url") ?? "").toString("utf8") || null,
   };
@@ -249,4 +252,11 @@ function clockOffMs({ info, askedWallMs, askedAtMs, answeredAtMs }: NodeAnswer):
   const theirs = micros / 1000;
   const latest = askedWallMs + (answeredAtMs - askedAtMs);
   return theirs < askedWallMs ? theirs - askedWallMs : Math.max(0, theirs - latest);
+}
+
+/** Versions before 0.16 do not say. */
+function needsPassword({ info, problem }: NodeAnswer): boolean | null {
+  if (problem?.startsWith("NOAUTH") === true) return true;
+  const text = info.get("password_required");
+  return text === "" ? null : text === "yes";
 }

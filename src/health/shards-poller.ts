@@ -17,6 +17,7 @@ import type { Finding } from "./finding.ts";
 import { severityOrder } from "./findings.ts";
 import { withRejoinAdvice } from "./lost-shard-advice.ts";
 import { differentShardOptions } from "./option-rules.ts";
+import { differentPasswordNeeds } from "./password-rules.ts";
 import { unpinnedPrefixes } from "./prefix-rules.ts";
 import {
   contestedSlots,
@@ -76,7 +77,12 @@ export class ShardsPoller {
     const several = await this.pollIfSeveral();
     if (several !== null) return several;
     const seen = await this.#alone.poll();
-    const findings = [...seen.findings, ...missingShards(seen.nodes, 1), ...differentArchives(seen.nodes)];
+    const findings = [
+      ...seen.findings,
+      ...missingShards(seen.nodes, 1),
+      ...differentArchives(seen.nodes),
+      ...differentPasswordNeeds(seen.nodes),
+    ];
     const view = { ...seen, findings: worstFirst(findings) };
     return { cluster: view, shards: [{ ...view, id: "", slots: formatSlots(allSlots) }], moves: [] };
   }
@@ -98,6 +104,7 @@ export class ShardsPoller {
       ...(await this.#contested(ordered, migrations.flat())),
       ...missingShards(nodes, shards.length),
       ...differentArchives(nodes),
+      ...differentPasswordNeeds(nodes),
       ...differentShardOptions(nodes),
       ...unpinnedPrefixes(nodes, shards.filter(({ slots }) => slots !== "").length),
       ...idle.filter((shard) => shard.nodes.length > 0).map((shard) => shardWithoutSlots(shard.nodes)),

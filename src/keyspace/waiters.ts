@@ -51,6 +51,8 @@ export interface Caller {
   readonly mayRunLong: boolean;
   /** To the client, all shards are one server. Only for a command that runs others, and in the log from feature level 15 on. */
   readonly seesOneServer?: boolean;
+  /** The node itself has issued the command. From feature level 16 on, any other logged command without a `user` is the default user's. */
+  readonly isNode?: boolean;
 }
 
 /**

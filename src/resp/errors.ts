@@ -494,6 +494,8 @@ export const errorFor = {
     `NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is no longer allowed for the following reason: ${lostPermissions[reason]}`,
   configUnknownOption: (name: string): string =>
     `ERR Unknown option or number of arguments for CONFIG SET - '${name}'`,
+  passwordCutsLinks: (reason: string): string =>
+    `ERR CONFIG SET failed (possibly related to argument 'requirepass') - the nodes could no longer connect to each other: ${reason}. First set the same cluster-password on every node`,
   /** The log cannot take writes; `cause` is the system's error text. The code is Redis' for an AOF that cannot. */
   logUnwritable: (cause: string): string => `MISCONF Errors writing to the Raft log: ${cause}`,
   /** A write that some of the nodes would not understand yet; see base/version.ts. */

@@ -459,6 +459,7 @@ export class Server implements ServerPort, ClientHost {
       certificateReloadError: this.#options.security?.reloadError ?? "",
       certificateExpiresInSeconds: this.#options.security?.expiresInSeconds ?? null,
       isClusterEnabled: config.get("cluster-enabled"),
+      isPasswordRequired: this.access.passwordRequired,
       isStandalone: this.followerMode() === "standalone",
       recentPlainRedirects: this.plainRedirects.recentCount,
       bind: config.get("bind"),

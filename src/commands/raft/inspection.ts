@@ -67,7 +67,10 @@ const config: LocalCommand = {
         reply.bulk(text);
       }
     } else if (isWord(word, "set") && args.length === 4) {
-      runSet(context, args.slice(2), (error) => setErrorFor(args[2] as string, error));
+      runSet(context, args.slice(2), {
+        shards: null,
+        inWords: (error) => setErrorFor(args[2] as string, error),
+      });
     } else if (isWord(word, "reset") && args.length === 3) {
       runReset(context, args[2] as string);
     } else {

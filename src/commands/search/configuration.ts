@@ -5,7 +5,7 @@ import { searchOptionOf, searchPrefix, searchSettingsOf } from "../../config/sea
 import { searchErrors } from "../../resp/search-errors.ts";
 import type { Command, LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
-import { forwardedSet, runSetOnAllShards } from "../server/settings.ts";
+import { forwardedSet, runSet } from "../server/settings.ts";
 import { inapplicable } from "../../config/inapplicable.ts";
 import { options } from "../../config/options.ts";
 
@@ -58,7 +58,7 @@ const set: LocalCommand = {
     const option = searchOptionOf(name);
     if (/[*?[]/.test(option) || context.config.getMatching([option]).length === 0)
       return context.reply.error(searchErrors.unknownSetting(name));
-    runSetOnAllShards(context, [option, value], context.cluster.shards);
+    runSet(context, [option, value], { shards: context.cluster.shards });
   },
 };
 

@@ -4,7 +4,7 @@
 import type { Command, LocalCommand } from "../../engine/command.ts";
 import { shardsFor } from "./other-shards.ts";
 import { helpSubcommand } from "../help.ts";
-import { forwardedSet, matchesShared, runSetOnAllShards, sharedOption } from "./settings.ts";
+import { forwardedSet, matchesShared, runSet, sharedOption } from "./settings.ts";
 import { isSecretOptionValue } from "./secret-options.ts";
 
 const get: LocalCommand = {
@@ -57,7 +57,7 @@ const set: LocalCommand = {
   // Each shard has the cluster-wide options for itself.
   coversOneShard: (args, { spansShards }) =>
     !spansShards && args.some((name, at) => at >= 2 && at % 2 === 0 && sharedOption(name) !== undefined),
-  run: (context, args) => runSetOnAllShards(context, args.slice(2)),
+  run: (context, args) => runSet(context, args.slice(2), { shards: shardsFor(context) }),
 };
 
 const rewrite: LocalCommand = {

@@ -5,12 +5,13 @@
 // A node without a cluster, or in a cluster with a build that is too old for this, keeps such an option locally like any other.
 
 import { sharedSettingsLevel } from "../../base/version.ts";
+import type { PlannedSet } from "../../config/config.ts";
 import { findOption, type NamedRow } from "../../config/options.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Command, DataCommand, Forwarded } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { shardsFor } from "./other-shards.ts";
+import { setDefaultPassword } from "./default-password.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import type { ShardsPort } from "../../engine/ports/shards-port.ts";
 
@@ -74,11 +75,13 @@ export const settingsCommand: DataCommand = {
   },
 };
 
-/** The cluster's part of a CONFIG SET, whose `given` are names and values in turn; null when this node does all that there is. */
-export function forwardedSet({ cluster, config }: LocalContext, given: readonly string[]): Forwarded | null {
+/** The cluster's part of a CONFIG SET, whose `given` are names and values in turn; null when `runSet` does it. */
+export function forwardedSet(context: LocalContext, given: readonly string[]): Forwarded | null {
+  const { cluster, config } = context;
   if (!cluster.sharesSettings) return null;
   const planned = config.plan(given);
   if (typeof planned === "string" || planned.shared.length === 0) return null;
+  if (sharedPasswordOf(context, planned) !== undefined) return null;
   return {
     args: settingsArgs(planned.shared),
     answer({ client }, encoded) {
@@ -88,42 +91,57 @@ export function forwardedSet({ cluster, config }: LocalContext, given: readonly 
   };
 }
 
-/** A CONFIG SET that is not forwarded. `inWords` makes the error reply of what is wrong with an option. */
+/** How a CONFIG SET that is not forwarded is run. */
+interface SetOptions {
+  /** With several shards that the client's commands cover: cluster-wide options are set on each of them. */
+  readonly shards: ShardsPort | null;
+  /** Makes the error reply of what is wrong with an option. */
+  readonly inWords?: (error: string) => string;
+}
+
+/** A CONFIG SET that is not forwarded. This node's own options change last, and only if the cluster has taken its part. */
 export function runSet(
-  { reply, client, cluster, config }: LocalContext,
+  context: LocalContext,
   given: readonly string[],
-  inWords: (error: string) => string = (error) => error,
+  { shards, inWords }: SetOptions,
 ): void {
+  const { reply, client, cluster, config } = context;
   const planned = config.plan(given);
-  if (typeof planned === "string") return reply.error(inWords(planned));
-  if (planned.shared.length === 0 || !cluster.sharesSettings) {
+  if (typeof planned === "string") return reply.error(inWords?.(planned) ?? planned);
+  const isShared = planned.shared.length > 0 && cluster.sharesSettings;
+  const password = sharedPasswordOf(context, planned);
+  if (!isShared && password === undefined) {
     config.set(given);
     return reply.ok();
   }
-  // Among the commands of a transaction, which have their turns one after the other.
   const answer = outcomeLater(client);
-  cluster.calls.write(settingsArgs(planned.shared), (error) => {
-    if (error === null) planned.setOwn();
+  const setOwn = (error: string | null): void => {
+    if (error === null && isShared) planned.setOwn();
+    else if (error === null) config.set(given);
     answer(error);
-  });
+  };
+  const setShared = (error: string | null): void => {
+    const args = settingsArgs(planned.shared);
+    if (error !== null || !isShared) setOwn(error);
+    else if (shards === null) cluster.calls.write(args, setOwn);
+    else shards.askAll(args, config.get("leader-wait-timeout"), (replies) => setOwn(firstErrorIn(replies)));
+  };
+  if (password === undefined) return setShared(null);
+  const login = {
+    user: planned.textOf("cluster-user") ?? config.get("cluster-user"),
+    password: planned.textOf("cluster-password") ?? config.get("cluster-password"),
+  };
+  setDefaultPassword(cluster, { password, login }, setShared);
 }
 
-/** As `runSet`. For a client whose commands cover several shards, cluster-wide options are set on each of them. */
-export function runSetOnAllShards(
-  context: LocalContext,
-  given: readonly string[],
-  shards: ShardsPort | null = shardsFor(context),
-): void {
-  const { client, config } = context;
-  const planned = shards === null ? "" : config.plan(given);
-  if (shards === null || typeof planned === "string" || planned.shared.length === 0)
-    return runSet(context, given);
-  const answer = outcomeLater(client);
-  shards.askAll(settingsArgs(planned.shared), config.get("leader-wait-timeout"), (replies) => {
-    const failed = replies.filter((reply) => reply !== "+OK\r\n");
-    if (failed.length === 0) planned.setOwn();
-    answer(failed.length === 0 ? null : (failed[0]?.slice(1, -2) ?? crossShardErrors.notOnAllShards));
-  });
+/** The new password of the user `default`, if the CONFIG SET has one and this node is a member of a cluster. */
+function sharedPasswordOf({ cluster }: LocalContext, planned: PlannedSet): string | undefined {
+  return cluster.clusterId === "" ? undefined : planned.textOf("requirepass");
+}
+
+function firstErrorIn(replies: readonly (string | null)[]): string | null {
+  const failed = replies.filter((reply) => reply !== "+OK\r\n");
+  return failed.length === 0 ? null : (failed[0]?.slice(1, -2) ?? crossShardErrors.notOnAllShards);
 }
 
 /** RAFT.CONFIG RESET, which needs a cluster; null when there is no such option. */

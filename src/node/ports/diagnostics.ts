@@ -33,7 +33,7 @@ export class NodeDiagnostics implements DiagnosticsPort {
     if (machine === undefined || found.kind === "error" || found.command.scope !== "data")
       return reply.error(errors.debugExecFailed);
     // A read must leave no trace, or this node would differ from the others.
-    const call = { command: found.command, args, dbIndex: 0, caller: nobody };
+    const call = { command: found.command, args, dbIndex: 0, caller: { ...nobody, isNode: true } };
     if (found.isWrite) machine.run(call, reply);
     else machine.read(call, reply, { nowMs: clock.wallMs() });
   }

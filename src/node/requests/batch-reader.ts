@@ -19,6 +19,7 @@ import {
   originBytes,
   type PassedFrom,
   sawOneServer,
+  wasNode,
   withCaller,
   withOrigin,
 } from "./batch.ts";
@@ -80,9 +81,11 @@ export class BatchItem implements LoggedCall {
       user: asString(new ByteRange().set(body, from, length)),
       noMemory: (flags & hadNoMemory) !== 0,
       mayRunLong: (flags & mightRunLong) !== 0,
+      ...((flags & sawOneServer) === 0 ? {} : { seesOneServer: true }),
+      ...((flags & wasNode) === 0 ? {} : { isNode: true }),
     };
     this.#knownFlags = flags;
-    return (this.#knownCaller = (flags & sawOneServer) === 0 ? caller : { ...caller, seesOneServer: true });
+    return (this.#knownCaller = caller);
   }
 }
 

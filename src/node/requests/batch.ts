@@ -3,7 +3,8 @@
 //   u8  format version (1)
 //   then one item after another:
 //   u8  kind: 1 = command, + 1 with a caller, + 2 with an origin   u8 database   u32 argument count
-//   the caller: u8 1 if memory was short, + 2 if its scripts may run long, + 4 if it sees one server   u16 length, name of the user
+//   the caller: u8 1 if memory was short, + 2 if its scripts may run long, + 4 if it sees one server, + 8 if it is the node
+//               u16 length, name of the user
 //   the origin: u32 node   u32 u32 number of the request, high half first
 //   per argument: u32 length, bytes                                  (all integers little endian)
 //
@@ -25,6 +26,7 @@ export const withOrigin = 2;
 export const hadNoMemory = 1;
 export const mightRunLong = 2;
 export const sawOneServer = 4;
+export const wasNode = 8;
 export const itemHeaderBytes = 6;
 export const callerHeaderBytes = 3;
 export const originBytes = 12;
@@ -180,14 +182,15 @@ function itemBytesOf({ caller, origin = null }: LoggedCall, args: Arguments): nu
 /** Returns where the next field goes. */
 function writeCaller(
   buffer: Buffer,
-  { user, noMemory, mayRunLong, seesOneServer }: Caller,
+  { user, noMemory, mayRunLong, seesOneServer, isNode }: Caller,
   at: number,
 ): number {
   assert(user.length <= userBytesMax, "a user whose name fits into an entry");
   buffer[at] =
     (noMemory ? hadNoMemory : 0) +
     (mayRunLong ? mightRunLong : 0) +
-    (seesOneServer === true ? sawOneServer : 0);
+    (seesOneServer === true ? sawOneServer : 0) +
+    (isNode === true ? wasNode : 0);
   buffer[at + 1] = user.length;
   buffer[at + 2] = user.length >>> 8;
   buffer.latin1Write(user, at + callerHeaderBytes, user.length);

@@ -7,6 +7,7 @@ import { redis8Level } from "../../base/version.ts";
 import { nobody } from "../../engine/call.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import { refusalOfCalls } from "../../engine/call-refusal.ts";
+import { isBetweenNodes } from "../../engine/command.ts";
 import { needsMemory } from "../../engine/limits/memory-guard.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { transactionOf } from "../../engine/transactions/codec.ts";
@@ -53,6 +54,12 @@ export function refusalOfWrite(
     request.caller = { ...request.caller, mayRunLong: true };
   if (!rulesAt(level).logsStandaloneClients && request.caller.seesOneServer === true)
     request.caller = { ...request.caller, seesOneServer: false };
+  if (
+    rulesAt(level).checksPermissionsWhenApplied &&
+    request.requester.user === "" &&
+    !isBetweenNodes(command)
+  )
+    request.caller = { ...request.caller, isNode: true };
   if (refusal !== null || !(isMemoryFull || keyspace.isFull)) return refusal;
   const isCheckedLater = rulesAt(level).replicatesLimits && !keyspace.isFull;
   // The client's earlier writes may yet free memory.

@@ -1,6 +1,6 @@
 // Who may do what on this node. Users are replicated (engine/permissions/users.ts); what a node adds of its own is
 //
-//   requirepass                     a password of the user `default`, until ACL SETUSER says something about its passwords
+//   requirepass                     a password of the user `default`, until ACL SETUSER or CONFIG SET replaces its passwords
 //   cluster-user, cluster-password  whoever knows both may do what nodes ask of each other, whatever the users are: a node that has
 //                                   none yet, or old ones, must be reached to get the new ones. Nodes have these options in common.
 //
@@ -58,6 +58,7 @@ export class AccessControl implements AccessPort {
   #default: User;
   /** Whether other nodes could log in when that was looked at last. */
   #letNodesIn: boolean;
+  #wasPasswordIgnored = false;
 
   constructor(options: AccessOptions) {
     const { config } = options;
@@ -68,11 +69,6 @@ export class AccessControl implements AccessPort {
     this.#letNodesIn = this.#letsNodesIn;
     config.onChange("cluster-password", () => this.#lookAfterNodes());
     config.onChange("requirepass", (password) => {
-      if (!usersOf(this.#definitions, options.commands).draft(defaultUserName).hasNodePassword) {
-        options.logger.warning(
-          "requirepass has no effect: ACL SETUSER has given the user `default` passwords of its own",
-        );
-      }
       this.#nodePassword = hashOf(password);
       this.#default = this.#findDefault();
       this.#lookAfterNodes();
@@ -88,7 +84,20 @@ export class AccessControl implements AccessPort {
     this.#revision = revision;
     this.#default = this.#findDefault();
     this.#lookAfterNodes();
+    this.#warnOfIgnoredPassword();
     this.#options.changed();
+  }
+
+  /** Warns when `default` does not need the password in this node's requirepass. */
+  #warnOfIgnoredPassword(): void {
+    const isIgnored = this.#nodePassword !== null && !this.#default.passwords.has(this.#nodePassword);
+    if (isIgnored && !this.#wasPasswordIgnored) {
+      const state = this.#default.needsNoPassword ? "no password" : "another password";
+      this.#options.logger.warning(
+        `This node's requirepass is ignored: CONFIG SET or ACL SETUSER has given the user \`default\` ${state} on all nodes. To change that, use CONFIG SET requirepass`,
+      );
+    }
+    this.#wasPasswordIgnored = isIgnored;
   }
 
   /** Warns when other nodes cannot log in any more: links that are open stay, so that it would show much later. */

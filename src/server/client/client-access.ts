@@ -3,6 +3,7 @@
 
 import type { Denial } from "../../engine/permissions/permission.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
+import type { Call } from "../../engine/call.ts";
 import type { ReportedDenial } from "../../engine/call-report.ts";
 import type { ClientAccessPort, Login } from "../../engine/ports/client-port.ts";
 import type { FoundCommand } from "../../engine/table.ts";
@@ -41,6 +42,16 @@ export class ClientAccess implements ClientAccessPort {
 
   get user(): string {
     return this.#identity.user;
+  }
+
+  /** It has logged in with cluster-user and cluster-password, and not as an ACL user. */
+  get isOnlyNode(): boolean {
+    return this.#identity.isNode && !this.#identity.isUser;
+  }
+
+  /** Its user has been deleted, or its login was found to be invalid. */
+  get isRevoked(): boolean {
+    return !this.#identity.isNode && !this.#identity.isUser;
   }
 
   get isLoggedIn(): boolean {
@@ -99,6 +110,16 @@ export class ClientAccess implements ClientAccessPort {
     if (this.#client.readOnly && command.flags.includes("readonly")) return false;
     this.confirmLogin();
     return this.awaitsConfirmation;
+  }
+
+  /** As `refusalOf`, for a data command that was allowed before it waited on this node. */
+  refusalAfterWait({ args }: Pick<Call, "args">): string | null {
+    if (this.isUnrestricted) return null;
+    const found = this.#client.context.commands.lookup(args);
+    if (found.kind === "error" || found.isForNodes) return null;
+    const denial = this.#access.denialFor(this.#identity, found, args);
+    if (denial !== null) this.#note(denial, found, args);
+    return denial?.text ?? null;
   }
 
   /** As `refusalOf`, for a command that was allowed when it was queued for EXEC. */

@@ -46,7 +46,7 @@ export class ForwardedCall implements Requester {
   }
 
   get user(): string {
-    return this.#client.user;
+    return this.#client.access.isOnlyNode ? "" : this.#client.user;
   }
 
   get noTouch(): boolean {

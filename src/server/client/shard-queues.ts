@@ -25,6 +25,7 @@ import { isNoScript } from "../../sharding/coordination/remote-shard-proxy.ts";
 import { CallReport } from "../../engine/call-report.ts";
 import { slotsOfCall, type SlottedCall } from "../../engine/slots/ownership.ts";
 import { crossShardErrors, scriptNeedsKeyMark } from "../../resp/cross-shard-errors.ts";
+import { errors } from "../../resp/errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
@@ -75,6 +76,7 @@ const migratingMark = `-${shardErrors.slotMigrating(0).split("0")[0]}`;
 const notForwarded = Buffer.from(`-${standaloneErrors.notForwarded}\r\n`);
 const notServed = Buffer.from(`-${shardErrors.slotNotServed}\r\n`);
 const earlierCommandFailed = Buffer.from(`-${crossShardErrors.earlierCommandFailed}\r\n`);
+const noAuth = Buffer.from(`-${errors.noAuth}\r\n`);
 /** Begins an encoded error. */
 const errorMark = 0x2d;
 
@@ -225,12 +227,19 @@ export class ShardQueues {
   #advance(): void {
     if (this.#isAdvancing || this.isClosed) return;
     if (this.client.inbox.awaitsReport) return this.client.inbox.afterReports(() => this.#advance());
+    if (this.client.access.isRevoked) this.#refuseUnsent();
     if (!this.#maySend) return;
     this.#isAdvancing = true;
     const stuck = this.#sender.advance();
     this.#isAdvancing = false;
     if (stuck !== null && this.#maySend) this.#giveUpOrWait(stuck);
     else if (this.#isClosing && this.#sender.isIdle) this.#close();
+  }
+
+  /** The shards know a user by its name alone, so they would run the commands of a deleted user as a new one of that name. */
+  #refuseUnsent(): void {
+    for (const place of this.#sender.unsent.splice(0)) place.answer = noAuth;
+    if (!this.#isClosing) this.#deliver();
   }
 
   /** `place` is the oldest unsent command, and no shard takes it now. */
@@ -449,7 +458,7 @@ export class ShardQueues {
     const { node } = this.#options;
     const { disposition } = node;
     if (disposition !== "serve") return disposition === "proxy" && node.submitProxied(sent);
-    const obstacle = obstacleTo(node, sent);
+    const obstacle = this.client.access.refusalAfterWait(sent) ?? obstacleTo(node, sent);
     if (obstacle === null) return submit(node, sent);
     this.#isHeldHere = obstacle === mustWait;
     if (obstacle === mustWait) return false;

@@ -38,6 +38,8 @@ export interface ServerFigures extends StreamFigures {
   /** Why the certificate files on disk are not in use; "" when they are. */
   readonly certificateReloadError: string;
   readonly isClusterEnabled: boolean;
+  /** A new connection has to log in. */
+  readonly isPasswordRequired: boolean;
   /** `follower-mode standalone`. */
   readonly isStandalone: boolean;
   readonly recentPlainRedirects: number;
@@ -174,6 +176,7 @@ function server(figures: ServerFigures): readonly Field[] {
     ["executable", executable],
     ["config_file", figures.configFile],
     ["io_threads_active", 0],
+    ["password_required", figures.isPasswordRequired ? "yes" : "no"],
     ...listeners.map((listener, at) => [`listener${at}`, listener] as const),
     ...(expiry === null ? [] : [["tls_server_cert_expires_in_seconds", expiry] as const]),
     ...(reloadError === "" ? [] : [["tls_reload_error", reloadError] as const]),

@@ -14,8 +14,8 @@ export class ThreeShards {
   readonly world = new VirtualWorld({ seed: 1, machines: 0 });
   readonly shards: readonly VirtualWorld[];
 
-  constructor() {
-    const settings = { "follower-mode": "standalone" };
+  constructor(more = {}) {
+    const settings = { "follower-mode": "standalone", ...more };
     this.shards = ["a", "b", "c"].map(
       (prefix, seed) =>
         new VirtualWorld({

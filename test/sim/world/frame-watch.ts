@@ -47,6 +47,9 @@ export class FrameWatch {
   }
 
   #passFrames(): void {
+    // The first answer was that to AUTH.
+    if (!this.#saysHello && answerBytes(this.#pending) === answer.length)
+      this.#pending = this.#pending.subarray(answer.length);
     while (this.#pending.length >= framePrefixBytes) {
       const sizeBytes = lengthFieldBytes + this.#pending.readUInt32LE(0);
       if (this.#pending.length < sizeBytes) return;
@@ -57,12 +60,14 @@ export class FrameWatch {
   }
 }
 
-/** Length of the hello at the start of `bytes`; 0 when that is not all of it, null when it is something else. */
+/** Length of the hello at the start of `bytes`, with an AUTH before it; 0 when that is not all of it, null when it is something else. */
 function helloBytes(bytes: Buffer): number | null {
   const text = bytes.latin1Slice();
-  const start = /^\*(\d+)\r\n\$9\r\nRAFT\.PEER\r\n/.exec(text);
-  if (start === null) return text.startsWith("*") && text.length < helloStartBytesMax ? 0 : null;
-  let offset = start[0].length;
+  const [auth = ""] = /^\*3\r\n\$4\r\nAUTH\r\n(?:\$\d+\r\n.*\r\n){2}/.exec(text) ?? [];
+  const start = /^\*(\d+)\r\n\$9\r\nRAFT\.PEER\r\n/.exec(text.slice(auth.length));
+  if (start === null)
+    return text.startsWith("*") && text.length < auth.length + helloStartBytesMax ? 0 : null;
+  let offset = auth.length + start[0].length;
   for (let left = Number(start[1]) - 1; left > 0; left--) {
     const size = /^\$(\d+)\r\n/.exec(text.slice(offset));
     if (size === null) return 0;

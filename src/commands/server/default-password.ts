@@ -1,0 +1,76 @@
+// CONFIG SET requirepass on a member of a cluster. As in Redis, it replaces the passwords of the user `default`, and that user is the same on
+// all nodes and shards. Nodes without a cluster-password connect to each other as that user, so the change is refused if it would lock them out.
+
+import type { Address } from "../../config/option.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import { passwordHash } from "../../engine/permissions/password.ts";
+import { defaultUserName } from "../../engine/permissions/user.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { errorFor } from "../../resp/errors.ts";
+import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { addressParts } from "../../sharding/state/remote-shard.ts";
+
+/** What a node logs in with on the other nodes. */
+interface ClusterLogin {
+  readonly user: string;
+  readonly password: string;
+}
+
+/** `done` gets the error reply, or null once all shards have the password. "" removes it. `login` is this node's after the CONFIG SET. */
+export function setDefaultPassword(
+  cluster: ClusterPort,
+  { password, login }: { readonly password: string; readonly login: ClusterLogin },
+  done: (error: string | null) => void,
+): void {
+  const rules = password === "" ? ["nopass"] : ["resetpass", `#${passwordHash(password)}`];
+  const write = (): void =>
+    cluster.calls.write(["ACL", "SETUSER", defaultUserName, ...rules], (error) => {
+      const pushed = (isEverywhere: boolean): void =>
+        done(isEverywhere ? null : crossShardErrors.usersNotEverywhere);
+      if (error !== null || !cluster.pushUsers([defaultUserName], pushed)) done(error);
+    });
+  const others = otherNodes(cluster);
+  if (password === "" || others.length === 0) return write();
+  if (login.password === "") return done(errorFor.passwordCutsLinks("this node has no cluster-password"));
+  findOtherLogin(cluster, others, login, (address) => {
+    if (address === null) return write();
+    const reason = `${formatAddress(address)} does not have this node's cluster-user and cluster-password`;
+    done(errorFor.passwordCutsLinks(reason));
+  });
+}
+
+function otherNodes(cluster: ClusterPort): readonly Address[] {
+  const own = cluster.slots().filter(({ myself }) => !myself);
+  const remote = [...(cluster.keyspace?.shard?.remoteShards.values() ?? [])].flatMap(({ nodes }) => nodes);
+  return [
+    ...own.map(({ host, peerPort }) => ({ host, port: peerPort })),
+    ...remote.map(({ address }) => addressParts(address)),
+  ];
+}
+
+/** Finds a node that reports another login. A node that is down does not count, because a leaked password must be replaceable at any time. */
+function findOtherLogin(
+  cluster: ClusterPort,
+  nodes: readonly Address[],
+  login: ClusterLogin,
+  done: (address: Address | null) => void,
+): void {
+  let openCount = nodes.length;
+  let found: Address | null = null;
+  for (const address of nodes)
+    cluster.calls.askOther(address, ["CONFIG", "GET", "cluster-user", "cluster-password"], (answer) => {
+      if (differs(answer, login)) found ??= address;
+      if (--openCount === 0) done(found);
+    });
+}
+
+/** A node that takes the login as that of a node, and not of a user, answers NOPERM. */
+function differs(answer: ReplyValue | null, { user, password }: ClusterLogin): boolean {
+  if (answer?.kind === "error") return /^(NOAUTH|WRONGPASS) /.test(answer.text);
+  if (answer?.kind !== "array") return false;
+  const texts = answer.items.map((item) => (item.kind === "bulk" ? item.text : ""));
+  const valueOf = (name: string): string | undefined =>
+    texts[texts.findIndex((text, at) => at % 2 === 0 && text.endsWith(name)) + 1];
+  return valueOf("cluster-user") !== user || valueOf("cluster-password") !== password;
+}

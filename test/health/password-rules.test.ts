@@ -1,0 +1,21 @@
+import { expect, test } from "bun:test";
+import { differentPasswordNeeds } from "../../src/health/password-rules.ts";
+import { seen } from "./made-up-cluster.ts";
+
+const guarded = { info: { password_required: "yes" } };
+const open = { info: { password_required: "no" } };
+
+async function textsOf(nodes) {
+  return differentPasswordNeeds((await seen(nodes)).nodes).map(({ text }) => text);
+}
+
+test("members that differ in needing a password are reported, also to someone who lacks it", async () => {
+  const text = "Clients need a password on 10.0.0.1:2, but none on 10.0.0.1:1, 10.0.0.1:3.";
+  expect(await textsOf([open, guarded, open])).toEqual([text]);
+  expect(await textsOf([open, { refusal: "NOAUTH Authentication required." }, open])).toEqual([text]);
+});
+
+test("nodes that agree, are down or are too old to say give no finding", async () => {
+  expect(await textsOf([guarded, { isAway: true }, {}])).toEqual([]);
+  expect(await textsOf([open, open, {}])).toEqual([]);
+});

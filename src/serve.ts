@@ -154,15 +154,21 @@ class ServingProcess {
       this.#serving.server.listen();
       this.#openWebPort();
       this.#openApi();
-      this.#serving.node.life.start();
     } catch (error) {
-      if (!(error instanceof ListenError || error instanceof StorageError || error instanceof DiskError))
-        throw error;
-      logger.warning(error.message);
-      if (this.#config.get("logfile") !== "" || this.#options.listening !== null)
-        LineOutput.over(standardError).write(`vlot: ${error.message}\n`);
-      process.exit(isWrongPath(error) ? startExitStatus : statusOf(error));
+      if (!(error instanceof ListenError)) throw error;
+      this.#failToStart(error);
     }
+    this.#serving.node.life.start((error) => (error === null ? this.#started() : this.#failToStart(error)));
+  }
+
+  #failToStart(error: Error): never {
+    this.#logger.warning(error.message);
+    if (this.#config.get("logfile") !== "" || this.#options.listening !== null)
+      LineOutput.over(standardError).write(`vlot: ${error.message}\n`);
+    process.exit(isWrongPath(error) ? startExitStatus : statusOf(error));
+  }
+
+  #started(): void {
     this.#pidFile.write();
     const unixSocket = this.#config.get("unixsocket");
     const { port, tlsPort } = this.#serving.server;
@@ -171,7 +177,7 @@ class ServingProcess {
       ...(tlsPort === 0 ? [] : [`by TLS on port ${tlsPort}`]),
       ...(unixSocket === "" ? [] : [`at ${unixSocket}`]),
     ];
-    logger.notice(
+    this.#logger.notice(
       `Ready to accept connections ${places.join(" and ")}; data is in ${this.#config.get("dir")}`,
     );
     this.#releaseStarter();

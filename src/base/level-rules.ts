@@ -180,6 +180,8 @@ export const ruleLevels = {
 
   /** A logged command needs its user's permission when it is applied, and the log marks the node's own commands. */
   checksPermissionsWhenApplied: 16,
+  /** A follower tells its leader that it is loading. */
+  reportsLoading: 16,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

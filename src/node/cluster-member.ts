@@ -22,6 +22,7 @@ import { describeMember } from "./membership/cluster-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { HaltRecovery } from "./halt-recovery.ts";
 import { ApplyGuard } from "./replica/apply-guard.ts";
+import { ApplyLag } from "./replica/apply-lag.ts";
 import { LeaderLimits } from "./leader-limits.ts";
 import { CatchUp } from "./followers/catch-up.ts";
 import { FollowerReads } from "./followers/follower-reads.ts";
@@ -90,6 +91,7 @@ export class ClusterMember {
   readonly trace: WriteTrace;
   readonly readIndexService: ReadIndexService;
   readonly ticks: Ticks;
+  readonly lag: ApplyLag;
   readonly stoppedScripts: StoppedScripts;
   readonly haltRecovery: HaltRecovery;
   readonly ownSettings: OwnSettings;
@@ -139,6 +141,7 @@ export class ClusterMember {
     this.tiering = newTiering(this, options);
     const worker = tieredWorker(this, options);
     this.#dataLoading = new DataLoading({ clock, files, raft: this.raft, stateMachine });
+    this.lag = new ApplyLag({ clock, config, raft: this.raft, stateMachine, dataLoading: this.#dataLoading });
     this.ticks = new Ticks({ ...options, member: this, look: () => this.#reactions.tick() });
     this.indexing = newIndexing(this, options);
     const ageMsMax = config.watch("follower-read-max-age");
@@ -388,6 +391,7 @@ export class ClusterMember {
   #changed(): void {
     if (this.#stopped) return;
     const leaderBefore = this.lastLeaderId;
+    this.lag.update();
     this.#roleAnnouncer.check();
     this.#noticeMembers();
     this.administration.leaderMayHaveChanged();

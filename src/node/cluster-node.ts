@@ -72,7 +72,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   // ── Requests ────────────────────────────────────────────────────────────────────────────────────────────────────
 
   get disposition(): Disposition {
-    return this.#member === null ? "refuse" : this.#member.disposition;
+    return this.#member?.disposition ?? (this.life.opening === null ? "refuse" : "wait");
   }
 
   /** Answers a read right now, when `disposition` is `serve`; false when it has to be submitted. */
@@ -245,7 +245,11 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   get isLoading(): boolean {
-    return this.#member?.isLoading === true;
+    return this.#member?.isLoading ?? this.life.opening !== null;
+  }
+
+  get hasCaughtUp(): boolean {
+    return this.#member?.lag.hasCaughtUp === true;
   }
 
   #noClusterError(): string | null {
@@ -326,7 +330,12 @@ export class ClusterNode implements ClusterPort, StatusSource {
   raftStatus(): RaftStatus {
     const { state, clusterId } = this;
     const { leaders } = this.life;
-    return raftStatusOf({ state, clusterId, leaders }, this.#member, this.#options.clock.monotonicMs());
+    const status = raftStatusOf(
+      { state, clusterId, leaders },
+      this.#member,
+      this.#options.clock.monotonicMs(),
+    );
+    return this.life.opening === null ? status : { ...status, loading: this.life.opening.status };
   }
 
   keyspaceStatus(): KeyspaceStatus {

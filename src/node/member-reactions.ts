@@ -95,6 +95,7 @@ export class MemberReactions {
     member.proxyOrigin.outcomes.applied();
     member.wake();
     dataLoading.applied();
+    member.lag.update();
     member.ticks.forWaiters();
     this.#followUsers();
     member.followerReads.applied();
@@ -127,6 +128,7 @@ export class MemberReactions {
     const { config, limits } = this.#options;
     if (member.raft.canServe)
       for (const requester of member.blocked.takeGone()) member.replica.forget(requester);
+    member.lag.update();
     member.unheard.retry();
     member.copyWaits.check();
     limits.poll();

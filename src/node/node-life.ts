@@ -20,13 +20,14 @@ import type { Address } from "../config/option.ts";
 import { hasFinalRole, type LogIndex, type NodeId, noNode } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import type { SlotRange } from "../sharding/state/slots.ts";
-import { DataDirectory, type NodeFiles } from "../storage/data-directory.ts";
+import type { DataDirectory, NodeFiles } from "../storage/data-directory.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";
 import type { Identity } from "../storage/notes/identity.ts";
 import { Bootstrap, bootstrapFields, type BootstrapState } from "./membership/bootstrap.ts";
 import { ClusterMember } from "./cluster-member.ts";
-import { credentialsOf, firstSlotsOf, segmentSizeOf } from "./configured.ts";
+import { credentialsOf, firstSlotsOf } from "./configured.ts";
+import { DirectoryOpening } from "./directory-opening.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { Joiner, type JoinRequest } from "./membership/join.ts";
 import { bootstrapLevel } from "./membership/feature-level.ts";
@@ -54,6 +55,7 @@ export class NodeLife implements LifePort {
   readonly #options: ClusterNodeOptions;
   /** Random for each start, so that this process can recognize a connection to itself. */
   readonly #nonce: string;
+  #opening: DirectoryOpening | null = null;
   #directory: DataDirectory | null = null;
   #member: ClusterMember | null = null;
   #state: NodeState = "uninitialized";
@@ -106,18 +108,38 @@ export class NodeLife implements LifePort {
 
   /**
    * Opens the directory and resumes the node's membership. A node with corrupt files has itself replaced, and a node without files
-   * follows the flags. Throws StorageError or DiskError if the directory cannot be used.
+   * follows the flags. `done` gets the error if the directory cannot be used. It is called before this returns, unless the log takes long to read.
    */
-  start(): void {
-    const { disk, directory: path, config, logger } = this.#options;
-    this.#directory = DataDirectory.open({
-      disk,
-      path,
-      segmentSizeBytes: segmentSizeOf(config),
-      replacesDamaged: config.get("repair"),
+  start(done: (error: StorageError | DiskError | null) => void): void {
+    this.#state = "loading";
+    this.#opening = new DirectoryOpening(this.#options, (outcome) => {
+      this.#opening = null;
+      this.#state = "uninitialized";
+      done(outcome instanceof Error ? outcome : this.#resumeOrFail(outcome));
     });
-    const { files, damage, replacement } = this.#directory;
-    if (damage !== null || replacement !== null) return this.#startReplacement(this.#directory);
+    this.#opening.begin();
+  }
+
+  /** Null unless the log is still being read; there is no member yet then. */
+  get opening(): Pick<DirectoryOpening, "status"> | null {
+    return this.#opening;
+  }
+
+  #resumeOrFail(directory: DataDirectory): StorageError | DiskError | null {
+    try {
+      this.#resume(directory);
+      return null;
+    } catch (error) {
+      if (error instanceof DiskError || error instanceof StorageError) return error;
+      throw error;
+    }
+  }
+
+  #resume(directory: DataDirectory): void {
+    const { config, logger } = this.#options;
+    this.#directory = directory;
+    const { files, damage, replacement } = directory;
+    if (damage !== null || replacement !== null) return this.#startReplacement(directory);
     if (files !== null) {
       for (const { path: file, offset, reason } of files.recovery.cuts) {
         logger.warning(`Truncated the unacknowledged tail of ${file} at offset ${offset}: ${reason}`);
@@ -160,6 +182,7 @@ export class NodeLife implements LifePort {
 
   /** Stops all work and closes all files; the process may exit. */
   stop(): void {
+    this.#opening?.cancel();
     this.#bootstrap?.stop();
     this.#joiner?.cancel();
     this.#replacement?.stop();
@@ -286,6 +309,7 @@ export class NodeLife implements LifePort {
       },
     });
     this.#state = "replacing";
+    this.#options.events.changed();
   }
 
   #recordCorruption(error: StorageError): void {
@@ -422,7 +446,7 @@ export class NodeLife implements LifePort {
   #bootstrapState(): BootstrapState {
     return {
       // A node that waits to be replaced belongs to a cluster, and must not take part in bootstrapping another.
-      member: this.#member !== null || this.#state === "replacing",
+      member: this.#member !== null || this.#opening !== null || this.#state === "replacing",
       isNonVoting: !this.#options.config.get("voting"),
       address: formatAddress(this.#options.advertised(null)),
       nonce: this.#nonce,

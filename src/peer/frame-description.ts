@@ -65,7 +65,7 @@ function describeMessage(message: FramedMessage, requestTerm: Term): string {
       const outcome = message.success
         ? `stored up to ${message.matchIndex}`
         : describeRejection(message, requestTerm);
-      return `${head}, ${outcome}, round ${message.round}${message.full ? ", log full" : ""}`;
+      return `${head}, ${outcome}, round ${message.round}${message.full ? ", log full" : ""}${message.loading === true ? ", loading" : ""}`;
     }
     case "RequestVote": {
       const { preVote, lastLogIndex, lastLogTerm, leadershipTransfer } = message;

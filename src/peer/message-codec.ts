@@ -58,6 +58,7 @@ export function encodeMessage(message: FramedMessage): HeaderField[] {
       const { success, matchIndex, rejectedIndex, hintIndex, hintTerm, round, full, leaseEndMs, diskMs } =
         message;
       const fields = [from, to, term, success, matchIndex, rejectedIndex, hintIndex, hintTerm, round, full];
+      if (message.loading === true) return [...fields, leaseEndMs ?? 0, diskMs ?? 0, true];
       return diskMs === undefined ? withLast(fields, leaseEndMs) : [...fields, leaseEndMs ?? 0, diskMs];
     }
     case "RequestVote":
@@ -165,7 +166,10 @@ function readAppendEntriesResponse(reader: FieldReader): AppendEntriesResponse {
   };
   if (!reader.hasMore) return message;
   const leaseEndMs = readCount(reader, "leaseEndMs");
-  return { ...message, leaseEndMs, ...(reader.hasMore ? { diskMs: readCount(reader, "diskMs") } : null) };
+  if (!reader.hasMore) return { ...message, leaseEndMs };
+  const diskMs = readCount(reader, "diskMs");
+  const isLoading = reader.hasMore && reader.boolean("loading");
+  return { ...message, leaseEndMs, diskMs, ...(isLoading ? { loading: true } : null) };
 }
 
 function readRequestVote(reader: FieldReader): RequestVote {

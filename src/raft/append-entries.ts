@@ -3,12 +3,13 @@
 // A follower vouches only for what is on its disk: it answers an append when the sync is done, with the smaller of what
 // matches and what is stable. What proves leadership it answers at once: heartbeats, and whatever brings a new round.
 
+import { rulesAt } from "../base/level-rules.ts";
 import { mayFollow } from "./membership.ts";
 import type { MessageFault } from "./message-fault.ts";
 import { becomeFollower } from "./roles.ts";
 import type { RaftState } from "./state.ts";
 import type { AppendEntries, AppendEntriesResponse, Entry, LogIndex } from "./types.ts";
-import { noNode } from "./types.ts";
+import { levelOf, noNode } from "./types.ts";
 
 /** Who speaks as the leader of which term. */
 type LeadersRequest = Pick<AppendEntries, "from" | "term">;
@@ -73,6 +74,7 @@ export function handleAppendEntries(state: RaftState, request: AppendEntries): v
   }
   hearLeader(state, request);
   if (request.round > state.heardRound) state.heardRound = request.round;
+  if (request.leaderCommit > state.leaderCommit) state.leaderCommit = request.leaderCommit;
   givePromise(state, request);
 
   // 2. Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm. What is committed
@@ -145,8 +147,8 @@ export function acknowledgeStable(state: RaftState): void {
   if (storedMatchIndex(state) > state.acknowledgedIndex) state.acknowledgementDue = true;
 }
 
-/** This node's log takes commands again, or no more: its leader is told at once. */
-export function reportRoom(state: RaftState): void {
+/** This node has become full or loading, or is so no more: its leader is told at once. */
+export function reportCondition(state: RaftState): void {
   if (state.role === "follower" && state.leaderId !== noNode) state.acknowledgementDue = true;
 }
 
@@ -169,7 +171,12 @@ export function sendAcknowledgement(state: RaftState): void {
     full: state.isFull,
   };
   const leaseEndMs = state.promise.leaseEndIn(state.currentTerm);
-  state.messages.push(leaseEndMs > 0 ? { ...response, leaseEndMs } : response);
+  state.messages.push(withLoading(state, leaseEndMs > 0 ? { ...response, leaseEndMs } : response));
+}
+
+function withLoading(state: RaftState, response: AppendEntriesResponse): AppendEntriesResponse {
+  const isTold = state.isLoading && rulesAt(levelOf(state.memberships.effective)).reportsLoading;
+  return isTold ? { ...response, loading: true } : response;
 }
 
 /** Answers with this node's term, and where to go on looking for entries that match. */

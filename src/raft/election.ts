@@ -17,7 +17,7 @@ import { noNode } from "./types.ts";
 export function tickElection(state: RaftState): void {
   if (state.savingVoteSinceMs !== null) return;
   // The only voter needs nobody's consent, so it does not wait; unless a leader that is about to leave is still at it.
-  const isDue = state.nowMs >= state.electionDeadlineMs;
+  const isDue = state.nowMs >= state.electionDueMs;
   if (!isDue && !(state.memberships.selfIsOnlyVoter && !state.hearsLeader)) return;
   if (state.promise.binds(state.currentTerm + 1, state.nowMs)) return;
   if (state.mayCampaign) startPreVote(state);
@@ -163,8 +163,8 @@ export function handleRequestVoteResponse(state: RaftState, response: RequestVot
 /** The leader of this term wants this node to succeed it, and knows that its log is complete (§3.10). */
 export function handleTimeoutNow(state: RaftState, request: TimeoutNow): void {
   if (request.term < state.currentTerm || state.role === "leader" || !state.mayCampaign) return;
-  // It has become full since it said otherwise: the leader serves on, or finds another.
-  if (state.isFull) return;
+  // The leader does not know yet that this node is full or loading: it serves on, or finds another.
+  if (state.isFull || state.isLoading) return;
   // Promised since to a leader that serves on, as nobody took over in time.
   const { releasedMs } = request;
   if (state.promise.binds(state.currentTerm + 1, state.nowMs, releasedMs)) return;

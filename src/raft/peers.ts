@@ -14,6 +14,8 @@ export interface PeerStatus {
   readonly leaving: boolean;
   /** Its log takes no commands. */
   readonly full: boolean;
+  /** It could not serve soon as a leader. */
+  readonly loading: boolean;
   readonly state: ProgressState;
   readonly matchIndex: LogIndex;
   readonly nextIndex: LogIndex;
@@ -81,6 +83,7 @@ export class Peers {
       voting: progress.voting,
       leaving: progress.leavingIndex > 0,
       full: progress.full,
+      loading: progress.loading,
       state: progress.state,
       matchIndex: progress.matchIndex,
       nextIndex: progress.nextIndex,
@@ -96,8 +99,8 @@ export class Peers {
   }
 
   /**
-   * The voter that is to lead next: one with room if there is any, then one that has answered since `sinceMs`, then that whose log reaches
-   * furthest, then that which has answered last. Undefined if there is no other voter.
+   * The voter that is to lead next: one with room if there is any, then one that has answered since `sinceMs`, then one that is not
+   * loading, then that whose log reaches furthest, then that which has answered last. Undefined if there is no other voter.
    */
   successor(sinceMs: number): Progress | undefined {
     let best: Progress | undefined;
@@ -232,6 +235,7 @@ function isRather(one: Progress, other: Progress, sinceMs: number): boolean {
   if (one.full !== other.full) return other.full;
   const isInTouch = one.heardMs >= sinceMs;
   if (isInTouch !== other.heardMs >= sinceMs) return isInTouch;
+  if (one.loading !== other.loading) return other.loading;
   return (
     one.matchIndex > other.matchIndex || (one.matchIndex === other.matchIndex && one.heardMs > other.heardMs)
   );

@@ -33,6 +33,8 @@ export class Progress {
   voting: boolean;
   /** Its log takes no commands, as it said last. */
   full = false;
+  /** It could not serve soon as a leader, as it said last. */
+  loading = false;
   /** Figure 3.1's matchIndex: all up to here equals the leader's log and is on the follower's disk. */
   matchIndex: LogIndex = 0;
   /** Figure 3.1's nextIndex: the first entry of the next message. */

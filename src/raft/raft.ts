@@ -19,7 +19,7 @@
 // Syncing the hard state and the entries, sending, applying and answering may follow later, in the order that `Ready` names.
 
 import { assert } from "../base/assert.ts";
-import { acknowledgeStable, reportRoom, sendAcknowledgement } from "./append-entries.ts";
+import { acknowledgeStable, reportCondition, sendAcknowledgement } from "./append-entries.ts";
 import { startElection, tickElection } from "./election.ts";
 import { isNews } from "./install-snapshot.ts";
 import { leaseEndOf, wantsGrants } from "./lease.ts";
@@ -34,7 +34,7 @@ import { appendAsLeader, appendMembership } from "./roles.ts";
 import { RaftState } from "./state.ts";
 import { stepMessage } from "./step.ts";
 import type { TransferRefusal } from "./transfer.ts";
-import { beginTransfer, handOverWhenFull } from "./transfer.ts";
+import { beginTransfer, handOverWhenUnfit } from "./transfer.ts";
 import type {
   Entry,
   HardState,
@@ -362,9 +362,20 @@ export class Raft {
     const wasFull = state.isFull;
     state.room = room;
     if (state.isFull === wasFull) return;
-    if (state.role === "leader") handOverWhenFull(state);
+    if (state.role === "leader") handOverWhenUnfit(state);
     else if (state.role === "follower") state.resetElectionDeadline();
-    reportRoom(state);
+    reportCondition(state);
+  }
+
+  /**
+   * Tells whether this node has so much to load or apply that it could not serve soon as a leader. It follows and votes as ever, but is not
+   * chosen as a successor, and campaigns after the others. If it wins all the same, it hands over to a voter that is not loading.
+   */
+  setLoading(isLoading: boolean): void {
+    const state = this.#state;
+    if (state.isLoading === isLoading) return;
+    state.isLoading = isLoading;
+    reportCondition(state);
   }
 
   /** Changes options while running; timeouts that are under way keep their length. */
@@ -447,6 +458,13 @@ export class Raft {
     return this.#state.commitIndex;
   }
 
+  /** The commit index of the current leader as far as it has told, or this node's own if it leads; 0 while that is not known. */
+  get leaderCommit(): LogIndex {
+    const state = this.#state;
+    if (state.role === "follower") return state.leaderCommit;
+    return state.hasCommittedInTerm ? state.commitIndex : 0;
+  }
+
   get appliedIndex(): LogIndex {
     return this.#state.appliedIndex;
   }
@@ -518,7 +536,7 @@ export class Raft {
   get wakeAtMs(): number {
     const state = this.#state;
     if (state.role !== "leader")
-      return this.isSavingVote ? Infinity : Math.max(state.electionDeadlineMs, state.promise.endMs);
+      return this.isSavingVote ? Infinity : Math.max(state.electionDueMs, state.promise.endMs);
     const heardUntilMs = state.peers.majorityHeardMs(state.nowMs) + state.tuning.electionTimeoutMs;
     const dueMs = Math.min(state.heartbeatDueMs, heardUntilMs);
     return state.transferTarget !== noNode ? Math.min(dueMs, state.transferDeadlineMs) : dueMs;

@@ -17,7 +17,7 @@ import type { RaftState } from "./state.ts";
 import {
   abandonTransferWhenOverdue,
   continueTransfer,
-  handOverWhenFull,
+  handOverWhenUnfit,
   stepAsideInVain,
   successorOf,
   tellToTakeOver,
@@ -54,7 +54,7 @@ export function tickLeader(state: RaftState): void {
   }
   if (!isHeartbeatDue) return;
   promoteLearner(state);
-  handOverWhenFull(state);
+  handOverWhenUnfit(state);
   stepAsideInVain(state);
 }
 
@@ -211,6 +211,8 @@ export function handleAppendEntriesResponse(state: RaftState, response: AppendEn
   noteRound(state, progress, response.round);
   if (response.leaseEndMs !== undefined)
     progress.leaseEndMs = Math.max(progress.leaseEndMs, response.leaseEndMs);
+  // The heartbeat thread of a busy follower answers with index 0, and does not know whether its node is loading.
+  if (response.success && response.matchIndex > 0) progress.loading = response.loading === true;
   if (response.success) noteMatch(state, progress, response.matchIndex);
   else noteRejection(state, progress, response);
   if (progress.noteRoom(response.full)) state.replicationDue = true;

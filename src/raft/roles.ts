@@ -24,6 +24,7 @@ export function becomeFollower(state: RaftState, term: Term, leaderId: NodeId): 
   state.acknowledgedIndex = 0;
   state.acknowledgedRound = 0;
   state.heardRound = 0;
+  state.leaderCommit = 0;
   state.acknowledgementDue = false;
   forgetCampaignAndLeadership(state);
   state.resetElectionDeadline();

@@ -31,6 +31,8 @@ const firstCampaignFraction = 8;
 const fullPatience = 2;
 /** And so many longer does one that led in vain: long enough for a full one to ask twice. */
 const inVainPatience = 4;
+/** A loading node waits so many election timeouts longer, which is the spread of the others' timeouts. */
+const loadingPatience = 0.5;
 /** After failed elections, timeouts grow to at most so many election timeouts. */
 const backoffTimeoutsMax = 4;
 
@@ -60,6 +62,8 @@ export class RaftState {
   appliedIndex: LogIndex;
   /** What this node's log has room for, as far as the core was told. */
   room: Room;
+  /** As told by `Raft.setLoading`. */
+  isLoading = false;
   /** When a message of the current leader last came; `-Infinity` when there is none to be loyal to. */
   leaderHeardMs = -Infinity;
   /** Campaigns since a leader was last known. */
@@ -78,6 +82,8 @@ export class RaftState {
   matchedIndex: LogIndex;
   acknowledgedIndex: LogIndex = 0;
   acknowledgedRound = 0;
+  /** The highest commit index that this leader has sent, which may be beyond this node's log; 0 before it has sent any. */
+  leaderCommit: LogIndex = 0;
   /** Highest round heard from the leader. */
   heardRound = 0;
   acknowledgementDue = false;
@@ -194,6 +200,11 @@ export class RaftState {
 
   #setElectionDeadline(timeoutMs: number, spreadMs: number): void {
     this.electionDeadlineMs = this.nowMs + timeoutMs + this.random.below(spreadMs);
+  }
+
+  /** When this node asks for an election. A loading node lets the others go first, and so wins only if none of them can. */
+  get electionDueMs(): number {
+    return this.electionDeadlineMs + (this.isLoading ? loadingPatience * this.tuning.electionTimeoutMs : 0);
   }
 
   /** Milliseconds between heartbeats: as tuned, twice that at rest, but at least three within an election timeout. */

@@ -4,6 +4,7 @@
 // A leader whose own log is full hands over by itself, to a voter that has every entry, and room. As it takes no proposals
 // anyway it stops nothing for that: it serves reads until it hears of the new term, and for ever if there is nobody. One that
 // cannot even serve, because a majority is full and lacks what stands before its first entry, steps aside for those.
+// A leader that was elected while it is loading hands over in the same way, once a voter that is not loading has its entries.
 
 import { releaseGrants } from "./lease.ts";
 import type { Progress } from "./progress.ts";
@@ -14,9 +15,9 @@ import { noNode } from "./types.ts";
 
 /**
  * Why no transfer begins; `unknown-id`: the target is no other voter, or there is none to choose; `target-full`: its log
- * takes no commands.
+ * takes no commands; `target-loading`: it could not serve soon.
  */
-export type TransferRefusal = "not-leader" | "transferring" | "unknown-id" | "target-full";
+export type TransferRefusal = "not-leader" | "transferring" | "unknown-id" | "target-full" | "target-loading";
 
 /** The voter that is to lead after this leader. One that has missed two heartbeats may be gone. */
 export function successorOf({ peers, nowMs, heartbeatIntervalMs }: RaftState): Progress | undefined {
@@ -30,6 +31,7 @@ export function beginTransfer(state: RaftState, to: NodeId): TransferRefusal | n
   const target = to === noNode ? successorOf(state) : state.peers.get(to);
   if (target === undefined || !target.voting) return "unknown-id";
   if (target.full) return "target-full";
+  if (target.loading) return "target-loading";
   state.transferTarget = target.id;
   state.transferDeadlineMs = state.nowMs + state.tuning.electionTimeoutMs;
   continueTransfer(state);
@@ -46,12 +48,16 @@ export function continueTransfer(state: RaftState): void {
   tellToTakeOver(state, target.id);
 }
 
-/** Lets a voter with room lead in the place of this leader, whose log is full; at most once an election timeout. */
-export function handOverWhenFull(state: RaftState): void {
-  if (!state.isFull || state.transferTarget !== noNode || state.nowMs < state.handOverDueMs) return;
+/** Lets another voter lead in the place of this leader, which is full or has yet to load its data; at most once an election timeout. */
+export function handOverWhenUnfit(state: RaftState): void {
+  // One that has served in its term stays: under the same load, the next leader would fall behind too.
+  const isLoading = state.isLoading && state.appliedIndex < state.termStartIndex;
+  if (!(state.isFull || isLoading) || state.transferTarget !== noNode || state.nowMs < state.handOverDueMs)
+    return;
   if (!state.hasCommittedInTerm) return;
   const successor = successorOf(state);
-  if (successor === undefined || successor.full || successor.matchIndex < state.log.lastIndex) return;
+  if (successor === undefined || successor.full || successor.loading) return;
+  if (successor.matchIndex < state.log.lastIndex) return;
   // One that does not answer could not be elected, or only to be missed.
   if (state.nowMs - successor.heardMs > 2 * state.heartbeatIntervalMs) return;
   state.handOverDueMs = state.nowMs + state.tuning.electionTimeoutMs;

@@ -205,6 +205,8 @@ export interface AppendEntriesResponse extends MessageBase {
   readonly leaseEndMs?: number;
   /** For people: how many milliseconds the follower's disk took, when that was long. */
   readonly diskMs?: number;
+  /** The follower could not serve soon as a leader (`Raft.setLoading`). From feature level 16 on. */
+  readonly loading?: true;
 }
 
 export interface RequestVote extends MessageBase {

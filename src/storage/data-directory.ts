@@ -33,6 +33,7 @@
 // As long as the note is there, the files of `old` are not opened, whether or not they can be read again.
 
 import { assert } from "../base/assert.ts";
+import { completed, type Sliced } from "../base/slices.ts";
 import { type LogIndex, type Membership, type NodeId, noNode } from "../raft/types.ts";
 import { type Disk, DiskError, type DiskLock, type SyncEnded } from "./disk/disk.ts";
 import { hardStateOutdated, isDamage, StorageError } from "./errors.ts";
@@ -73,6 +74,8 @@ export interface DataDirectoryOptions {
   readonly segmentSizeBytes?: number;
   /** Opens the directory of a damaged node too, as `damage` or `replacement`; without it such a node is an error. */
   readonly replacesDamaged?: boolean;
+  /** Called before the first step of `opening` ends, if the directory belongs to a node. */
+  readonly usersRead?: (users: UsersFile) => void;
 }
 
 /** A node that must not go on, because it cannot tell any more what it has vouched for or voted. */
@@ -118,6 +121,11 @@ export class DataDirectory {
    * or the files cannot be used; DiskError when the disk refuses.
    */
   static open(options: DataDirectoryOptions): DataDirectory {
+    return completed(DataDirectory.opening(options));
+  }
+
+  /** As `open`, in small steps. */
+  static *opening(options: DataDirectoryOptions): Sliced<DataDirectory> {
     const { disk, path } = options;
     disk.makeDirectory(path);
     const lock = disk.lock(`${path}/${lockName}`);
@@ -133,7 +141,7 @@ export class DataDirectory {
       // Kept, but not removed before a crash: it must not bind the node that comes after this one.
       if (names.includes(nodeName)) disk.remove(founderPromisePath(path));
       directory.#readReplacement();
-      if (directory.#replacement === null) directory.#openContents(names.includes(nodeName));
+      if (directory.#replacement === null) yield* directory.#openContents(names.includes(nodeName));
       return directory;
     } catch (error) {
       lock.release();
@@ -179,7 +187,7 @@ export class DataDirectory {
     // Kept by joining or founding; what a crash leaves goes at the next start.
     disk.remove(founderPromisePath(this.path));
     this.#founderPromise = "";
-    return this.#openNode();
+    return completed(this.#openNode());
   }
 
   /** Makes the files of a node, all durable, under a name that a start removes; returns their path. */
@@ -232,7 +240,7 @@ export class DataDirectory {
     this.#closeNode();
     const keptAt = this.#finishSuccession();
     assert(keptAt !== null, "a node with a successor");
-    return { files: this.#openNode(), keptAt };
+    return { files: completed(this.#openNode()), keptAt };
   }
 
   /** Puts a successor in its place, if there is one; where the files of the node before are, if that was done now. */
@@ -370,7 +378,7 @@ export class DataDirectory {
     }
   }
 
-  #openContents(hasNode: boolean): void {
+  *#openContents(hasNode: boolean): Sliced {
     const { disk, replacesDamaged } = this.#options;
     if (!hasNode) {
       this.#founderPromise = readFounderPromise(disk, this.path);
@@ -378,7 +386,7 @@ export class DataDirectory {
     }
     disk.syncDirectory(this.#nodePath);
     try {
-      this.#openNode();
+      yield* this.#openNode();
     } catch (error) {
       if (replacesDamaged !== true || !isDamage(error)) throw error;
       const identity = readIdentity(disk, this.#nodePath);
@@ -387,10 +395,11 @@ export class DataDirectory {
     }
   }
 
-  #openNode(): NodeFiles {
+  *#openNode(): Sliced<NodeFiles> {
     const { disk } = this.#options;
     const identity = readIdentity(disk, this.#nodePath);
     const users = new UsersFile(disk, this.#nodePath);
+    this.#options.usersRead?.(users);
     const hardState = HardStateFile.open(disk, hardStatePath(this.#nodePath), identity);
     try {
       const logOptions = this.#logOptions(this.#nodePath, identity);
@@ -404,7 +413,7 @@ export class DataDirectory {
       }
       const securedIndex = hardState.requiredIndex;
       const coveredIndex = snapshots.newest?.point.index ?? 0;
-      const { log, recovery } = Log.open({ ...logOptions, securedIndex, coveredIndex });
+      const { log, recovery } = yield* Log.opening({ ...logOptions, securedIndex, coveredIndex });
       const problem =
         snapshots.newest === null ? null : junctionProblem(snapshots.newest, pointIn(log, coveredIndex));
       if (problem !== null) {

@@ -4,7 +4,7 @@ import type { ClusterPort } from "../engine/ports/cluster-port.ts";
 import type { OptionValue } from "../config/options.ts";
 
 /** What it takes to judge a node. */
-export type JudgedNode = Pick<ClusterPort, "leaderError" | "stateError">;
+export type JudgedNode = Pick<ClusterPort, "hasCaughtUp" | "leaderError" | "stateError">;
 
 export interface Verdict {
   readonly isWell: boolean;
@@ -16,12 +16,14 @@ export const shuttingDown: Verdict = { isWell: false, text: "not ready: this nod
 
 /**
  * Whether clients may be sent here. The leader can do all. A follower can do what `followerMode` says: it points to a leader or passes
- * commands on, for which there has to be one.
+ * commands on, for which there has to be one. It must have caught up with that leader, because it answers reads itself.
  */
 export function readiness(node: JudgedNode, followerMode: OptionValue<"follower-mode">): Verdict {
   const error = node.stateError() ?? node.leaderError();
   if (error === null) return { isWell: true, text: "ready: this node is the leader" };
   if (!error.startsWith("MOVED ")) return { isWell: false, text: `not ready: ${error}` };
+  if (!node.hasCaughtUp)
+    return { isWell: false, text: "not ready: this node is catching up with the leader" };
   const leader = error.slice(error.lastIndexOf(" ") + 1);
   const does = followerMode === "redirect" ? "redirects to" : "forwards commands to";
   return { isWell: true, text: `ready: this node is a follower and ${does} ${leader}` };

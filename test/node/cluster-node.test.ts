@@ -224,7 +224,9 @@ function emptyNode(expectedNodes = 0): { node: ClusterNode; disk: MemoryDisk; fa
       failed: (error) => void failures.push(error.message),
     },
   });
-  node.life.start();
+  node.life.start((error) => {
+    if (error !== null) throw error;
+  });
   return { node, disk, failures };
 }
 

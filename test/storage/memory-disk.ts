@@ -23,6 +23,7 @@ import {
   FileNode,
   type Kept,
   onlyExtends,
+  partsOf,
   type PendingWrite,
   sectorBytes,
   settleFile,
@@ -61,6 +62,8 @@ export class MemoryDisk implements Disk {
   openFiles = 0;
   /** Hears of every write, and of every sync for which the process waits. */
   watch: ((operation: "write" | "sync", path: string, bytes: Uint8Array | null) => void) | null = null;
+  /** Hears of every read of an open file for which the process waits. */
+  watchReads: ((path: string) => void) | null = null;
   /** Whether a power cut may leave of a sector only what comes first in it, as some flash does. */
   tearsSectors = false;
   /** Whether the next `readCached` finds its bytes. */
@@ -355,6 +358,7 @@ export class MemoryDisk implements Disk {
       },
       read: (into, offset) => {
         checkOpen();
+        disk.watchReads?.(path);
         return disk.#read(path, file, into, offset);
       },
       readCached: (into, at) => disk.isCached() && !failureOf(() => disk.#read(path, file, into, at)),
@@ -585,16 +589,4 @@ export class MemoryDisk implements Disk {
     assert(name !== undefined, "a path below the root");
     return { directory: this.#directory(parts.slice(0, -1).join("/")), name };
   }
-}
-
-/** Of all paths that were used: tests ask for few of them, and often. */
-const knownParts = new Map<string, readonly string[]>();
-
-function partsOf(path: string): readonly string[] {
-  let parts = knownParts.get(path);
-  if (parts === undefined) {
-    parts = path.split("/").filter((part) => part !== "");
-    knownParts.set(path, parts);
-  }
-  return parts;
 }

@@ -123,3 +123,15 @@ export function extended(image: Uint8Array<ArrayBuffer>, length: number): Uint8A
   roomy.set(image);
   return roomy.subarray(0, length);
 }
+
+/** Of all paths that were used: tests ask for few of them, and often. */
+const knownParts = new Map<string, readonly string[]>();
+
+export function partsOf(path: string): readonly string[] {
+  let parts = knownParts.get(path);
+  if (parts === undefined) {
+    parts = path.split("/").filter((part) => part !== "");
+    knownParts.set(path, parts);
+  }
+  return parts;
+}

@@ -121,7 +121,9 @@ export class VlotProcess {
     await until(`${this.name} answers`, async () => {
       if (!this.isRunning)
         throw new Error(`${this.name} ended with status ${await this.exited}:\n${this.log}`);
-      return (await this.info()) !== null;
+      const info = await this.info();
+      // A node that takes long to read its log answers before it knows who it is.
+      return info !== null && (info.get("state") !== "loading" || info.get("node_id") !== "0");
     });
   }
 

@@ -1,6 +1,7 @@
 // The history in the directory of a stopped node: its snapshot and its log, with each segment in the place of a log object. Nothing in
 // the directory is changed.
 
+import { completed } from "../../base/slices.ts";
 import { join } from "node:path";
 import { ArchiveError } from "../../archive/archive-error.ts";
 import { Catalog } from "../../archive/catalog.ts";
@@ -90,7 +91,7 @@ export class DirectoryHistory implements History {
       ({ firstIndex }) => firstIndex <= lastIndex,
     );
     return files.map((file, at) => {
-      const segment = openSegment(disk, file, this.#owner);
+      const segment = completed(openSegment(disk, file, this.#owner));
       this.#before.set(file.firstIndex, segment.before);
       segment.file.close();
       const last = (files[at + 1]?.firstIndex ?? lastIndex + 1) - 1;

@@ -108,6 +108,9 @@ export function runSet(
   const { reply, client, cluster, config } = context;
   const planned = config.plan(given);
   if (typeof planned === "string") return reply.error(inWords?.(planned) ?? planned);
+  // While the log is being read, the node cannot pass anything on to its cluster.
+  const isForCluster = planned.shared.length > 0 || planned.textOf("requirepass") !== undefined;
+  if (isForCluster && cluster.clusterId === "" && cluster.isLoading) return reply.error(errors.loading);
   const isShared = planned.shared.length > 0 && cluster.sharesSettings;
   const password = sharedPasswordOf(context, planned);
   if (!isShared && password === undefined) {

@@ -30,6 +30,8 @@ export interface ClusterPort {
   readonly lastLeaderId: number;
   /** This node has yet to get its data from its disk or from the others: it can say nothing of them. */
   readonly isLoading: boolean;
+  /** This node has applied what its leader has committed, except for the newest entries. */
+  readonly hasCaughtUp: boolean;
   /** `NOCLUSTER …` or `LOADING …` while this node can take no part in the cluster's work, else null. */
   stateError(): string | null;
   /** `CLUSTERDOWN …` or `MOVED 0 host:port` unless this node leads, else null. It is the address for nodes; with `isEncrypted` the port for TLS. */

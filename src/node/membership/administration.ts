@@ -311,4 +311,5 @@ const transferRefusals = {
   transferring: errors.transferInProgress,
   "unknown-id": errors.nodeIdInvalid,
   "target-full": errorFor.logUnwritable("ENOSPC on the target node"),
+  "target-loading": errors.transferTargetLoading,
 } as const;

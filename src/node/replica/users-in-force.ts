@@ -21,6 +21,13 @@ interface AppliedDefinitions {
   readonly definitions: Definitions;
 }
 
+/** The users that were in force when the process ended. */
+export function definitionsIn({ found }: UsersFile): Definitions {
+  const definitions = new Definitions();
+  for (const [name, rules] of found.users) definitions.set("user", name, rules);
+  return definitions;
+}
+
 /** Tells about the users at once when it is made, and at every change. */
 export class UsersInForce {
   readonly #options: UsersInForceOptions;
@@ -32,8 +39,7 @@ export class UsersInForce {
   constructor(options: UsersInForceOptions) {
     const { users, usersChanged } = options;
     this.#options = options;
-    this.#definitions = new Definitions();
-    for (const [name, rules] of users.found.users) this.#definitions.set("user", name, rules);
+    this.#definitions = definitionsIn(users);
     this.#revision = this.#definitions.revision("user");
     this.#noted = JSON.stringify(users.found.users);
     usersChanged(this.#definitions);

@@ -2,6 +2,7 @@
 // would judge them (log-judge.ts). A start gives up at the first damage; here every segment is looked into.
 
 import { unreachable } from "../../base/assert.ts";
+import { completed } from "../../base/slices.ts";
 import type { LogIndex, MembershipRecord, Term } from "../../raft/types.ts";
 import { Findings } from "./check-finding.ts";
 import type { Disk } from "../disk/disk.ts";
@@ -175,7 +176,7 @@ class LogCheck {
     const problem = judge.beginning(first.path, first.firstIndex);
     if (problem !== null) findings.addError(problem);
     const open = (file: SegmentFile): Segment | null =>
-      findings.catching(() => openSegment(disk, file, owner));
+      findings.catching(() => completed(openSegment(disk, file, owner)));
     let segment = open(first);
     for (let at = 0; at < files.length; at++) {
       const nextFile = files[at + 1];
@@ -185,9 +186,11 @@ class LogCheck {
         this.#noteCovered(looked.before);
         this.#sizeBytes += looked.sizeBytes;
         const verdict = findings.catching(() =>
-          nextFile === undefined
-            ? judge.last(looked)
-            : judge.full(looked, { ...nextFile, before: next?.before ?? null }),
+          completed(
+            nextFile === undefined
+              ? judge.last(looked)
+              : judge.full(looked, { ...nextFile, before: next?.before ?? null }),
+          ),
         );
         if (verdict !== null) this.#report(looked, verdict);
         looked.file.close();

@@ -25,6 +25,7 @@
 // window: it is open for about a second after the last write.
 
 import { dirname } from "node:path";
+import type { Sliced } from "../../base/slices.ts";
 import type { LogIndex, Membership } from "../../raft/types.ts";
 import { LogDamagedError, newerFormat, rejoinAdvice, StorageError } from "../errors.ts";
 import {
@@ -77,6 +78,9 @@ export interface NextSegment {
 /** Hears of each good record, in the order of the log. */
 export type RecordHeard = (point: ChainPoint, membership: Membership | null) => void;
 
+/** A walk yields after each megabyte. */
+const sliceBits = 20;
+
 /** Judges the segments of one log, to be handed to it in their order. It pushes the good records into each. */
 export class LogJudge {
   readonly #facts: LogFacts;
@@ -107,9 +111,9 @@ export class LogJudge {
   }
 
   /** A segment with a later one behind it: it was synced to its end, so every entry must be there. */
-  full(segment: Segment, next: NextSegment): Verdict {
+  *full(segment: Segment, next: NextSegment): Sliced<Verdict> {
     const lastIndex = next.firstIndex - 1;
-    const problem = this.#walk(segment, lastIndex);
+    const problem = yield* this.#walk(segment, lastIndex);
     segment.findWrittenOffset();
     const hasTail = segment.writtenOffset > segment.endOffset;
     if (segment.lastIndex < lastIndex) {
@@ -124,9 +128,9 @@ export class LogJudge {
     return hasTail ? { kind: "cut", reason: "unused space was not zero" } : { kind: "sound" };
   }
 
-  last(segment: Segment): Verdict {
+  *last(segment: Segment): Sliced<Verdict> {
     const { truncationIndex } = this.#facts;
-    const problem = this.#walk(segment, truncationIndex ?? Number.MAX_SAFE_INTEGER);
+    const problem = yield* this.#walk(segment, truncationIndex ?? Number.MAX_SAFE_INTEGER);
     const brokenIndex = segment.lastIndex + 1;
     segment.findWrittenOffset();
     if (truncationIndex !== null && brokenIndex > truncationIndex) return { kind: "truncate" };
@@ -143,7 +147,7 @@ export class LogJudge {
   }
 
   /** Takes good records in, up to `lastIndex`. Null when it ended there or where the next record's header is zeros. */
-  #walk(segment: Segment, lastIndex: LogIndex): RecordProblem | null {
+  *#walk(segment: Segment, lastIndex: LogIndex): Sliced<RecordProblem | null> {
     const { bytes, view } = segment;
     let previous = segment.before;
     while (segment.lastIndex < lastIndex) {
@@ -159,6 +163,7 @@ export class LogJudge {
       const isMembership = kindAt(view, offset) === "membership";
       segment.push(recordSizeBytes(bodyBytesAt(view, offset)));
       this.#heard(previous, isMembership ? entryAt(bytes, view, offset).membership : null);
+      if (segment.endOffset >>> sliceBits !== offset >>> sliceBits) yield;
     }
     return null;
   }

@@ -27,6 +27,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Entry, LogIndex, LogView, MembershipRecord, NodeId, Term } from "../../raft/types.ts";
 import { commandBytes, reservedBytesOf, isControl, sizeWithReserve } from "./reserved-space.ts";
+import { completed, type Sliced } from "../../base/slices.ts";
 import { type Disk, DiskError, failureOf, type SyncEnded } from "../disk/disk.ts";
 import { logMissing } from "../errors.ts";
 import type { Owner } from "../owner.ts";
@@ -56,6 +57,11 @@ export interface LogOptions {
   readonly securedIndex?: LogIndex;
   /** Every entry up to here is in a snapshot, so the log may begin anywhere up to the one after. */
   readonly coveredIndex?: LogIndex;
+}
+
+export interface OpenedLog {
+  readonly log: Log;
+  readonly recovery: RecoveryReport;
 }
 
 /** Hears how a background sync ended: all entries up to `index`, which has `term`, are durable unless there is an error. */
@@ -110,12 +116,17 @@ export class Log implements LogView {
   }
 
   /** Opens a log and repairs what a crash left. Everything in it is durable then. Throws StorageError or DiskError. */
-  static open(options: LogOptions): { readonly log: Log; readonly recovery: RecoveryReport } {
+  static open(options: LogOptions): OpenedLog {
+    return completed(Log.opening(options));
+  }
+
+  /** As `open`, in small steps. */
+  static *opening(options: LogOptions): Sliced<OpenedLog> {
     const { disk, directory, clusterId, nodeId } = options;
     if (disk.list(directory).length === 0) throw logMissing(directory);
     const intent = TruncationIntent.open(disk, directory);
     try {
-      const recovered = recoverLog({
+      const recovered = yield* recoverLog({
         disk,
         directory,
         owner: { clusterId, nodeId },

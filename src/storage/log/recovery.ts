@@ -11,6 +11,7 @@
 // see nothing but zeros, and what a power cut brings back from below could pass for a part of a later record, which is
 // judged by the zeros that a torn write leaves (torn-record.ts).
 
+import type { Sliced } from "../../base/slices.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { Disk } from "../disk/disk.ts";
 import { logMissing } from "../errors.ts";
@@ -59,18 +60,21 @@ export interface RecoveredLog {
  * Opens the log of a directory; see the file's header. Throws StorageError when it cannot be used: then nothing has been
  * changed. Throws DiskError when the disk refuses.
  */
-export function recoverLog(options: RecoveryOptions): RecoveredLog {
+export function* recoverLog(options: RecoveryOptions): Sliced<RecoveredLog> {
   const { disk, directory, owner, intent, truncationIndex } = options;
   const { kept, dropped } = segmentFilesIn(disk, directory, truncationIndex);
   if (kept.length === 0) throw logMissing(directory);
-  const segments = openSegments(disk, kept, owner);
+  const segments = yield* openSegments(disk, kept, owner);
   try {
     const row = new SegmentRow(segments);
     const judge = new LogJudge(options, (point, membership) => row.note(point, membership));
-    const verdicts = judged(judge, segments);
+    const verdicts = yield* judged(judge, segments);
     removeLeftovers(disk, directory, dropped);
     const rewrittenBytes = rewriteFrom(row.active, judge.provenIndex + 1);
-    for (const segment of segments) segment.file.sync();
+    for (const segment of segments) {
+      segment.file.sync();
+      yield;
+    }
     // Not before: the note is also taken as proof that all before the cut is durable.
     if (verdicts.at(-1)?.kind === "cut") intent.set(row.lastIndex);
     const cuts = segments.flatMap((segment, at) => mended(segment, verdicts[at] as Verdict));
@@ -83,10 +87,10 @@ export function recoverLog(options: RecoveryOptions): RecoveredLog {
   }
 }
 
-function openSegments(disk: Disk, files: readonly SegmentFile[], owner: Owner): Segment[] {
+function* openSegments(disk: Disk, files: readonly SegmentFile[], owner: Owner): Sliced<Segment[]> {
   const segments: Segment[] = [];
   try {
-    for (const file of files) segments.push(openSegment(disk, file, owner));
+    for (const file of files) segments.push(yield* openSegment(disk, file, owner));
     return segments;
   } catch (error) {
     for (const segment of segments) segment.file.close();
@@ -95,16 +99,18 @@ function openSegments(disk: Disk, files: readonly SegmentFile[], owner: Owner): 
 }
 
 /** The verdict on each segment. Throws what makes one unusable. */
-function judged(judge: LogJudge, segments: readonly Segment[]): Verdict[] {
+function* judged(judge: LogJudge, segments: readonly Segment[]): Sliced<Verdict[]> {
   const first = segments[0] as Segment;
   const problem = judge.beginning(first.path, first.firstIndex);
   if (problem !== null) throw problem;
-  return segments.map((segment, at) => {
+  const verdicts: Verdict[] = [];
+  for (const [at, segment] of segments.entries()) {
     const next = segments[at + 1];
-    const verdict = next === undefined ? judge.last(segment) : judge.full(segment, next);
+    const verdict = yield* next === undefined ? judge.last(segment) : judge.full(segment, next);
     if (verdict.kind === "unusable") throw verdict.error;
-    return verdict;
-  });
+    verdicts.push(verdict);
+  }
+  return verdicts;
 }
 
 /** Removes an unfinished spare, and the segments that an interrupted truncation was to remove. */

@@ -2,6 +2,7 @@
 // first, and then all of it, with `read`, before the mapping is touched. A bad sector must become an error with a name,
 // not a SIGBUS.
 
+import type { Sliced } from "../../base/slices.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { type Disk, DiskError, type DiskFile } from "../disk/disk.ts";
 import { LogDamagedError, rejoinAdvice, StorageError } from "../errors.ts";
@@ -63,7 +64,7 @@ export function makeSegment(
 }
 
 /** Opens a segment and reads all of it. Throws StorageError when it is not what its name and `owner` promise. */
-export function openSegment(disk: Disk, { path, firstIndex }: SegmentFile, owner: Owner): Segment {
+export function* openSegment(disk: Disk, { path, firstIndex }: SegmentFile, owner: Owner): Sliced<Segment> {
   const file = disk.open(path);
   try {
     const header = new Uint8Array(segmentHeaderBytes);
@@ -71,7 +72,7 @@ export function openSegment(disk: Disk, { path, firstIndex }: SegmentFile, owner
     // Before anything is read at length: a wrong size may be any size.
     const said = readSegmentHeader(header.subarray(0, count), file, owner).firstIndex;
     if (said !== firstIndex) throw misnamed(path, said);
-    readThrough(file, firstIndex);
+    yield* readThrough(file, firstIndex);
     return new Segment(file, owner);
   } catch (error) {
     file.close();
@@ -83,7 +84,7 @@ const readBuffer = new Uint8Array(256 * 1024);
 /** Bad sectors are found in pieces of this size. */
 const pageBytes = 4096;
 
-function readThrough(file: DiskFile, firstIndex: LogIndex): void {
+function* readThrough(file: DiskFile, firstIndex: LogIndex): Sliced {
   for (let offset = 0; offset < file.sizeBytes; offset += readBuffer.length) {
     try {
       file.read(readBuffer, offset);
@@ -95,6 +96,7 @@ function readThrough(file: DiskFile, firstIndex: LogIndex): void {
         readOrDamaged(file, page, at, firstIndex);
       throw unreadable(file, offset, firstIndex, error);
     }
+    yield;
   }
 }
 

@@ -1,6 +1,7 @@
 // Reads committed entries out of a log whose node is at work in another process. What is committed and durable does not
 // change any more, so the two need not know of each other; what lies behind is not looked at, for it may be half written.
 
+import { completed } from "../../base/slices.ts";
 import { assert } from "../../base/assert.ts";
 import type { Entry, LogIndex } from "../../raft/types.ts";
 import type { Disk } from "../disk/disk.ts";
@@ -51,7 +52,7 @@ export function* storedEntries(options: StoredEntriesOptions): Generator<StoredE
     assert(file !== undefined, "a segment at each place");
     const isCovered = (files[at + 1]?.firstIndex ?? Infinity) <= previous.index + 1;
     if (isCovered) continue;
-    const segment = openSegment(disk, file, owner);
+    const segment = completed(openSegment(disk, file, owner));
     try {
       for (const stored of entriesIn(segment, previous, toIndex)) {
         yield stored;

@@ -59,6 +59,7 @@ export const snapshotFaultKinds = [
   "end-in-installation",
   "leave-behind",
   "strike-delivery",
+  "slow-loading",
 ] as const;
 export type SnapshotFaultKind = (typeof snapshotFaultKinds)[number];
 

@@ -31,6 +31,7 @@ export function snapshotFaults(context: FaultContext): Readonly<Record<SnapshotF
     "end-in-installation": () => begin(endInInstallation(context)),
     "leave-behind": () => begin(leaveOneBehind(context)),
     "strike-delivery": () => begin(strikeDelivery(context)),
+    "slow-loading": () => begin(loadSlowly(context)),
   };
 }
 
@@ -42,6 +43,24 @@ function slowDown(context: FaultContext): boolean {
   machine.diskSpeed = { ...machine.diskSpeed, snapshotStepMsMax };
   context.lasting(() => (machine.diskSpeed = swarm.diskSpeed));
   return true;
+}
+
+/** Restarts a node that reads its files slowly, and stops the leader meanwhile, as a hasty rolling restart does. */
+function* loadSlowly(context: FaultContext): Procedure {
+  const { random, swarm, world } = context;
+  const victim = context.victim();
+  if (victim === undefined) return;
+  const readMsMax = swarm.electionTimeoutMs;
+  victim.loadingReadMs = {
+    log: context.chance(50) ? random.below(readMsMax) : 0,
+    snapshot: random.below(readMsMax),
+  };
+  context.lastingFor(5 * readMsMax, () => (victim.loadingReadMs = { log: 0, snapshot: 0 }));
+  victim.kill();
+  victim.start();
+  context.struck("slow-loading");
+  const isLoading = yield* found(context, () => victim.process?.node.member?.isReplaying || null);
+  if (isLoading !== null && context.chance(50)) world.leader?.process?.terminate();
 }
 
 function* endInCompaction(context: FaultContext): Procedure {

@@ -55,6 +55,8 @@ export class VirtualMachine {
   /** The node was removed from its cluster and its process has ended with status 0. */
   hasLeft = false;
   diskSpeed = usualDiskSpeed;
+  /** How long each read of a log or snapshot file takes while the node is loading. */
+  loadingReadMs = { log: 0, snapshot: 0 };
   /** When all that its disk has begun in the background will have ended. */
   diskBusyUntilMs = 0;
   /** What the build installed here can do (base/version.ts); for the processes started from now on. */
@@ -168,6 +170,7 @@ export class VirtualMachine {
 
   #stepped(): void {
     const { observers } = this.#options;
+    if (this.#process?.node.life.opening !== null) return;
     if (!this.#isKnown) for (const observer of observers) observer.started(this);
     this.#isKnown = true;
     for (const observer of observers) observer.stepped(this);
@@ -224,6 +227,10 @@ export class VirtualMachine {
       trace.disk(this.name, operation, path, bytes);
       const { loopMsMax } = this.diskSpeed;
       if (operation === "sync" && loopMsMax > 0) this.#process?.delay(drawMs(loopMsMax));
+    };
+    disk.watchReads = (path) => {
+      const readMs = path.includes("/log/") ? this.loadingReadMs.log : this.loadingReadMs.snapshot;
+      if (readMs > 0 && this.#process?.node.state === "loading") this.#process.delay(readMs);
     };
     return disk;
   }

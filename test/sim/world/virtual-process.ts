@@ -173,21 +173,16 @@ export class VirtualProcess implements Station {
     this.run(() => {
       const { network, isForPeersOnly } = this.#options;
       network.listen(this, (end) => this.#accept(end), isForPeersOnly);
-      this.#startNode();
+      this.node.life.start((error) => error === null || this.#exitWith(error));
     });
   }
 
   /** Opens the directory as a second process does that is started by mistake; gives why it cannot, null if it can. */
   startBeside(): DiskError | StorageError | null {
-    try {
-      this.node.life.start();
-      return null;
-    } catch (error) {
-      if (error instanceof DiskError || error instanceof StorageError) return error;
-      throw error;
-    } finally {
-      this.die();
-    }
+    let refusal: DiskError | StorageError | null = null;
+    this.node.life.start((error) => (refusal = error));
+    this.die();
+    return refusal;
   }
 
   /** Runs what concerns this process: at once, when it goes on again, or, if it is dead, never. */
@@ -288,15 +283,6 @@ export class VirtualProcess implements Station {
     const delayed = this.#delayed;
     this.#delayed = null;
     for (const callback of delayed) this.run(callback);
-  }
-
-  #startNode(): void {
-    try {
-      this.node.life.start();
-    } catch (error) {
-      if (!(error instanceof DiskError || error instanceof StorageError)) throw error;
-      this.#exitWith(error);
-    }
   }
 
   #exitWith(error: Error): never {

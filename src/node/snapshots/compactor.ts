@@ -206,7 +206,7 @@ export class Compactor {
     if (wantedIndex === 0 && !this.#isInDoubt && this.#logSizes < this.#patience) return;
     const toIndex = Math.min(replica.stateMachine.appliedIndex, this.#storedIndex);
     // Names become durable only with all that the system has to write: for 500 MB a node would stand still for a second.
-    if (replica.log.sizeBytesAfter(replica.log.durableIndex) > unsyncedBytesMax) return;
+    if (replica.log.sizeBytesAfter(replica.log.durableIndex) > unsyncedBytesMax) return replica.syncSoon();
     if (isBeforeSkip(replica.guard.skips, toIndex)) return;
     const isNews = toIndex > this.#coveredIndex || this.#isInDoubt;
     if (toIndex < wantedIndex || !isNews) return replica.syncSoon();

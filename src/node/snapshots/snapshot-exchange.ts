@@ -130,6 +130,8 @@ export class SnapshotExchange implements SnapshotHost {
     const { raft, replica } = this.#options.member;
     const { guard, log } = replica;
     if (guard.halt === null || index < guard.halt.index) return false;
+    // With log-fsync off, nothing else would sync the log.
+    if (index > log.durableIndex) replica.syncSoon();
     return (
       index <= Math.min(raft.commitIndex, raft.stableIndex, log.durableIndex) && log.termAt(index) === term
     );

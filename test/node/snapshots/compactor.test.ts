@@ -93,6 +93,15 @@ describe("the log is compacted", () => {
       covered ?? Infinity,
     );
   });
+
+  test("with log-fsync off, also when the node has gone quiet with much of its log unsynced", () => {
+    const world = formed(4, 1, { "log-fsync": "no", "log-max-file-size": "0", "log-segment-size": "64mb" });
+    const { member } = world.machine("n1").process!.node;
+    const { log } = member!.replica;
+    while (log.sizeBytesAfter(log.durableIndex) < 17e6) world.call("n1", ["SET", "k", "v".repeat(3e6)]);
+    expect(textOf(world.call("n1", ["BGSAVE"]))).toBe("Background saving started");
+    world.runUntil("the snapshot", () => member!.compactor.created === 1, 1000);
+  });
 });
 
 describe("while the keys that it holds change, a snapshot", () => {

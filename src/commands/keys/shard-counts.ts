@@ -12,6 +12,11 @@ import { formatSlots, parseSlots, rangesOf, slotCount, type SlotRange } from "..
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { textsIn } from "../../engine/slots/encoded-replies.ts";
+import {
+  type WantedSlots,
+  wantedSlotsArgs,
+  wantedSlotsIn,
+} from "../../sharding/entries/cross-shard/wanted-slots.ts";
 import { answerTexts, denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
 
 export interface KeysResult {
@@ -26,8 +31,8 @@ const drawsMax = 100;
 const counts = new Float64Array(slotCount);
 
 /** The request for a shard that stands for a client's command `args` on the `wanted` slots. */
-export function keysArgs(wanted: readonly SlotRange[], args: InnerCall["args"]): readonly string[] {
-  return [keysCommand.name, "0", formatSlots(wanted), ...args];
+export function keysArgs(wanted: WantedSlots, args: InnerCall["args"]): readonly string[] {
+  return [keysCommand.name, ...wantedSlotsArgs(wanted), ...args];
 }
 
 /** Decodes a shard's reply, which is no error. */
@@ -44,10 +49,10 @@ export const keysCommand: DataCommand = {
   arity: -4,
   runsOthers: true,
   usedKeys: () => ({ keys: [], isWhole: true }),
-  run(context, [, , slots = "", ...args]) {
+  run(context, [, pins = "", slots = "", ...args]) {
     const { db, dbIndex, keyspace, reply } = context;
     const { shard } = keyspace;
-    const wanted = parseSlots(slots);
+    const wanted = wantedSlotsIn(keyspace, pins, slots);
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
     if (wanted === null) return reply.error(errors.syntax);
     const denial = denialOf(context, [{ args, dbIndex }]);

@@ -1,7 +1,7 @@
 // RAFT.SEARCH: one shard's part of a command that reads an index. Like RAFT.KEYS it names the slots that its answer covers, so that the
 // coordinator counts each document once while slots migrate.
 //
-//   request   RAFT.SEARCH 0 slots [defaults] command argument …
+//   request   RAFT.SEARCH pins slots [defaults] command argument …
 //   reply     covered slots, the index's name and definition, record …
 //
 // `defaults` is the coordinator's `QueryDefaults` as JSON, so that all shards read the query alike. Feature level 14 has only the built-in ones.
@@ -21,6 +21,11 @@ import type { DataContext } from "../../engine/context.ts";
 import { olderQueryDefaults, type QueryDefaults } from "../../engine/query-defaults.ts";
 import { eachTextIn } from "../../engine/slots/encoded-replies.ts";
 import { denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
+import {
+  type WantedSlots,
+  wantedSlotsArgs,
+  wantedSlotsIn,
+} from "../../sharding/entries/cross-shard/wanted-slots.ts";
 import { answeringErrors } from "./access.ts";
 import { type Records, writeTexts } from "./queries.ts";
 import { type PartWriter, shardReadOf } from "./shard-reads.ts";
@@ -37,14 +42,13 @@ const defaultsAt = 3;
 
 /** The request for a shard that stands for a client's command `args` on the `wanted` slots. */
 export function searchPartArgs(
-  wanted: readonly SlotRange[],
+  wanted: WantedSlots,
   args: readonly string[],
   defaults: QueryDefaults | null = null,
 ): readonly string[] {
   return [
     searchPartCommand.name,
-    "0",
-    formatSlots(wanted),
+    ...wantedSlotsArgs(wanted),
     ...(defaults === null ? [] : [JSON.stringify(defaults)]),
     ...args,
   ];
@@ -85,7 +89,7 @@ export const searchPartCommand: DataCommand = {
     const args = all.slice(commandAtIn(all));
     const defaults =
       commandAtIn(all) === defaultsAt ? olderQueryDefaults : (JSON.parse(all[defaultsAt]!) as QueryDefaults);
-    const wanted = parseSlots(all[2]!);
+    const wanted = wantedSlotsIn(keyspace, all[1]!, all[2]!);
     const read = shardReadOf(args[0]?.toLowerCase() ?? "");
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
     if (wanted === null || read === undefined || commands.lookup(args).kind === "error")

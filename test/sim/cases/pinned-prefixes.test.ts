@@ -164,3 +164,21 @@ for (const [tag, to] of [
     expect(talk.ask("DEL q:{c}large")).toEqual(["OK", "1"]);
     expectWhole(talk);
   });
+
+test("DBSIZE and queries count each key once while a prefix is pinned and unpinned", () => {
+  const world = new StandaloneWorld([1, 1, 1]);
+  const admin = world.connect("an1", "FT.CREATE index PREFIX 1 q: SCHEMA n NUMERIC");
+  admin.ask(...Array.from({ length: 30 }, (_, at) => `HSET q:{${"abc"[at % 3]}}${at} n 1`));
+  const readers = { DBSIZE: world.connect("bn1"), "FT.SEARCH index * LIMIT 0 0": world.connect("bn1") };
+  const read = () => Object.entries(readers).map(([line, talk]) => talk.ask(line).join());
+  for (const change of ["PINPREFIX", "UNPINPREFIX"]) {
+    expect(read()).toEqual(["30", "[30]"]);
+    // Two shards answer before the change, and the third after it.
+    const heal = world.whole.network.cut("bn1", "cn1");
+    for (const [line, talk] of Object.entries(readers)) talk.send(line);
+    world.whole.run(10);
+    expect(admin.ask(`CLUSTER ${change} q:`)).toEqual(["OK"]);
+    heal();
+    expect(Object.values(readers).flatMap((talk) => talk.ask())).toEqual(["30", "[30]"]);
+  }
+});

@@ -20,6 +20,7 @@ import {
 } from "../../../commands/keys/shard-scan.ts";
 import type { InnerCall } from "../../../engine/transactions/codec.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
+import type { Pins } from "../../state/pins.ts";
 import { rangesOf, slotCount } from "../../state/slots.ts";
 import { afterRefusal } from "./attempt.ts";
 import { ask, askAll, timeoutAtOf, pause, type Session } from "./session.ts";
@@ -91,7 +92,7 @@ function merging(
   };
 }
 
-/** Results that cover each slot with an owner exactly once, or an encoded error. */
+/** Results that cover each slot with an owner exactly once and under the same pins, or an encoded error. */
 export function* readEachSlot<Result extends Pick<KeysResult, "slots">>(
   session: Session,
   { args, dbIndex }: InnerCall,
@@ -100,14 +101,17 @@ export function* readEachSlot<Result extends Pick<KeysResult, "slots">>(
   const untilMs = timeoutAtOf(session);
   const results: Result[] = [];
   const isOpen = new Uint8Array(slotCount);
-  for (const { first, last } of session.shards().ownedSlots) isOpen.fill(1, first, last + 1);
-  for (let round = 0; isOpen.includes(1); round++) {
+  let pins: Pins | null = null;
+  for (let round = 0; round === 0 || isOpen.includes(1); round++) {
     if (round > 0 && session.clock.monotonicMs() >= untilMs) return errorReply(crossShardErrors.notExecuted);
     if (round > 1) yield* pause(session, retryMs);
-    const request = argsOf(
-      rangesOf((slot) => isOpen[slot] === 1),
-      args,
-    );
+    // A change of the pins moves keys between slots, so what was read before it does not count.
+    if (pins !== session.keyspace().pins) {
+      pins = session.keyspace().pins;
+      results.length = 0;
+      for (const { first, last } of session.shards().ownedSlots) isOpen.fill(1, first, last + 1);
+    }
+    const request = argsOf({ slots: rangesOf((slot) => isOpen[slot] === 1), pins }, args);
     // A shard may have received its first slots without this node knowing. One that cannot be reached is tried in the next round.
     const shardIds = round === 0 ? session.layout().owners : session.shards().ids;
     const replies = yield* askAll(

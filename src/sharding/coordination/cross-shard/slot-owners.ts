@@ -19,7 +19,7 @@ export function* awaitSlotOwners(session: Session): Task<boolean> {
     const runs = session.keyspace().shard?.table.runs() ?? [];
     const unowned = runs.filter(({ owner }) => owner === "");
     if (unowned.length === 0) break;
-    const args = keysArgs(unowned, ["dbsize"]);
+    const args = keysArgs({ slots: unowned, pins: null }, ["dbsize"]);
     const calls = session.shards().ids.map((shardId) => ({ shardId, args, untilMs, user: "" }));
     rounds = (yield* askAll(session, calls)).every(servesNone) ? rounds + 1 : 0;
     if (rounds === 0 && session.clock.monotonicMs() >= untilMs) return false;

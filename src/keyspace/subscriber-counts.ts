@@ -54,6 +54,15 @@ export class SubscriberCounts {
     return this.#byNode.get(nodeId)?.[kind];
   }
 
+  /** A view of the subscribers of all other nodes. */
+  without(nodeId: number): Pick<SubscriberCounts, "count" | "listenerCount" | "names"> {
+    const listenerCount = (kind: Kind, name: string): number =>
+      this.listenerCount(kind, name) - (this.ofNode(nodeId, kind)?.get(name) ?? 0);
+    const names = (kind: Kind): string[] =>
+      [...this.names(kind)].filter((name) => listenerCount(kind, name) > 0);
+    return { listenerCount, names, count: (kind) => names(kind).length };
+  }
+
   reportCountOf(nodeId: number): number {
     return this.#reportCounts.get(nodeId) ?? 0;
   }

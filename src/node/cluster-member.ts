@@ -191,11 +191,7 @@ export class ClusterMember {
         return events.published(channel, message, isSharded, isRelayed);
       },
       innerCalls: events.innerCalls,
-      settingsChanged: (told) => {
-        // Clients of the other nodes wait for them to come as far.
-        this.raft.announceCommit();
-        settings.follow(told);
-      },
+      settingsChanged: (told) => settings.follow(told),
       logged: (level, text) => logger[level](text),
       progressed: () => heartbeats?.progressed(),
       monotonicMs: () => this.#options.clock.monotonicMs(),

@@ -86,6 +86,7 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     unblock: (requester, how, done) => member.replica.unblock(requester, how, done),
     submitRead: (request) => member.replica.submitRead(request),
     submitWrite: (request) => member.replica.submitWrite(request),
+    announceCommit: () => member.raft.announceCommit(),
     send: (session, response) => member.transport.sendProxyResponse(session, response),
   });
 }

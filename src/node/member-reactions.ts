@@ -1,5 +1,6 @@
 // Passes events on to the parts of a cluster member, in a fixed order: entries were applied, a snapshot was loaded, time has passed.
 
+import { CommitAnnouncer } from "./replica/commit-announcer.ts";
 import type { DataLoading } from "./replica/data-loading.ts";
 import type { LeaderLimits } from "./leader-limits.ts";
 import { LostSubscribers } from "./lost-subscribers.ts";
@@ -33,6 +34,7 @@ export class MemberReactions {
   readonly #users: UsersInForce;
   readonly #slowDiskHandover: SlowDiskHandover;
   readonly #lostSubscribers: LostSubscribers;
+  readonly #commitAnnouncer: CommitAnnouncer;
   /** Null unless the node has halted at its own snapshot. */
   #undecodable: UndecodableValues | null = null;
 
@@ -43,6 +45,7 @@ export class MemberReactions {
     this.#slowDiskHandover = new SlowDiskHandover({ ...options, replica: member.replica });
     this.leaderPriority = new LeaderPriority({ ...options, member });
     this.#lostSubscribers = new LostSubscribers(member);
+    this.#commitAnnouncer = new CommitAnnouncer(options.clock, member.replica);
   }
 
   /** Starts to load the snapshot that the log continues from. Later entries are applied after that. */
@@ -97,6 +100,7 @@ export class MemberReactions {
     dataLoading.applied();
     member.lag.update();
     member.ticks.forWaiters();
+    this.#commitAnnouncer.applied();
     this.#followUsers();
     member.followerReads.applied();
     member.catchUp.applied();

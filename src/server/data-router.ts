@@ -59,7 +59,7 @@ export class DataRouter {
     const disposition = this.#routing.dispositionFor(client);
     if (command.runsOthers === true)
       request.caller = callerOf(client.user, request, this.#routing.seesOneServer(client));
-    client.inbox.tracking?.prepare(request);
+    client.inbox.prepare(request);
     if (isWrite && client.connection.followsFailure && this.#routing.spansShards(client))
       return (
         pendingCount(client) === 0 &&

@@ -169,7 +169,10 @@ function seesAllNodes({ client, cluster, config }: LocalContext): boolean {
   return isPlain && rulesAt(cluster.keyspace?.level ?? 0).countsSubscribers;
 }
 
-/** Has `write` answer from the subscriptions that the client is told of. It needs those to `names`, or all if there are none. */
+/**
+ * Has `write` answer from the subscriptions that the client is told of. It needs those to `names`, or all if there are none. This
+ * node's own are counted directly, because their report may still be on its way.
+ */
 function answerSeen(
   context: LocalContext,
   kind: SubscriptionKind,
@@ -178,12 +181,25 @@ function answerSeen(
 ): void {
   const { client, cluster, config, reply, server } = context;
   const shards = shardsFor(context);
-  if (shards === null)
-    return write(reply, seesAllNodes(context) ? cluster.keyspace!.subscribers : server.subscriptions);
+  if (shards === null && !seesAllNodes(context)) return write(reply, server.subscriptions);
+  const ofThisShard = [server.subscriptions, cluster.keyspace!.subscribers.without(cluster.nodeId)];
+  if (shards === null) return write(reply, sumOf(ofThisShard));
   const later = client.answerLater();
-  askSubscribers(shards, { kind, names, timeoutMs: config.get("leader-wait-timeout") }, (seen) =>
-    later.answer((out) => (seen === null ? out.error(crossShardErrors.shardSilent) : write(out, seen))),
+  askSubscribers(shards, { kind, names, timeoutMs: config.get("leader-wait-timeout") }, (others) =>
+    later.answer((out) =>
+      others === null ? out.error(crossShardErrors.shardSilent) : write(out, sumOf([...ofThisShard, others])),
+    ),
   );
+}
+
+function sumOf(parts: readonly SubscriptionsPort[]): SubscriptionsPort {
+  const names = (kind: SubscriptionKind): Set<string> =>
+    new Set(parts.flatMap((part) => [...part.names(kind)]));
+  return {
+    names,
+    count: (kind) => names(kind).size,
+    listenerCount: (kind, name) => parts.reduce((sum, part) => sum + part.listenerCount(kind, name), 0),
+  };
 }
 
 function listNames(context: LocalContext, args: readonly string[], kind: SubscriptionKind): void {

@@ -48,7 +48,7 @@ function added(one: DatabaseFigures, other: DatabaseFigures | undefined): Databa
   return { index: one.index, keys: one.keys + other.keys, expires, averageTtlMs };
 }
 
-/** The subscribers of all shards to `names`, or to anything if there are none. Null if a shard does not answer. */
+/** The subscribers of the other shards to `names`, or to anything if there are none. Null if a shard does not answer. */
 export function askSubscribers(
   shards: ShardsPort,
   wanted: { readonly kind: SubscriptionKind; readonly names: readonly string[]; readonly timeoutMs: number },
@@ -56,9 +56,10 @@ export function askSubscribers(
 ): void {
   const { kind, names, timeoutMs } = wanted;
   shards.askAll([figuresCommand.name, kind, ...names], timeoutMs, (replies) => {
-    if (!replies.every(isArray)) return done(null);
+    const others = replies.slice(1);
+    if (!others.every(isArray)) return done(null);
     const counts = new SubscriberCounts();
-    for (const [shardAt, texts] of replies.map(textsIn).entries())
+    for (const [shardAt, texts] of others.map(textsIn).entries())
       for (let at = 0; at < texts.length; at += 2)
         counts.set(shardAt, kind, texts[at]!, Number(texts[at + 1]));
     done(counts);

@@ -62,6 +62,8 @@ export interface ProxyTargetOptions extends AdmittingLeader, RunReceiver {
   readonly outcomesOf: (from: NodeId, writes: readonly SentWrite[]) => readonly string[];
   /** A request that came through node `from` has been executed. */
   readonly executed?: (from: NodeId, request: Request) => void;
+  /** As `Raft.announceCommit`. */
+  readonly announceCommit: () => void;
   /** The requester is gone: it waits for nothing any more. */
   readonly forget: (requester: Requester) => void;
   /** Ends the waiting of its command; `done` is told whether it has waited. */
@@ -221,6 +223,7 @@ class ProxiedClient implements Requester {
 
   answered(request: Request): void {
     this.#options.executed?.(this.#session.from, request);
+    if (request.command.isAwaitedHere === true) this.#options.announceCommit();
     const requestId = request.forwardedId;
     if (request.views !== null) this.#answerInRun(requestId);
     else {

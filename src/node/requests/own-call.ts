@@ -44,6 +44,7 @@ export interface CommandTaker {
   submitRead(request: Request): void;
   submitWrite(request: Request): boolean;
   submitProxied(request: Request): boolean;
+  forget(requester: Requester): void;
 }
 
 /** What these commands need of a member. */
@@ -63,6 +64,7 @@ export function ownClientOf(member: LeadingMember): CommandTaker {
     submitRead: (request) => member.replica.submitRead(request),
     submitWrite: (request) => member.replica.submitWrite(request),
     submitProxied: () => false,
+    forget: () => undefined,
   };
 }
 
@@ -86,19 +88,22 @@ export function askAs(
   const found = commands.lookup(args);
   assert(found.kind === "command" && found.command.scope === "data", "a data command");
   const refuse = (text: string): void => done({ kind: "error", text });
+  const { disposition } = node;
   const call = new OwnCall((answer) => {
+    // A follower and its leader keep a record of each requester.
+    if (disposition !== "serve") node.forget(call);
     if (answer === null) refuse(node.waitRefusal());
     else done(answer);
   });
   const { isWrite } = found;
   const request = new Request(call, found.command, args, dbIndex, isWrite);
-  const { disposition } = node;
   if (disposition === "serve") {
     const refusal = isWrite ? node.writeRefusal(request) : null;
     if (refusal !== null) return refuse(refusal);
     if (!isWrite) return node.submitRead(request);
     if (node.submitWrite(request)) return;
   } else if ((disposition === "proxy" || disposition === "redirect") && node.submitProxied(request)) return;
+  node.forget(call);
   refuse(node.waitRefusal());
 }
 

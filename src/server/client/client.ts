@@ -268,10 +268,11 @@ export class Client implements ClientPort, Requester {
     return this.connection.hasGone();
   }
 
-  answered(request: Request): void {
+  /** `isCurrent`: the answer comes from this node's state as it is now. */
+  answered(request: Request, isCurrent = true): void {
     this.connection.pace.answered(request.tookMs);
     this.account.answered(request);
-    this.inbox.answered(request, true);
+    this.inbox.answered(request, isCurrent);
     this.#finished(request);
   }
 

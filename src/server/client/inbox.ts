@@ -3,6 +3,7 @@
 
 import type { CallReport } from "../../engine/call-report.ts";
 import type { InboxPort, TrackingOptions } from "../../engine/ports/client-port.ts";
+import { keysTouched } from "../../engine/slots/ownership.ts";
 import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
 import type { ClientClass } from "../../config/option.ts";
 import type { Request } from "../../node/requests/request.ts";
@@ -24,7 +25,7 @@ export class Inbox implements InboxPort, TrackingClient {
   readonly subscriber: Subscriber;
   tracking: ClientTracking | null = null;
   isMonitor = false;
-  /** It has changed its subscriptions or users, and the other nodes do not know yet: its replies and most of its commands wait. */
+  /** It has changed its subscriptions or tracked keys, and not all nodes know yet: its replies and most of its commands wait. */
   awaitsReport = false;
   #afterReports: (() => void) | null = null;
   #reportsAwaited = 0;
@@ -146,6 +147,12 @@ export class Inbox implements InboxPort, TrackingClient {
 
   // ── What the client does ────────────────────────────────────────────────────────────────────────────────────────
 
+  /** A request of the client is about to be handed on. */
+  prepare(request: Request): void {
+    this.#messaging.reports.flush();
+    this.tracking?.prepare(request);
+  }
+
   /** A request of the client is on its way. */
   began(request: Request): void {
     if (this.tracking !== null) this.tracking.began(request);
@@ -155,7 +162,27 @@ export class Inbox implements InboxPort, TrackingClient {
   answered(request: Request, isFromHere: boolean): void {
     this.#messaging.send();
     if (this.tracking !== null) this.tracking.answered(request, isFromHere);
+    if (this.tracking !== null && request.isWrite && !isFromHere) this.#invalidateOwnWrite(request);
     if (request.report !== null) this.#takeReport(request.report);
+  }
+
+  /** As in Redis, the invalidations for a client's own write come before its next reply, although this node has yet to apply the write. */
+  #invalidateOwnWrite({ command, args }: Request): void {
+    const { cluster, commands } = this.#client.context;
+    // Changes on other shards are polled for, and nothing tells when they have all arrived.
+    if (cluster.shards !== null) this.tracking!.wrote(keysTouched(commands, command, args));
+    this.#awaitOthers((done) => {
+      const end = (hasCaughtUp: boolean): void => {
+        if (!hasCaughtUp) this.tracking?.wroteUnknownKeys();
+        this.#messaging.tracking.broadcast();
+      };
+      const isWaiting = cluster.catchUp((hasCaughtUp) => {
+        end(hasCaughtUp);
+        done();
+      });
+      if (!isWaiting) end(cluster.leading);
+      return isWaiting;
+    });
   }
 
   #takeReport(report: CallReport): void {

@@ -490,7 +490,8 @@ export class ShardQueues {
       else {
         asker.pass(encoded);
         if (encoded[0] === errorMark) asker.account.failed(request);
-        asker.answered(request);
+        // The shard's leader may be another node, and the answer may have waited for earlier ones.
+        asker.answered(request, false);
       }
       if (this.#isOrdered && connection.failureCount > failureCount) this.#failUnsentWrites();
     }

@@ -89,6 +89,21 @@ export class ClientTracking implements TrackingPort {
     return [...stale].filter((key) => !this.isBroadcast || this.#coversKey(key));
   }
 
+  /** Another shard may have changed `keys` for this client: it forgets those that it may hold, without waiting for word from there. */
+  wrote(keys: Iterable<string>): void {
+    if (this.noLoop) return;
+    for (const key of new Set(keys))
+      if (this.isBroadcast ? this.#coversKey(key) : this.#tracking.release(this.#client, key))
+        this.#tracking.tell(this.#client, [key]);
+    this.#tracking.send();
+  }
+
+  /** This node cannot tell in time which keys a write of this client has changed. */
+  wroteUnknownKeys(): void {
+    this.#tracking.tell(this.#client, null);
+    this.#tracking.send();
+  }
+
   /** The request was not executed, and is about to be retried. */
   cameBack(request: Request): void {
     if (this.#reads.delete(request)) this.#returned++;

@@ -1,11 +1,11 @@
-// Keeps this node's part of the replicated subscriber counts (keyspace/subscriber-counts.ts) equal to its real subscribers. One report is
-// under way at a time, with the counts that differ from the applied state. When that state has changed in another way (a restart, a
-// snapshot, or a leader that took this node for dead), all counts are compared again.
+// Keeps this node's part of the replicated subscriber counts (keyspace/subscriber-counts.ts) equal to its real subscribers. Changes are
+// reported at the end of the turn, or earlier if a client's command is about to be logged, so that its PUBLISH counts them. When the applied
+// counts have changed in another way (a restart, a snapshot, or a leader that took this node for dead), all counts are compared again.
 //
 // A client's SUBSCRIBE or UNSUBSCRIBE is confirmed once it has been reported, also to the other shards, so that every later PUBLISH counts right. It is confirmed
 // without that when there is no leader, or after a second: messages are delivered either way.
 
-import type { Clock, Timer } from "../../base/clock.ts";
+import type { Clock } from "../../base/clock.ts";
 import type { SubscriptionKind } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import { subscribersCommand } from "../../commands/pubsub/reporting.ts";
@@ -18,14 +18,18 @@ export interface SubscriberReportsOptions {
   readonly subscriptions: SubscriptionsPort;
 }
 
+type Callbacks = (() => void)[];
+
 const namesPerReportMax = 10_000;
 const reportBytesMax = 1024 * 1024;
+/** While so many reports are under way, further changes are collected. */
+const openReportsMax = 64;
 const retryMs = 100;
 const confirmMsMax = 1000;
 
 export class SubscriberReports {
   readonly #options: SubscriberReportsOptions;
-  /** The names whose counts may differ from the replicated ones. */
+  /** The names whose counts have yet to be reported. */
   readonly #changed: Readonly<Record<SubscriptionKind, Set<string>>> = {
     channel: new Set(),
     pattern: new Set(),
@@ -34,12 +38,14 @@ export class SubscriberReports {
   /** The counts that `#changed` refers to, and how many reports about this node they will have applied. */
   #counts: SubscriberCounts | null = null;
   #reportCount = 0;
-  /** A report is scheduled or under way, or has failed a moment ago. */
-  #isBusy = false;
-  /** The callbacks that wait for the next report, and for the report in flight. */
-  readonly #waiting: (() => void)[] = [];
-  #reported: (() => void)[] = [];
-  #deadline: Timer | null = null;
+  /** For each report under way, oldest first, the callbacks that wait for it. */
+  readonly #open: Callbacks[] = [];
+  /** The callbacks that wait for the next report. */
+  readonly #waiting: Callbacks = [];
+  #isScheduled = false;
+  /** A report has failed a moment ago, and none is sent. */
+  #isPausing = false;
+  /** The last report has failed or is overdue: nobody waits for reports until one succeeds. */
   #hasFailed = false;
   #isStopped = false;
 
@@ -59,15 +65,20 @@ export class SubscriberReports {
 
   /** Calls `done` later, when the changes so far are reported. False, without a call, if there is nothing to wait for. */
   afterReport(done: () => void): boolean {
-    if (!this.#isBusy || this.#hasFailed) return false;
-    this.#waiting.push(done);
-    this.#deadline ??= this.#options.clock.after(confirmMsMax, () => this.#giveUp());
+    const callbacks = this.#hasChanges ? this.#waiting : this.#open.at(-1);
+    if (callbacks === undefined || this.#hasFailed) return false;
+    callbacks.push(done);
     return true;
+  }
+
+  /** A client's command is about to go to the log: the changes so far go before it. Cheap. */
+  flush(): void {
+    if (this.#isScheduled) this.#report();
   }
 
   /** To be called after entries have been applied. Cheap. */
   poll(): void {
-    if (!this.#isBusy && this.#isOutdated(this.#current)) this.#schedule();
+    if (this.#open.length === 0 && this.#isOutdated(this.#current)) this.#schedule();
   }
 
   stop(): void {
@@ -82,6 +93,10 @@ export class SubscriberReports {
       : keyspace.subscribers;
   }
 
+  get #hasChanges(): boolean {
+    return subscriptionKinds.some((kind) => this.#changed[kind].size > 0);
+  }
+
   #isOutdated(counts: SubscriberCounts | null): boolean {
     if (counts === null) return false;
     return (
@@ -90,33 +105,42 @@ export class SubscriberReports {
   }
 
   #schedule(): void {
-    if (this.#isBusy) return;
-    this.#isBusy = true;
-    this.#options.clock.endOfTurn(this.#report);
+    if (this.#isScheduled || this.#isPausing) return;
+    this.#isScheduled = true;
+    this.#options.clock.endOfTurn(() => this.flush());
   }
 
-  readonly #report = (): void => {
-    const { cluster } = this.#options;
+  #report(): void {
     const counts = this.#current;
-    if (counts === null) return this.#end();
-    if (cluster.stateError() !== null) return this.#retryLater();
-    if (this.#isOutdated(counts)) this.#compareAll(counts);
-    const changes = this.#takeChanges(counts);
-    if (changes.length === 0) return this.#end();
-    if (subscriptionKinds.every((kind) => this.#changed[kind].size === 0))
-      this.#reported = this.#waiting.splice(0);
+    this.#isScheduled = false;
+    if (counts === null) return this.#forgetChanges();
+    if (this.#options.cluster.stateError() !== null) return this.#retryLater();
+    if (this.#open.length === 0 && this.#isOutdated(counts)) this.#compareAll(counts);
+    while (this.#hasChanges && this.#open.length < openReportsMax && !this.#isPausing) {
+      const changes = this.#takeChanges(counts);
+      const callbacks = this.#hasChanges ? [] : this.#waiting.splice(0);
+      if (changes.length > 0) this.#send(changes, callbacks);
+      else this.#release(callbacks);
+    }
+    if (this.#open.length === 0 && !this.#isPausing) this.#hasFailed = false;
+  }
+
+  #send(changes: readonly string[], callbacks: Callbacks): void {
+    const { clock, cluster } = this.#options;
+    const deadline = clock.after(confirmMsMax, () => this.#giveUp());
+    this.#open.push(callbacks);
     this.#reportCount++;
     cluster.calls.write([subscribersCommand.name, String(cluster.nodeId), ...changes], (error) => {
-      if (error !== null) return this.#failed(changes);
-      this.#hasFailed = false;
-      this.#releaseAfterRelay(this.#reported.splice(0));
-      this.#deadline?.cancel();
-      this.#deadline =
-        this.#waiting.length === 0 ? null : this.#options.clock.after(confirmMsMax, () => this.#giveUp());
-      // Not within the entry that is being applied.
-      this.#options.clock.endOfTurn(this.#report);
+      deadline.cancel();
+      if (error !== null) this.#failed(changes);
+      else {
+        this.#hasFailed = false;
+        this.#releaseAfterRelay(callbacks.splice(0));
+      }
+      this.#open.splice(this.#open.indexOf(callbacks), 1);
+      if (this.#hasChanges) this.#schedule();
     });
-  };
+  }
 
   #compareAll(counts: SubscriberCounts): void {
     const { cluster, subscriptions } = this.#options;
@@ -129,7 +153,7 @@ export class SubscriberReports {
     }
   }
 
-  /** Kind, name and count of as many changes as one report takes. */
+  /** Kind, name and count of as many changes as one report takes. A count that is applied already is left out, unless a report may yet change it. */
   #takeChanges(counts: SubscriberCounts): string[] {
     const { cluster, subscriptions } = this.#options;
     const changes: string[] = [];
@@ -140,7 +164,7 @@ export class SubscriberReports {
         if (changes.length >= 3 * namesPerReportMax || sizeBytes >= reportBytesMax) return changes;
         this.#changed[kind].delete(name);
         const count = subscriptions.listenerCount(kind, name);
-        if (count === (reported?.get(name) ?? 0)) continue;
+        if (this.#open.length === 0 && count === (reported?.get(name) ?? 0)) continue;
         changes.push(kind, name, String(count));
         sizeBytes += name.length;
       }
@@ -158,36 +182,35 @@ export class SubscriberReports {
 
   #retryLater(): void {
     this.#giveUp();
-    this.#options.clock.after(retryMs, this.#report);
+    if (this.#isPausing) return;
+    this.#isPausing = true;
+    this.#options.clock.after(retryMs, () => {
+      this.#isPausing = false;
+      this.#report();
+    });
   }
 
   #giveUp(): void {
     this.#hasFailed = true;
-    this.#releaseAll();
+    for (const callbacks of [...this.#open, this.#waiting]) this.#release(callbacks);
   }
 
-  #end(): void {
-    this.#isBusy = false;
-    this.#hasFailed = false;
-    this.#releaseAll();
-  }
-
-  #releaseAll(): void {
-    this.#deadline?.cancel();
-    this.#deadline = null;
-    this.#release(this.#reported);
+  /** All counts are compared when this node can report again. */
+  #forgetChanges(): void {
+    this.#counts = null;
+    for (const kind of subscriptionKinds) this.#changed[kind].clear();
     this.#release(this.#waiting);
   }
 
-  #releaseAfterRelay(waiting: (() => void)[]): void {
+  #releaseAfterRelay(callbacks: Callbacks): void {
     const { cluster } = this.#options;
-    const release = (): void => this.#release(waiting);
+    const release = (): void => this.#release(callbacks);
     const shard = cluster.keyspace?.shard ?? null;
-    const hasOthers = shard !== null && shard.remoteShards.size > 0 && waiting.length > 0;
+    const hasOthers = shard !== null && shard.remoteShards.size > 0 && callbacks.length > 0;
     if (!hasOthers || !cluster.afterRelay(shard.id, null, release)) release();
   }
 
-  #release(waiting: (() => void)[]): void {
-    for (const done of waiting.splice(0)) this.#options.clock.endOfTurn(done);
+  #release(callbacks: Callbacks): void {
+    for (const done of callbacks.splice(0)) this.#options.clock.endOfTurn(done);
   }
 }

@@ -108,6 +108,15 @@ export class Tracking {
     }
   }
 
+  /** `client` is no longer told when `key` changes. False if it did not hold the key. */
+  release(client: TrackingClient, key: string): boolean {
+    const holders = this.#holders.get(key);
+    if (holders?.delete(client.id) !== true) return false;
+    this.#itemCount--;
+    if (holders.size === 0) this.#holders.delete(key);
+    return true;
+  }
+
   /** A key has changed by a command whose reply goes to `author`; null when no command of a client here has done it. */
   keyChanged(key: string, author: object | null): void {
     if (this.#clients.size === 0) return;

@@ -120,7 +120,7 @@ const auth: LocalCommand = {
   since: "1.0.0",
   history: [["6.0.0", "Takes a user's name before the password."]],
   group: "connection",
-  complexity: "O(N) where N is the number of passwords defined for the user",
+  complexity: "O(L+P) to hash a password of L bytes and compare it with the user's P hashes",
   arity: -2,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   needsConnection: "for-state",

@@ -1,6 +1,9 @@
 // The syntax of a command in the notation of Redis' manual, from its declared arguments.
 
-import type { ArgumentSpec } from "../../src/engine/command.ts";
+import type { ArgumentSpec } from "../engine/command.ts";
+
+/** A longer argument that can be repeated is written once, followed by `[...]`. */
+const repeatedLengthMax = 100;
 
 /** For example `DEL key [key ...]`. */
 export function syntaxOf(title: string, args: readonly ArgumentSpec[]): string {
@@ -13,7 +16,9 @@ function textOf(argument: ArgumentSpec): string {
   const value = type === "oneof" && !isBracketed ? `<${valueOf(argument)}>` : valueOf(argument);
   // MIGRATE has an empty token.
   const once = [token === "" ? '""' : token, value].filter(Boolean).join(" ");
-  const text = multiple === true ? `${once} [${multipleToken === true ? once : value || once} ...]` : once;
+  const repeated = multipleToken === true ? once : value || once;
+  const repetition = repeated.length > repeatedLengthMax ? "[...]" : `[${repeated} ...]`;
+  const text = multiple === true ? `${once} ${repetition}` : once;
   return optional === true ? `[${text}]` : text;
 }
 

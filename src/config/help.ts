@@ -1,5 +1,6 @@
 // The texts for people that follow from the option table: `--help` and `--print-config`.
 
+import { wrap } from "../base/wrap.ts";
 import type { Config } from "./config.ts";
 import { intMax, longMax, optionGroups, type OptionRow, unsignedIntMax } from "./option.ts";
 import { environmentNameOf, options } from "./options.ts";
@@ -130,18 +131,4 @@ export function rangeOf(row: Extract<OptionRow, { type: "integer" | "memory" }>)
   // The largest value of the machine's own integers is no limit to people.
   const limitless = [intMax, unsignedIntMax, longMax].includes(row.max);
   return limitless ? `${format(row.min)} or more` : `${format(row.min)} to ${format(row.max)}`;
-}
-
-function wrap(text: string, width: number, margin: number): string[] {
-  const lines: string[] = [];
-  let line = "";
-  for (const word of text.split(" ")) {
-    if (line !== "" && margin + line.length + 1 + word.length > width) {
-      lines.push(" ".repeat(margin) + line);
-      line = word;
-    } else {
-      line = line === "" ? word : `${line} ${word}`;
-    }
-  }
-  return [...lines, " ".repeat(margin) + line];
 }

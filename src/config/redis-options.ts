@@ -323,7 +323,7 @@ export const redisOptions = [
     default: "10",
     when: "runtime",
     scope: "cluster",
-    help: "With an LFU policy: the higher the factor, the more accesses a key needs to reach the maximum OBJECT FREQ of 255; a million at 10.",
+    help: "With an LFU policy: how slowly a key's OBJECT FREQ rises. At 10, it takes a million accesses to reach the maximum of 255; a larger value takes more.",
   },
   {
     name: "lfu-decay-time",

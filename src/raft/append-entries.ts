@@ -67,7 +67,7 @@ export function isFollowing(state: RaftState, { from, term }: LeadersRequest): b
 
 /** AppendEntries RPC, receiver implementation. */
 export function handleAppendEntries(state: RaftState, request: AppendEntries): void {
-  // 1. Reply false if term < currentTerm: the sender learns that its time is over.
+  // 1. Refuse a sender of an older term, which learns from the reply that it is no longer the leader.
   if (request.term < state.currentTerm) {
     reject(state, request, state.commitIndex);
     return;
@@ -77,8 +77,8 @@ export function handleAppendEntries(state: RaftState, request: AppendEntries): v
   if (request.leaderCommit > state.leaderCommit) state.leaderCommit = request.leaderCommit;
   givePromise(state, request);
 
-  // 2. Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm. What is committed
-  //    matches, also where it is compacted away.
+  // 2. The new entries must continue this log: it needs the leader's previous entry, with the same term. Committed
+  //    entries always match, also after compaction has removed them.
   if (
     request.prevLogIndex > state.commitIndex &&
     !state.log.matches(request.prevLogIndex, request.prevLogTerm)
@@ -91,7 +91,7 @@ export function handleAppendEntries(state: RaftState, request: AppendEntries): v
   appendMissing(state, request);
   if (request.lastEntryIndex > state.matchedIndex) state.matchedIndex = request.lastEntryIndex;
 
-  // 5. If leaderCommit > commitIndex, set commitIndex = min(leaderCommit, index of last entry known to match).
+  // 5. Follow the leader's commit index, but only as far as this log is known to match the leader's.
   const commitIndex = Math.min(request.leaderCommit, state.matchedIndex);
   if (commitIndex > state.commitIndex) state.commitTo(commitIndex);
 

@@ -137,7 +137,7 @@ function isLogEqual({ log }: RaftState, { lastLogTerm, lastLogIndex }: RequestVo
   return lastLogTerm === log.lastTerm && lastLogIndex === log.lastIndex;
 }
 
-/** Figure 3.1: reply false if term < currentTerm; grant if votedFor is null or candidateId, and its log is up to date. */
+/** Figure 3.1: a node votes for one candidate per term, never in an older term, and only if the candidate's log is up to date. */
 function mayVote(state: RaftState, request: RequestVote): boolean {
   if (request.term < state.currentTerm) return false;
   const isFree = state.votedFor === noNode && state.leaderId === noNode;

@@ -27,7 +27,7 @@ export function installSnapshotFault(state: RaftState, request: InstallSnapshot)
 /** InstallSnapshot RPC, receiver implementation. */
 export function handleInstallSnapshot(state: RaftState, request: InstallSnapshot): void {
   const { from, term, snapshot } = request;
-  // 1. Reply immediately if term < currentTerm.
+  // 1. A sender of an older term only gets a reply with the current term.
   if (term < state.currentTerm) {
     reject(state, { from, term, prevLogIndex: snapshot.index, round: 0 }, state.commitIndex);
     return;

@@ -248,8 +248,8 @@ function noteRejection(state: RaftState, progress: Progress, response: AppendEnt
 // ── Consequences ──────────────────────────────────────────────────────────────────────────────────────────────────
 
 /**
- * Figure 3.1: if there exists an N such that N > commitIndex, a majority of matchIndex[i] ≥ N, and log[N].term ==
- * currentTerm: set commitIndex = N. The entries of this term are those from `termStartIndex` on.
+ * Figure 3.1: the leader commits up to the highest index that a majority has stored, provided that the entry there is of its
+ * own term. The entries of this term are those from `termStartIndex` on.
  */
 export function advanceCommitIndex(state: RaftState): void {
   const index = state.peers.majorityMatchIndex(state.log.stableIndex);

@@ -93,11 +93,11 @@ describe("COMMAND DOCS", () => {
   const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
   const bulks = (...texts: string[]): string => texts.map(bulk).join("");
   const facts = ["summary", "Lists the ranges of slots, each with the nodes that have it.", "since", "3.0.0"];
-  facts.push("group", "cluster", "complexity", "O(N) where N is the total number of Cluster nodes");
+  facts.push("group", "cluster", "complexity", "O(R*M) with R slot ranges and M nodes per shard");
   const deprecation = bulks("deprecated_since", "7.0.0", "replaced_by", "`CLUSTER SHARDS`");
   const changes = [
     `*2\r\n${bulks("4.0.0", "Shows the IDs of nodes.")}`,
-    `*2\r\n${bulks("7.0.0", "Shows additional networking metadata.")}`,
+    `*2\r\n${bulks("7.0.0", "Shows a map of other addresses for each node.")}`,
   ].join("");
 
   test.each([
@@ -158,12 +158,4 @@ test.each([
   [["FOO"], "-ERR unknown subcommand 'FOO'. Try COMMAND HELP."],
 ])("COMMAND %j", async (args, expected) => {
   expect(await ask("COMMAND", ...(args as string[]))).toEqual(expected);
-});
-
-test("HELP of every container has Redis' frame", async () => {
-  for (const container of ["CLIENT", "COMMAND", "CONFIG", "CLUSTER"]) {
-    const lines = (await ask(container, "HELP")) as string[];
-    expect(lines[0]).toBe(`${container} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`);
-    expect(lines.slice(-2)).toEqual(["HELP", "    Print this help."]);
-  }
 });

@@ -9,17 +9,9 @@ import { SocketTarget } from "./targets/socket-target.ts";
 import { withRedis } from "./targets/with-redis.ts";
 
 const lines = [
-  ...[
-    "SLOWLOG",
-    "SLOWLOG FOO",
-    "SLOWLOG HELP",
-    "SLOWLOG HELP x",
-    "SLOWLOG RESET",
-    "SLOWLOG LEN",
-    "SLOWLOG LEN x",
-  ],
+  ...["SLOWLOG", "SLOWLOG FOO", "SLOWLOG HELP x", "SLOWLOG RESET", "SLOWLOG LEN", "SLOWLOG LEN x"],
   ...["SLOWLOG GET", "SLOWLOG GET 0", "SLOWLOG GET -1", "SLOWLOG GET -2", "SLOWLOG GET x", "SLOWLOG GET 1 2"],
-  ...["LATENCY", "LATENCY FOO", "LATENCY HELP", "LATENCY LATEST", "LATENCY LATEST x", "LATENCY HISTORY nope"],
+  ...["LATENCY", "LATENCY FOO", "LATENCY LATEST", "LATENCY LATEST x", "LATENCY HISTORY nope"],
   ...[
     "LATENCY HISTORY",
     "LATENCY GRAPH nope",
@@ -57,7 +49,7 @@ const lines = [
   ...["double", "bignum", "null", "array", "set", "map", "verbatim", "true", "false"].map(
     (type) => `DEBUG PROTOCOL ${type}`,
   ),
-  ...["MEMORY HELP", "OBJECT HELP", "MEMORY FOO", "OBJECT FOO"],
+  ...["MEMORY FOO", "OBJECT FOO"],
   ...["CLIENT PAUSE 0 ALL x", "CLIENT UNBLOCK 9 TIMEOUT x", "CLIENT UNBLOCK 9 x", "CONFIG NOSUCH"],
   ...["MIGRATE h 1 k 0 1 NOSUCH", "MIGRATE h 1 k 0 1 AUTH", "MIGRATE h 1 k 0 1 AUTH2 u", "MIGRATE h 1 k 0 x"],
   ...["MIGRATE h 1 k x 1", "MIGRATE h 1 k 0 1 KEYS l", "MIGRATE h 1 '' 0 1 KEYS"],

@@ -148,7 +148,6 @@ withRedis(
         ["ACL", "LIST"],
         ["ACL", "USERS"],
         ["ACL", "WHOAMI"],
-        ["ACL", "HELP"],
         ["ACL", "LOAD"],
         ["HELLO", "2"],
       ]);

@@ -1,6 +1,7 @@
 // The handwritten parts of the command reference against the command table, the error texts and the real servers.
 
 import { expect, test } from "bun:test";
+import { syntaxOf } from "../../src/commands/syntax.ts";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { bulkOf, elementsOf } from "../differential/comparison/reply-text.ts";
@@ -8,7 +9,6 @@ import { SocketTarget } from "../differential/targets/socket-target.ts";
 import { withRedis } from "../differential/targets/with-redis.ts";
 import { differencesIn, notesUnder } from "./command-notes.ts";
 import { indirectlyLogged, listedCommands } from "./command-reference.ts";
-import { syntaxOf } from "./command-syntax.ts";
 import { readPages, root } from "./pages.ts";
 
 const pages = readPages();

@@ -1,10 +1,10 @@
 // Generates the tables of docs/commands.md from the command table and from what the other pages say about single commands.
 
 import { allCommands } from "../../src/commands/all-commands.ts";
+import { syntaxOf } from "../../src/commands/syntax.ts";
 import { type Command, type CommandGroup, isBetweenNodes } from "../../src/engine/command.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { type CommandNote, differencesIn, notesUnder } from "./command-notes.ts";
-import { syntaxOf } from "./command-syntax.ts";
 import type { Page } from "./pages.ts";
 
 /** A command or subcommand that a client can send. */

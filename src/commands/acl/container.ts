@@ -38,7 +38,7 @@ const log: LocalCommand = {
   summary: "Returns or clears this node's record of denied commands and failed logins.",
   since: "6.0.0",
   history: [["7.2.0", "Shows the number of an entry, and when it was made and last changed."]],
-  complexity: "O(N) with N being the number of entries shown.",
+  complexity: "O(N) with N log entries returned or cleared",
   arity: -2,
   arguments: [
     {
@@ -99,7 +99,7 @@ function fileCommand(name: string, summary: string): LocalCommand {
     name,
     summary,
     since: "6.0.0",
-    complexity: "O(N). Where N is the number of configured users.",
+    complexity: "O(1)",
     arity: 2,
     arguments: [],
     scope: "local",
@@ -107,47 +107,15 @@ function fileCommand(name: string, summary: string): LocalCommand {
   };
 }
 
-const help = helpSubcommand({
-  container: "acl",
-  group: "server",
-  since: "6.0.0",
-  lines: [
-    "CAT [<category>]",
-    "    List all commands that belong to <category>, or all command categories",
-    "    when no category is specified.",
-    "DELUSER <username> [<username> ...]",
-    "    Delete a list of users.",
-    "DRYRUN <username> <command> [<arg> ...]",
-    "    Returns whether the user can execute the given command without executing the command.",
-    "GETUSER <username>",
-    "    Get the user's details.",
-    "GENPASS [<bits>]",
-    "    Generate a secure 256-bit user password. The optional `bits` argument can",
-    "    be used to specify a different size.",
-    "LIST",
-    "    Show users details in config file format.",
-    "LOAD",
-    "    Reload users from the ACL file.",
-    "LOG [<count> | RESET]",
-    "    Show the ACL log entries.",
-    "SAVE",
-    "    Save the current config to the ACL file.",
-    "SETUSER <username> <attribute> [<attribute> ...]",
-    "    Create or modify a user with the specified attributes.",
-    "USERS",
-    "    List all the registered usernames.",
-    "WHOAMI",
-    "    Return the current connection username.",
-  ],
-});
+const help = helpSubcommand({ container: "acl", group: "server", since: "6.0.0" });
 
 export const aclCommands: readonly Command[] = [
   {
     name: "acl",
-    summary: "A container for Access List Control commands.",
+    summary: "Manages users and their permissions.",
     since: "6.0.0",
     group: "server",
-    complexity: "Depends on subcommand.",
+    complexity: "See each subcommand.",
     arity: -2,
     flags: [],
     keySpecs: [],

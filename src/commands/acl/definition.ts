@@ -27,7 +27,7 @@ const setUser: DataCommand = {
     ["6.2.0", "Takes patterns of channels."],
     ["7.0.0", "Takes selectors, and patterns of keys that may only be read or only be written."],
   ],
-  complexity: "O(N) where N is the number of rules provided",
+  complexity: "O(N) with N rules, counting those that the user already has",
   arity: -3,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   arguments: [
@@ -97,7 +97,7 @@ const delUser: DataCommand = {
   name: "deluser",
   summary: "Removes users on all nodes, and disconnects their clients.",
   since: "6.0.0",
-  complexity: "O(1) amortized time considering the typical user.",
+  complexity: "O(N) with N names; each node then checks its connections",
   arity: -3,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   arguments: [{ name: "username", type: "string", multiple: true }],

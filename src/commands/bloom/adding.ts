@@ -11,7 +11,7 @@ import { bloomCommand, checkSize, item, key, newFilter } from "./definition.ts";
 import { bloomErrors } from "./errors.ts";
 
 const flags = ["write", "denyoom"] as const;
-const complexity = "O(K) for each item, where K is the number of hash functions in all sub-filters";
+const complexity = "O(K) per item, with K bit positions in all sub-filters";
 const expansion = { name: "expansion", type: "integer", token: "EXPANSION", optional: true } as const;
 const nonScaling = { name: "nonscaling", type: "pure-token", token: "NONSCALING", optional: true } as const;
 
@@ -49,7 +49,8 @@ const reserve = bloomCommand({
 
 const add = bloomCommand({
   name: "bf.add",
-  summary: "Adds an item to a Bloom filter; creates the key if need be.",
+  summary:
+    "Records one item in a Bloom filter, and tells whether it was new. A missing key gets a filter with the default parameters.",
   arity: 3,
   arguments: [key, item],
   ...adding(withDefaults, false),

@@ -12,8 +12,8 @@ import { bloomCommand, existingFilter, item, key } from "./definition.ts";
 import { bloomErrors } from "./errors.ts";
 
 const flags = ["readonly", "fast"] as const;
-const perItem = "O(K) for each item, where K is the number of hash functions in all sub-filters";
-const perSubFilter = "O(N) where N is the number of sub-filters";
+const perItem = "O(K) per item, with K bit positions in all sub-filters";
+const perSubFilter = "O(N) with N sub-filters";
 const stepsPerSummedSubFilter = 5;
 const stepsPerDescribedSubFilter = 1000;
 

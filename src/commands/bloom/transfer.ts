@@ -13,7 +13,7 @@ import { bloomCommand, existingFilter, key, newFilter } from "./definition.ts";
 import { bloomErrors } from "./errors.ts";
 
 const iteratorArgument: ArgumentSpec = { name: "iterator", type: "integer" };
-const complexity = "O(N) where N is the size of the chunk";
+const complexity = "O(N) with N bytes in the chunk";
 const stepsPerSubFilterInHeader = 150;
 
 const scanDump = bloomCommand({

@@ -12,7 +12,7 @@ const tracking: LocalCommand = {
   summary: "Enables or disables invalidation messages for client-side caching.",
   since: "6.0.0",
   group: "connection",
-  complexity: "O(1). Some options may introduce additional complexity.",
+  complexity: "O(1); with `BCAST`, O(P log P) to check P prefixes for overlaps",
   arity: -3,
   flags: ["noscript", "loading", "stale"],
   needsConnection: "for-state",

@@ -48,7 +48,7 @@ const migration: LocalCommand = {
   name: "migration",
   summary: "Starts, inspects or cancels the migration of slots from another shard to this shard.",
   since: "8.4.0",
-  complexity: "O(N) where N is the total number of the slots between the start slot and end slot arguments.",
+  complexity: "O(N) with N slots in the ranges; the keys migrate in the background",
   arity: -4,
   arguments: [
     {

@@ -12,7 +12,7 @@ const nodes: LocalCommand = {
   ...clusterFacts,
   name: "nodes",
   summary: "Describes each node on one line, with its address, role and slots.",
-  complexity: "O(N) where N is the total number of Cluster nodes",
+  complexity: "O(N+R) with N nodes and R slot ranges in all shards",
   tips: ["nondeterministic_output"],
   marksClusterClient: true,
   run(context) {
@@ -60,7 +60,7 @@ function replicasCommand(facts: Pick<CommandFacts, "name" | "since" | "deprecate
     ...clusterFacts,
     ...facts,
     summary: "Lists the nodes that replicate a master, each as in CLUSTER NODES.",
-    complexity: "O(N) where N is the total number of cluster nodes",
+    complexity: "O(N) with N nodes in all shards",
     arity: 3,
     flags: ["admin", "stale"],
     arguments: nodeIdArgument,
@@ -111,7 +111,7 @@ const links: LocalCommand = {
   name: "links",
   summary: "Lists this node's links to other nodes, with the size of each send buffer.",
   since: "7.0.0",
-  complexity: "O(N) where N is the total number of Cluster nodes",
+  complexity: "O(N) with N members of this node's shard",
   tips: ["nondeterministic_output"],
   run(context) {
     const { reply, cluster, server } = context;

@@ -43,7 +43,7 @@ const changeFacts = {
   scope: "data",
   since: "0.15.0",
   group: "cluster",
-  complexity: "O(N) where N is the number of keys in all databases.",
+  complexity: "O(N) with N keys in all databases",
   arity: -3,
   flags: ["write", "admin", "noscript", "no_multi"],
   level: guaranteesLevel,

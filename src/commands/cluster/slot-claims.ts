@@ -23,7 +23,7 @@ const addSlots: LocalCommand = {
   ...steeringFacts,
   name: "addslots",
   summary: "Assigns unowned slots to this node's shard; bootstraps a cluster if the node has none.",
-  complexity: "O(N) where N is the total number of hash slot arguments",
+  complexity: "O(N) with N slots to assign",
   arity: -3,
   arguments: [{ name: "slot", type: "integer", multiple: true }],
   run(context, args) {
@@ -40,7 +40,7 @@ const addSlotsRange: LocalCommand = {
   name: "addslotsrange",
   summary: "Assigns ranges of unowned slots, as CLUSTER ADDSLOTS does.",
   since: "7.0.0",
-  complexity: "O(N) where N is the total number of the slots between the start slot and end slot arguments.",
+  complexity: "O(N) with N slots in the ranges",
   arity: -4,
   arguments: [
     {

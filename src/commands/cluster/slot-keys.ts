@@ -11,7 +11,7 @@ const slotOfKey: LocalCommand = {
   ...clusterFacts,
   name: "keyslot",
   summary: "Computes the slot that a key belongs to.",
-  complexity: "O(N) where N is the number of bytes in the key",
+  complexity: "O(N) with N bytes of the key's name",
   arity: 3,
   arguments: [{ name: "key", type: "string" }],
   run({ cluster, reply }, args) {
@@ -23,7 +23,7 @@ const countKeysInSlot: LocalCommand = {
   ...clusterFacts,
   name: "countkeysinslot",
   summary: "Counts the keys of the selected database that this node holds in a slot.",
-  complexity: "O(N) where N is the number of keys in the slot",
+  complexity: "O(N) with N keys in that slot; other slots are not read",
   arity: 3,
   arguments: [{ name: "slot", type: "integer" }],
   run({ reply, client, cluster }, args) {
@@ -40,7 +40,7 @@ const getKeysInSlot: LocalCommand = {
   ...clusterFacts,
   name: "getkeysinslot",
   summary: "Returns names of keys of the selected database that this node holds in a slot.",
-  complexity: "O(N) where N is the number of keys asked for",
+  complexity: "O(N) with N keys in that slot at most; other slots are not read",
   arity: 4,
   arguments: [
     { name: "slot", type: "integer" },

@@ -44,7 +44,7 @@ const migrateSlots: LocalCommand = {
   name: "migrateslots",
   summary: "Starts migrating slots from this shard to other shards.",
   since: "9.0.0",
-  complexity: "O(N) where N is the total number of the slots between all start slot and end slot arguments.",
+  complexity: "O(N) with N slots in the ranges; the keys migrate in the background",
   arity: -4,
   arguments: [
     {
@@ -177,7 +177,7 @@ const getSlotMigrations: LocalCommand = {
   name: "getslotmigrations",
   summary: "Lists this shard's incoming and outgoing slot migrations, finished ones last.",
   since: "9.0.0",
-  complexity: "O(N) where N is the number of moves.",
+  complexity: "O(N) with N migrations",
   tips: ["nondeterministic_output"],
   run({ reply, cluster, server }) {
     const shard = cluster.keyspace?.shard ?? null;
@@ -215,7 +215,7 @@ const cancelSlotMigrations: LocalCommand = {
   name: "cancelslotmigrations",
   summary: "Cancels the outgoing slot migrations that the target shard has not yet accepted.",
   since: "9.0.0",
-  complexity: "O(N) where N is the number of moves.",
+  complexity: "O(N) with N migrations",
   run({ reply, client, cluster }) {
     const outgoingMigrations = [...(cluster.keyspace?.shard?.outgoingMigrations.values() ?? [])];
     const ids = outgoingMigrations
@@ -238,7 +238,7 @@ const setSlot: LocalCommand = {
   ...steeringFacts,
   name: "setslot",
   summary: "Moves a slot, with its keys, to the shard of a node, and answers when that is done.",
-  complexity: "O(N) where N is the number of keys in the slot.",
+  complexity: "O(N) with N bytes of data in the slot, copied in the background while the client waits",
   arity: -4,
   arguments: [
     { name: "slot", type: "integer" },

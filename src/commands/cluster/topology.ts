@@ -14,9 +14,9 @@ const slots: LocalCommand = {
   deprecated: { since: "7.0.0", replacedBy: "`CLUSTER SHARDS`" },
   history: [
     ["4.0.0", "Shows the IDs of nodes."],
-    ["7.0.0", "Shows additional networking metadata."],
+    ["7.0.0", "Shows a map of other addresses for each node."],
   ],
-  complexity: "O(N) where N is the total number of Cluster nodes",
+  complexity: "O(R*M) with R slot ranges and M nodes per shard",
   tips: ["nondeterministic_output"],
   marksClusterClient: true,
   run(context) {
@@ -57,7 +57,7 @@ const shards: LocalCommand = {
   name: "shards",
   summary: "Lists the shards, each with its slots and nodes.",
   since: "7.0.0",
-  complexity: "O(N) where N is the total number of cluster nodes",
+  complexity: "O(N+R) with N nodes and R slot ranges in all shards",
   flags: ["loading", "stale"],
   tips: ["nondeterministic_output"],
   marksClusterClient: true,

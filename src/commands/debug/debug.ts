@@ -7,14 +7,14 @@ import { dumpOf } from "../../rdb/dump.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { helpSubcommand } from "../help.ts";
+import { helpSummary, type HelpTopic, writeHelp } from "../help.ts";
 import { sampleReplies } from "./protocol-samples.ts";
 import { digestOfAll, digestOfValue } from "./redis-digest.ts";
 
 /** One subcommand. */
-interface Tool {
+interface Tool extends HelpTopic {
   /** Counts of arguments, the two words included. */
   readonly countMin: number;
   readonly countMax: number;
@@ -25,30 +25,6 @@ const sleepMsMax = 0x7fff_ffff;
 /** DUMP puts the type before the value, and a version and a checksum behind it. */
 const dumpFrameBytes = 11;
 
-const help = helpSubcommand({
-  container: "debug",
-  group: "server",
-  lines: [
-    "DIGEST",
-    "    Output a hex signature representing the current DB content.",
-    "DIGEST-VALUE <key> [<key> ...]",
-    "    Output a hex signature of the values of all the specified keys.",
-    "ERROR <string>",
-    "    Return a Redis protocol error with <string> as message. Useful for clients",
-    "    unit tests to simulate Redis errors.",
-    "OBJECT <key>",
-    "    Show low level info about `key` and associated value.",
-    "PROTOCOL <type>",
-    "    Reply with a test value of the specified type. <type> can be: string,",
-    "    integer, double, bignum, null, array, set, map, attrib, push, verbatim,",
-    "    true, false.",
-    "RELOAD",
-    "    Create a snapshot of all data and verify it on disk.",
-    "SLEEP <seconds>",
-    "    Let this client wait for <seconds>. Decimals allowed.",
-  ],
-});
-
 /** What shows data, and has to wait until they are there. */
 const overData =
   (run: Tool["run"]): Tool["run"] =>
@@ -57,17 +33,94 @@ const overData =
     else run(context, args);
   };
 
-const tools: ReadonlyMap<string, Tool> = new Map<string, Tool>([
-  ["digest", { countMin: 2, countMax: 2, run: overData(answerDigest) }],
-  ["digest-value", { countMin: 2, countMax: Infinity, run: overData(answerValueDigests) }],
-  ["error", { countMin: 3, countMax: 3, run: ({ reply }, args) => reply.error(args[2] as string) }],
-  ["help", { countMin: 2, countMax: 2, run: help.run }],
-  ["object", { countMin: 3, countMax: 4, run: overData(describeObject) }],
-  ["protocol", { countMin: 3, countMax: 3, run: answerSample }],
-  ["reload", { countMin: 2, countMax: Infinity, run: reload }],
-  ["set-active-expire", { countMin: 3, countMax: 3, run: setActiveExpire }],
-  ["sleep", { countMin: 3, countMax: 3, run: sleep }],
-]);
+const key: ArgumentSpec = { name: "key", type: "key" };
+
+const toolList: readonly Tool[] = [
+  {
+    name: "digest",
+    summary: "Returns a hash of all data on this node. Identical data give the same hash in Redis.",
+    arguments: [],
+    countMin: 2,
+    countMax: 2,
+    run: overData(answerDigest),
+  },
+  {
+    name: "digest-value",
+    summary: "Returns a hash of each key's value on this node.",
+    arguments: [{ ...key, multiple: true }],
+    countMin: 2,
+    countMax: Infinity,
+    run: overData(answerValueDigests),
+  },
+  {
+    name: "error",
+    summary: "Sends the text back as an error reply.",
+    arguments: [{ name: "text", type: "string" }],
+    countMin: 3,
+    countMax: 3,
+    run: ({ reply }, args) => reply.error(args[2] as string),
+  },
+  {
+    name: "help",
+    summary: helpSummary,
+    arguments: [],
+    countMin: 2,
+    countMax: 2,
+    run: ({ reply }) => writeHelp(reply, "debug", toolList),
+  },
+  {
+    name: "object",
+    summary: "Returns a key's encoding, serialized size and idle time on this node.",
+    arguments: [key],
+    countMin: 3,
+    countMax: 4,
+    run: overData(describeObject),
+  },
+  {
+    name: "protocol",
+    summary: "Sends a sample reply of one RESP type, to test a client's parser.",
+    arguments: [
+      {
+        name: "type",
+        type: "oneof",
+        arguments: [...sampleReplies.keys()].map((name) => ({
+          name,
+          type: "pure-token",
+          token: name.toUpperCase(),
+        })),
+      },
+    ],
+    countMin: 3,
+    countMax: 3,
+    run: answerSample,
+  },
+  {
+    name: "reload",
+    summary: "Creates a snapshot of all data, and verifies it on disk.",
+    arguments: [],
+    countMin: 2,
+    countMax: Infinity,
+    run: reload,
+  },
+  {
+    name: "set-active-expire",
+    summary: "Accepts 1 and refuses 0: expiry cannot be turned off.",
+    arguments: [{ name: "enabled", type: "integer" }],
+    countMin: 3,
+    countMax: 3,
+    run: setActiveExpire,
+  },
+  {
+    name: "sleep",
+    summary:
+      "Delays this client's reply; the seconds may have a fraction. The node continues to serve other clients.",
+    arguments: [{ name: "seconds", type: "double" }],
+    countMin: 3,
+    countMax: 3,
+    run: sleep,
+  },
+];
+const tools: ReadonlyMap<string, Tool> = new Map(toolList.map((tool) => [tool.name, tool]));
 
 const debug: LocalCommand = {
   name: "debug",
@@ -76,7 +129,7 @@ const debug: LocalCommand = {
   since: "1.0.0",
   internal: true,
   group: "server",
-  complexity: "Depends on the subcommand.",
+  complexity: "See each subcommand.",
   arity: -2,
   flags: ["admin", "noscript", "loading", "stale"],
   keySpecs: [],

@@ -76,31 +76,15 @@ const reset: LocalCommand = {
   },
 };
 
-const help: LocalCommand = {
-  ...helpSubcommand({
-    container: "commandlog",
-    group: "server",
-    lines: [
-      "GET <count> <type>",
-      "    Return the newest <count> commands of a log, or all for -1. Each has an id, a Unix time,",
-      "    its duration in microseconds or its size in bytes, its arguments, and the address",
-      "    and name of its client. <type> is SLOW, LARGE-REQUEST or LARGE-REPLY.",
-      "LEN <type>",
-      "    Return how many commands a log has.",
-      "RESET <type>",
-      "    Empty a log.",
-    ],
-  }),
-  since: facts.since,
-};
+const help = helpSubcommand({ container: "commandlog", group: "server", since: facts.since });
 
 export const commandLogCommands: readonly Command[] = [
   {
     ...facts,
     name: "commandlog",
     scope: "container",
-    summary: "A container for the commands on the logs of slow and large commands.",
-    complexity: "Depends on subcommand.",
+    summary: "Reads and clears this node's logs of slow and large commands.",
+    complexity: "See each subcommand.",
     arity: -2,
     flags: [],
     arguments: [],

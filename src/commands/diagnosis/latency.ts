@@ -20,7 +20,7 @@ const tips = ["nondeterministic_output", "request_policy:all_nodes", "response_p
 const doctor: LocalCommand = {
   ...facts,
   name: "doctor",
-  summary: "Returns a human-readable latency report with advice.",
+  summary: "Explains in text which events have delayed this node, and what usually helps.",
   arity: 2,
   arguments: [],
   tips,
@@ -135,39 +135,20 @@ function isMeant(word: string, name: string): boolean {
   return name === lower || name.startsWith(`${lower}|`);
 }
 
-const help = helpSubcommand({
-  container: "latency",
-  group: "server",
-  lines: [
-    "DOCTOR",
-    "    Return a human readable latency analysis report.",
-    "GRAPH <event>",
-    "    Return an ASCII latency graph for the <event> class.",
-    "HISTORY <event>",
-    "    Return time-latency samples for the <event> class.",
-    "LATEST",
-    "    Return the latest latency samples for all events.",
-    "RESET [<event> ...]",
-    "    Reset latency data of one or more <event> classes.",
-    "    (default: reset all data for all event classes)",
-    "HISTOGRAM [COMMAND ...]",
-    "    Return a cumulative distribution of latencies in the format of a histogram for the specified command names.",
-    "    If no commands are specified then all histograms are replied.",
-  ],
-});
+const help = helpSubcommand({ container: "latency", group: "server", since: "2.8.13" });
 
 export const latencyCommands: readonly Command[] = [
   {
     name: "latency",
     scope: "container",
-    summary: "A container for latency diagnostics commands.",
+    summary: "Reports what has delayed this node, and how long commands take.",
     since: "2.8.13",
     group: "server",
-    complexity: "Depends on subcommand.",
+    complexity: "See each subcommand.",
     arity: -2,
     flags: [],
     keySpecs: [],
     arguments: [],
-    subcommands: [doctor, graph, history, latest, reset, histogram, { ...help, since: "2.8.13" }],
+    subcommands: [doctor, graph, history, latest, reset, histogram, help],
   },
 ];

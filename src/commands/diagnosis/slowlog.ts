@@ -19,7 +19,8 @@ const countByDefault = 10;
 const get: LocalCommand = {
   ...facts,
   name: "get",
-  summary: "Returns the newest slow log entries, each with its duration, arguments and client.",
+  summary:
+    "Returns the newest slow log entries, each with its duration, arguments and client: 10 by default, all for -1.",
   since: "2.2.12",
   history: [["4.0.0", "Names the client: its address and its name."]],
   complexity: "O(N) with N commands returned",
@@ -79,33 +80,16 @@ const reset: LocalCommand = {
   },
 };
 
-const help: LocalCommand = {
-  ...helpSubcommand({
-    container: "slowlog",
-    group: "server",
-    lines: [
-      "GET [<count>]",
-      "    Return top <count> entries from the slowlog (default: 10, -1 mean all).",
-      "    Entries are made of:",
-      "    id, timestamp, time in microseconds, arguments array, client IP and port,",
-      "    client name",
-      "LEN",
-      "    Return the length of the slowlog.",
-      "RESET",
-      "    Reset the slowlog.",
-    ],
-  }),
-  since: "6.2.0",
-};
+const help = helpSubcommand({ container: "slowlog", group: "server", since: "6.2.0" });
 
 export const slowLogCommands: readonly Command[] = [
   {
     name: "slowlog",
     scope: "container",
-    summary: "A container for slow log commands.",
+    summary: "Reads and clears this node's record of slow commands.",
     since: "2.2.12",
     group: "server",
-    complexity: "Depends on subcommand.",
+    complexity: "See each subcommand.",
     arity: -2,
     flags: [],
     keySpecs: [],

@@ -6,28 +6,15 @@ import { helpSubcommand } from "../help.ts";
 import { feedCheckCommand, feedDefinitionCommands } from "./definition.ts";
 import { feedListCommand, feedReportCommand } from "./listing.ts";
 
-const help = helpSubcommand({
-  container: "changefeed",
-  group: "server",
-  since: "0.13.0",
-  lines: [
-    "CREATE <stream> [MATCH <pattern>] [MAXLEN <length>] [VALUES]",
-    "    Append each change of a matching key to <stream> in database 0. With VALUES,",
-    "    entries include the commands that repeat the change.",
-    "DROP <stream>",
-    "    End a change feed. Its streams remain as ordinary keys.",
-    "LIST",
-    "    Return the change feeds, and their streams on all shards.",
-  ],
-});
+const help = helpSubcommand({ container: "changefeed", group: "server", since: "0.13.0" });
 
 export const feedCommands: readonly Command[] = [
   {
     name: "changefeed",
-    summary: "A container for the commands of change feeds.",
+    summary: "Creates, lists and drops change feeds.",
     since: "0.13.0",
     group: "server",
-    complexity: "Depends on subcommand.",
+    complexity: "See each subcommand.",
     arity: -2,
     flags: [],
     level: effectsLevel,

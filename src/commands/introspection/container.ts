@@ -21,9 +21,9 @@ const shared = {
   scope: "local",
 } as const;
 
-const perTable = "O(N) where N is the total number of Redis commands";
-const perName = "O(N) where N is the number of commands to look up";
-const perArgument = "O(N) where N is the number of arguments to the command";
+const perTable = "One pass over the command table";
+const perName = "O(N) with N names; without names, one pass over the command table";
+const perArgument = "O(N) with N arguments in the given call";
 
 const count: LocalCommand = {
   ...shared,
@@ -228,31 +228,7 @@ function describeAll(context: LocalContext): void {
   for (const command of all) describeCommand(context.reply, command);
 }
 
-const help = helpSubcommand({
-  container: "command",
-  group: "server",
-  categories: ["connection"],
-  lines: [
-    "(no subcommand)",
-    "    Return details about all Redis commands.",
-    "COUNT",
-    "    Return the total number of commands in this Redis server.",
-    "LIST",
-    "    Return a list of all commands in this Redis server.",
-    "INFO [<command-name> ...]",
-    "    Return details about multiple Redis commands.",
-    "    If no command names are given, documentation details for all",
-    "    commands are returned.",
-    "DOCS [<command-name> ...]",
-    "    Return documentation details about multiple Redis commands.",
-    "    If no command names are given, documentation details for all",
-    "    commands are returned.",
-    "GETKEYS <full-command>",
-    "    Return the keys from a full Redis command.",
-    "GETKEYSANDFLAGS <full-command>",
-    "    Return the keys and the access flags from a full Redis command.",
-  ],
-});
+const help = helpSubcommand({ container: "command", group: "server", categories: ["connection"] });
 
 export const introspectionCommands: readonly Command[] = [
   {

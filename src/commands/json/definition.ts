@@ -48,7 +48,7 @@ export function jsonCommand({ run, walksDocument, ...facts }: JsonCommand): Data
     group: "json",
     level: documentsLevel,
     complexity:
-      "O(M) where M is the size of the selected values; O(N) where N is the size of the document for a path that searches it.",
+      "O(M) with M bytes of selected values; a path with a filter or `..` may visit the whole document",
     keySpecs: [isWrite ? oneKey(1, "RW", "access", "update") : oneKey(1, "RO", "access")],
     work: workOf(walksDocument === true),
     ...(isWrite && { effects: "as-called" }),

@@ -187,23 +187,16 @@ const memory = jsonCommand({
 const debug: Command = {
   name: "json.debug",
   scope: "container",
-  summary: "A container for commands that inspect JSON documents.",
+  summary: "Inspects how JSON documents are stored.",
   since: "1.0.0",
   group: "json",
   level: documentsLevel,
-  complexity: "Depends on the subcommand.",
+  complexity: "See each subcommand.",
   arity: -2,
   flags: [],
   keySpecs: [],
   arguments: [],
-  subcommands: [
-    memory,
-    helpSubcommand({
-      container: "json.debug",
-      group: "json",
-      lines: ["MEMORY <key> [<path>]", "    Return the sizes of the values at <path>, in bytes."],
-    }),
-  ],
+  subcommands: [memory, helpSubcommand({ container: "json.debug", group: "json" })],
 };
 
 export const jsonInspectionCommands: readonly Command[] = [

@@ -99,28 +99,12 @@ const refcount = {
   },
 } as const satisfies DataCommand;
 
-const help = {
-  ...helpSubcommand({
-    container: "object",
-    group: "generic",
-    categories: ["keyspace"],
-    lines: [
-      "ENCODING <key>",
-      "    Return the kind of internal representation used in order to store the value",
-      "    associated with a <key>.",
-      "FREQ <key>",
-      "    Return the access frequency index of the <key>. The returned integer is",
-      "    proportional to the logarithm of the recent access frequency of the key.",
-      "IDLETIME <key>",
-      "    Return the idle time of the <key>, that is the approximated number of",
-      "    seconds elapsed since the last access to the key.",
-      "REFCOUNT <key>",
-      "    Return the number of references of the value associated with the specified",
-      "    <key>.",
-    ],
-  }),
+const help = helpSubcommand({
+  container: "object",
+  group: "generic",
+  categories: ["keyspace"],
   since: "6.2.0",
-};
+});
 
 const object = {
   name: "object",
@@ -128,7 +112,7 @@ const object = {
   summary: "Tells what the value of a key is made of.",
   since: "2.2.3",
   group: "generic",
-  complexity: "Depends on the subcommand.",
+  complexity: "See each subcommand.",
   arity: -2,
   flags: [],
   keySpecs: [],

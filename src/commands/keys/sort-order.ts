@@ -1,4 +1,4 @@
-// The elements of a list, a set or a sorted set in the order that SORT is asked for.
+// Puts a collection's elements in the order that SORT's options ask for.
 //
 // Redis' order, down to elements that are equal by what they are sorted by: numbers then go by the elements' bytes; texts of
 // other keys leave the elements in the order of the value.

@@ -1,4 +1,4 @@
-// SORT and SORT_RO: the elements of a list, a set or a sorted set in order, or what other keys hold for them.
+// SORT and SORT_RO: they order a collection, and return or store its elements or the values that GET patterns name.
 
 import { hasOtherShards } from "../../engine/slots/ownership.ts";
 import { isPinned, noPins, type Pins } from "../../sharding/state/pins.ts";
@@ -75,7 +75,8 @@ const sort = {
   name: "sort",
   scope: "data",
   event: "sortstore",
-  summary: "Returns the elements of a list, a set or a sorted set in order, or stores them as a list.",
+  summary:
+    "Orders a list, set or sorted set by its elements or by other keys, and returns the result or stores it as a list.",
   since: "1.0.0",
   group: "generic",
   complexity: "O(N+M*log(M)) with N elements to sort and M to return",
@@ -99,7 +100,7 @@ const sort = {
 const sortRo = {
   name: "sort_ro",
   scope: "data",
-  summary: "Returns the elements of a list, a set or a sorted set in order; a SORT that stores nothing.",
+  summary: "As SORT without STORE, so it is a read.",
   since: "7.0.0",
   group: "generic",
   complexity: "O(N+M*log(M)) with N elements to sort and M to return",

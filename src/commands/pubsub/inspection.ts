@@ -28,7 +28,7 @@ const channels: LocalCommand = {
   summary: "Lists the channels that someone is subscribed to.",
   since: "2.8.0",
   group: "pubsub",
-  complexity: "O(N) where N is the number of channels with subscribers.",
+  complexity: "O(N) with N channels in use, each matched against the pattern",
   arity: -2,
   flags: ["pubsub", "loading", "stale"],
   keySpecs: [],
@@ -46,7 +46,7 @@ const numsub: LocalCommand = {
   summary: "Counts the subscribers of channels; those of patterns do not count.",
   since: "2.8.0",
   group: "pubsub",
-  complexity: "O(N) where N is the number of channels asked for.",
+  complexity: "O(1) per channel named",
   arity: -2,
   flags: ["pubsub", "loading", "stale"],
   keySpecs: [],
@@ -86,7 +86,7 @@ const shardchannels: LocalCommand = {
   summary: "Lists the shard channels that someone is subscribed to.",
   since: "7.0.0",
   group: "pubsub",
-  complexity: "O(N) where N is the number of shard channels with subscribers.",
+  complexity: "O(N) with N shard channels in use, each matched against the pattern",
   arity: -2,
   flags: ["pubsub", "loading", "stale"],
   keySpecs: [],
@@ -104,7 +104,7 @@ const shardnumsub: LocalCommand = {
   summary: "Counts the subscribers of shard channels.",
   since: "7.0.0",
   group: "pubsub",
-  complexity: "O(N) where N is the number of shard channels asked for.",
+  complexity: "O(1) per shard channel named",
   arity: -2,
   flags: ["pubsub", "loading", "stale"],
   keySpecs: [],
@@ -118,23 +118,7 @@ const shardnumsub: LocalCommand = {
   },
 };
 
-const help = helpSubcommand({
-  container: "pubsub",
-  group: "pubsub",
-  lines: [
-    "CHANNELS [<pattern>]",
-    "    Return the currently active channels matching a <pattern> (default: '*').",
-    "NUMPAT",
-    "    Return number of subscriptions to patterns.",
-    "NUMSUB [<channel> ...]",
-    "    Return the number of subscribers for the specified channels, excluding",
-    "    pattern subscriptions(default: no channels).",
-    "SHARDCHANNELS [<pattern>]",
-    "    Return the currently active shard level channels matching a <pattern> (default: '*').",
-    "SHARDNUMSUB [<shardchannel> ...]",
-    "    Return the number of subscribers for the specified shard level channel(s)",
-  ],
-});
+const help = helpSubcommand({ container: "pubsub", group: "pubsub" });
 
 export const subscriptionInspectionCommands: readonly Command[] = [
   {
@@ -142,7 +126,7 @@ export const subscriptionInspectionCommands: readonly Command[] = [
     summary: "Tells who is subscribed to what.",
     since: "2.8.0",
     group: "pubsub",
-    complexity: "Depends on subcommand.",
+    complexity: "See each subcommand.",
     arity: -2,
     flags: [],
     keySpecs: [],

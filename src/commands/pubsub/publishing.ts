@@ -17,8 +17,7 @@ export const publishCommand: DataCommand = {
   summary: "Sends a message to all who listen to a channel, on every node.",
   since: "2.0.0",
   group: "pubsub",
-  complexity:
-    "O(N+M) where N is the number of clients subscribed to the channel and M is the number of patterns that clients are subscribed to.",
+  complexity: "O(P+R) on each node, with P subscribed patterns and R receivers on that node",
   arity: 3,
   flags: ["pubsub", "loading", "stale", "fast"],
   work: publishesMessage,
@@ -41,7 +40,7 @@ const spublish = {
   summary: "Sends a message to all who listen to a shard channel, on every node.",
   since: "7.0.0",
   group: "pubsub",
-  complexity: "O(N) where N is the number of clients subscribed to the shard channel.",
+  complexity: "O(R) on each node of the shard, with R receivers on that node",
   arity: 3,
   flags: ["pubsub", "loading", "stale", "fast"],
   work: publishesMessage,

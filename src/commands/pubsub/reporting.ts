@@ -13,7 +13,7 @@ export const subscribersCommand: DataCommand = {
   summary: "Sets how many clients of one node subscribe to channels.",
   since: "0.1.0",
   group: "raft",
-  complexity: "O(N) where N is the number of channels.",
+  complexity: "O(N) with N channels",
   arity: -2,
   flags: ["write", "noscript", "no_multi", "skip_slowlog"],
   effects: "none",

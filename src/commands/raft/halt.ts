@@ -18,7 +18,7 @@ const skip: LocalCommand = {
   ...raftFacts,
   name: "raft.skip",
   summary: "Makes all nodes skip the logged command at which they have halted.",
-  complexity: "O(N) where N is the number of nodes.",
+  complexity: "O(N) with N nodes",
   arity: -3,
   arguments: positionArguments,
   run({ client, cluster, reply }, args) {

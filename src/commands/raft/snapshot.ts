@@ -15,7 +15,7 @@ const snapshot: LocalCommand = {
   ...raftFacts,
   name: "raft.snapshot",
   summary: "Exports a snapshot of all data, which the client reads in chunks.",
-  complexity: "O(N) to create one, where N is the size of all data, in another process; O(1) to read a piece",
+  complexity: "O(N) with N bytes of data to create a snapshot; O(1) to read a piece",
   arity: -2,
   arguments: [
     {

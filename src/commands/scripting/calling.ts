@@ -12,7 +12,7 @@ const facts = {
   ...callFacts,
   since: "7.0.0",
   script: "function",
-  complexity: "Depends on the function that is executed.",
+  complexity: "That of the function's code and commands, up to the work limit of a script",
   arguments: callArguments("function"),
 } as const satisfies Partial<DataCommand>;
 

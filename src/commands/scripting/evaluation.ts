@@ -28,7 +28,7 @@ const keysAndArguments: readonly ArgumentSpec[] = [
 export const callFacts = {
   scope: "data",
   group: "scripting",
-  complexity: "Depends on the script that is executed.",
+  complexity: "That of the script's code and commands, up to the work limit of a script",
   arity: -3,
   runsOthers: true,
   flags: ["noscript", "stale", "skip_monitor", "no_mandatory_keys", "movablekeys"],
@@ -37,8 +37,7 @@ export const callFacts = {
 /** The keys of a call, of which nobody can say what happens to them. */
 export function callKeys(access: "RO" | "RW", isNoted = true): readonly KeySpec[] {
   const flags = access === "RO" ? ["RO", "access"] : ["RW", "access", "update"];
-  const assumed = access === "RO" ? "RO and ACCESS" : "RW and UPDATE";
-  const notes = `We cannot tell how the keys will be used so we assume the worst, ${assumed}`;
+  const notes = `The code may ${access === "RO" ? "read" : "read and change"} any key that the call declares.`;
   return [{ ...countedKeys(2, ...flags), ...(isNoted ? { notes } : {}) }];
 }
 

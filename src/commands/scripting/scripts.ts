@@ -42,7 +42,7 @@ const load: DataCommand = {
   ...facts,
   name: "load",
   summary: "Keeps a Lua script for EVALSHA.",
-  complexity: "O(N) with N being the length in bytes of the script body.",
+  complexity: "O(N) on every node, to hash and compile N bytes of source",
   arity: 3,
   flags: ["noscript", "stale"],
   isLogged: true,
@@ -64,8 +64,7 @@ const exists: DataCommand = {
   ...facts,
   name: "exists",
   summary: "Tells which scripts EVALSHA knows.",
-  complexity:
-    "O(N) with N being the number of scripts to check (so checking a single script is an O(1) operation).",
+  complexity: "O(1) per SHA-1 named",
   arity: -3,
   flags: ["noscript"],
   arguments: [{ name: "sha1", type: "string", multiple: true }],
@@ -85,7 +84,7 @@ const show: DataCommand = {
   name: "show",
   summary: "Returns the source of a script that EVALSHA knows.",
   since: "8.0.0",
-  complexity: "O(N) with N being the length in bytes of the script body.",
+  complexity: "O(N) with N bytes of source returned",
   arity: 3,
   flags: ["noscript", "stale"],
   level: redis8Level,
@@ -101,8 +100,8 @@ const flush: DataCommand = {
   ...facts,
   name: "flush",
   summary: "Forgets all scripts.",
-  complexity: "O(N) with N being the number of scripts in cache",
-  history: [["6.2.0", "Added the `ASYNC` and `SYNC` flushing mode modifiers."]],
+  complexity: "O(N) with N stored scripts",
+  history: [["6.2.0", "Takes `ASYNC` and `SYNC`, which make no difference in vlot."]],
   arity: -2,
   flags: ["noscript"],
   isLogged: true,
@@ -158,26 +157,7 @@ const debug: LocalCommand = {
   },
 };
 
-const help = helpSubcommand({
-  container: "script",
-  group: "scripting",
-  lines: [
-    "DEBUG (YES|SYNC|NO)",
-    "    Set the debug mode for subsequent scripts executed.",
-    "EXISTS <sha1> [<sha1> ...]",
-    "    Return information about the existence of the scripts in the script cache.",
-    "FLUSH [ASYNC|SYNC]",
-    "    Flush the Lua scripts cache. Very dangerous on replicas.",
-    "    When called without the optional mode argument, the behavior is determined by the",
-    "    lazyfree-lazy-user-flush configuration directive. Valid modes are:",
-    "    * ASYNC: Asynchronously flush the scripts cache.",
-    "    * SYNC: Synchronously flush the scripts cache.",
-    "KILL",
-    "    Kill the currently executing Lua script.",
-    "LOAD <script>",
-    "    Load a script into the scripts cache without executing it.",
-  ],
-});
+const help = helpSubcommand({ container: "script", group: "scripting" });
 
 /** A script exists if any shard has it. */
 export function mergeScriptExists(replies: readonly string[]): string {
@@ -191,10 +171,10 @@ export function mergeScriptExists(replies: readonly string[]): string {
 export const scriptCommands: readonly Command[] = [
   {
     name: "script",
-    summary: "A container for Lua scripts management commands.",
+    summary: "Loads, looks up and removes the scripts that EVALSHA runs.",
     since: "2.6.0",
     group: "scripting",
-    complexity: "Depends on subcommand.",
+    complexity: "See each subcommand.",
     arity: -2,
     flags: [],
     keySpecs: [],

@@ -24,7 +24,7 @@ export const ftAggregateCommand: DataCommand = queryCommand({
   name: "ft.aggregate",
   summary: "Groups, transforms, filters and sorts the documents of an index that match a query.",
   since: "1.1.0",
-  complexity: "O(N log M) where N is the number of documents that match and M that of the rows or groups.",
+  complexity: "O(N log M) with N matching documents and M rows or groups",
   arity: -3,
   flags: ["readonly"],
   arguments: [

@@ -62,23 +62,13 @@ const set: LocalCommand = {
   },
 };
 
-const help = helpSubcommand({
-  container: "ft.config",
-  group: "search",
-  since: "1.0.0",
-  lines: [
-    "GET <option>",
-    "    Return a setting of queries, or all for *.",
-    "SET <option> <value>",
-    "    Change a setting, as CONFIG SET does for the options that begin with search-.",
-  ],
-});
+const help = helpSubcommand({ container: "ft.config", group: "search", since: "1.0.0" });
 
 export const ftConfigCommand: Command = {
   ...facts,
   scope: "container",
   name: "ft.config",
-  summary: "A container for the settings of queries.",
+  summary: "Reads and changes the settings of queries.",
   arity: -2,
   flags: [],
   arguments: [],

@@ -35,7 +35,7 @@ const read: LocalCommand = {
   scope: "local",
   name: "read",
   summary: "Returns the next rows of an aggregation.",
-  complexity: "O(N) where N is the number of rows returned.",
+  complexity: "O(N) with N rows in the page",
   arity: -4,
   flags: ["noscript"],
   categories: ["read"],
@@ -57,7 +57,7 @@ const remove: LocalCommand = {
   ...facts,
   scope: "local",
   name: "del",
-  summary: "Deletes a cursor.",
+  summary: "Closes a cursor before its last row, and frees its memory.",
   complexity: "O(1)",
   arity: 4,
   flags: ["noscript"],
@@ -72,24 +72,14 @@ const remove: LocalCommand = {
   }),
 };
 
-const help = helpSubcommand({
-  container: "ft.cursor",
-  group: "search",
-  since: "1.1.0",
-  lines: [
-    "READ <index> <cursor-id> [COUNT <count>]",
-    "    Return the next rows, and the cursor's id, or 0 after the last row.",
-    "DEL <index> <cursor-id>",
-    "    Delete the cursor.",
-  ],
-});
+const help = helpSubcommand({ container: "ft.cursor", group: "search", since: "1.1.0" });
 
 export const ftCursorCommand: Command = {
   ...facts,
   scope: "container",
   name: "ft.cursor",
-  summary: "A container for the cursors of aggregations.",
-  complexity: "Depends on subcommand.",
+  summary: "Reads and closes the cursors of aggregations.",
+  complexity: "See each subcommand.",
   arity: -2,
   flags: [],
   arguments: [],

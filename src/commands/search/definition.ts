@@ -32,8 +32,7 @@ const create = definitionCommand({
   name: "ft.create",
   summary: "Creates an index on hashes or JSON documents.",
   since: "1.0.0",
-  complexity:
-    "O(K) where K is the number of fields. Each node then indexes the existing keys in the background.",
+  complexity: "O(K) with K fields. Each node then indexes the existing keys in the background.",
   arity: -5,
   flags: ["write", "denyoom", "noscript"],
   arguments: [
@@ -66,8 +65,7 @@ const alter = definitionCommand({
   name: "ft.alter",
   summary: "Adds fields to an index.",
   since: "1.0.0",
-  complexity:
-    "O(K) where K is the number of fields. Each node then builds the index again in the background.",
+  complexity: "O(K) with K fields. Each node then builds the index again in the background.",
   arity: -6,
   flags: ["write", "denyoom", "noscript"],
   arguments: [
@@ -89,7 +87,7 @@ const alter = definitionCommand({
 
 const dropFacts = {
   since: "2.0.0",
-  complexity: "O(1), or with its documents O(N) where N is the number of keys in database 0.",
+  complexity: "O(1); deleting the documents too takes a pass over the keys of database 0",
   arity: -2,
   flags: ["write", "noscript"],
   categories: ["dangerous"],

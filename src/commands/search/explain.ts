@@ -19,7 +19,7 @@ function explainCommand(name: string, summary: string, hasLines: boolean): DataC
     summary,
     since: "1.0.0",
     level: guaranteesLevel,
-    complexity: "O(N) where N is the size of the query.",
+    complexity: "O(N) with N clauses and expansions in the query",
     arity: -3,
     flags: ["readonly", "noscript"],
     arguments: [

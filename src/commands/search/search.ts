@@ -22,7 +22,7 @@ export const ftSearchCommand: DataCommand = queryCommand({
   name: "ft.search",
   summary: "Returns the documents of an index that match a query.",
   since: "1.0.0",
-  complexity: "O(N) where N is the number of documents that match the most selective part of the query.",
+  complexity: "O(N) with N documents that match the most selective part of the query",
   arity: -3,
   flags: ["readonly"],
   arguments: [

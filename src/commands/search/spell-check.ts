@@ -23,7 +23,7 @@ export const ftSpellCheckCommand: DataCommand = queryCommand({
   summary: "Suggests corrections for the words of a query that no document has.",
   since: "1.4.0",
   level: guaranteesLevel,
-  complexity: "O(N) for each such word, where N is the number of different words in the index.",
+  complexity: "O(N) per unknown word, with N different words in the index",
   arity: -3,
   flags: ["readonly", "noscript"],
   arguments: [

@@ -13,7 +13,7 @@ export const ftTagValuesCommand: DataCommand = queryCommand({
   name: "ft.tagvals",
   summary: "Returns the distinct values of a TAG field.",
   since: "1.0.0",
-  complexity: "O(N) where N is the number of values.",
+  complexity: "O(N) with N different tags in the field",
   arity: 3,
   flags: ["readonly", "noscript"],
   categories: ["dangerous"],

@@ -19,7 +19,7 @@ const terms: ArgumentSpec = { name: "term", type: "string", multiple: true };
 const facts = {
   since: "1.4.0",
   level: guaranteesLevel,
-  complexity: "O(N) where N is the size of the list.",
+  complexity: "O(N) with N bytes in the whole list",
 } as const;
 /** For parsing, sorting and encoding a list. */
 const stepsPerByte = 8;

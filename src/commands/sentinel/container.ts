@@ -85,7 +85,7 @@ const master = aboutMaster(
 
 const listsReplicas = {
   summary: "Returns the nodes that follow the leader.",
-  complexity: "O(N) where N is the number of nodes",
+  complexity: "O(N) with N nodes",
 };
 const replicas = aboutMaster({ ...listsReplicas, name: "replicas", since: "5.0.0" }, writeReplicas);
 const slaves = aboutMaster(
@@ -107,7 +107,7 @@ const sentinels = aboutMaster(
   {
     name: "sentinels",
     summary: "Returns the other nodes, which also act as Sentinels.",
-    complexity: "O(N) where N is the number of nodes",
+    complexity: "O(N) with N nodes",
   },
   (context, watched) => {
     context.reply.array(watched.sentinels.length);
@@ -150,37 +150,15 @@ const myId: LocalCommand = {
   },
 };
 
-const help = helpSubcommand({
-  container: "sentinel",
-  group: "sentinel",
-  since: "6.2.0",
-  lines: [
-    "CKQUORUM <master-name>",
-    "    Check whether this node reaches a majority of the nodes.",
-    "FAILOVER <master-name>",
-    "    Hand leadership to another node.",
-    "GET-MASTER-ADDR-BY-NAME <master-name>",
-    "    Return host and port of the leader.",
-    "MASTER <master-name>",
-    "    Return the state of the leader.",
-    "MASTERS",
-    "    Return the leader as the only master.",
-    "MYID",
-    "    Return the id of this node.",
-    "REPLICAS <master-name>",
-    "    Return the nodes that follow the leader.",
-    "SENTINELS <master-name>",
-    "    Return the other nodes, which also act as Sentinels.",
-  ],
-});
+const help = helpSubcommand({ container: "sentinel", group: "sentinel", since: "6.2.0" });
 
 export const sentinelCommands: readonly Command[] = [
   {
     name: "sentinel",
-    summary: "A container for Redis Sentinel commands.",
+    summary: "Answers Sentinel clients, with the leader as the master.",
     since: "2.8.4",
     group: "sentinel",
-    complexity: "Depends on subcommand.",
+    complexity: "See each subcommand.",
     arity: -2,
     flags: [],
     keySpecs: [],

@@ -13,7 +13,7 @@ const get: LocalCommand = {
   since: "2.0.0",
   history: [["7.0.0", "Takes several patterns."]],
   group: "server",
-  complexity: "O(N) when N is the number of configuration parameters provided",
+  complexity: "O(1) per exact name, and a pass over all options per pattern",
   arity: -3,
   flags: ["admin", "noscript", "loading", "stale"],
   keySpecs: [],
@@ -36,7 +36,7 @@ const set: LocalCommand = {
   since: "2.0.0",
   history: [["7.0.0", "Takes several parameters with their values."]],
   group: "server",
-  complexity: "O(N) when N is the number of configuration parameters provided",
+  complexity: "O(N) with N options to change; cluster-wide ones go through the log",
   arity: -4,
   flags: ["admin", "noscript", "loading", "stale"],
   keySpecs: [],
@@ -98,28 +98,15 @@ const resetStat: LocalCommand = {
   },
 };
 
-const help = helpSubcommand({
-  container: "config",
-  group: "server",
-  lines: [
-    "GET <pattern>",
-    "    Return parameters matching the glob-like <pattern> and their values.",
-    "SET <directive> <value>",
-    "    Set the configuration <directive> to <value>.",
-    "RESETSTAT",
-    "    Reset statistics reported by the INFO command.",
-    "REWRITE",
-    "    Rewrite the configuration file.",
-  ],
-});
+const help = helpSubcommand({ container: "config", group: "server" });
 
 export const configCommands: readonly Command[] = [
   {
     name: "config",
-    summary: "A container for server configuration commands.",
+    summary: "Reads and changes options while the node runs.",
     since: "2.0.0",
     group: "server",
-    complexity: "Depends on subcommand.",
+    complexity: "See each subcommand.",
     arity: -2,
     flags: [],
     keySpecs: [],

@@ -12,7 +12,7 @@ export const evictCommand: DataCommand = {
   summary: "Internal: evicts keys to free memory.",
   since: "0.1.0",
   group: "raft",
-  complexity: "O(N) where N is the number of keys.",
+  complexity: "O(N) with N keys to evict",
   arity: -3,
   flags: ["write", "noscript", "no_multi"],
   effects: "none",

@@ -50,7 +50,7 @@ const usage = {
 const stats = {
   name: "stats",
   scope: "local",
-  summary: "Returns details about the memory usage of the process.",
+  summary: "Returns the memory figures of this node's process and data, by name.",
   since: "4.0.0",
   group: "server",
   complexity: "O(1)",
@@ -95,7 +95,7 @@ const stats = {
 const doctor = {
   name: "doctor",
   scope: "local",
-  summary: "Returns a human-readable report of memory problems.",
+  summary: "Explains in text what is unusual about this node's memory use.",
   since: "4.0.0",
   group: "server",
   complexity: "O(1)",
@@ -146,34 +146,15 @@ const purge = {
   },
 } as const satisfies LocalCommand;
 
-const help = {
-  ...helpSubcommand({
-    container: "memory",
-    group: "server",
-    lines: [
-      "DOCTOR",
-      "    Return memory problems reports.",
-      "MALLOC-STATS",
-      "    Return internal statistics report from the memory allocator.",
-      "PURGE",
-      "    Attempt to purge dirty pages for reclamation by the allocator.",
-      "STATS",
-      "    Return information about the memory usage of the server.",
-      "USAGE <key> [SAMPLES <count>]",
-      "    Return memory in bytes used by <key> and its value. Nested values are",
-      "    sampled up to <count> times (default: 5, 0 means sample all).",
-    ],
-  }),
-  since: "4.0.0",
-};
+const help = helpSubcommand({ container: "memory", group: "server", since: "4.0.0" });
 
 const memory = {
   name: "memory",
   scope: "container",
-  summary: "A container for memory diagnostics commands.",
+  summary: "Reports how much memory keys and the process use.",
   since: "4.0.0",
   group: "server",
-  complexity: "Depends on the subcommand.",
+  complexity: "See each subcommand.",
   arity: -2,
   flags: [],
   keySpecs: [],

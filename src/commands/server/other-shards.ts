@@ -75,7 +75,7 @@ export const figuresCommand: DataCommand = {
   ...readFacts,
   name: "raft.figures",
   summary: "Internal: returns a shard's counts of keys or of subscribers.",
-  complexity: "O(N) where N is the number of databases or channels.",
+  complexity: "O(N) with N databases or channels",
   arity: -2,
   arguments: [
     { name: "subject", type: "string" },

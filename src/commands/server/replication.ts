@@ -83,7 +83,7 @@ const sync: LocalCommand = {
   name: "sync",
   summary: "Sends a Redis replica all data, and then every write.",
   since: "1.0.0",
-  complexity: "O(N) where N is the size of all data, in another process",
+  complexity: "O(N) with N bytes of data, in another process",
   arity: 1,
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
   arguments: [],
@@ -98,7 +98,7 @@ const partialSync: LocalCommand = {
   name: "psync",
   summary: "Sends a Redis replica all data or only what it has missed, and then every write.",
   since: "2.8.0",
-  complexity: "O(N) where N is the size of all data, in another process",
+  complexity: "O(N) with N bytes of data, in another process",
   arity: -3,
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
   arguments: [

@@ -71,8 +71,7 @@ const shutdown: LocalCommand = {
   since: "1.0.0",
   history: [["7.0.0", "Takes `NOW`, `FORCE` and `ABORT`."]],
   group: "server",
-  complexity:
-    "O(N) when saving, where N is the total number of keys in all databases when saving data, otherwise O(1)",
+  complexity: "O(1): no snapshot is written, since the data are in the log",
   arity: -1,
   flags: ["admin", "noscript", "loading", "stale", "no_multi", "allow_busy"],
   keySpecs: [],

@@ -25,7 +25,7 @@ export const settingsCommand: DataCommand = {
   summary: "Internal: sets or resets cluster-wide settings.",
   since: "0.1.0",
   group: "raft",
-  complexity: "O(N) where N is the number of options.",
+  complexity: "O(N) with N options",
   arity: -3,
   flags: ["write", "noscript", "no_multi"],
   effects: "none",

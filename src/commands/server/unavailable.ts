@@ -51,20 +51,16 @@ const unload: LocalCommand = {
   arguments: [{ name: "name", type: "string" }],
 };
 
-const help: LocalCommand = helpSubcommand({
-  container: "module",
-  group: "server",
-  lines: ["LIST", "    Return a list of loaded modules."],
-});
+const help: LocalCommand = helpSubcommand({ container: "module", group: "server" });
 
 export const unavailableCommands: readonly Command[] = [
   {
     name: "module",
     scope: "container",
-    summary: "A container for the commands on modules. vlot loads none.",
+    summary: "Lists the built-in modules. vlot loads no others.",
     since: "4.0.0",
     group: "server",
-    complexity: "Depends on subcommand.",
+    complexity: "See each subcommand.",
     arity: -2,
     flags: [],
     keySpecs: [],

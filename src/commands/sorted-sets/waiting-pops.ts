@@ -20,7 +20,7 @@ const bzpopmin = {
   name: "bzpopmin",
   scope: "data",
   summary:
-    "Removes the member with the lowest score from the first of several sorted sets that has one, and waits for it if none does.",
+    "As ZPOPMIN on the first of several sorted sets that is not empty; waits for a member if all are empty.",
   since: "5.0.0",
   history: [["6.0.0", "`timeout` may have a fraction."]],
   group: "sorted-set",
@@ -43,7 +43,7 @@ const bzpopmax = {
   name: "bzpopmax",
   scope: "data",
   summary:
-    "Removes the member with the highest score from the first of several sorted sets that has one, and waits for it if none does.",
+    "As ZPOPMAX on the first of several sorted sets that is not empty; waits for a member if all are empty.",
   since: "5.0.0",
   history: [["6.0.0", "`timeout` may have a fraction."]],
   group: "sorted-set",

@@ -46,7 +46,7 @@ const xadd = {
   flags: ["write", "denyoom", "fast"],
   effects: "from-handler",
   work: addsEntry,
-  keySpecs: [{ ...oneKey(1, "RW", "update"), notes: "UPDATE and not INSERT, since it may trim" }],
+  keySpecs: [{ ...oneKey(1, "RW", "update"), notes: "Trimming can remove existing entries." }],
   arguments: [
     key,
     { name: "nomkstream", type: "pure-token", token: "NOMKSTREAM", since: "6.2.0", optional: true },

@@ -64,7 +64,7 @@ const setid = {
   name: "setid",
   scope: "data",
   event: "xgroup-setid",
-  summary: "Sets the last delivered ID of a consumer group.",
+  summary: "Moves a consumer group's position, so that it next reads the entries after the given ID.",
   since: "5.0.0",
   history: [["7.0.0", "Knows `ENTRIESREAD`."]],
   group: "stream",
@@ -172,26 +172,7 @@ const delconsumer = {
   },
 } as const satisfies DataCommand;
 
-const help = helpSubcommand({
-  container: "xgroup",
-  group: "stream",
-  lines: [
-    "CREATE <key> <groupname> <id|$> [option]",
-    "    Create a new consumer group. Options are:",
-    "    * MKSTREAM",
-    "      Create the empty stream if it does not exist.",
-    "    * ENTRIESREAD entries_read",
-    "      Set the group's entries_read counter (internal use).",
-    "CREATECONSUMER <key> <groupname> <consumer>",
-    "    Create a new consumer in the specified group.",
-    "DELCONSUMER <key> <groupname> <consumer>",
-    "    Remove the specified consumer.",
-    "DESTROY <key> <groupname>",
-    "    Remove the specified group.",
-    "SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]",
-    "    Set the current group ID and entries_read counter.",
-  ],
-});
+const help = helpSubcommand({ container: "xgroup", group: "stream" });
 
 const xgroup = {
   name: "xgroup",
@@ -199,7 +180,7 @@ const xgroup = {
   summary: "Makes, changes and removes the consumer groups of a stream.",
   since: "5.0.0",
   group: "stream",
-  complexity: "Depends on the subcommand.",
+  complexity: "See each subcommand.",
   arity: -2,
   flags: [],
   keySpecs: [],

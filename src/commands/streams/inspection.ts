@@ -123,18 +123,7 @@ const consumers = {
   },
 } as const satisfies DataCommand;
 
-const help = helpSubcommand({
-  container: "xinfo",
-  group: "stream",
-  lines: [
-    "CONSUMERS <key> <groupname>",
-    "    Show consumers of <groupname>.",
-    "GROUPS <key>",
-    "    Show the stream consumer groups.",
-    "STREAM <key> [FULL [COUNT <count>]",
-    "    Show information about the stream.",
-  ],
-});
+const help = helpSubcommand({ container: "xinfo", group: "stream" });
 
 const xinfo = {
   name: "xinfo",
@@ -142,7 +131,7 @@ const xinfo = {
   summary: "Tells about a stream, its groups and their consumers.",
   since: "5.0.0",
   group: "stream",
-  complexity: "Depends on the subcommand.",
+  complexity: "See each subcommand.",
   arity: -2,
   flags: [],
   keySpecs: [],

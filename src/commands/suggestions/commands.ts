@@ -10,7 +10,7 @@ import { flagArgument, key, suggestionFacts } from "./definition.ts";
 import { suggestionErrors } from "./errors.ts";
 import { sugGet } from "./getting.ts";
 
-const complexity = "O(L) where L is the length of the string";
+const complexity = "O(L) with L characters in the suggestion";
 
 const sugAdd: DataCommand = {
   ...suggestionFacts,

@@ -30,8 +30,7 @@ export const sugGet: DataCommand = {
   ...suggestionFacts,
   name: "ft.sugget",
   summary: "Returns the best suggestions for a prefix.",
-  complexity:
-    "About O(M log M) where M is the number of returned suggestions; O(N) at worst for N suggestions",
+  complexity: "About O(M log M) with M suggestions returned; at worst a pass over the dictionary",
   arity: -3,
   flags: ["readonly"],
   keySpecs: [oneKey(1, "RO", "access")],

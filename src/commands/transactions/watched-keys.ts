@@ -31,7 +31,7 @@ export function tokensIn(reply: string): readonly string[] | null {
 const facts = {
   scope: "data",
   group: "raft",
-  complexity: "O(1) for every key.",
+  complexity: "O(N) with N keys to look up",
   arity: -2,
   flags: ["noscript", "no_multi"],
   internal: true,

@@ -30,7 +30,7 @@ export const awaitCommand: DataCommand = {
   ...readFacts,
   name: "raft.await",
   summary: "Internal: waits until a blocking command may find something in one of the keys.",
-  complexity: "O(N) where N is the number of keys.",
+  complexity: "O(N) with N keys",
   usedKeys: usedKeysIn,
   waits: always,
   run(context, args) {

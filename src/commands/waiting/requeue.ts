@@ -14,7 +14,7 @@ export const requeueCommand: DataCommand = {
   summary: "Internal: requeues elements that were popped for a client that had disconnected.",
   since: "0.1.0",
   group: "raft",
-  complexity: "O(N) where N is the count of elements, and log(M) more for each in a sorted set of M members.",
+  complexity: "O(N) with N elements; O(N log M) for a sorted set of M members",
   arity: -4,
   flags: ["write", "noscript", "no_multi"],
   effects: "from-handler",

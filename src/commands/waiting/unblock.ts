@@ -27,7 +27,7 @@ export const unblockCommand: DataCommand = {
   summary: "Internal: unblocks a blocked command on all nodes.",
   since: "0.1.0",
   group: "raft",
-  complexity: "O(N) where N is the count of keys it waits for.",
+  complexity: "O(N) with N keys that the client waits for",
   arity: 3,
   flags: ["write", "noscript", "no_multi"],
   effects: "none",

@@ -44,7 +44,7 @@ export function repel(
   logger: Logger,
 ): void {
   logger.warning(
-    `Possible SECURITY ATTACK detected. It looks like somebody is sending POST or Host: commands to this server. This is likely due to an attacker attempting to use Cross Protocol Scripting to compromise it. Connection from ${client.address} aborted.`,
+    `Possible SECURITY ATTACK detected. Closed the connection from ${client.address}, which sent an HTTP request (POST or Host:) to the Redis port. A web page or an application may have been made to send commands in such a request.`,
   );
   client.connection.close();
 }

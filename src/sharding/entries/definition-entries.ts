@@ -43,7 +43,7 @@ export const defineCommand: DataCommand = {
   name: "raft.define",
   effects: "from-handler",
   summary: "Internal: applies ACL users and functions from another shard.",
-  complexity: "O(N) where N is the number of them.",
+  complexity: "O(N) with N users and libraries",
   arity: -2,
   level: sharedDefinitionsLevel,
   arguments: [

@@ -41,7 +41,7 @@ export const migrationEntryCommand: DataCommand = {
   name: "raft.move",
   effects: "from-handler",
   summary: "Internal: advances a slot migration by one step.",
-  complexity: "O(N) where N is the number of keys that arrive, leave or are copied.",
+  complexity: "O(N) with N keys that arrive, leave or are copied",
   // Keys must not arrive in a shard that is locked as a whole. Nor may they be staged: the lock may be for a change of the pins, which
   // gives keys other slots. The empty name conflicts with that lock, and with almost no other.
   footprint([, word], { pinsPrefixes }) {

@@ -22,7 +22,7 @@ export const shardCommand: DataCommand = {
   ...shardEntryFacts,
   name: "raft.shard",
   summary: "Internal: makes this cluster a shard, or records another shard.",
-  complexity: "O(N) where N is the number of slots.",
+  complexity: "O(N) with N slots",
   run(context, args) {
     const { keyspace, reply } = context;
     const [, word = "", id = "", shardedClusterId = ""] = args;

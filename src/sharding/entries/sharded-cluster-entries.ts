@@ -111,7 +111,7 @@ export const shardedClusterCommand: DataCommand = {
   ...shardEntryFacts,
   name: "raft.union",
   summary: "Internal: assigns unowned slots, or merges clusters that own different slots.",
-  complexity: "O(N) where N is the number of slots.",
+  complexity: "O(N) with N slots",
   level: vacantSlotsLevel,
   run({ keyspace, reply }, [, word = "", id = "", ...rest]) {
     if (!isShardedClusterWord(word)) return reply.error(errors.syntax);

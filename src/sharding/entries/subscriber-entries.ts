@@ -24,7 +24,7 @@ export const listenersCommand: DataCommand = {
   since: "0.15.0",
   level: guaranteesLevel,
   summary: "Internal: sets how many clients of another shard subscribe to channels.",
-  complexity: "O(N) where N is the number of channels.",
+  complexity: "O(N) with N channels",
   run({ keyspace: { remoteSubscribers, shard }, reply }, [, source = "", from = "", to = "", text = ""]) {
     const [fromIndex, toIndex, counts] = [parseSafeInteger(from), parseSafeInteger(to), countsIn(text)];
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);

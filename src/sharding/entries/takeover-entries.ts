@@ -33,7 +33,7 @@ export const takeoverCommand: DataCommand = {
   name: "raft.takeover",
   since: "0.11.0",
   summary: "Internal: declares a shard lost, or gives its slots to a restored shard.",
-  complexity: "O(N) where N is the number of slots.",
+  complexity: "O(N) with N slots",
   level: takeoverLevel,
   run(context, [, word, shardedClusterId, id = "", ...rest]) {
     const { keyspace, reply } = context;

@@ -22,7 +22,7 @@ const conversations: Readonly<Record<string, readonly Step[]>> = {
     ["a", "PING", "PING hello", "PING a b"],
     ["a", "GET k", "CLIENT ID", "PUBLISH news x", "PUBSUB NUMPAT", "HELLO 3", "nosuch", "GET"],
     ["b", "PUBSUB NUMSUB", "PUBSUB NUMSUB news sport nobody", "PUBSUB NUMPAT", "PUBSUB CHANNELS s*"],
-    ["b", "PUBSUB CHANNELS a b", "PUBSUB NUMPAT x", "PUBSUB nosuch", "PUBSUB", "PUBSUB HELP"],
+    ["b", "PUBSUB CHANNELS a b", "PUBSUB NUMPAT x", "PUBSUB nosuch", "PUBSUB", "PUBSUB HELP x"],
     ["a", "UNSUBSCRIBE news nobody"],
     ["b", "PUBLISH news three"],
     ["a", "UNSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE n*"],

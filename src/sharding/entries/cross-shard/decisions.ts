@@ -161,7 +161,7 @@ const forget: DataCommand = {
   ...entryFacts,
   name: "raft.forget",
   summary: "Internal: forgets cross-shard transactions that all shards have finished.",
-  complexity: "O(N) where N is the number of transactions.",
+  complexity: "O(N) with N transactions",
   run(context, args) {
     for (const id of openEntry(context, args).textList())
       context.keyspace.shard?.transactions.decisions.delete(id);

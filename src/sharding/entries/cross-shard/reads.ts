@@ -66,7 +66,7 @@ const validate: DataCommand = {
   ...readFacts,
   name: "raft.validate",
   summary: "Internal: tells whether keys have changed since they were read.",
-  complexity: "O(N) where N is the number of keys.",
+  complexity: "O(N) with N keys",
   usedKeys: usedKeysIn,
   run({ keyspace, reply }, args) {
     const { shard } = keyspace;

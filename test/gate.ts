@@ -95,7 +95,11 @@ const stages: readonly Stage[] = [
   // What runs in browsers knows them, and nothing else does.
   { name: "page types", run: () => check(["check", "--no-script", "-p", "src/web/console/page"]) },
   { name: "lint", run: () => check(["test/tidy/lint.ts"]) },
-  { name: "format", run: () => check(["fmt", "--no-script", "--check", "src", "test", "build.ts"]) },
+  {
+    name: "format",
+    run: () =>
+      check(["fmt", "--no-script", "--check", "src", "test", "build.ts", "docs/deploy/helm/vlot/updater"]),
+  },
   {
     name: "unit",
     run: () =>

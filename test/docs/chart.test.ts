@@ -1,7 +1,8 @@
 // What the Helm chart renders and refuses. ../integration/cluster starts nodes from it, and installs it.
 
 import { describe, expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { vlotVersion } from "../../src/base/version.ts";
 import { findOption } from "../../src/config/options.ts";
@@ -39,6 +40,7 @@ const everything = {
     keySecretName: "no",
   },
   serviceMonitor: { enabled: true },
+  networkPolicy: { enabled: true },
 };
 
 const refusals: readonly (readonly [message: string, values: ChartValues])[] = [
@@ -49,6 +51,12 @@ const refusals: readonly (readonly [message: string, values: ChartValues])[] = [
   ["maxUnavailable must be at most 1", { replicas: 4, disruptionBudget: { maxUnavailable: 2 } }],
   ["must differ", { auth: { clusterPasswordKey: "password" } }],
   ["podLabels cannot set app", { podLabels: { app: "shop" } }],
+  ["cannot be named vlot", { extraContainers: [{ name: "vlot", image: "a" }] }],
+  ["needs service.type LoadBalancer", { service: { loadBalancerSourceRanges: ["192.0.2.0/24"] } }],
+  ["does not match pattern", { service: { type: "LoadBalancer", loadBalancerSourceRanges: ["192.0.2.1"] } }],
+  ["nothing would be restricted", { networkPolicy: { clients: [{ podSelector: {} }] } }],
+  ["would block the clients", { networkPolicy: { enabled: true }, service: { type: "NodePort" } }],
+  ["'matchLabels' not allowed", { networkPolicy: { enabled: true, clients: [{ matchLabels: {} }] } }],
   ["need tls.enabled", { tls: { secretName: "certificate" } }],
   ["choose another http.port", { shards: 2, http: { enabled: true, port: 6378 } }],
   ["choose another http.port", { shards: 2, http: { enabled: true, port: 65_535 } }],
@@ -91,14 +99,20 @@ describe.skipIf(helmPath === null)("with Helm", () => {
   test("the release vlot keeps the names on which volumes and members depend", () => {
     const objects = renderChart();
     expect(objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`).sort()).toEqual([
+      "ConfigMap vlot-updater",
+      "Deployment vlot-updater",
       "PodDisruptionBudget vlot",
+      "Role vlot-updater",
+      "RoleBinding vlot-updater",
       "Service vlot",
       "Service vlot-nodes",
+      "ServiceAccount vlot-updater",
       "StatefulSet vlot",
     ]);
     const set = statefulSetIn(objects);
     expect(set.spec).toHaveProperty("selector", { matchLabels: { app: "vlot" } });
     expect(set.spec).toHaveProperty("volumeClaimTemplates.0.metadata", { name: "data" });
+    expect(set.spec).toMatchObject({ podManagementPolicy: "Parallel", updateStrategy: { type: "OnDelete" } });
     expect(variablesOf(set.spec.template.spec.containers[0])).toMatchObject({
       VLOT_ADDR: "vlot-0.vlot-nodes.shop:6379",
       VLOT_DIR: "/data/node",
@@ -124,6 +138,88 @@ describe.skipIf(helmPath === null)("with Helm", () => {
       .filter((name) => name.startsWith("VLOT_"))
       .map((name) => name.slice("VLOT_".length).toLowerCase().replaceAll("_", "-"));
     expect(names.filter((name) => findOption(name) === undefined)).toEqual([]);
+  });
+
+  test("the values for the platform reach the pods, the Service and the network policy", () => {
+    const [ownRule, nodeAffinity] = [
+      { topologyKey: "rack" },
+      { preferredDuringSchedulingIgnoredDuringExecution: [] },
+    ];
+    const [agent, setup] = ["agent", "setup"].map((name) => ({ name, image: `registry.example/${name}` }));
+    const clients = [{ ipBlock: { cidr: "192.0.2.0/24" } }];
+    const objects = renderChart({
+      shards: 2,
+      http: { enabled: true },
+      openShift: true,
+      affinity: {
+        nodeAffinity,
+        podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [ownRule] },
+      },
+      extraContainers: [agent],
+      extraInitContainers: [setup],
+      preStopSeconds: 20,
+      service: { type: "LoadBalancer", loadBalancerSourceRanges: ["192.0.2.0/24"] },
+      networkPolicy: { enabled: true, clients },
+    });
+    const specOf = (kind) => objects.find((object) => object.kind === kind).spec;
+    const pod = specOf("StatefulSet").template.spec;
+    expect(pod).toMatchObject({
+      terminationGracePeriodSeconds: 80,
+      initContainers: [setup],
+      containers: [{ name: "vlot", lifecycle: { preStop: { exec: { command: ["sleep", "20"] } } } }, agent],
+      affinity: {
+        nodeAffinity,
+        podAntiAffinity: {
+          requiredDuringSchedulingIgnoredDuringExecution: [
+            { topologyKey: "kubernetes.io/hostname" },
+            ownRule,
+          ],
+        },
+      },
+    });
+    expect(variablesOf(pod.containers[0])["VLOT_SEARCH_MAX_MEMORY"]).toBe(String(384 * 2 ** 20));
+    for (const { securityContext } of [pod, specOf("Deployment").template.spec])
+      expect(Object.keys(securityContext)).toEqual(["fsGroupChangePolicy", "runAsNonRoot", "seccompProfile"]);
+    expect(specOf("Service")["loadBalancerSourceRanges"]).toEqual(["192.0.2.0/24"]);
+    expect(specOf("NetworkPolicy")["ingress"]).toEqual([
+      { from: ["vlot", "vlot-updater"].map((app) => ({ podSelector: { matchLabels: { app } } })) },
+      { from: clients, ports: [6379, 8080, 6380, 8081].map((port) => ({ port })) },
+      { from: [{ podSelector: {} }], ports: [{ port: 9121 }, { port: 9122 }] },
+    ]);
+  });
+
+  long(test)("a parent chart can remove the fixed user and group", () => {
+    const parent = mkdtempSync(join(tmpdir(), "vlot-parent-"));
+    cpSync(chartPath, join(parent, "charts", "vlot"), { recursive: true });
+    writeFileSync(join(parent, "Chart.yaml"), "{ apiVersion: v2, name: shop, version: 1.0.0 }");
+    writeFileSync(join(parent, "values.yaml"), "vlot: { openShift: true }");
+    const manifests = runHelm(["template", "shop", parent]);
+    rmSync(parent, { recursive: true });
+    expect(manifests).toContain("runAsNonRoot: true");
+    expect(manifests).not.toContain("10001");
+  });
+
+  long(test)("search-max-memory is derived only for several shards, and only if it is not set", () => {
+    const extraEnv = [{ name: "VLOT_SEARCH_MAX_MEMORY", value: "1gb" }];
+    const cases = [
+      {},
+      { shards: 2, options: { "search-max-memory": "1gb" } },
+      { shards: 2, extraEnv },
+      { shards: 2, maxmemory: "9Gi", tier: { enabled: true, memory: "256Mi" } },
+      { shards: 8, maxmemory: "75Mi" },
+    ];
+    const given = cases.map((values) =>
+      containerOf(values).env.flatMap(({ name, value }) => (name === extraEnv[0].name ? [value] : [])),
+    );
+    expect(given).toEqual([[], [], ["1gb"], [String(640 * 2 ** 20)], [String(53 * 2 ** 20)]]);
+  });
+
+  long(test)("the updater and the preStop delay can be turned off", () => {
+    const objects = renderChart({ updater: { enabled: false }, preStopSeconds: 0 });
+    expect(objects.filter(({ metadata }) => metadata.name === "vlot-updater")).toEqual([]);
+    const { spec } = statefulSetIn(objects);
+    expect(spec).not.toHaveProperty("updateStrategy");
+    expect(spec.template.spec.containers[0]).not.toHaveProperty("lifecycle");
   });
 
   for (const [message, values] of sized({ quick: refusals.slice(0, 2), long: refusals })) {

@@ -65,13 +65,30 @@ export interface StatefulSet extends ChartObject {
 
 /** The output of Helm for these values and an image; throws its error message. Helm knows no cluster but that of `kubeconfig`. */
 export function runHelm(args: readonly string[], values: ChartValues = {}, kubeconfig = devNull): string {
-  if (helmPath === null) throw new Error("there is no Helm: set HELM");
-  const run = Bun.spawnSync([helmPath, ...args, "--namespace", chartNamespace, "--values", "-"], {
-    env: { KUBECONFIG: kubeconfig, HOME: join(tmpdir(), "vlot-test-helm") },
-    stdin: Buffer.from(JSON.stringify({ image: { repository: "registry.example/vlot" }, ...values })),
-  });
+  const run = Bun.spawnSync(helmCall(args, values, kubeconfig));
   if (!run.success) throw new Error(`${run.stdout.toString()}${run.stderr.toString()}`);
   return run.stdout.toString();
+}
+
+/** As `runHelm`, for a command that waits for something which this process must do meanwhile. */
+export async function awaitHelm(
+  args: readonly string[],
+  values: ChartValues | null,
+  kubeconfig: string,
+): Promise<void> {
+  const run = Bun.spawn({ ...helmCall(args, values, kubeconfig), stdout: "ignore", stderr: "pipe" });
+  const errors = await run.stderr.text();
+  if ((await run.exited) !== 0) throw new Error(errors);
+}
+
+/** `values` is null for a command that takes none. */
+function helmCall(args: readonly string[], values: ChartValues | null, kubeconfig: string) {
+  if (helmPath === null) throw new Error("there is no Helm: set HELM");
+  return {
+    cmd: [helmPath, ...args, "--namespace", chartNamespace, ...(values === null ? [] : ["--values", "-"])],
+    env: { KUBECONFIG: kubeconfig, HOME: join(tmpdir(), "vlot-test-helm") },
+    stdin: Buffer.from(JSON.stringify({ image: { repository: "registry.example/vlot" }, ...values })),
+  };
 }
 
 export function renderChart(values: ChartValues = {}, release = "vlot"): readonly ChartObject[] {

@@ -3,6 +3,7 @@
 import { describe, expect } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { nextStep } from "../../../docs/deploy/helm/vlot/updater/next-step.ts";
 import { plain } from "../../server/test-client.ts";
 import { TestAuthority } from "../../support/certificates.ts";
 import { composeServices, Containers, podsOf, type Secrets } from "../../support/containers.ts";
@@ -60,15 +61,43 @@ class Release {
     this.pods = new Containers(this.#place, pods, this.pods);
   }
 
-  /** Replaces the three `pods` one at a time, as a rolling update does. */
+  /** Replaces the three `pods` one at a time, each when the updater would. */
   async rollOut(pods: Bun.Subprocess[], shards: number): Promise<void> {
+    const shardsBefore = Number(this.#values["shards"]);
     this.upgrade({ shards });
     for (const at of [2, 1, 0]) {
+      const counts = pods.map((_, other) => (other > at ? shards : shardsBefore));
+      await until(`the turn of pod ${at}`, () => this.mayReplace(at, counts));
       await stop(pods.slice(at, at + 1));
       pods[at] = this.pods.start(at);
       await until(`pod ${at}`, async () => (await this.get(at, 9121, "/readyz")).ok);
       if (shards > 1) await this.hasStarted(at);
     }
+  }
+
+  /** Whether the updater would replace pod `target` if Kubernetes took all pods for ready. Each has the given number of shards. */
+  async mayReplace(target: number, shardCounts: readonly number[]): Promise<boolean> {
+    const readinessProbe = { httpGet: { scheme: "tls" in this.#values ? "HTTPS" : "HTTP" } };
+    const pods = shardCounts.map((length, at) => {
+      const ports = Array.from({ length }, (_, shard) => ({
+        name: `operators-${shard}`,
+        containerPort: this.pods.port(at, 9121 + shard),
+      }));
+      return {
+        metadata: {
+          name: `vlot-${at}`,
+          labels: { "controller-revision-hash": at === target ? "old" : "new" },
+        },
+        spec: { containers: [{ name: "vlot", ports, readinessProbe }] },
+        status: {
+          podIP: "127.0.0.1",
+          conditions: [{ type: "Ready", status: "True", lastTransitionTime: "2020-01-01" }],
+        },
+      };
+    });
+    const spec = { replicas: pods.length, updateStrategy: { type: "OnDelete" } };
+    const step = await nextStep({ metadata: {}, spec, status: { updateRevision: "new" } }, pods, Date.now());
+    return step.kind === "replace";
   }
 
   start(...pods: number[]): Bun.Subprocess[] {
@@ -168,7 +197,9 @@ describe.skipIf(helmPath === null)("the chart", () => {
       await release.hasStarted(3);
       for (const port of [6379, 6380]) await release.hasVoters(4, port);
       expect(await release.ask(release.pods.port(3, 6380), "MGET", ...keys)).toEqual(keys);
+      await until("the updater to see four pods serve", () => release.mayReplace(2, [2, 2, 2, 2]));
       await stop(last);
+      expect(await release.mayReplace(2, [2, 2, 2, 2])).toBe(false);
       await stop(pods.slice(1, 3));
       await until("the probe to fail without a majority", async () => (await release.pods.probe(0)) === 1);
     },

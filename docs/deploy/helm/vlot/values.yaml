@@ -76,6 +76,16 @@ archive:
 service:
   type: ClusterIP
   annotations: {}
+  # With type LoadBalancer: the address ranges that may connect, such as 192.0.2.0/24. Empty: all.
+  loadBalancerSourceRanges: []
+
+# Restricts connections to the pods. The lists have peers as in a NetworkPolicy. Empty: all pods of this namespace.
+networkPolicy:
+  enabled: false
+  # May use the Redis protocol and the HTTP API.
+  clients: []
+  # May use the metrics and the console.
+  monitoring: []
 
 disruptionBudget:
   enabled: true
@@ -98,8 +108,22 @@ probes:
   # With several shards, a pod that starts is not ready until all of its nodes serve.
   waitForAllShards: true
 
-# A rolling update continues once a pod has been ready this long, which gives its nodes time to catch up.
+# A small Deployment that replaces the pods in an update, each only while all others are ready.
+updater:
+  # false leaves that to Kubernetes, which can restart a pod while another one is down.
+  enabled: true
+  resources:
+    requests:
+      cpu: 10m
+      memory: 64Mi
+    limits:
+      memory: 128Mi
+
+# An update continues once a pod has been ready this long, which gives its nodes time to catch up.
 minReadySeconds: 15
+# How long a pod that is being stopped continues to serve, so that load balancers can remove it first.
+preStopSeconds: 5
+# For the shutdown after that delay.
 terminationGracePeriodSeconds: 60
 
 # For the Prometheus Operator.
@@ -115,12 +139,18 @@ options: {}
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
+extraContainers: []
+extraInitContainers: []
 podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
+# Added to the rule of spread.machines.
+affinity: {}
 
+# Leaves runAsUser, runAsGroup and fsGroup out of podSecurityContext, because OpenShift assigns them.
+openShift: false
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001

@@ -2,6 +2,7 @@
 
 {{- define "vlot.check" -}}
 {{- include "vlot.checkCluster" . -}}
+{{- include "vlot.checkNetwork" . -}}
 {{- include "vlot.checkMemory" . -}}
 {{- include "vlot.checkArchive" . -}}
 {{- include "vlot.checkOptions" . -}}
@@ -31,6 +32,11 @@
 {{- if hasKey (.Values.podLabels | default dict) "app" -}}
   {{- fail "podLabels cannot set app: the Services and the StatefulSet select pods by that label" -}}
 {{- end -}}
+{{- range concat (.Values.extraContainers | default list) (.Values.extraInitContainers | default list) -}}
+  {{- if eq .name "vlot" -}}
+    {{- fail "an extra container cannot be named vlot: that is the container of the nodes" -}}
+  {{- end -}}
+{{- end -}}
 {{- if and (not .Values.tls.enabled) (or .Values.tls.secretName .Values.tls.authClients) -}}
   {{- fail "tls.secretName and tls.authClients need tls.enabled" -}}
 {{- end -}}
@@ -41,6 +47,20 @@
       {{- fail (printf "choose another http.port: the ports %d to %d must be below 65536, and must not overlap those of clients (from 6379) or metrics (from 9121)" $port (sub (add $port $shards) 1)) -}}
     {{- end -}}
   {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "vlot.checkNetwork" -}}
+{{- $service := .Values.service -}}
+{{- $policy := .Values.networkPolicy | default dict -}}
+{{- if and $service.loadBalancerSourceRanges (ne $service.type "LoadBalancer") -}}
+  {{- fail "service.loadBalancerSourceRanges needs service.type LoadBalancer: it restricts no other type" -}}
+{{- end -}}
+{{- if and (not $policy.enabled) (or $policy.clients $policy.monitoring) -}}
+  {{- fail "nothing would be restricted: networkPolicy.clients and networkPolicy.monitoring need networkPolicy.enabled" -}}
+{{- end -}}
+{{- if and $policy.enabled (ne $service.type "ClusterIP") (not $policy.clients) -}}
+  {{- fail (printf "the network policy would block the clients of a Service of type %s: add an ipBlock to networkPolicy.clients" $service.type) -}}
 {{- end -}}
 {{- end -}}
 
@@ -116,7 +136,7 @@
 {{- end -}}
 {{- end -}}
 
-{{/* Compares with the first pod, which a rolling update replaces last. `helm template` sees no pod, and skips this. */}}
+{{/* Compares with the first pod, which an update normally replaces last. `helm template` sees no pod, and skips this. */}}
 {{- define "vlot.checkUpgrade" -}}
 {{- $pod := lookup "v1" "Pod" .Release.Namespace (printf "%s-0" (include "vlot.name" .)) -}}
 {{- $running := dict -}}

@@ -33,3 +33,9 @@
   {{- div (include "vlot.dataMax" .) 2 -}}
 {{- end -}}
 {{- end -}}
+
+{{/* By default each node would give its indexes what the whole pod has beside its own data. This is the same rule for a node's share, with full data. */}}
+{{- define "vlot.searchMemory" -}}
+{{- $inMemory := include (.Values.tier.enabled | ternary "vlot.tierMemory" "vlot.maxmemory") . -}}
+{{- sub (sub (include "vlot.nodeShare" .) $inMemory) 134217728 -}}
+{{- end -}}

@@ -51,6 +51,11 @@ Those of the value `options` are flags, so that a misspelled name is an error an
 {{- if .Values.tier.enabled }}
 - { name: VLOT_TIER_MEMORY, value: {{ include "vlot.tierMemory" . | quote }} }
 {{- end }}
+{{- $hasSearchMemory := hasKey $options "search-max-memory" }}
+{{- range .Values.extraEnv }}{{ $hasSearchMemory = or $hasSearchMemory (eq .name "VLOT_SEARCH_MAX_MEMORY") }}{{ end }}
+{{- if and (gt (int .Values.shards) 1) (not $hasSearchMemory) }}
+- { name: VLOT_SEARCH_MAX_MEMORY, value: {{ include "vlot.searchMemory" . | quote }} }
+{{- end }}
 {{- if .Values.http.enabled }}
 - { name: VLOT_HTTP_PORT, value: {{ int .Values.http.port | quote }} }
 {{- end }}

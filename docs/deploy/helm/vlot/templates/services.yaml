@@ -10,6 +10,9 @@ metadata:
 spec:
   # For clients. Any node will do: each presents itself as one standalone Redis.
   type: {{ .Values.service.type }}
+  {{- with .Values.service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
   selector: {{- include "vlot.selector" . | nindent 4 }}
   ports:
     - { name: redis, port: 6379 }

@@ -1,17 +1,25 @@
 {{- include "vlot.check" . -}}
 {{- $values := .Values -}}
 {{- $scheme := $values.tls.enabled | ternary "HTTPS" "HTTP" -}}
+{{- $preStopSeconds := hasKey $values "preStopSeconds" | ternary $values.preStopSeconds 5 | int -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ include "vlot.name" . | quote }}
   namespace: {{ quote .Release.Namespace }}
   labels: {{- include "vlot.labels" . | nindent 4 }}
+  {{- if include "vlot.hasUpdater" . }}
+  annotations: { checksum/values: {{ include "vlot.valuesChecksum" . | quote }} }
+  {{- end }}
 spec:
   serviceName: {{ include "vlot.nodes" . | quote }}
   replicas: {{ int $values.replicas }}
   # Start pods in parallel: the first pod cannot become ready without the others.
   podManagementPolicy: Parallel
+  {{- if include "vlot.hasUpdater" . }}
+  # The updater replaces the pods. Kubernetes' rolling update would delete a pod while another one is down.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
+  {{- end }}
   minReadySeconds: {{ int $values.minReadySeconds }}
   selector:
     matchLabels: {{- include "vlot.selector" . | nindent 6 }}
@@ -22,36 +30,11 @@ spec:
       annotations: {{ toJson . }}
       {{- end }}
     spec:
-      terminationGracePeriodSeconds: {{ int $values.terminationGracePeriodSeconds }}
+      # Kubernetes counts the preStop hook towards this period.
+      terminationGracePeriodSeconds: {{ add (int $values.terminationGracePeriodSeconds) $preStopSeconds }}
       automountServiceAccountToken: false
-      # A Service named vlot-http would otherwise set the option VLOT_HTTP_PORT.
-      enableServiceLinks: false
-      {{- with $values.podSecurityContext }}
-      securityContext: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ quote . }}
-        {{- end }}
-      {{- end }}
-      {{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
-      {{- with get $values $field }}
-      {{ $field }}: {{ toJson . }}
-      {{- end }}
-      {{- end }}
-      # One pod per machine: losing a machine with two pods would lose the majority.
-      affinity:
-        podAntiAffinity:
-          {{- $machine := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "vlot.selector" . | fromYaml)) }}
-          {{- if eq $values.spread.machines "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - {{ toJson $machine }}
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm: {{ toJson $machine }}
-          {{- end }}
+      {{- include "vlot.podSettings" . | nindent 6 }}
+      affinity: {{ include "vlot.affinity" . }}
       {{- if ne $values.spread.zones "ignored" }}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -65,10 +48,12 @@ spec:
           labelSelector:
             matchLabels: {{- include "vlot.selector" . | nindent 14 }}
       {{- end }}
+      {{- with $values.extraInitContainers }}
+      initContainers: {{ toJson . }}
+      {{- end }}
       containers:
         - name: vlot
-          image: {{ printf "%s:%s" $values.image.repository ($values.image.tag | default .Chart.AppVersion) | toJson }}
-          imagePullPolicy: {{ $values.image.pullPolicy }}
+          {{- include "vlot.containerSettings" . | nindent 10 }}
           command:
             - sh
             - -c
@@ -86,12 +71,14 @@ spec:
             {{- end }}
           env: {{- include "vlot.env" . | nindent 12 }}
           resources: {{ merge (deepCopy $values.resources) (dict "requests" (pick $values.resources.limits "memory")) | toJson }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+          {{- if $preStopSeconds }}
+          # The node serves until Services and load balancers have stopped sending it new connections.
+          lifecycle:
+            preStop:
+              exec: { command: [sleep, {{ quote $preStopSeconds }}] }
+          {{- end }}
           {{- if and (gt (int $values.shards) 1) $values.probes.waitForAllShards }}
-          # The other probes see only the first node. Without this one, a rolling update could stop a second node of a shard that is still loading.
+          # The other probes see only the first node. Without this one, an update could stop a second node of a shard that is still loading.
           startupProbe:
             exec:
               command:
@@ -138,6 +125,9 @@ spec:
             {{- range $values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
+        {{- range $values.extraContainers }}
+        - {{ toJson . }}
+        {{- end }}
       volumes:
         - {{ merge (dict "name" "temporary") ($values.storage.temporary | default (dict "emptyDir" dict)) | toJson }}
         {{- /* Mode 288 is 0440. */}}

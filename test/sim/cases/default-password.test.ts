@@ -14,6 +14,8 @@ function onEveryNode(world, ...lines) {
   return [...new Set(world.running.map(({ name }) => new Talk(world, name).ask(...lines).join(" ")))];
 }
 
+const cuts = (reason) => `-${errorFor.passwordCutsLinks(reason)}`;
+
 test("the password is needed on every node of every shard, also after restarts, until it is removed", () => {
   const { world, shards } = new ThreeShards({ "cluster-password": "c" });
   const follower = shards[0].machines.find((machine) => machine !== shards[0].leader);
@@ -40,13 +42,12 @@ test("it is refused until every node has the same cluster-password, and nothing 
   const { world } = three;
   const talk = three.talk(0);
   const set = () => talk.ask("CONFIG SET requirepass p timeout 7").join();
-  const cuts = (reason) => `-${errorFor.passwordCutsLinks(reason)}`;
   expect(set()).toBe(cuts("this node has no cluster-password"));
   for (const { name } of world.machines)
-    new Talk(world, name, `CONFIG SET cluster-password ${name === "cn1" ? "other" : "c"}`);
+    new Talk(world, name).ask(`CONFIG SET cluster-password ${name === "cn1" ? "other" : "c"}`);
   expect(set()).toBe(cuts("cn1:6379 does not have this node's cluster-user and cluster-password"));
   expect(onEveryNode(world, "CONFIG GET timeout")).toEqual(["[timeout, 0]"]);
-  new Talk(world, "cn1", "CONFIG SET cluster-password c");
+  new Talk(world, "cn1").ask("CONFIG SET cluster-password c");
   expect(set()).toBe("OK");
   world.settle();
   expect(onEveryNode(world, "GET k")).toEqual([noAuth]);
@@ -55,7 +56,7 @@ test("it is refused until every node has the same cluster-password, and nothing 
 test("a user needs only CONFIG SET for it, and a node that was down gets the password", () => {
   const world = new VirtualWorld({ seed: 1, machines: 3, settings: { "cluster-password": "c" } });
   world.formCluster();
-  new Talk(world, "n1", "ACL SETUSER operator on >p +config|set", "ACL SETUSER default -acl");
+  new Talk(world, "n1").ask("ACL SETUSER operator on >p +config|set", "ACL SETUSER default -acl");
   world.machine("n3").kill();
   expect(new Talk(world, "n2", "AUTH operator p").ask("CONFIG SET requirepass one")).toEqual(["OK"]);
   world.settle();

@@ -13,9 +13,9 @@ const electionTimeoutMs = 300;
 function clusterOf(seed) {
   const world = new VirtualWorld({ seed, machines: 3, settings: { "follower-mode": "proxy" } });
   world.formCluster();
-  new Talk(world, "n1", ...Array.from({ length: 100 }, (_, at) => `SETRANGE k${at} 70000 x`));
+  new Talk(world, "n1").ask(...Array.from({ length: 100 }, (_, at) => `SETRANGE k${at} 70000 x`));
   world.settle();
-  new Talk(world, "n2", "RAFT.DEBUG COMPACT");
+  new Talk(world, "n2").ask("RAFT.DEBUG COMPACT");
   return world;
 }
 
@@ -58,7 +58,7 @@ test("a loading node that alone can win hands over as soon as another has its en
   const world = clusterOf(1);
   const slow = restartSlowly(world);
   world.network.cut("n1", "n3");
-  new Talk(world, "n1", "SET only 1");
+  new Talk(world, "n1").ask("SET only 1");
   world.machine("n1").kill();
   expect(writeMs(world)).toBeLessThan(5 * electionTimeoutMs);
   expect([world.leader.name, slow.isLoading]).toEqual(["n3", true]);
@@ -97,7 +97,7 @@ test("a follower is ready only when it has applied what the leader has committed
 test("while its log is read, a node answers logins and PING, and nothing that needs its cluster", () => {
   const world = new VirtualWorld({ seed: 1, machines: 1, settings: { "leader-wait-timeout": "10000" } });
   world.formCluster();
-  new Talk(world, "n1", "SET k v", "CONFIG SET requirepass p");
+  new Talk(world, "n1").ask("SET k v", "CONFIG SET requirepass p");
   const machine = world.machine("n1");
   machine.kill();
   machine.loadingReadMs = { log: 400, snapshot: 0 };

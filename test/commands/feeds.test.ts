@@ -130,7 +130,9 @@ describe("CHANGEFEED", () => {
   test("keeps recording after its creator has lost the permissions", () => {
     const h = harnessAfter("ACL SETUSER u on ~* +@all");
     h.caller = { ...h.caller, user: "u" };
-    expect(entriesOf(runAll(h, "CHANGEFEED CREATE f", "ACL DELUSER u", "SET a v"))).toEqual(["1 set 0 a"]);
+    runAll(h, "CHANGEFEED CREATE f", "ACL DELUSER u");
+    h.caller = { ...h.caller, user: "" };
+    expect(entriesOf(runAll(h, "SET a v"))).toEqual(["1 set 0 a"]);
   });
 
   test("DROP neither creates a deleted stream nor replaces another key", () => {

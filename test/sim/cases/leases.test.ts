@@ -75,10 +75,12 @@ describe("a leader with quorum-reads lease", () => {
     submittedBy("GET k");
     expect(submittedBy("GET k")).toEqual([0, ["(nil)"]]);
     expect(submittedBy("SET k v PX 20", "GET k")).toEqual([1, ["OK", "v"]]);
-    world.run(19);
+    const { expireAtMs } = node.keyspace!.db(0).peek("k")!;
+    const msLeft = (): number => expireAtMs - leader.process!.clock.wallMs();
+    world.run(msLeft() - 5);
     submittedBy("GET other");
     // No entry has expired it yet.
-    world.run(1.5);
+    world.run(msLeft());
     expect(submittedBy("GET k")).toEqual([1, ["(nil)"]]);
   });
 

@@ -70,7 +70,7 @@ test("a follower that is told an option goes by it when it answers, and the othe
   expect(limitsIn(world)).toEqual(showing("5368709120", "5368709120", "5368709120"));
 });
 
-test("followers hear of changes of keys as soon as the leader, when they are to publish them", () => {
+test("followers hear of changes of keys without waiting for a heartbeat", () => {
   const world = worldOf();
   const leader = world.leader?.name ?? "";
   /** As a rule: now and then a disk is slow. */
@@ -88,8 +88,6 @@ test("followers hear of changes of keys as soon as the leader, when they are to 
     });
     return delays.toSorted((a, b) => a - b)[4] ?? 0;
   };
-  expect(msUntilAllKnow()).toBeGreaterThan(periodMs / 5);
-  world.expectCall(leader, ["CONFIG", "SET", "notify-keyspace-events", "KA"], /^OK$/);
   expect(msUntilAllKnow()).toBeLessThan(periodMs / 5);
 });
 

@@ -23,6 +23,11 @@ export function completed<Result>(work: Sliced<Result>): Result {
   }
 }
 
+/** For slices that end by their steps alone. */
+export function stoppedClock(): number {
+  return 0;
+}
+
 /** A computation that has its result already. */
 export function* unsliced<Result>(result: Result): Sliced<Result> {
   yield* [];

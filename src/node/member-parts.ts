@@ -139,6 +139,7 @@ export function newIndexing(member: ClusterMember, options: ClusterMemberOptions
     temporaryIndexes: new TemporaryIndexes({ ...options, member }),
     completenessChanged: (isIncomplete) => member.ownSettings.setBuilding(isIncomplete),
     keyspace: () => member.replica.stateMachine.keyspace,
+    runWaitingQueries: () => member.replica.reads.queries.runWaiting(),
     offerHeld: () => {
       member.proxyTarget.standingChanged();
       options.events.changed();

@@ -6,7 +6,7 @@ import { HashValue } from "../values/hash/hash-value.ts";
 import { compact, formatJson } from "../values/json/format.ts";
 import { JsonValue } from "../values/json/json-value.ts";
 import { isNumber, type Json, numericOf } from "../values/json/json.ts";
-import { selectValues, type Tree } from "../values/json/path-selection.ts";
+import { collectValues, type Tree } from "../values/json/path-selection.ts";
 import { parsePath } from "../values/json/path-syntax.ts";
 import { valueBytes } from "../values/json/sizes.ts";
 import type { Schema } from "./schema.ts";
@@ -42,7 +42,7 @@ export class Document {
     this.#tree ??= { root: value.transientRoot, bytes: value.bytes };
     // A long path is parsed each time.
     budget.spend(stepsPerPathByte * identifier.length);
-    const values = selectValues(parsePath(identifier), this.#tree, budget);
+    const values = collectValues(parsePath(identifier), this.#tree, budget);
     // They are not kept beyond this document.
     budget.release(values.length * valueBytes);
     return values;

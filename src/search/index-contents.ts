@@ -1,24 +1,24 @@
 // The documents of one index and the indexes of their fields, as of the keys that were last given to `update`.
 
-import { Budget, BudgetError } from "../base/budget.ts";
-import type { KeyEntry } from "../keyspace/key-entry.ts";
+import { type Budget, BudgetError } from "../base/budget.ts";
+import type { Sliced } from "../base/slices.ts";
 import { noPins, type Pins, slotOfName } from "../sharding/state/pins.ts";
 import { type Json, JsonError } from "../values/json/json.ts";
 import { sizeOf } from "../values/json/sizes.ts";
-import { Document } from "./document.ts";
+import type { DocumentSource } from "./document-source.ts";
 import { CommonValues } from "./fields/common-values.ts";
 import { elementsOf, type FieldIndex } from "./fields/field-index.ts";
 import { newFieldIndex } from "./fields/field-types.ts";
 import { numberIn } from "./fields/numeric-index.ts";
 import { TextIndex } from "./fields/text-index.ts";
 import { VectorFieldIndex } from "./fields/vector-field-index.ts";
-import { documentLimits, indexedBytesMax, SearchError } from "./limits.ts";
+import { indexedBytesMax, SearchError } from "./limits.ts";
 import type { Field, Schema } from "./schema.ts";
 import { FloatColumn, IntColumn } from "./storage/columns.ts";
 import { Dictionary } from "./storage/dictionary.ts";
 import { TextColumn } from "./storage/text-column.ts";
 import type { VectorIndex } from "./vectors/vector-index.ts";
-import { bytesIn, lowerCase } from "./words.ts";
+import { bytesIn, lowerCase, withPairReplaced } from "./words.ts";
 import { Generations } from "./storage/generations.ts";
 import { fork, type Image } from "./storage/image.ts";
 import { type Language, languageNamed, languages } from "./text/languages.ts";
@@ -46,9 +46,6 @@ export const noFailures: Failures = { count: 0, key: "N/A", message: "N/A" };
 const failedKeysMax = 100;
 /** As in Redis, it is sorted as `ss`. */
 const sharpS = bytesIn("ß");
-
-/** Of the document that is being indexed. */
-const budget = new Budget();
 
 /** Documents are dense ids, which are used again when their keys go. */
 export class IndexContents {
@@ -173,27 +170,30 @@ export class IndexContents {
       for (const part of [index, sortTexts, commonValues, missing]) part?.transfer(image);
   }
 
-  /** `key` has one of the prefixes; `entry` is undefined if it does not exist. As in Redis, a document with an invalid value is left out. */
-  update(key: string, entry: KeyEntry | undefined): void {
-    budget.begin(documentLimits);
-    const source = entry === undefined ? null : Document.of(entry, this.schema.keyType, budget);
+  /**
+   * The key has one of the prefixes. As in Redis, a document with an invalid value is left out. Until the work has ended, the contents must
+   * not be queried, forked, saved, or given another key. If the key changes meanwhile, its document is left with any values and version 0.
+   */
+  *update(source: DocumentSource): Sliced {
+    const { key, slices, version } = source;
+    const { filter } = this.schema;
     let document = this.keys.idOf(key);
-    if (entry === undefined || source === null) return document === 0 ? undefined : this.#remove(document);
+    if (version === 0) return document === 0 ? undefined : yield* this.#remove(document, slices);
     if (document === 0) {
       document = this.keys.add(key);
       this.#slots.set(document, slotOfName(this.#slotPins, key));
     }
-    this.expiryTimesMs.set(document, entry.expireAtMs);
-    this.#versions.set(document, entry.version);
+    this.expiryTimesMs.set(document, source.expireAtMs);
     this.#fieldName = null;
     try {
-      if (this.schema.filter?.accepts(key, source, budget) === false) this.#remove(document);
-      else this.#setFields(document, source);
+      if (filter !== null && !source.passes(filter)) return yield* this.#remove(document, slices);
+      yield* this.#setFields(document, source);
+      this.#versions.set(document, source.isOutdated ? 0 : version);
     } catch (error) {
       if (!(error instanceof SearchError || error instanceof JsonError || error instanceof BudgetError))
         throw error;
-      this.#recordFailure(key, entry.version, error.message);
-      this.#remove(document);
+      if (!source.isOutdated) this.#recordFailure(key, version, error.message);
+      yield* this.#remove(document, slices);
     }
   }
 
@@ -207,40 +207,52 @@ export class IndexContents {
       this.fieldFailures.set(name, { count: (this.fieldFailures.get(name)?.count ?? 0) + 1, key, message });
   }
 
-  #setFields(document: number, source: Document): void {
+  *#setFields(document: number, source: DocumentSource): Sliced {
+    const { slices } = source;
+    const language = this.#setLanguageAndScore(document, source);
+    let bytes = 0;
+    let length = 0;
+    for (const { field, index, sortTexts, commonValues, missing } of this.fields.values()) {
+      if (slices.isSliceOver) yield;
+      if (source.isOutdated) return;
+      this.#fieldName = field.name;
+      const selected = source.select(field.identifier);
+      const values = selected.includes(null) ? selected.filter((value) => value !== null) : selected;
+      const earlierBytes = bytes;
+      for (let at = 0; at < values.length && bytes <= indexedBytesMax; at++) bytes += sizeOf(values[at]!);
+      if (bytes > indexedBytesMax)
+        throw new SearchError(`The indexed values of a document are limited to ${indexedBytesMax} bytes`);
+      missing?.set(document, selected.length === 0 ? 1 : 0);
+      commonValues?.set(document, selected[0]);
+      const text = sortTexts === null ? null : sortTextOf(field, values);
+      if (text === null) sortTexts?.remove(document);
+      else sortTexts!.set(document, text);
+      slices.spend((bytes - earlierBytes) >>> 2);
+      if (index === null) continue;
+      // The values stay in memory until the field has them.
+      slices.reserve(bytes - earlierBytes);
+      if (values.length === 0) yield* index.remove(document, slices);
+      else if (index instanceof TextIndex) length += yield* index.set(document, values, slices, language);
+      else yield* index.set(document, values, slices, language);
+      slices.release(bytes - earlierBytes);
+    }
+    this.#setLength(document, length);
+  }
+
+  #setLanguageAndScore(document: number, source: DocumentSource): Language {
     const { defaultLanguage, defaultScore, keyType, languageField, scoreField } = this.schema;
     const named = languageField === null ? null : source.select(languageField)[0];
     const language = (typeof named === "string" && languageNamed(named)) || defaultLanguage;
     if (languageField !== null) this.#languages.set(document, languages.indexOf(language));
-    let bytes = 0;
-    let length = 0;
-    for (const { field, index, sortTexts, commonValues, missing } of this.fields.values()) {
-      this.#fieldName = field.name;
-      const selected = source.select(field.identifier);
-      const values = selected.includes(null) ? selected.filter((value) => value !== null) : selected;
-      for (let at = 0; at < values.length && bytes <= indexedBytesMax; at++) bytes += sizeOf(values[at]!);
-      if (bytes > indexedBytesMax)
-        throw new SearchError(`The indexed values of a document are limited to ${indexedBytesMax} bytes`);
-      if (values.length === 0) index?.remove(document);
-      else index?.set(document, values, language);
-      if (index instanceof TextIndex) length += index.lengthOf(document);
-      missing?.set(document, selected.length === 0 ? 1 : 0);
-      commonValues?.set(document, selected[0]);
-      if (sortTexts === null) continue;
-      const text = sortTextOf(field, values);
-      if (text === null) sortTexts.remove(document);
-      else sortTexts.set(document, text);
-    }
-    this.#fieldName = null;
-    this.#setLength(document, length);
-    if (scoreField === null) return;
+    if (scoreField === null) return language;
     const score = numberIn(source.select(scoreField)[0] ?? null, keyType);
     this.#scores.set(document, score !== null && Number.isFinite(score) ? score : defaultScore);
+    return language;
   }
 
-  #remove(document: number): void {
+  *#remove(document: number, budget: Budget): Sliced {
     for (const { index, sortTexts, commonValues } of this.fields.values()) {
-      index?.remove(document);
+      if (index !== null) yield* index.remove(document, budget);
       sortTexts?.remove(document);
       commonValues?.set(document, undefined);
     }
@@ -259,5 +271,5 @@ export function sortTextOf({ flags }: Field, values: readonly Json[]): string | 
   const [first] = elementsOf(values);
   if (typeof first !== "string" && typeof first !== "boolean") return null;
   const keepsCase = !flags.has("SORTABLE") || flags.has("UNF") || flags.has("CASESENSITIVE");
-  return keepsCase ? String(first) : lowerCase(String(first)).replaceAll(sharpS, "ss");
+  return keepsCase ? String(first) : withPairReplaced(lowerCase(String(first)), sharpS, "ss");
 }

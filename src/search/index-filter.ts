@@ -1,7 +1,8 @@
 // The FILTER of an index: an expression, as in an aggregation, that says which keys are its documents.
 
 import type { Budget } from "../base/budget.ts";
-import { JsonError } from "../values/json/json.ts";
+import { isContainer, JsonError } from "../values/json/json.ts";
+import { sizeOf } from "../values/json/sizes.ts";
 import { cellOf } from "./aggregation/documents.ts";
 import { compileExpression, type Expression } from "./aggregation/expression.ts";
 import { isTrue } from "./aggregation/values.ts";
@@ -18,7 +19,8 @@ export class IndexFilter {
 
   /** A property is a field of the schema, `__key`, or a field of the hash. Throws SearchError. */
   constructor(text: string, fields: ReadonlyMap<string, Field>) {
-    const columnOf = (name: string): number => {
+    const columns = new Map<string, number>();
+    const addColumn = (name: string): number => {
       const field = fields.get(name);
       return (
         this.#properties.push({
@@ -27,6 +29,7 @@ export class IndexFilter {
         }) - 1
       );
     };
+    const columnOf = (name: string): number => columns.getOrInsertComputed(name, addColumn);
     this.text = text;
     this.#expression = compileExpression(text, { columnOf, parameters: new Map(), allowsMissing: true });
   }
@@ -34,9 +37,13 @@ export class IndexFilter {
   /** As in Redis, false if the expression fails. Throws BudgetError. */
   accepts(key: string, document: Document, budget: Budget): boolean {
     try {
-      const cells = this.#properties.map(({ identifier, isNumeric }) =>
-        identifier === "__key" ? key : (cellOf(document.select(identifier)[0], isNumeric) ?? undefined),
-      );
+      const cells = this.#properties.map(({ identifier, isNumeric }) => {
+        if (identifier === "__key") return key;
+        const [value = null] = document.select(identifier);
+        // A number is parsed from its text, and a container becomes a text.
+        if (isNumeric || isContainer(value)) budget.spend(sizeOf(value));
+        return cellOf(value, isNumeric) ?? undefined;
+      });
       return isTrue(this.#expression(cells, budget));
     } catch (error) {
       if (error instanceof SearchError || error instanceof JsonError) return false;

@@ -31,6 +31,8 @@ export class Indexes implements ChangeSubscriber {
   all: readonly SearchIndex[] = [];
   /** At least those that have keys to index or changes for a graph. Whoever does that work takes them out. */
   readonly working = new Set<SearchIndex>();
+  /** Of `bytes`, as the node has last checked it. */
+  limitBytes = Infinity;
   readonly #keyspace: Keyspace;
   readonly #byName = new Map<string, SearchIndex>();
   readonly #byPrefix = new Map<string, Set<SearchIndex>>();
@@ -86,9 +88,9 @@ export class Indexes implements ChangeSubscriber {
 
   /** The keyspace has replaced that of `older`, by a snapshot of the same log. Indexes that both define keep their contents. */
   continueFrom(older: Indexes): void {
-    for (const { awaitsContents, contents, definition, name } of older.all) {
-      const index = this.named(name);
-      if (index?.definition === definition && !awaitsContents) index.startFrom(contents);
+    for (const old of older.all) {
+      const index = this.named(old.name);
+      if (index?.definition === old.definition && !old.awaitsContents) index.continueFrom(old);
     }
   }
 

@@ -57,8 +57,12 @@ export const timeoutMsMax = 10_000;
 /** With more work on changed keys, writes to indexed keys wait. */
 export const indexingBacklogMsMax = 15;
 
-/** What one index may use to take the values from one document; the same on every node. Beyond it the document is an indexing failure. */
-export const documentLimits: BudgetLimits = { stepsMax: 125_000_000, bytesMax: 64 * 1024 * 1024 };
+/**
+ * What one JSONPath or the filter of an index may use for one document, without a pause; and the steps of all of them together, about five
+ * seconds. They are the same on every node. Beyond them the document is an indexing failure.
+ */
+export const selectionLimits: BudgetLimits = { stepsMax: 125_000_000, bytesMax: 64 * 1024 * 1024 };
+export const documentStepsMax = 10 * selectionLimits.stepsMax;
 
 /** Gives a query `timeoutMs` from now. Every loop whose length depends on the data reports its steps to the budget. */
 export function limitQueryTime(budget: Budget, monotonicMs: () => number, timeoutMs: number): Budget {

@@ -71,7 +71,8 @@ export type Field =
 /** In the order of FT.INFO. */
 export const indexFlags = ["NOFREQS", "NOFIELDS", "NOOFFSETS", "NOHL", "MAXTEXTFIELDS"] as const;
 const commonFlags = ["SORTABLE", "UNF", "NOINDEX", "INDEXMISSING"] as const;
-const fieldFlags = {
+/** By type. */
+export const fieldFlags = {
   TEXT: [...commonFlags, "NOSTEM", "WITHSUFFIXTRIE", "INDEXEMPTY"],
   TAG: ["CASESENSITIVE", ...commonFlags, "WITHSUFFIXTRIE", "INDEXEMPTY"],
   NUMERIC: commonFlags,

@@ -1,12 +1,14 @@
 // One index on one node, and the work that is left until its contents equal database 0: the keys that have changed, and the rest of a build.
-// Applying a command only records names here; `advance` does the work later.
+// Applying a command only records names here; `advance` does the work later, and a large document in several slices.
 //
 // A build compares the version of each key with the one that was indexed. So it can start from contents of any age, such as those of a file,
 // and then takes about a microsecond for each key that is unchanged.
 
 import { escapedBytes } from "../base/byte-strings.ts";
+import { type Sliced, stoppedClock } from "../base/slices.ts";
 import type { Database } from "../keyspace/database.ts";
 import { leaveBytes } from "../keyspace/left-behind.ts";
+import { DocumentSource } from "./document-source.ts";
 import { IndexContents } from "./index-contents.ts";
 import { coversKey, type Schema } from "./schema.ts";
 import type { KeyEntry } from "../keyspace/key-entry.ts";
@@ -15,6 +17,19 @@ import type { KeyEntry } from "../keyspace/key-entry.ts";
 const changedKeysMax = 1_000_000;
 /** A build passes so many keys that need no work in about the time that one document takes. */
 const scannedAtOnce = 16;
+/** Of a document, about half a millisecond. */
+const stepsPerSlice = 100_000;
+/** The keys that change while one document takes longer are treated like those that change during a build. */
+const longUpdateMs = 100;
+
+/** The work on one key. */
+interface Update {
+  readonly source: DocumentSource;
+  readonly work: Sliced;
+  readonly isOfBuild: boolean;
+  /** So far. */
+  tookMs: number;
+}
 
 /** It lasts as long as its definition stays the same. */
 export class SearchIndex {
@@ -44,8 +59,10 @@ export class SearchIndex {
   suspension: string | null = null;
   /** The node is about to call `startFrom`, and no work is done until then. */
   awaitsContents = false;
-  /** The changed keys that a build has left. Half of the later work goes to them, so writes need not wait until all are done. */
+  /** The changed keys that a build or a long update has left. Half of the later work goes to them, so writes need not wait until all are done. */
   inheritedCount = 0;
+  /** A document has needed more than one call of `advance`, and it or the keys that it has left are not indexed yet. */
+  isDelayed = false;
   readonly #database: Database;
   readonly #changed = new Set<string>();
   /** One iterator for many keys: a new one would pass the places of all deleted entries again. */
@@ -58,6 +75,8 @@ export class SearchIndex {
   #scannedCount = 0;
   #buildStartMs = 0;
   #isBuildsTurn = false;
+  /** It has paused, and must end before any other begins. */
+  #update: Update | null = null;
 
   constructor(name: string, definition: string, schema: Schema, database: Database) {
     this.name = name;
@@ -68,7 +87,12 @@ export class SearchIndex {
   }
 
   get isBuilding(): boolean {
-    return this.#cursor !== null || this.#scanned.length > 0 || this.awaitsContents;
+    return (
+      this.#cursor !== null ||
+      this.#scanned.length > 0 ||
+      this.awaitsContents ||
+      this.#update?.isOfBuild === true
+    );
   }
 
   get isCurrent(): boolean {
@@ -76,7 +100,27 @@ export class SearchIndex {
   }
 
   get hasKeysToIndex(): boolean {
-    return this.#changed.size > 0 || this.isBuilding;
+    return this.changedCount > 0 || this.isBuilding;
+  }
+
+  /** The key whose update has paused. While there is one, `contents` must not be saved. */
+  get unfinishedKey(): string | null {
+    return this.#update?.source.key ?? null;
+  }
+
+  /** The time that its update has taken so far; 0 without one. */
+  get unfinishedMs(): number {
+    return this.#update?.tookMs ?? 0;
+  }
+
+  /** The temporary memory of its update, which is not in `bytes`. */
+  get unfinishedBytes(): number {
+    return this.#update?.source.slices.reservedBytes ?? 0;
+  }
+
+  /** Whether it is being built, or has been working on one document for long. */
+  get hasLongWork(): boolean {
+    return this.isBuilding || this.unfinishedMs > longUpdateMs;
   }
 
   /** Of the scan, from 0 to 1. */
@@ -86,13 +130,13 @@ export class SearchIndex {
   }
 
   get changedCount(): number {
-    return this.#changed.size;
+    return this.#changed.size + Number(this.#update !== null);
   }
 
   /** An estimate of the work that is left; Infinity while none can be done. */
   get backlogMs(): number {
     if (this.suspension !== null || this.awaitsContents) return Infinity;
-    const changedMs = this.#changed.size * this.msPerKey;
+    const changedMs = this.changedCount * this.msPerKey + this.unfinishedMs;
     if (!this.isBuilding) return changedMs;
     return changedMs + (this.indexingMs - this.#buildStartMs) / Math.max(0.01, this.progress);
   }
@@ -118,10 +162,18 @@ export class SearchIndex {
 
   /** `contents` have the same definition, and are those of an earlier state of this keyspace's log. */
   startFrom(contents: IndexContents): void {
+    if (contents !== this.contents) this.#update = null;
     this.contents = contents;
     this.bytes = contents.keys.idLimit > 1 ? contents.bytes : 0;
     this.awaitsContents = false;
     this.rebuild();
+  }
+
+  /** As `startFrom`, with the contents of an index that is not used any more. */
+  continueFrom(older: SearchIndex): void {
+    this.startFrom(older.contents);
+    this.#update = older.#update;
+    older.#update = null;
   }
 
   /** Drops the contents, and does nothing until `rebuild`. */
@@ -129,14 +181,15 @@ export class SearchIndex {
     leaveBytes(this.bytes);
     this.startFrom(new IndexContents(this.schema));
     this.#cursor = null;
+    this.isDelayed = false;
     this.suspension = cause;
   }
 
-  /** Works until it is current, the clock shows `untilMs`, or `countMax` keys are done. To be called between commands or by a read. */
+  /** Works until it is current, the clock shows `untilMs`, or `countMax` keys or slices are done. To be called between commands or by a read. */
   advance(monotonicMs: () => number, untilMs: number, countMax: number = Infinity): void {
     if (!this.hasKeysToIndex || this.awaitsContents) return;
     const startMs = monotonicMs();
-    const wasBuilding = this.isBuilding;
+    const { hasLongWork: hadLongWork, unfinishedMs: earlierMs } = this;
     if (this.contents.generations.isNewestRead) this.contents = this.contents.fork();
     let nowMs = startMs;
     let indexedCount = 0;
@@ -145,14 +198,18 @@ export class SearchIndex {
       count < countMax && this.hasKeysToIndex && (count === 0 || nowMs < untilMs);
       count++
     ) {
+      const sliceStartMs = nowMs;
       if (this.#indexNext()) indexedCount++;
       nowMs = monotonicMs();
+      if (this.#update !== null) this.#update.tookMs += nowMs - sliceStartMs;
     }
     this.indexingMs += nowMs - startMs;
     this.#recordChanges(indexedCount);
-    if (indexedCount > 0) this.msPerKey += ((nowMs - startMs) / indexedCount - this.msPerKey) / 4;
-    const inheritedCount = wasBuilding ? Infinity : Math.max(0, this.inheritedCount - indexedCount / 2);
+    const finishedMs = earlierMs + nowMs - startMs - this.unfinishedMs;
+    if (indexedCount > 0) this.msPerKey += (finishedMs / indexedCount - this.msPerKey) / 4;
+    const inheritedCount = hadLongWork ? Infinity : Math.max(0, this.inheritedCount - indexedCount / 2);
     this.inheritedCount = Math.min(inheritedCount, this.#changed.size);
+    this.isDelayed = this.#update !== null || (this.isDelayed && this.inheritedCount > 0);
   }
 
   /** Changes the HNSW graphs until the clock shows `untilMs`, or `countMax` times. */
@@ -164,23 +221,34 @@ export class SearchIndex {
 
   #recordChanges(count: number): void {
     this.changeCount += count;
-    if (count > 0) this.bytes = this.contents.bytes;
+    if (count > 0 || this.#update !== null) this.bytes = this.contents.bytes;
   }
 
-  /** False if it has only passed some keys that need no work. */
+  /** One slice of one key. False if the key needs more, or if it has only passed some keys that need no work. */
   #indexNext(): boolean {
-    // In turns, so that steady writes cannot keep the build from ending.
-    this.#isBuildsTurn = this.#changed.size === 0 || (this.isBuilding && !this.#isBuildsTurn);
-    const key = this.#isBuildsTurn ? this.#takeOutdated() : this.#takeChanged();
-    // Expired and staged keys are indexed too, and hidden by each query: nothing tells when a staged key becomes visible.
-    if (key === undefined) return false;
+    this.#update?.source.resume(this.#entryOf(this.#update.source.key));
+    this.#update ??= this.#nextUpdate();
+    if (this.#update === null) return false;
+    const { source, work } = this.#update;
+    source.slices.beginSlice(stoppedClock, Infinity, stepsPerSlice);
     try {
-      this.contents.update(key, this.#entryOf(key));
+      if (work.next().done === true) this.#update = null;
     } catch (error) {
       // A restart would index the same key again.
       this.suspend(`indexing a key has failed with ${escapedBytes(String(error), 200)}`);
     }
-    return true;
+    source.slices.endSlice();
+    return this.#update === null;
+  }
+
+  #nextUpdate(): Update | null {
+    // In turns, so that steady writes cannot keep the build from ending.
+    this.#isBuildsTurn = this.#changed.size === 0 || (this.isBuilding && !this.#isBuildsTurn);
+    const key = this.#isBuildsTurn ? this.#takeOutdated() : this.#takeChanged();
+    if (key === undefined) return null;
+    // Expired and staged keys are indexed too, and hidden by each query: nothing tells when a staged key becomes visible.
+    const source = new DocumentSource(key, this.#entryOf(key), this.schema.keyType);
+    return { source, work: this.contents.update(source), isOfBuild: this.#isBuildsTurn, tookMs: 0 };
   }
 
   #entryOf(key: string): KeyEntry | undefined {

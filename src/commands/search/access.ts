@@ -24,6 +24,8 @@ export type SearchCommand = Pick<
 
 /** How long a read works on an index that is being built. */
 const buildingMsMax = 15;
+/** How long it works without a check of the memory. */
+const uncheckedMs = 4;
 
 /** The time of all search reads within scripts so far. Only this node runs them, so it may decide where such a script is stopped. */
 let scriptedMs = 0;
@@ -93,9 +95,17 @@ export function findIndex(context: DataContext, call: readonly string[], unknown
   return index;
 }
 
-/** Indexes what is left for up to `durationMs`. Nothing else runs meanwhile. */
+/**
+ * Indexes what is left for up to `durationMs`. Nothing else runs meanwhile. A document that has taken that long already is left to the
+ * background, and so are indexes beyond their memory limit.
+ */
 export function catchUp(context: DataContext, index: SearchIndex, durationMs: number): void {
   if (!index.hasKeysToIndex) return;
-  const limitMs = Math.min(durationMs, index.isBuilding ? buildingMsMax : Infinity);
-  index.advance(() => context.monotonicMs(), context.monotonicMs() + limitMs);
+  const monotonicMs = (): number => context.monotonicMs();
+  const indexes = indexesOf(context.keyspace);
+  const limitMs = Math.min(durationMs, index.isBuilding ? buildingMsMax : Infinity) - index.unfinishedMs;
+  if (limitMs <= 0 || index.awaitsContents || index.bytes > indexes.limitBytes) return;
+  const untilMs = monotonicMs() + limitMs;
+  do index.advance(monotonicMs, Math.min(untilMs, monotonicMs() + uncheckedMs));
+  while (index.hasKeysToIndex && monotonicMs() < untilMs && indexes.bytes <= indexes.limitBytes);
 }

@@ -79,6 +79,13 @@ export class OpenQueries {
     if (!this.#isStopped) this.#timer ??= this.options.clock.after(pollMs, this.#poll);
   }
 
+  /** Polls the waiting queries now. */
+  runWaiting(): void {
+    if (this.#isStopped) return;
+    this.#timer?.cancel();
+    this.#poll();
+  }
+
   get #isCrowded(): boolean {
     return this.slices.count >= runningQueriesMax;
   }

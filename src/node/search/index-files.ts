@@ -216,6 +216,7 @@ export class IndexFiles {
       const { name, definition } = index;
       const { appliedIndex, appliedTerm, isWithinEntry } = member.replica.stateMachine;
       if (this.#indexes!.named(name) !== index || index.suspension !== null) continue;
+      if (index.unfinishedKey !== null) continue;
       const head = {
         owner: this.#owner,
         name,

@@ -64,7 +64,7 @@ export class IndexMemory {
     const configuredBytes = this.#options.config.get("search-max-memory");
     if (configuredBytes === this.#configuredBytes) return false;
     this.#configuredBytes = configuredBytes;
-    this.#survivableBytes = Infinity;
+    this.#survivableBytes = indexes.limitBytes = Infinity;
     indexes.resume();
     return true;
   }
@@ -73,6 +73,7 @@ export class IndexMemory {
   check(keyspace: Keyspace): void {
     const indexes = indexesOf(keyspace);
     const { limitBytes, cause } = this.#limitFor(keyspace);
+    indexes.limitBytes = limitBytes;
     let { bytes } = indexes;
     for (; bytes > limitBytes; { bytes } = indexes) {
       const index = toSuspend(indexes.all);
@@ -84,7 +85,10 @@ export class IndexMemory {
     const isFull =
       bytes > fullBytes && indexes.all.reduce((sum, index) => sum + usedBytesOf(index), 0) > fullBytes;
     this.#refuse(isFull ? searchErrors.indexesFull(limitBytes, cause) : null);
-    this.#mark([...indexes.working].some(isBeingBuilt), bytes);
+    this.#mark(
+      [...indexes.working].some((index) => index.hasLongWork || isBeingBuilt(index)),
+      bytes,
+    );
   }
 
   /** How much more the indexes may take. */
@@ -142,9 +146,9 @@ function usedBytesOf({ bytes, contents: { keys } }: SearchIndex): number {
   return (bytes * keys.size) / Math.max(1, keys.idLimit - 1);
 }
 
-/** The largest of those that are being built, since complete ones are in use; or else the largest of all. */
+/** The largest of those that are being built or are taking a large document, since complete ones are in use; or else the largest of all. */
 function toSuspend(all: readonly SearchIndex[]): SearchIndex | undefined {
   const active = all.filter(({ contents, suspension }) => suspension === null && contents.keys.idLimit > 1);
-  const building = active.filter(({ isBuilding }) => isBuilding);
+  const building = active.filter(({ isBuilding, unfinishedKey }) => isBuilding || unfinishedKey !== null);
   return (building.length > 0 ? building : active).toSorted((one, other) => one.bytes - other.bytes).at(-1);
 }

@@ -1,7 +1,8 @@
 // Keeps this node's search indexes up to date, in short steps between other work, and says which commands have to wait for them.
 //
 // A query runs only on an index that has all changes, and waits for that by itself (replica/open-queries.ts). A transaction cannot, so it is
-// held here. Writes to indexed keys are held while the indexes are far behind, which bounds what a query waits for.
+// held here. Writes to indexed keys are held while the indexes are far behind, which bounds what a query waits for. While a large
+// document is indexed, only large writes are held.
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import { type Invocation, refusalOfCalls } from "../../engine/call-refusal.ts";
@@ -27,6 +28,8 @@ export interface IndexingOptions extends IndexMemoryOptions {
   readonly keyspace: () => Keyspace;
   /** Offers all commands that are held again. */
   readonly offerHeld: () => void;
+  /** Runs the queries that have waited for their index. */
+  readonly runWaitingQueries?: () => void;
   /** Left out where nothing is kept across restarts. */
   readonly indexFiles?: Pick<IndexFiles, "changed" | "hasFiles" | "poll" | "stop">;
   readonly temporaryIndexes?: Pick<TemporaryIndexes, "follow" | "stop">;
@@ -39,6 +42,10 @@ const keysPerStepMax = 4000;
 const graphChangesPerStepMax = 200;
 /** A shorter build does not make a node unfit to lead. */
 const longBuildMs = 2000;
+/** A write with more bytes in its arguments or its key can make an index work for more than one step. */
+const largeWriteBytes = 16 * 1024;
+/** Of the indexes that need more temporary memory for a document, only one works at a time. */
+const largeUpdateBytes = 1024 * 1024;
 const none: readonly string[] = [];
 
 /** One for each member. */
@@ -151,7 +158,20 @@ export class Indexing {
     // The steps of migrations and cross-shard transactions hold locks that others wait for.
     if (write.command.internal === true && !isTransaction(write)) return false;
     this.#recordUse(write);
-    return this.#changesIndex(write, this.#isFarBehind);
+    return this.#changesIndex(
+      write,
+      (index, key) => this.#isFarBehind(index) || (index.isDelayed && this.#delaysFurther(write, index, key)),
+    );
+  }
+
+  /** Whether the write would give the index another large document. Steady writes of that kind would keep all queries waiting. */
+  #delaysFurther({ args }: Invocation, { isBuilding, unfinishedKey }: SearchIndex, key: string): boolean {
+    if (isBuilding) return false;
+    const storedBytes = this.#options.keyspace().db(0).peekStored(key, true)?.recordBytes ?? 0;
+    return (
+      key === unfinishedKey ||
+      args.reduce((bytes, { length }) => bytes + length, storedBytes) > largeWriteBytes
+    );
   }
 
   /** A TEMPORARY index must not be dropped while a command that may define it again is under way. */
@@ -167,20 +187,20 @@ export class Indexing {
     }
   }
 
-  /** Whether writes have to wait for the index. They never wait for a build, or for the changes that it has left. */
+  /** Whether all writes have to wait for the index. They never wait for a build or one long document, or for the changes that those have left. */
   readonly #isFarBehind = ({
     changedCount,
+    hasLongWork,
     inheritedCount,
-    isBuilding,
     msPerKey,
     suspension,
   }: SearchIndex): boolean =>
-    !isBuilding &&
+    !hasLongWork &&
     suspension === null &&
     (changedCount - inheritedCount + this.#admittedCount) * msPerKey > indexingBacklogMsMax;
 
   /** Whether a key of the write is covered by an index for which `test` holds. */
-  #changesIndex({ args, command }: Invocation, test: (index: SearchIndex) => boolean): boolean {
+  #changesIndex({ args, command }: Invocation, test: (index: SearchIndex, key: string) => boolean): boolean {
     const { commands, keyspace } = this.#options;
     const indexes = indexesOf(keyspace());
     for (const key of keysTouched(commands, command, args)) if (indexes.someCovering(key, test)) return true;
@@ -223,7 +243,8 @@ export class Indexing {
     const { clock, indexFiles, keyspace } = this.#options;
     const monotonicMs = (): number => clock.monotonicMs();
     const indexes = this.#currentIndexes();
-    const waiting = [...indexes.working].filter(canWork);
+    const waiting = withOneLargeUpdate([...indexes.working].filter(canWork));
+    const delayed = waiting.filter(({ isDelayed }) => isDelayed);
     const untilMs = monotonicMs() + stepMs;
     const takeTurns = (work: (index: SearchIndex) => void): void => {
       for (let count = 0; count < waiting.length && monotonicMs() < untilMs; count++)
@@ -236,6 +257,8 @@ export class Indexing {
     this.#checked = indexes.all;
     for (const index of indexes.working) if (!hasWork(index)) indexes.working.delete(index);
     indexFiles?.changed();
+    // Before the held writes, which may start the next large document.
+    if (delayed.some(({ isCurrent }) => isCurrent)) this.#options.runWaitingQueries?.();
     this.#timer = null;
     this.#continue();
   };
@@ -243,6 +266,12 @@ export class Indexing {
 
 function namesIn(calls: readonly Invocation[]): readonly string[] {
   return calls.flatMap(({ command, args }) => command.queriedIndex?.(args) ?? []);
+}
+
+function withOneLargeUpdate(indexes: readonly SearchIndex[]): readonly SearchIndex[] {
+  const bytesMax = indexes.reduce((most, { unfinishedBytes }) => Math.max(most, unfinishedBytes), 0);
+  const largest = indexes.find(({ unfinishedBytes }) => unfinishedBytes === bytesMax);
+  return indexes.filter((index) => index === largest || index.unfinishedBytes <= largeUpdateBytes);
 }
 
 function hasWork({ contents, hasKeysToIndex }: SearchIndex): boolean {

@@ -4,6 +4,7 @@ import type { Budget } from "../../base/budget.ts";
 import { numberOf, shown } from "../arguments.ts";
 import { metresBetween } from "../fields/geo-index.ts";
 import { SearchError } from "../limits.ts";
+import { lowerAscii, upperAscii } from "../words.ts";
 import { builtTextBytesMax } from "./resources.ts";
 import { dateOf, dayOfYear, formatTime, parseTime } from "./time-formats.ts";
 import { isList, toNumber, toText, type Value } from "./values.ts";
@@ -28,8 +29,8 @@ export const functions: ReadonlyMap<string, ExpressionFunction> = new Map<string
   ["log", numeric(Math.log)],
   ["log2", numeric(Math.log2)],
   ["sqrt", numeric(Math.sqrt)],
-  ["lower", changingCase(/[A-Z]+/g, (letters) => letters.toLowerCase())],
-  ["upper", changingCase(/[a-z]+/g, (letters) => letters.toUpperCase())],
+  ["lower", changingCase(lowerAscii)],
+  ["upper", changingCase(upperAscii)],
   ["strlen", { arity: [1, 1], run: (args) => textAt(args, 0, "strlen").length }],
   ["startswith", ofTwoTexts("startswith", (text, prefix) => Number(text.startsWith(prefix)))],
   ["contains", ofTwoTexts("contains", countOccurrences)],
@@ -72,11 +73,8 @@ function numeric(apply: (value: number) => number): ExpressionFunction {
   return { arity: [1, 1], run: ([value]) => apply(toNumber(value) ?? NaN) };
 }
 
-function changingCase(letters: RegExp, change: (letters: string) => string): ExpressionFunction {
-  return {
-    arity: [1, 1],
-    run: ([text]) => (typeof text === "string" ? text.replace(letters, change) : null),
-  };
+function changingCase(change: (text: string) => string): ExpressionFunction {
+  return { arity: [1, 1], run: ([text]) => (typeof text === "string" ? change(text) : null) };
 }
 
 function ofTwoTexts(
@@ -146,17 +144,24 @@ function format(args: readonly Value[], budget: Budget): string {
 /** At any byte of the second argument. Bytes of the third are trimmed from the parts, and empty parts are left out. */
 function split(args: readonly Value[]): readonly Value[] {
   const text = textAt(args, 0, "split");
-  const separators = new Set(args.length > 1 ? textAt(args, 1, "split") : ",");
-  const trimmed = new Set(args.length > 2 ? textAt(args, 2, "split") : " ");
+  const separators = tableOf(args.length > 1 ? textAt(args, 1, "split") : ",");
+  const trimmed = tableOf(args.length > 2 ? textAt(args, 2, "split") : " ");
   const parts: string[] = [];
   for (let start = 0, end = 0; start < text.length && parts.length < splitCountMax; start = ++end) {
-    while (end < text.length && !separators.has(text[end]!)) end++;
+    while (end < text.length && separators[text.charCodeAt(end)] === 0) end++;
     let last = end;
-    while (start < last && trimmed.has(text[start]!)) start++;
-    while (start < last && trimmed.has(text[last - 1]!)) last--;
+    while (start < last && trimmed[text.charCodeAt(start)] === 1) start++;
+    while (start < last && trimmed[text.charCodeAt(last - 1)] === 1) last--;
     if (start < last) parts.push(text.slice(start, last));
   }
   return parts;
+}
+
+/** By byte: 1 for those of the text. */
+function tableOf(text: string): Uint8Array {
+  const table = new Uint8Array(256);
+  for (let at = 0; at < text.length; at++) table[text.charCodeAt(at)] = 1;
+  return table;
 }
 
 function timeText(args: readonly Value[], budget: Budget): Value {

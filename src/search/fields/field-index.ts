@@ -1,6 +1,7 @@
 // What each type of field implements. Documents are dense ids from 1 on. A document keeps its id while its key exists, and the id is used
 // again after that.
 
+import type { Budget } from "../../base/budget.ts";
 import type { Sliced } from "../../base/slices.ts";
 import { isNumber, type Json } from "../../values/json/json.ts";
 import { SearchError } from "../limits.ts";
@@ -18,10 +19,12 @@ export interface FieldIndex extends Transferable {
   /**
    * Replaces what the document has in this field. `values` are the one string of a hash's field, or all that a JSONPath selects except
    * nulls: at least one. Throws SearchError if they do not fit the type; the document is then removed from all fields.
+   *
+   * Nothing else uses the field during a pause of `set` or `remove`, but commands may change the arrays among `values`.
    */
-  set(document: number, values: readonly Json[], language: Language): void;
+  set(document: number, values: readonly Json[], budget: Budget, language: Language): Sliced<unknown>;
   /** The document may have nothing in this field. */
-  remove(document: number): void;
+  remove(document: number, budget: Budget): Sliced<unknown>;
   /** Of a field without words or tags. `node` is of the kind that belongs to the field's type. Throws SearchError. */
   match?(node: FieldNode, context: MatchContext): Sliced<Matcher>;
 }
@@ -30,6 +33,14 @@ export interface FieldIndex extends Transferable {
 export function elementsOf(values: readonly Json[]): readonly Json[] {
   const [first] = values;
   return values.length === 1 && Array.isArray(first) ? first.filter((value) => value !== null) : values;
+}
+
+/** As `elementsOf`. Throws SearchError unless all are strings. */
+export function textsOf(field: Field, values: readonly Json[]): readonly string[] {
+  const elements = elementsOf(values);
+  for (let at = 0; at < elements.length; at++)
+    if (typeof elements[at] !== "string") throw invalidValue(field, values, elements[at]);
+  return elements as readonly string[];
 }
 
 /** The error for a value that a field cannot index. `value`, if it is given, is of the wrong JSON type, and is one of `elementsOf(values)`. */

@@ -1,6 +1,7 @@
 // GEO fields: positions in the order of their latitudes. A query measures the distance to each position in the circle's band of latitudes.
 
 import { assert } from "../../base/assert.ts";
+import type { Budget } from "../../base/budget.ts";
 import { arcsine, cosine, sine } from "../../base/numbers/trigonometry.ts";
 import { type Sliced, unsliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
@@ -40,7 +41,7 @@ export class GeoIndex implements FieldIndex {
     return this.#latitudes.count;
   }
 
-  set(document: number, values: readonly Json[]): void {
+  *set(document: number, values: readonly Json[], budget: Budget): Sliced {
     const longitudes: number[] = [];
     const latitudes: number[] = [];
     for (const value of elementsOf(values)) {
@@ -57,13 +58,19 @@ export class GeoIndex implements FieldIndex {
         );
       longitudes.push(longitude);
       latitudes.push(latitude);
+      budget.spend(150);
+      if (budget.isSliceOver) yield;
     }
-    const start = this.#latitudes.set(document, latitudes);
-    for (let at = 0; at < longitudes.length; at++) this.#longitudes.set(start + at, longitudes[at]!);
+    const start = yield* this.#latitudes.set(document, latitudes, budget);
+    for (let at = 0; at < longitudes.length; at++) {
+      this.#longitudes.set(start + at, longitudes[at]!);
+      budget.spend(2);
+      if (budget.isSliceOver) yield;
+    }
   }
 
-  remove(document: number): void {
-    this.#latitudes.set(document, []);
+  remove(document: number, budget: Budget): Sliced<unknown> {
+    return this.#latitudes.set(document, [], budget);
   }
 
   match(node: FieldNode, context: MatchContext): Sliced<Matcher> {

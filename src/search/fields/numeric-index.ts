@@ -1,6 +1,7 @@
 // NUMERIC fields, as doubles.
 
 import { assert } from "../../base/assert.ts";
+import type { Budget } from "../../base/budget.ts";
 import { type Sliced, unsliced } from "../../base/slices.ts";
 import { isNumber, type Json, numericOf } from "../../values/json/json.ts";
 import { numberOf, shown } from "../arguments.ts";
@@ -40,9 +41,11 @@ export class NumericIndex implements FieldIndex {
     return runs.lengthOf(document) === 0 ? null : values.get(runs.startOf(document));
   }
 
-  set(document: number, values: readonly Json[]): void {
+  *set(document: number, values: readonly Json[], budget: Budget): Sliced {
+    const elements = elementsOf(values);
     const numbers: number[] = [];
-    for (const value of elementsOf(values)) {
+    for (let at = 0; at < elements.length; at++) {
+      const value = elements[at]!;
       const number = numberIn(value, this.#keyType);
       if (number === null && this.#keyType === "HASH")
         throw new SearchError(
@@ -50,12 +53,14 @@ export class NumericIndex implements FieldIndex {
         );
       if (number === null) throw invalidValue(this.#field, values, value);
       numbers.push(number);
+      budget.spend(5);
+      if (budget.isSliceOver) yield;
     }
-    this.#numbers.set(document, numbers);
+    yield* this.#numbers.set(document, numbers, budget);
   }
 
-  remove(document: number): void {
-    this.#numbers.set(document, []);
+  remove(document: number, budget: Budget): Sliced<unknown> {
+    return this.#numbers.set(document, [], budget);
   }
 
   match(node: FieldNode, context: MatchContext): Sliced<Matcher> {

@@ -1,7 +1,8 @@
 // A GEOSHAPE field. A query compares its bounds with those of every document, and then the shapes of the documents that are left.
 
 import { assert } from "../../base/assert.ts";
-import type { Sliced } from "../../base/slices.ts";
+import type { Budget } from "../../base/budget.ts";
+import { type Sliced, unsliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
 import { SearchError } from "../limits.ts";
 import type { MatchContext, Matcher } from "../query/matcher.ts";
@@ -36,7 +37,8 @@ export class ShapeIndex implements FieldIndex {
     return this.#cornerCounts.bytes + this.#runs.bytes + this.#coordinates.bytes + this.#radii.bytes;
   }
 
-  set(document: number, values: readonly Json[]): void {
+  /** The limits of a shape bound its time, so it has no pauses. */
+  set(document: number, values: readonly Json[], budget: Budget): Sliced {
     const [text] = values;
     if (Array.isArray(text) || values.length > 1)
       throw new SearchError(
@@ -55,11 +57,14 @@ export class ShapeIndex implements FieldIndex {
       this.#cornerCounts.set(place, ring.length);
       for (const [corner] of ring) this.#setPoint(place++, corner);
     }
+    budget.spend(500 * this.#runs.lengthOf(document));
+    return unsliced(undefined);
   }
 
-  remove(document: number): void {
+  remove(document: number): Sliced {
     if (this.#runs.lengthOf(document) > 0) this.recordCount--;
     this.#runs.resize(document, 0);
+    return unsliced(undefined);
   }
 
   *match(node: FieldNode, { budget, idLimit }: MatchContext): Sliced<Matcher> {

@@ -1,14 +1,16 @@
 // TAG fields: values that match as a whole.
 
+import type { Budget } from "../../base/budget.ts";
 import type { Sliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
 import { SearchError } from "../limits.ts";
 import type { MatchContext } from "../query/matcher.ts";
 import type { Pattern } from "../query/syntax.ts";
 import type { Field, TagField } from "../schema.ts";
+import { IdList } from "../storage/id-list.ts";
 import { Postings } from "../storage/postings.ts";
 import { lowerCase } from "../words.ts";
-import { elementsOf, type FieldIndex, invalidValue } from "./field-index.ts";
+import { type FieldIndex, textsOf } from "./field-index.ts";
 import { addTerms } from "./terms.ts";
 import type { Image } from "../storage/image.ts";
 
@@ -31,27 +33,28 @@ export class TagIndex implements FieldIndex {
     return this.postings.recordCount;
   }
 
-  set(document: number, values: readonly Json[]): void {
+  *set(document: number, values: readonly Json[], budget: Budget): Sliced {
+    const { postings } = this;
     const { flags, separator } = this.#field;
-    const tags: string[] = [];
-    for (const value of elementsOf(values)) {
-      // As in Redis, a boolean is a tag only as the one value.
-      if (
-        typeof value !== "string" &&
-        (typeof value !== "boolean" || values.length > 1 || values[0] !== value)
-      )
-        throw invalidValue(this.#field, values, value);
-      const text = String(value);
-      for (const part of separator === "" ? [text] : text.split(separator)) {
-        const tag = separator === "" ? part : trimmed(part);
-        if (tag !== "" || flags.has("INDEXEMPTY")) tags.push(this.#keepsCase ? tag : lowerCase(tag));
+    const keepsEmpty = flags.has("INDEXEMPTY");
+    const tags = new IdList(budget);
+    // As in Redis, a boolean is a tag only as the one value.
+    const isBoolean = values.length === 1 && typeof values[0] === "boolean";
+    for (const text of isBoolean ? [String(values[0])] : textsOf(this.#field, values))
+      for (let from = 0, to = 0; from <= text.length; from = to + 1) {
+        to = separator === "" ? -1 : text.indexOf(separator, from);
+        if (to < 0) to = text.length;
+        const tag = separator === "" ? text : trimmed(text.slice(from, to));
+        if (tag !== "" || keepsEmpty)
+          tags.push(postings.termOf(this.#keepsCase ? tag : lowerCase(tag), budget));
+        budget.spend(10 + to - from);
+        if (budget.isSliceOver) yield;
       }
-    }
-    this.postings.set(document, tags);
+    yield* postings.set(document, tags, budget);
   }
 
-  remove(document: number): void {
-    this.postings.set(document, []);
+  remove(document: number, budget: Budget): Sliced {
+    return this.postings.set(document, new IdList(budget), budget);
   }
 
   /** Those that fit the pattern. Throws SearchError. */

@@ -1,19 +1,23 @@
 // TEXT fields. Only the words themselves have postings: a second, small table says which words have which stem or sound.
 
+import type { Budget } from "../../base/budget.ts";
+import type { Sliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
 import type { Schema, TextField } from "../schema.ts";
 import { IntColumn } from "../storage/columns.ts";
+import { IdList } from "../storage/id-list.ts";
 import type { Image } from "../storage/image.ts";
 import { Postings } from "../storage/postings.ts";
 import { type Language, languages, soundOf, stemOf } from "../text/languages.ts";
 import { spansOf } from "../text/spans.ts";
-import { appendWords } from "../words.ts";
-import { elementsOf, type FieldIndex, invalidValue } from "./field-index.ts";
+import { appendLowerCaseWords, lowerCasePieces } from "../words.ts";
+import { type FieldIndex, textsOf } from "./field-index.ts";
 
 /** As in Redis, shorter words match only as they are written. */
 const stemmedBytesMin = 4;
 const soundingBytesMin = 3;
 const soundMark = "<";
+const noWords: ReadonlySet<string> = new Set();
 
 /** Keeps the order of words, for phrases. Words are the ids that `postings` gives them. */
 export class TextIndex implements FieldIndex {
@@ -39,7 +43,7 @@ export class TextIndex implements FieldIndex {
     this.postings = new Postings({
       added: (word, text) => this.#addForms(word, text),
       removed: (word) => {
-        this.#forms.set(word, []);
+        this.#forms.setFew(word, []);
         if (this.#stemmedLanguages.get(word) !== 0) this.#stemmedLanguages.set(word, 0);
       },
     });
@@ -60,29 +64,33 @@ export class TextIndex implements FieldIndex {
     );
   }
 
-  set(document: number, values: readonly Json[], language: Language): void {
-    const { defaultLanguage, stopWords } = this.#schema;
-    const words: (string | null)[] = [];
-    for (const value of elementsOf(values)) {
-      if (typeof value !== "string") throw invalidValue(this.field, values, value);
-      if (words.length > 0) words.push(null);
-      if (value === "" && this.field.flags.has("INDEXEMPTY")) words.push("");
-      if (language !== "chinese") appendWords(words, value, stopWords);
-      else for (const { word } of spansOf(value, stopWords, language)) words.push(word);
+  /** Returns the number of words, by their weight. */
+  *set(document: number, values: readonly Json[], budget: Budget, language: Language): Sliced<number> {
+    const { postings } = this;
+    const words = new IdList(budget);
+    let gapCount = 0;
+    for (const text of textsOf(this.field, values)) {
+      if (words.length > 0) {
+        words.push(0);
+        gapCount++;
+      }
+      if (text === "" && this.field.flags.has("INDEXEMPTY")) words.push(postings.termOf("", budget));
+      if (language === "chinese") yield* this.#appendChinese(words, text, budget);
+      else
+        for (const piece of lowerCasePieces(text)) {
+          this.#append(words, piece, budget);
+          if (budget.isSliceOver) yield;
+        }
+      budget.spend(20);
+      if (budget.isSliceOver) yield;
     }
-    this.postings.set(document, words);
-    if (language !== defaultLanguage) this.#addStems(document, language);
+    yield* postings.set(document, words, budget);
+    if (language !== this.#schema.defaultLanguage) yield* this.#addStems(document, language, budget);
+    return (words.length - gapCount) * this.wordFrequency;
   }
 
-  remove(document: number): void {
-    this.postings.set(document, []);
-  }
-
-  /** The document's words, by their weight. */
-  lengthOf(document: number): number {
-    let count = 0;
-    this.postings.forEachTerm(document, (word) => (count += Number(word !== 0)));
-    return count * this.wordFrequency;
+  remove(document: number, budget: Budget): Sliced {
+    return this.postings.set(document, new IdList(budget), budget);
   }
 
   /** Not the stem itself. They have it in documents of that language. */
@@ -107,23 +115,45 @@ export class TextIndex implements FieldIndex {
     this.#otherLanguages = image.number(this.#otherLanguages);
   }
 
+  #append(words: IdList, lower: string, budget: Budget): void {
+    const texts: string[] = [];
+    appendLowerCaseWords(texts, lower, this.#schema.stopWords);
+    budget.spend(4 * lower.length);
+    for (let at = 0; at < texts.length; at++) words.push(this.postings.termOf(texts[at]!, budget));
+  }
+
+  *#appendChinese(words: IdList, text: string, budget: Budget): Sliced {
+    // Stop words are left out here, so that a long row of them has pauses too.
+    for (const { word } of spansOf(text, noWords, "chinese")) {
+      if (!this.#schema.stopWords.has(word)) words.push(this.postings.termOf(word, budget));
+      budget.spend(500 + 10 * word.length);
+      if (budget.isSliceOver) yield;
+    }
+  }
+
   #addForms(word: number, text: string): void {
     const forms = this.#stemForms(text, this.#schema.defaultLanguage);
     const sound = this.field.phonetic !== null && text.length >= soundingBytesMin ? soundOf(text) : "";
     if (sound !== "") forms.push(soundMark + sound);
-    if (forms.length > 0) this.#forms.set(word, forms);
+    if (forms.length > 0) this.#forms.setFew(word, forms);
   }
 
-  #addStems(document: number, language: Language): void {
+  *#addStems(document: number, language: Language, budget: Budget): Sliced {
+    const { dictionary, runs, terms } = this.postings;
     const bit = 1 << languages.indexOf(language);
+    const start = runs.startOf(document);
     this.#otherLanguages |= bit;
-    this.postings.forEachTerm(document, (word) => {
+    for (let posting = start; posting < start + runs.lengthOf(document); posting++) {
+      budget.spend(5);
+      if (budget.isSliceOver) yield;
+      const word = terms.get(posting);
       const stemmed = this.#stemmedLanguages.get(word);
-      if (word === 0 || (stemmed & bit) !== 0) return;
+      if (word === 0 || (stemmed & bit) !== 0) continue;
       this.#stemmedLanguages.set(word, stemmed | bit);
-      const added = this.#stemForms(this.postings.dictionary.texts.get(word), language);
-      if (added.length > 0) this.#forms.set(word, [...this.#storedForms(word), ...added]);
-    });
+      const added = this.#stemForms(dictionary.texts.get(word), language);
+      if (added.length > 0) this.#forms.setFew(word, [...this.#storedForms(word), ...added]);
+      budget.spend(1000 + dictionary.texts.lengthOf(word));
+    }
   }
 
   #stemForms(text: string, language: Language): string[] {

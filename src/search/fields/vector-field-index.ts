@@ -1,5 +1,6 @@
 // A VECTOR field: turns the values of documents and the parameters of queries into vectors for a `VectorIndex`.
 
+import type { Budget } from "../../base/budget.ts";
 import type { Sliced } from "../../base/slices.ts";
 import { isNumber, type Json, numericOf } from "../../values/json/json.ts";
 import { shown } from "../arguments.ts";
@@ -41,16 +42,24 @@ export class VectorFieldIndex implements FieldIndex {
     return this.vectors.size;
   }
 
-  set(document: number, values: readonly Json[]): void {
-    const vectors = values.map((value) => this.#vectorIn(value));
+  *set(document: number, values: readonly Json[], budget: Budget): Sliced {
+    const { vectors } = this;
+    const only = values.length === 1 ? this.#vectorIn(values[0]!) : null;
+    const vectorAt = (at: number): Vector => {
+      budget.spend(100 + 4 * this.#field.dimensions);
+      return only ?? this.#vectorIn(values[at]!);
+    };
     // A write to another field of the document must not cost a change of the graph.
-    if (this.vectors.has(document, vectors)) return;
-    this.vectors.remove(document);
-    for (const vector of vectors) this.vectors.add(document, vector);
+    if (yield* vectors.has(document, values.length, vectorAt, budget)) return;
+    yield* vectors.remove(document, budget);
+    for (let at = 0; at < values.length; at++) {
+      vectors.add(document, vectorAt(at), budget);
+      if (budget.isSliceOver) yield;
+    }
   }
 
-  remove(document: number): void {
-    this.vectors.remove(document);
+  remove(document: number, budget: Budget): Sliced {
+    return this.vectors.remove(document, budget);
   }
 
   *match(node: FieldNode | TextNode, context: MatchContext): Sliced<Matcher> {

@@ -4,16 +4,20 @@
 //
 //   posting:   term | document | previous in the list | next in the list        16 bytes, in four columns
 
-import type { Budget } from "../../base/budget.ts";
-import type { Sliced } from "../../base/slices.ts";
+import { Budget } from "../../base/budget.ts";
+import { completed, type Sliced } from "../../base/slices.ts";
 import { IntColumn } from "./columns.ts";
 import { Dictionary } from "./dictionary.ts";
+import { IdList } from "./id-list.ts";
 import { OrderedIds } from "./ordered-ids.ts";
 import { Runs } from "./runs.ts";
 import type { Image, Transferable } from "./image.ts";
 
 /** In `previous`: the posting is in no list. */
 const unlisted = -1;
+/** For adding a term to the dictionary or removing it, with the listener's work: each time, and for each byte. */
+const stepsPerTerm = 800;
+const stepsPerTermByte = 8;
 
 /** Hears when the first document gets a term, and when the last one loses it. */
 export interface TermListener {
@@ -121,30 +125,10 @@ export class Postings {
     return false;
   }
 
-  /** Replaces the terms of a document; null is a gap. */
-  set(document: number, texts: readonly (string | null)[]): void {
-    const terms: number[] = [];
-    for (let at = 0; at < texts.length; at++) terms.push(this.#termOf(texts[at]!));
-    if (this.#hasExactly(document, terms)) return;
-    const unused = this.#unlink(document);
-    const start = this.runs.resize(document, terms.length);
-    for (let at = 0; at < terms.length; at++) this.#link(start + at, terms[at]!, document);
-    for (const term of unused) {
-      if (this.#counts.get(term) > 0) continue;
-      this.#listener?.removed(term);
-      this.ordered.remove(term);
-      this.dictionary.remove(term);
-    }
-  }
-
-  transfer(image: Image): void {
-    for (const part of this.#parts) part.transfer(image);
-    this.recordCount = image.number(this.recordCount);
-  }
-
-  #termOf(text: string | null): number {
-    if (text === null) return 0;
+  /** The id of a term, which is added if it is new. It must then be among the terms of the next `set`. */
+  termOf(text: string, budget: Budget): number {
     const known = this.dictionary.idOf(text);
+    budget.spend(known === 0 ? stepsPerTerm + stepsPerTermByte * text.length : 20 + text.length);
     if (known !== 0) return known;
     const term = this.dictionary.add(text);
     this.ordered.add(term);
@@ -152,31 +136,71 @@ export class Postings {
     return term;
   }
 
-  #hasExactly(document: number, terms: readonly number[]): boolean {
-    if (this.runs.lengthOf(document) !== terms.length) return false;
-    const start = this.runs.startOf(document);
-    for (let at = 0; at < terms.length; at++) if (this.terms.get(start + at) !== terms[at]) return false;
-    return true;
+  /** Replaces the terms of a document, and releases the list; 0 is a gap. Nothing else may use the postings until it has ended. */
+  *set(document: number, terms: IdList, budget: Budget): Sliced {
+    const oldStart = this.runs.startOf(document);
+    const oldLength = this.runs.lengthOf(document);
+    let isSame = oldLength === terms.length;
+    for (let at = 0; isSame && at < oldLength; at++) {
+      isSame = this.terms.get(oldStart + at) === terms.get(at);
+      budget.spend(2);
+      if (budget.isSliceOver) yield;
+    }
+    if (isSame) return terms.release();
+    const unused = new IdList(budget);
+    for (let at = 0; at < oldLength; at++) {
+      this.#unlink(oldStart + at, unused);
+      budget.spend(10);
+      if (budget.isSliceOver) yield;
+    }
+    const start = this.runs.resize(document, terms.length);
+    for (let at = 0; at < terms.length; at++) {
+      this.#link(start + at, terms.get(at), document);
+      budget.spend(10);
+      if (budget.isSliceOver) yield;
+    }
+    for (let at = 0; at < unused.length; at++) {
+      this.#removeIfUnused(unused.get(at), budget);
+      if (budget.isSliceOver) yield;
+    }
+    terms.release();
+    unused.release();
   }
 
-  /** Returns the terms that no document has afterwards. */
-  #unlink(document: number): number[] {
-    const unused: number[] = [];
-    const start = this.runs.startOf(document);
-    const end = start + this.runs.lengthOf(document);
-    for (let posting = start; posting < end; posting++) {
-      const previous = this.#previous.get(posting);
-      if (previous === unlisted) continue;
-      const term = this.terms.get(posting);
-      const next = this.#next.get(posting);
-      if (previous === 0) this.#heads.set(term, next);
-      else this.#next.set(previous, next);
-      if (next !== 0) this.#previous.set(next, previous);
-      this.#counts.set(term, this.#counts.get(term) - 1);
-      this.recordCount--;
-      if (previous === 0 && next === 0) unused.push(term);
-    }
-    return unused;
+  /** As `set`, at once. */
+  setFew(document: number, texts: readonly string[]): void {
+    if (texts.length === 0 && this.runs.lengthOf(document) === 0) return;
+    const budget = new Budget();
+    const terms = new IdList(budget);
+    for (const text of texts) terms.push(this.termOf(text, budget));
+    completed(this.set(document, terms, budget));
+  }
+
+  transfer(image: Image): void {
+    for (const part of this.#parts) part.transfer(image);
+    this.recordCount = image.number(this.recordCount);
+  }
+
+  /** Adds the term to `unused` if no document has it afterwards. */
+  #unlink(posting: number, unused: IdList): void {
+    const previous = this.#previous.get(posting);
+    if (previous === unlisted) return;
+    const term = this.terms.get(posting);
+    const next = this.#next.get(posting);
+    if (previous === 0) this.#heads.set(term, next);
+    else this.#next.set(previous, next);
+    if (next !== 0) this.#previous.set(next, previous);
+    this.#counts.set(term, this.#counts.get(term) - 1);
+    this.recordCount--;
+    if (previous === 0 && next === 0) unused.push(term);
+  }
+
+  #removeIfUnused(term: number, budget: Budget): void {
+    if (this.#counts.get(term) > 0) return budget.spend(2);
+    budget.spend(stepsPerTerm + stepsPerTermByte * this.dictionary.texts.lengthOf(term));
+    this.#listener?.removed(term);
+    this.ordered.remove(term);
+    this.dictionary.remove(term);
   }
 
   #link(posting: number, term: number, document: number): void {

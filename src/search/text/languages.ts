@@ -53,7 +53,7 @@ const metaphone = lazily((): typeof import("double-metaphone") => require("doubl
 
 /** By its name in any case; null if there is none. */
 export function languageNamed(name: string): Language | null {
-  const lower = name.toLowerCase();
+  const lower = name.slice(0, wordBytesMax).toLowerCase();
   return languages.find((each) => each === lower) ?? null;
 }
 

@@ -72,16 +72,19 @@ export class VectorIndex {
     return this.#slots.backlog;
   }
 
-  /** Whether the document has exactly these vectors, added in this order. */
-  has(document: number, vectors: readonly Vector[]): boolean {
-    let left = vectors.length;
-    for (let slot = this.#firstSlots.get(document) - 1; slot >= 0; slot = this.#nextSlots.get(slot) - 1)
-      if (left === 0 || !this.#slots.store.has(slot, vectors[--left]!)) return false;
+  /** Whether the document has exactly these `count` vectors, added in this order. `vectorAt` reports its own steps. */
+  *has(document: number, count: number, vectorAt: (at: number) => Vector, budget: Budget): Sliced<boolean> {
+    let left = count;
+    for (let slot = this.#firstSlots.get(document) - 1; slot >= 0; slot = this.#nextSlots.get(slot) - 1) {
+      if (left === 0 || !this.#slots.store.has(slot, vectorAt(--left))) return false;
+      if (budget.isSliceOver) yield;
+    }
     return left === 0;
   }
 
-  add(document: number, vector: Vector): void {
-    const slot = this.#slots.add(vector);
+  /** `budget` is charged for the work on the graph that frees a slot. */
+  add(document: number, vector: Vector, budget: Budget | null = null): void {
+    const slot = this.#slots.add(vector, budget);
     this.#documents.set(slot, document + 1);
     this.#nextSlots.set(slot, this.#firstSlots.get(document));
     this.#firstSlots.set(document, slot + 1);
@@ -89,11 +92,13 @@ export class VectorIndex {
   }
 
   /** Removes all vectors of `document`, if it has any. */
-  remove(document: number): void {
+  *remove(document: number, budget: Budget): Sliced {
     for (let slot = this.#firstSlots.get(document) - 1; slot >= 0; slot = this.#nextSlots.get(slot) - 1) {
       this.#documents.set(slot, 0);
       this.#slots.remove(slot);
       this.size--;
+      budget.spend(20);
+      if (budget.isSliceOver) yield;
     }
     this.#firstSlots.set(document, 0);
   }

@@ -2,7 +2,7 @@
 // a query reads a fork that still has it. The graph is slow to change, so changes reach it later, in `maintain`.
 
 import { Budget } from "../../base/budget.ts";
-import type { Sliced } from "../../base/slices.ts";
+import { type Sliced, stoppedClock } from "../../base/slices.ts";
 import { IntColumn } from "../storage/columns.ts";
 import type { Generations } from "../storage/generations.ts";
 import type { Image } from "../storage/image.ts";
@@ -50,9 +50,11 @@ export class VectorSlots {
   }
 
   /** Returns the vector's slot. */
-  add(vector: Vector): number {
+  add(vector: Vector, budget: Budget | null): number {
+    const { spentSteps } = this.#budget;
     // Otherwise endless updates would need ever more slots.
     if (this.#free.size === 0 && this.#removed.size > this.count / 5 + 1000) this.maintain();
+    budget?.spend(this.#budget.spentSteps - spentSteps);
     const slot = this.#isFirstUnread(this.#free) ? this.#free.shift() : this.count++;
     this.store.put(slot, vector);
     if (this.graph !== null) this.unlinked.add(slot);
@@ -112,8 +114,4 @@ export class VectorSlots {
     if (graph.has(slot)) yield* graph.remove(slot, this.#budget);
     this.#free.push(this.#removed.shift());
   }
-}
-
-function stoppedClock(): number {
-  return 0;
 }

@@ -60,6 +60,16 @@ export function selectValues(path: JsonPath, tree: Tree, budget: Budget): Json[]
   return values;
 }
 
+/** The result of `selectValues`, for a reader that is never logged. It keeps no places, so it needs an eighth of the memory. */
+export function collectValues(path: JsonPath, tree: Tree, budget: Budget): Json[] {
+  if (path.steps !== null) return selectValues(path, tree, budget);
+  const { reservedBytes } = budget;
+  const values: Json[] = [];
+  new Selection(tree.root, tree.bytes, budget).collect(path.segments, 0, tree.root, values);
+  budget.release(budget.reservedBytes - reservedBytes - values.length * valueBytes);
+  return values;
+}
+
 /** A negative index counts from the end, and stops at the first element, as in Redis. */
 function childOf(parent: Match, wanted: string | number): Match | null {
   const container = parent.value;
@@ -110,42 +120,62 @@ class Selection {
     return matches;
   }
 
+  /** Adds what the segments from `at` on select in `start`, depth first. */
+  collect(segments: readonly Segment[], at: number, start: Json, found: Json[]): void {
+    const segment = segments[at];
+    if (segment === undefined) {
+      this.#budget.reserve(valueBytes);
+      if (found.push(start) > this.#matchesMax) throw new JsonError(tooManyMatches);
+    } else if (isContainer(start)) {
+      const visit = (value: Json): void => this.collect(segments, at + 1, value, found);
+      for (const selector of segment.selectors) this.#forEachSelected(selector, start, visit);
+      if (!segment.isDeep) return;
+      start.forEach((value: Json) => {
+        this.#spend(1);
+        if (isContainer(value)) this.collect(segments, at, value, found);
+      });
+    }
+  }
+
   #apply(segment: Segment, parent: Match, found: Match[]): void {
     const container = parent.value;
     if (!isContainer(container)) return;
-    for (const selector of segment.selectors) this.#applySelector(selector, parent, container, found);
-    if (!segment.isDeep) return;
     const level = parent.level + 1;
+    const add = (value: Json, key: string | number): void => {
+      this.#budget.reserve(bytesPerMatch);
+      found.push({ value, parent, key, level });
+    };
+    for (const selector of segment.selectors) this.#forEachSelected(selector, container, add);
+    if (!segment.isDeep) return;
     container.forEach((value: Json, key: string | number) => {
       this.#spend(1);
       if (isContainer(value)) this.#apply(segment, { value, parent, key, level }, found);
     });
   }
 
-  #applySelector(selector: Selector, parent: Match, container: Json[] | JsonObject, found: Match[]): void {
+  #forEachSelected(
+    selector: Selector,
+    container: Json[] | JsonObject,
+    visit: (value: Json, key: string | number) => void,
+  ): void {
     this.#spend(1);
-    const level = parent.level + 1;
     if (selector.kind === "child") {
-      const child = childOf(parent, selector.key);
-      if (child !== null) this.#add(found, child);
+      const { key } = selector;
+      const value = valueIn(container, key);
+      if (value !== undefined)
+        visit(value, typeof key === "string" ? key : placeIn(container as Json[], key));
     } else if (selector.kind !== "slice")
       container.forEach((value: Json, key: string | number) => {
         this.#spend(2);
-        if (selector.kind === "all" || this.#holds(selector.filter, value))
-          this.#add(found, { value, parent, key, level });
+        if (selector.kind === "all" || this.#holds(selector.filter, value)) visit(value, key);
       });
     else if (Array.isArray(container)) {
       const end = placeIn(container, selector.end);
       for (let key = placeIn(container, selector.start); key < end; key += selector.step) {
         this.#spend(2);
-        this.#add(found, { value: container[key]!, parent, key, level });
+        visit(container[key]!, key);
       }
     }
-  }
-
-  #add(found: Match[], match: Match): void {
-    this.#budget.reserve(bytesPerMatch);
-    found.push(match);
   }
 
   #holds(filter: Filter, current: Json): boolean {

@@ -23,6 +23,18 @@ describe("with ten times the arguments and the stored data", () => {
   );
 
   test(
+    "indexing one document is linear and has pauses, for every type of field",
+    () => expect(measured().documentFaults).toEqual({}),
+    limitMs,
+  );
+
+  test(
+    "writes are also measured with their notifications and effects",
+    () => expect(measured().derivedBytes).toBeGreaterThan(100_000),
+    limitMs,
+  );
+
+  test(
     "every command is measured on a call that it accepts",
     () => {
       expect([...measured().commands, ...Object.keys(exempt)].sort()).toEqual([...commands.keys()].sort());

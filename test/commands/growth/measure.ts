@@ -1,5 +1,6 @@
 // Runs the probes of all commands at a size and at ten times that size, and prints a report as JSON. A probe is a fault if its cost grows
-// much faster than its input, stored data and reply together, unless a limit of the command counts that cost.
+// much faster than its input, stored data and reply together, unless a limit of the command counts that cost. Writes run a second time,
+// with all the work that a node derives from them (derived.ts).
 //
 //     ONLY='^hset' TABLE=1 npx bun --preload ./test/commands/growth/counting.ts test/commands/growth/measure.ts [share]
 //
@@ -7,6 +8,7 @@
 
 import { Budget } from "../../../src/base/budget.ts";
 import { fitsArity, isBetweenNodes } from "../../../src/engine/command.ts";
+import { documentFaults } from "./documents.ts";
 import { exempt, inherent } from "./exceptions.ts";
 import { ProbedNode, requestOf } from "./probed-node.ts";
 import { commands, probesOf } from "./probes.ts";
@@ -48,11 +50,20 @@ const stepsMax = 4e6;
 let charged = 0;
 let node = null;
 let isSpoiled = false;
+let derives = false;
 
 // Saving an index is background work that would fall into some probe.
 indexFilePace.changesMin = Infinity;
 watchLimits();
-const report = { probes: 0, commands: [], refused: {}, inherent: [], faults: {} };
+const report = {
+  probes: 0,
+  commands: [],
+  refused: {},
+  inherent: [],
+  faults: {},
+  derivedBytes: 0,
+  documentFaults: null,
+};
 for (const fullName of commands.keys()) {
   if (!only.test(fullName) || Object.hasOwn(exempt, fullName)) continue;
   check(fullName);
@@ -60,6 +71,14 @@ for (const fullName of commands.keys()) {
   if (isSpoiled) node = null;
   isSpoiled = false;
 }
+[node, derives] = [null, true];
+for (const [fullName, command] of commands) {
+  const isWrite = command.scope === "data" && command.effects !== undefined && !isBetweenNodes(command);
+  if (only.test(fullName) && isWrite && command.effects !== "none" && !Object.hasOwn(exempt, fullName))
+    check(fullName);
+}
+if (counts !== undefined && only.test("documents"))
+  report.documentFaults = documentFaults(400, Math.ceil(share / 5));
 console.log(JSON.stringify(report));
 process.exit(0);
 
@@ -83,14 +102,16 @@ function watchLimits() {
 
 function check(fullName) {
   // Reads of the same data follow each other.
-  const byStore = Map.groupBy(probesOf(fullName).filter(isChosen), ({ store }) => JSON.stringify(store));
+  const byStore = Map.groupBy(probesOf(fullName).map(titled).filter(isChosen), ({ store }) =>
+    JSON.stringify(store),
+  );
   let suspects = [...byStore.values()].flat();
   report.probes += suspects.length;
   for (const round of rounds) {
     // What earlier probes have left in the log does not decide a later round.
     if (round === rounds[1] && suspects.length > 0) node = null;
     const large = suspects.map((probe) => measure(fullName, probe, 10 * round.n));
-    if (round === rounds[0]) {
+    if (round === rounds[0] && !derives) {
       const replies = large.filter((_, at) => suspects[at].isPlain).map(({ reply }) => reply);
       if (replies.every((reply) => reply.startsWith("-"))) report.refused[fullName] = replies[0];
     }
@@ -107,6 +128,12 @@ function check(fullName) {
   }
 }
 
+function titled(probe) {
+  if (!derives) return probe;
+  const isCore = probe.isCore && /^(hset|json\.set|mset) /.test(probe.title);
+  return { ...probe, title: `${probe.title} with derived work`, isCore };
+}
+
 function isChosen({ isCore, title }) {
   return isCore || Bun.hash.crc32(title) % share === 0;
 }
@@ -118,7 +145,9 @@ function faultOf(large, measureSmall, slack) {
     small ??= measureSmall();
     const excess = large.cost[unit] - slack * Math.max(10, large.size / small.size) * small.cost[unit];
     // A charge that is linear itself does not limit a product.
-    if (excess <= perCharge * Math.max(0, large.charged - 10 * small.charged)) continue;
+    const charge = Math.max(0, large.charged - 10 * small.charged);
+    // A key that a command is charged for looking up can also be in a notification.
+    if (excess <= (derives ? 2 : 1) * perCharge * charge) continue;
     const change = (of) => `${Math.round(of(small))} to ${Math.round(of(large))}`;
     return `${unit} ${change((run) => run.cost[unit])}, size ${change((run) => run.size)}, charged ${change((run) => run.charged)}`;
   }
@@ -129,7 +158,7 @@ function measure(fullName, probe, n) {
   const command = commands.get(fullName);
   const { args: words, keys, storedSize } = probe.at(n);
   if (node?.prepare(probe.store, storedSize, keys) !== true) {
-    node = new ProbedNode();
+    node = new ProbedNode(derives);
     if (!node.prepare(probe.store, storedSize, keys)) throw new Error(`${probe.title}: no data were stored`);
   }
   const prelude = preludes[fullName];
@@ -139,13 +168,16 @@ function measure(fullName, probe, n) {
   const request = requestOf([args]);
   const inputBytes = request.length + requestOf(earlier).length;
   const storedBefore = node.storedBytes;
+  const derivedBefore = node.derivedBytes;
   charged = 0;
   const stop = startMeter();
   const reply =
     command.scope === "data" && isBetweenNodes(command) && fitsArity(command, args.length)
       ? node.sendAsNode(args)
       : node.send(request);
+  if (derives) node.settle();
   const cost = stop();
+  report.derivedBytes += node.derivedBytes - derivedBefore;
   const size = inputBytes + Math.max(storedBefore, node.storedBytes) + reply.bytes;
   // It may have changed settings or the membership.
   if (command.flags.includes("admin") && /^(raft|cluster|server)$/.test(command.group) && node.hasChanged)

@@ -1,11 +1,13 @@
 // A whole node under virtual time, on which one probe runs after the other. A call takes the path of a client's: the request parser, the
 // router, the log, the handler and the reply encoder.
 
+import { indexesOf } from "../../../src/search/indexes.ts";
 import { copyOf } from "../../../src/values/value.ts";
 import { ReplyParser } from "../../../src/resp/reply-parser.ts";
 import { encodeRequest } from "../../../src/resp/request-encoder.ts";
 import { plain } from "../../server/test-client.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
+import { derivations, feedKey } from "./derived.ts";
 import { states, values } from "./stored.ts";
 
 /** Little background work falls into a probe. */
@@ -27,13 +29,28 @@ export class ProbedNode {
   /** The data that were stored last, and the log index at that time. */
   #prepared = { data: "", index: 0 };
 
-  constructor() {
+  #derives;
+  /** What the connections of `derivations` have received. */
+  derivedBytes = 0;
+
+  /** With `derives`, everything in derived.ts is turned on. */
+  constructor(derives = false) {
     this.#world.formCluster();
     this.#process = this.#world.machines[0].process;
+    this.#derives = derives;
+    if (derives) for (const calls of derivationsOf("connections")) this.#listen(calls);
   }
 
+  /** Without the entries of the feed, which are derived. */
   get storedBytes() {
-    return this.#process.node.keyspace?.dataBytes ?? 0;
+    const { keyspace } = this.#process.node;
+    return (keyspace?.dataBytes ?? 0) - (keyspace?.db(0).peekStored(feedKey, true)?.recordBytes ?? 0);
+  }
+
+  /** Waits until the indexes have all changes. */
+  settle() {
+    const { keyspace } = this.#process.node;
+    this.#waitUntil(() => indexesOf(keyspace).all.every(({ isCurrent }) => isCurrent));
   }
 
   /**
@@ -55,6 +72,7 @@ export class ProbedNode {
       ...(users.length > 0 ? [["ACL", "DELUSER", ...users]] : []),
       ...(namesOf("script").length > 0 ? [["SCRIPT", "FLUSH"]] : []),
       ...(namesOf("library").length > 0 ? [["FUNCTION", "FLUSH"]] : []),
+      ...(keyspace.feeds.all.length > 0 && this.#derives ? [["CHANGEFEED", "DROP", feedKey]] : []),
       ["FLUSHDB"],
       ...(states[kind]?.[dimension](size) ?? []),
     ]);
@@ -62,6 +80,10 @@ export class ProbedNode {
     if (values[kind] !== undefined) {
       const [large, small] = [size, 1].map((each) => this.#template(kind, dimension, each));
       for (const [at, key] of keys.entries()) keyspace.db(0).set(key, copyOf(at === 0 ? large : small));
+    }
+    if (this.#derives) {
+      if (!this.#runAll(derivationsOf("definitions"))) return false;
+      this.settle();
     }
     this.#prepared = { data, index: this.#lastIndex };
     return true;
@@ -123,23 +145,27 @@ export class ProbedNode {
 
   #connect() {
     const last = this.#client;
-    const socket = {
-      remoteAddress: "127.0.0.1",
-      remotePort: 1,
-      localAddress: "n1",
-      localPort: 6379,
-      end: nothing,
-      pause: nothing,
-      resume: nothing,
-      write: (bytes) => {
-        this.#onReply(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
-        return bytes.length;
-      },
-    };
+    const socket = socketOf((bytes) =>
+      this.#onReply(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)),
+    );
     this.#process.run(() => {
       last?.connection.socketClosed();
       this.#client = this.#process.server.adopt(socket);
     });
+  }
+
+  /** Opens a connection that stays open. */
+  #listen(calls) {
+    let replies = "";
+    let isOpen = false;
+    const socket = socketOf((bytes) => {
+      if (isOpen) this.derivedBytes += bytes.length;
+      else replies += Buffer.from(bytes).latin1Slice();
+    });
+    this.#process.run(() => this.#process.server.adopt(socket).connection.received(requestOf(calls)));
+    this.#world.run(patienceMs);
+    if (/^-[A-Z]+ /m.test(replies)) throw new Error(`${calls.join(" ")}: ${replies}`);
+    isOpen = true;
   }
 
   /** Whether all succeed. */
@@ -160,6 +186,26 @@ export class ProbedNode {
     }
     return templates.get(name);
   }
+}
+
+function derivationsOf(part) {
+  return Object.values(derivations).flatMap((derivation) => derivation[part] ?? []);
+}
+
+function socketOf(received) {
+  return {
+    remoteAddress: "127.0.0.1",
+    remotePort: 1,
+    localAddress: "n1",
+    localPort: 6379,
+    end: nothing,
+    pause: nothing,
+    resume: nothing,
+    write(bytes) {
+      received(bytes);
+      return bytes.length;
+    },
+  };
 }
 
 /** About the length of the encoded reply. */

@@ -43,7 +43,7 @@ test("searches that pause find the neighbours of their fork while others run and
   const index = new VectorIndex(space, graph, generations);
   fork(old, index);
   generations.newest++;
-  for (let document = 0; document < count; document++) index.remove(document);
+  for (let document = 0; document < count; document++) completed(index.remove(document, new Budget()));
   let searches = Array.from({ length: 20 }, () => {
     const [query, budget] = [next(), new Budget()];
     return { budget, work: old.nearest(query, { ...options, budget }), query };
@@ -83,7 +83,7 @@ test("a restored index has the same graph", () => {
   const index = new VectorIndex(space, graph);
   for (let document = 0; document < count; document++) index.add(document, next());
   while (index.backlog > 20) index.maintain();
-  for (let document = 0; document < 20; document++) index.remove(50 * document);
+  for (let document = 0; document < 20; document++) completed(index.remove(50 * document, new Budget()));
   const both = [index, copyOf(index, new VectorIndex(space, graph))];
   for (const query of Array.from({ length: 50 }, next)) {
     const [found, same] = both.map((each) => [each.backlog, completed(each.nearest(query, options))]);

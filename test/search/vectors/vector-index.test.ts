@@ -43,7 +43,7 @@ test.each(elementTypeNames.flatMap((type) => Object.keys(distances).map((metric)
       const all = new Map();
       for (let count = 0; count < 400; count++) {
         const document = (count * 7) % 150;
-        index.remove(document);
+        completed(index.remove(document, new Budget()));
         all.set(document, Array.from({ length: count % 3 }, next));
         for (const vector of all.get(document)) index.add(document, vector);
       }
@@ -103,14 +103,14 @@ test("HNSW keeps its recall while it is behind, with a filter, and after all vec
   const { memoryBytes } = index;
   for (let change = 0; change < 2 * count; change++) {
     const document = random.below(count);
-    index.remove(document);
+    completed(index.remove(document, new Budget()));
     index.add(document, next());
     if (change % 100 === 0) while (index.maintain());
   }
   expect(recall()).toBeGreaterThan(0.95);
   expect(recall(evenBelow(count))).toBeGreaterThan(0.95);
   expect(index.memoryBytes).toBeLessThan(1.5 * memoryBytes);
-  for (let document = 3; document < count; document++) index.remove(document);
+  for (let document = 3; document < count; document++) completed(index.remove(document, new Budget()));
   while (index.maintain());
   expect(
     documentsOf(nearestIn(index, next(), { count: 10, ef: 10, among: null, budget })).toSorted(),

@@ -7,7 +7,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { formatJson } from "../../../src/values/json/format.ts";
 import { JsonValue } from "../../../src/values/json/json-value.ts";
 import { parseJson } from "../../../src/values/json/parse.ts";
-import { selectValues } from "../../../src/values/json/path-selection.ts";
+import { collectValues, selectValues } from "../../../src/values/json/path-selection.ts";
 import { parsePath } from "../../../src/values/json/path-syntax.ts";
 import { sized } from "../../support/long-tests.ts";
 import { randomDocument, randomPath } from "./random-json.ts";
@@ -15,7 +15,11 @@ import { randomDocument, randomPath } from "./random-json.ts";
 const seed = Number(process.env["SEED"] ?? 1);
 function selected(path, text) {
   const document = JsonValue.of(parseJson(text));
-  return formatJson(selectValues(parsePath(path), document, new Budget()));
+  const [values, collected] = [selectValues, collectValues].map((select) =>
+    formatJson(select(parsePath(path), document, new Budget())),
+  );
+  expect(collected).toBe(values);
+  return values;
 }
 
 test(`random paths select what json-p3 selects (SEED=${seed})`, () => {

@@ -12,6 +12,8 @@ export interface BudgetLimits {
   /** A step is about 5 ns, as for scripts. */
   readonly stepsMax: number;
   readonly bytesMax: number;
+  /** In its place after `allowDocuments`. */
+  readonly documentBytesMax?: number;
 }
 
 export interface TimeLimit {
@@ -48,6 +50,7 @@ export class Budget {
   #slice: Slice | null = null;
   #limits: BudgetLimits;
   #stepsMax: number;
+  #bytesMax: number;
   /** `spentSteps` at the last check, and up to where `spend` does nothing but count. */
   #checkedSteps = 0;
   #nextCheckSteps = 0;
@@ -59,6 +62,7 @@ export class Budget {
   constructor(limits: BudgetLimits = noLimits) {
     this.#limits = limits;
     this.#stepsMax = limits.stepsMax;
+    this.#bytesMax = limits.bytesMax;
     this.#planCheck();
   }
 
@@ -82,6 +86,7 @@ export class Budget {
     this.spentSteps = this.reservedBytes = this.peakBytes = 0;
     this.#limits = limits;
     this.#stepsMax = limits.stepsMax;
+    this.#bytesMax = limits.bytesMax;
     this.#time = null;
     this.#planCheck();
   }
@@ -89,6 +94,11 @@ export class Budget {
   /** Raises the limit on steps to at least `steps`, for a job that is large because its data are. */
   allowSteps(steps: number): void {
     this.#stepsMax = Math.max(this.#stepsMax, steps);
+  }
+
+  /** Raises the limit on memory for a command that reads or stores JSON documents, whose trees are many times as large as their text. */
+  allowDocuments(): void {
+    this.#bytesMax = this.#limits.documentBytesMax ?? this.#bytesMax;
   }
 
   /** From now on the clock decides when the work ends. Not for a logged command. */
@@ -130,7 +140,7 @@ export class Budget {
 
   /** For memory that stays in use until `release` or the end of the command. Throws BudgetError. */
   reserve(bytes: number): void {
-    if (this.reservedBytes + bytes > this.#limits.bytesMax) throw tooMuchMemory(this.#limits.bytesMax);
+    if (this.reservedBytes + bytes > this.#bytesMax) throw tooMuchMemory(this.#bytesMax);
     this.reservedBytes += bytes;
     if (this.reservedBytes > this.peakBytes) this.peakBytes = this.reservedBytes;
   }

@@ -182,6 +182,12 @@ export const ruleLevels = {
   checksPermissionsWhenApplied: 16,
   /** A follower tells its leader that it is loading. */
   reportsLoading: 16,
+  /** A command has twice its temporary memory for JSON documents. */
+  doublesJsonMemory: 16,
+  /** JSON.ARRINDEX finds 7.0 for 7 in an array without 7, unless `strict-redis-modules` is set. */
+  findsEqualNumbers: 16,
+  /** The coordinator of a query also tells the shards `strict-redis-modules` and `search-min-stem-len`. */
+  passesStrictness: 16,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

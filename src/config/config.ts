@@ -6,7 +6,13 @@
 
 import { assert } from "../base/assert.ts";
 import { matchesGlob } from "../base/glob.ts";
-import { findInapplicable, type Inapplicable, inapplicable, isInForce } from "./inapplicable.ts";
+import {
+  findInapplicable,
+  type Inapplicable,
+  inapplicable,
+  isInForce,
+  optionOfModule,
+} from "./inapplicable.ts";
 import type { AnyValue, OptionRow } from "./option.ts";
 import {
   findOption,
@@ -286,7 +292,13 @@ export class Config {
 
   #target(name: string): Setting | Inapplicable | undefined {
     const row = findOption(name);
-    return row === undefined ? findInapplicable(name) : this.#setting(row.name);
+    if (row !== undefined) return this.#setting(row.name);
+    return findInapplicable(name) ?? (this.#takesAnyValue(name) ? optionOfModule(name) : undefined);
+  }
+
+  /** Of a setting that has no effect. */
+  #takesAnyValue(name: string): boolean {
+    return optionOfModule(name) !== undefined && !this.get("strict-redis-modules");
   }
 
   #refusal(target: Setting | Inapplicable, seen: boolean): string | null {
@@ -309,7 +321,7 @@ export class Config {
         changes.push(...withTwin({ setting: target, ...parsed }, this.#twinOf(target)));
       } else {
         if (target.kind === "ignored") ignored.push([target.name, text]);
-        else if (target.kind !== "kept" && !isInForce(target, text)) {
+        else if (target.kind !== "kept" && !isInForce(target, text) && !this.#takesAnyValue(name)) {
           return failure(name, `this setting has no effect in vlot: ${target.why}`);
         }
       }
@@ -343,6 +355,8 @@ export class Config {
     const target = this.#target(name);
     if (target === undefined) return;
     const isOurs = target instanceof Setting;
+    // An unknown option of a module exists only once it has been set.
+    if (!isOurs && findInapplicable(name) === undefined && !this.#ignored.has(target.name)) return;
     list(found, name, isOurs ? target.text : (this.#ignored.get(target.name) ?? target.value));
   }
 

@@ -3,7 +3,8 @@
 //   ignored  tunes something that vlot does otherwise: any value is accepted, and has no effect
 //   kept     asks for no more than vlot always does: any value is accepted, and what counts goes on being the value given here
 //   fixed    promises something; vlot behaves as the value given here, and another value is warned of at the start
-//            (and refused by CONFIG SET, which may not answer OK to something that did not happen)
+//            (and refused by CONFIG SET, which may not answer OK to something that did not happen; for the options
+//            of modules, which 0.14 accepted with any value, only with `strict-redis-modules`)
 //   refused  guards something: to start without it would open a door, so another value than the one here is an error
 
 import { lazily } from "../base/lazily.ts";
@@ -67,12 +68,12 @@ export function findInapplicable(name: string): Inapplicable | undefined {
   return inapplicable().get(bare);
 }
 
-/** For any other option of a module. A configuration may have it at the start, but CONFIG SET does not know it. */
+/** For any other option of a module. With `strict-redis-modules`, a configuration may have it at the start, but CONFIG SET does not know it. */
 export function optionOfModule(name: string): Inapplicable | undefined {
   if (!modulePrefixes.test(name)) return undefined;
   return {
     name: name.toLowerCase(),
-    kind: "kept",
+    kind: "ignored",
     value: "",
     usual: [""],
     why: "vlot has no such option, and loads no modules",

@@ -45,7 +45,7 @@ export const inapplicableSearchGroups: readonly InapplicableGroup[] = [
     },
   },
   {
-    kind: "fixed",
+    kind: "kept",
     why: "a query that runs out of time or memory fails, and never returns a partial result",
     settings: { "search-on-oom": ["fail", "return"], "search-on-timeout": ["fail", "return"] },
   },
@@ -55,7 +55,6 @@ export const inapplicableSearchGroups: readonly InapplicableGroup[] = [
     settings: {
       "search-_numeric-compress": ["no", "false"],
       "search-min-phonetic-term-len": "3",
-      "search-min-stem-len": "4",
       "search-multi-text-slop": "100",
     },
   },

@@ -7,7 +7,7 @@ import { type Json, JsonError } from "../values/json/json.ts";
 import { sizeOf } from "../values/json/sizes.ts";
 import type { DocumentSource } from "./document-source.ts";
 import { CommonValues } from "./fields/common-values.ts";
-import { elementsOf, type FieldIndex } from "./fields/field-index.ts";
+import { type FieldIndex, relaxedValues } from "./fields/field-index.ts";
 import { newFieldIndex } from "./fields/field-types.ts";
 import { numberIn } from "./fields/numeric-index.ts";
 import { TextIndex } from "./fields/text-index.ts";
@@ -56,6 +56,8 @@ export class IndexContents {
   /** By document; 0 for a key without a TTL. */
   readonly expiryTimesMs = new FloatColumn();
   generations = new Generations();
+  /** They have only the JSON documents that Redis indexes. */
+  isStrict: boolean;
   /** By document: the version of the key that was indexed. */
   readonly #versions = new FloatColumn();
   #slots = new IntColumn();
@@ -76,8 +78,9 @@ export class IndexContents {
   readonly #scores = new FloatColumn();
   readonly #vectorIndexes: readonly VectorIndex[];
 
-  constructor(schema: Schema) {
+  constructor(schema: Schema, isStrict: boolean = false) {
     this.schema = schema;
+    this.isStrict = isStrict;
     const indexed = (field: Field): IndexedField => ({
       field,
       index: newFieldIndex(field, schema, this.generations),
@@ -164,6 +167,7 @@ export class IndexContents {
     this.generations = image.shared(this.generations);
     const prefixes = image.text(JSON.stringify(this.#slotPins.prefixes));
     if (image.isRestoring) this.#slotPins = { prefixes: JSON.parse(prefixes) as Pins["prefixes"] };
+    this.isStrict = image.number(Number(this.isStrict)) === 1;
     this.totalLength = image.number(this.totalLength);
     for (const part of [this.keys, ...this.#columns]) part.transfer(image);
     for (const { index, sortTexts, commonValues, missing } of this.fields.values())
@@ -231,9 +235,10 @@ export class IndexContents {
       if (index === null) continue;
       // The values stay in memory until the field has them.
       slices.reserve(bytes - earlierBytes);
+      const taken = this.isStrict ? values : relaxedValues(field, values);
       if (values.length === 0) yield* index.remove(document, slices);
-      else if (index instanceof TextIndex) length += yield* index.set(document, values, slices, language);
-      else yield* index.set(document, values, slices, language);
+      else if (index instanceof TextIndex) length += yield* index.set(document, taken, slices, language);
+      else yield* index.set(document, taken, slices, language);
       slices.release(bytes - earlierBytes);
     }
     this.#setLength(document, length);
@@ -268,8 +273,16 @@ export class IndexContents {
 
 /** What a field that is not NUMERIC is sorted by: its first value, which SORTABLE without UNF puts in lower case. */
 export function sortTextOf({ flags }: Field, values: readonly Json[]): string | null {
-  const [first] = elementsOf(values);
+  const first = firstElementOf(values);
   if (typeof first !== "string" && typeof first !== "boolean") return null;
   const keepsCase = !flags.has("SORTABLE") || flags.has("UNF") || flags.has("CASESENSITIVE");
   return keepsCase ? String(first) : withPairReplaced(lowerCase(String(first)), sharpS, "ss");
+}
+
+function firstElementOf(values: readonly Json[]): Json {
+  for (const value of values) {
+    const first = Array.isArray(value) ? (value.find((each) => each !== null) ?? null) : value;
+    if (first !== null) return first;
+  }
+  return null;
 }

@@ -5,7 +5,6 @@ import type { Keyspace } from "../keyspace/keyspace.ts";
 import { slotCount, type SlotRange } from "../sharding/state/slots.ts";
 import { shown } from "./arguments.ts";
 import type { Document } from "./document.ts";
-import { elementsOf } from "./fields/field-index.ts";
 import { NumericIndex } from "./fields/numeric-index.ts";
 import { type IndexContents, sortTextOf } from "./index-contents.ts";
 import { SearchError } from "./limits.ts";
@@ -102,7 +101,7 @@ export class IndexView {
     if (index instanceof NumericIndex) return (document) => index.firstOf(document);
     if (sortTexts !== null)
       return (document) => (sortTexts.lengthOf(document) < 0 ? null : sortTexts.get(document));
-    return (document) => sortTextOf(field, elementsOf(this.load(document).select(field.identifier)));
+    return (document) => sortTextOf(field, this.load(document).select(field.identifier));
   }
 }
 

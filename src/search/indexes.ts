@@ -39,6 +39,7 @@ export class Indexes implements ChangeSubscriber {
   /** How many prefixes have each length. */
   readonly #prefixCounts = new Map<number, number>();
   #revision = 0;
+  #isStrict = false;
 
   constructor(keyspace: Keyspace) {
     this.#keyspace = keyspace;
@@ -94,6 +95,16 @@ export class Indexes implements ChangeSubscriber {
     }
   }
 
+  /** To be called with `strict-redis-modules` before the indexes are used. O(1) unless it has changed. */
+  setStrict(isStrict: boolean): void {
+    if (isStrict === this.#isStrict) return;
+    this.#isStrict = isStrict;
+    for (const index of this.all) {
+      index.setStrict(isStrict);
+      this.working.add(index);
+    }
+  }
+
   /** Those that are suspended are built again. */
   resume(): void {
     for (const index of this.all) {
@@ -131,6 +142,7 @@ export class Indexes implements ChangeSubscriber {
   #add(index: SearchIndex): void {
     if (index.schema.flags.has("SKIPINITIALSCAN"))
       index.skippedVersion = skippedVersionOf(this.#keyspace, index.name);
+    index.setStrict(this.#isStrict);
     this.#byName.set(index.name, index);
     this.working.add(index);
     for (const prefix of index.schema.prefixes) {

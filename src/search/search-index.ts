@@ -44,6 +44,8 @@ export class SearchIndex {
   changeCount = 0;
   /** See `skippedVersionOf`. It is set before any work is done. */
   skippedVersion = 0;
+  /** `strict-redis-modules`; see `setStrict`. */
+  isStrict = false;
   /** Counts what keeps a TEMPORARY index from being dropped. */
   activity = 0;
   /** For a cursor, which must not keep the index in memory. */
@@ -161,7 +163,8 @@ export class SearchIndex {
   }
 
   /** `contents` have the same definition, and are those of an earlier state of this keyspace's log. */
-  startFrom(contents: IndexContents): void {
+  startFrom(given: IndexContents): void {
+    const contents = this.#fits(given) ? given : new IndexContents(this.schema, this.isStrict);
     if (contents !== this.contents) this.#update = null;
     this.contents = contents;
     this.bytes = contents.keys.idLimit > 1 ? contents.bytes : 0;
@@ -172,14 +175,22 @@ export class SearchIndex {
   /** As `startFrom`, with the contents of an index that is not used any more. */
   continueFrom(older: SearchIndex): void {
     this.startFrom(older.contents);
-    this.#update = older.#update;
+    if (this.contents === older.contents) this.#update = older.#update;
     older.#update = null;
+  }
+
+  /** An index on JSON is built again if it changes. */
+  setStrict(isStrict: boolean): void {
+    this.isStrict = isStrict;
+    if (this.awaitsContents || this.#fits(this.contents)) return;
+    leaveBytes(this.bytes);
+    this.startFrom(this.contents);
   }
 
   /** Drops the contents, and does nothing until `rebuild`. */
   suspend(cause: string): void {
     leaveBytes(this.bytes);
-    this.startFrom(new IndexContents(this.schema));
+    this.startFrom(new IndexContents(this.schema, this.isStrict));
     this.#cursor = null;
     this.isDelayed = false;
     this.suspension = cause;
@@ -217,6 +228,10 @@ export class SearchIndex {
     let count = 0;
     while (count < countMax && monotonicMs() < untilMs && this.contents.maintainGraphs()) count++;
     this.#recordChanges(count);
+  }
+
+  #fits({ isStrict }: IndexContents): boolean {
+    return isStrict === this.isStrict || this.schema.keyType === "HASH";
   }
 
   #recordChanges(count: number): void {

@@ -41,7 +41,21 @@ test("the matches of all paths of a command count as its temporary memory", () =
   const target = holding(many(300, () => "x".repeat(1000)));
   const { keyspace } = target;
   keyspace.limits = { ...keyspace.limits, memoryBytes: 50 * 2 ** 20 };
-  expect(target.run(["JSON.GET", "d", ...many(1000, (at) => `$[:${300 + at}]`)])).toMatch(tooMuchMemory);
+  expect(target.run(["JSON.GET", "d", ...many(1000, (at) => `$[:${300 + at}]`)])).toMatch(
+    "more than 128 MB of temporary memory",
+  );
+});
+
+test("from feature level 16 on, a JSON document may take all of maxmemory while it is parsed", () => {
+  // A whole float takes 40 bytes.
+  const text = `[${"1.0,".repeat(1_700_000)}1]`;
+  const target = new InProcessTarget();
+  const { keyspace } = target;
+  keyspace.limits = { ...keyspace.limits, memoryBytes: 120 * 2 ** 20 };
+  expect(target.run(["JSON.SET", "d", "$", text])).toBe("+OK\r\n");
+  expect(target.run(["JSON.SET", "e", "$", `[${text},${text}]`])).toMatch("more than 128 MB of temporary");
+  keyspace.level = 15;
+  expect(target.run(["JSON.SET", "e", "$", text])).toMatch(tooMuchMemory);
 });
 
 test("the copies of a key that MIGRATE names many times count as its temporary memory", () => {

@@ -97,6 +97,18 @@ test("a replica gets the numbers that FPHA has rounded", () => {
   expect(log.takeSteps()).toEqual(["JSON.SET k $ [3.14,1.0] nx"]);
 });
 
+test("a logged ARRINDEX takes 7.0 for 7 from feature level 16 on, unless the replicated option forbids it", () => {
+  const h = new CommandHarness();
+  const logged = () => h.run(`EVAL "return redis.call('JSON.ARRINDEX', 'k', '.', '7')" 0`);
+  h.run("JSON.SET k $ [1,7.0]");
+  expect(logged()).toBe("(integer) 1");
+  h.keyspace.settings.set("strict-redis-modules", "yes");
+  expect(logged()).toBe("(integer) -1");
+  h.keyspace.settings.delete("strict-redis-modules");
+  h.keyspace.level = 15;
+  expect(logged()).toBe("(integer) -1");
+});
+
 test("feature level 14 keeps its results", () => {
   const h = new CommandHarness();
   h.keyspace.level = 14;

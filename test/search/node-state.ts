@@ -4,6 +4,7 @@ import { allCommands } from "../../src/commands/all-commands.ts";
 import { nobody } from "../../src/engine/call.ts";
 import { Execution } from "../../src/engine/execution.ts";
 import { noEvents } from "../../src/engine/execution-events.ts";
+import { builtInQueryDefaults } from "../../src/engine/query-defaults.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
@@ -13,17 +14,27 @@ import { plain } from "../server/test-client.ts";
 
 const commands = new CommandTable(allCommands);
 
+/** The options with which search follows Redis. */
+export const redisDefaults = {
+  ...builtInQueryDefaults,
+  isStrict: true,
+  prefixBytesMin: 2,
+  stemmedBytesMin: 4,
+};
+
 export class NodeState {
   readonly keyspace = new Keyspace(databaseCount);
   nowMs = 1_800_000_000_000;
   /** The monotonic clock moves by so much whenever it is read. */
   tickMs = 0;
+  queryDefaults = builtInQueryDefaults;
   #monotonicMs = 0;
   #index = 0;
   readonly #reply = new ReplyBuffer();
   readonly #execution = new Execution(this.keyspace, commands, {
     ...noEvents,
     monotonicMs: () => (this.#monotonicMs += this.tickMs),
+    queryDefaults: () => this.queryDefaults,
   });
 
   /** Applies an entry without commands. */

@@ -76,10 +76,7 @@ function textClause(random) {
     ],
     [`${word.slice(0, 2)}*`, (list) => list.some((each) => each.startsWith(word.slice(0, 2)))],
     [`*${word.slice(-2)}`, (list) => list.some((each) => each.endsWith(word.slice(-2)))],
-    [
-      `*${word.slice(1, 3)}*`,
-      (list) => word.length > 2 && list.some((each) => each.includes(word.slice(1, 3))),
-    ],
+    [`*${word[1]}*`, (list) => list.some((each) => each.includes(word[1]))],
     [`%${word}%`, (list) => list.some((each) => editDistance(each, word) <= 1)],
     [`%%${word}%%`, (list) => list.some((each) => editDistance(each, word) <= 2)],
     [`"${word} the ${next}"`, (list) => list.some((each, at) => each === word && list[at + 1] === next)],
@@ -101,12 +98,7 @@ function tagClause(random, dialect) {
   const folded = (tag) => (field === "tag" ? tag.toLowerCase() : tag);
   const choices = some(random, 3, () => {
     const tag = pick(random, tags);
-    const start = tag.slice(0, 2);
-    if (random.below(4) === 0)
-      return [
-        `${start.replace("-", "\\-")}*`,
-        (each) => start.length > 1 && folded(each).startsWith(folded(start)),
-      ];
+    if (random.below(4) === 0) return [`${tag[0]}*`, (each) => folded(each).startsWith(folded(tag[0]))];
     if (dialect === 2 && field === "tag" && random.below(5) === 0) return ['""', (each) => each === ""];
     return [tag.replace(/[- ]/, "\\$&"), (each) => folded(each) === folded(tag)];
   });

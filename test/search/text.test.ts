@@ -1,16 +1,18 @@
-// Text search: scores against their formulas, positions against a search of all combinations, and the options of indexes and queries.
+// Text search with the options that follow Redis (lenient.test.ts has the defaults): scores against their formulas, positions against a search of all
+// combinations, and the options of indexes and queries.
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { splitArguments } from "../../src/base/split-arguments.ts";
 import { keyspaceChunks, snapshotLoader } from "../../src/keyspace/snapshots/snapshot.ts";
 import { bytesIn } from "../../src/search/words.ts";
-import { NodeState } from "./node-state.ts";
+import { NodeState, redisDefaults } from "./node-state.ts";
 import { pick, some } from "./random-writes.ts";
 
-/** A node after these commands, and a function that takes more in the same form. */
+/** A node with Redis' rules after these commands, and a function that takes more in the same form. */
 function after(...lines) {
   const node = new NodeState();
+  node.queryDefaults = redisDefaults;
   const ask = (line) => node.ask(splitArguments(bytesIn(line)));
   for (const line of lines) expect([line, String(ask(line))]).toEqual([line, expect.stringMatching(/^[^-]/)]);
   return { ask, node, keys: (line) => ask(`FT.SEARCH ${line} NOCONTENT LIMIT 0 1000`).slice(1) };

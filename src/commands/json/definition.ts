@@ -54,6 +54,7 @@ export function jsonCommand({ run, walksDocument, ...facts }: JsonCommand): Data
     ...(isWrite && { effects: "as-called" }),
     ...facts,
     run(context, args) {
+      context.budget.allowDocuments();
       try {
         run(context, args);
       } catch (error) {

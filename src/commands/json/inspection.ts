@@ -155,17 +155,28 @@ const position = jsonCommand({
     const { isLegacy, values } = selectedBy(context, args.slice(0, 3));
     if (values === undefined || (isLegacy && values.length === 0)) throw new JsonError(jsonErrors.noPath);
     if (isLegacy && !Array.isArray(values[0])) throw new JsonError(jsonErrors.wrongValue("array"));
-    const isStrict = context.keyspace.rules.followsRedisJson;
+    const tellsFloats = context.keyspace.rules.followsRedisJson;
+    const takesEqualNumbers = findsEqualNumbers(context);
     const results = limited(context, values).map((array) => {
       if (!Array.isArray(array)) return null;
       const end = stop > 0 ? Math.min(stop, array.length) : array.length + stop;
-      for (let at = nearestIn(array, start); at < end; at++)
-        if (areEqual(array[at]!, wanted, isStrict)) return at;
-      return -1;
+      let firstEqual = -1;
+      for (let at = nearestIn(array, start); at < end; at++) {
+        if (!areEqual(array[at]!, wanted)) continue;
+        if (!tellsFloats || areEqual(array[at]!, wanted, true)) return at;
+        if (takesEqualNumbers && firstEqual < 0) firstEqual = at;
+      }
+      return firstEqual;
     });
     answerEach(context.reply, { isLegacy, results });
   },
 });
+
+/** A node's own flag must not decide the result of a log entry. */
+function findsEqualNumbers({ isLogged, keyspace, queryDefaults }: DataContext): boolean {
+  if (!isLogged) return !queryDefaults.isStrict;
+  return keyspace.rules.findsEqualNumbers && keyspace.settings.get("strict-redis-modules") !== "yes";
+}
 
 const memory = jsonCommand({
   name: "memory",

@@ -85,7 +85,9 @@ export function findIndex(context: DataContext, call: readonly string[], unknown
   if (context.isLogged) throw new SearchError(searchErrors.amongWrites);
   if (context.isForScript && !isOnlyShard(context.keyspace.shard))
     throw new SearchError(searchErrors.scriptOnShards);
-  const index = indexesOf(context.keyspace).find(call[1]!);
+  const indexes = indexesOf(context.keyspace);
+  indexes.setStrict(context.queryDefaults.isStrict);
+  const index = indexes.find(call[1]!);
   if (index === undefined) throw new SearchError(unknown);
   checkQuery(context, call, index.schema);
   // A follower may run the script, and the leader would take the index for unused.

@@ -36,10 +36,11 @@ export function parseAggregate(list: readonly string[], defaults: QueryDefaults)
   const common = new CommonQueryOptions(defaults);
   const { addsScores, cursor, steps } = optionsOf(list, common);
   const { clauses, loaded, loadsAll } = steps;
-  const { dialect, matching, parameters, timeoutMs } = common;
+  const { matching, parameters, timeoutMs } = common;
+  if (addsScores) common.checkScorer();
   if (matching.isExpanded === true && cursor !== null) throw notSupported("FORMAT EXPAND with WITHCURSOR");
   if (defaults.aggregateResultsMax >= 0) steps.limitTo(defaults.aggregateResultsMax, cursor !== null);
-  const query = parseQuery(list[2]!, dialect, parameters);
+  const query = parseQuery(list[2]!, common);
   const plan = planAggregation({
     query,
     addsScores,

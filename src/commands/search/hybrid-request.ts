@@ -95,8 +95,9 @@ function vectorQueryOf(clause: VectorClause, distanceName: string, common: Commo
   };
 }
 
-function filterOf(text: string, place: string, { dialect, parameters }: CommonQueryOptions): QueryNode {
-  const { filter, knn } = parseQuery(text, dialect, parameters);
+function filterOf(text: string, place: string, common: CommonQueryOptions): QueryNode {
+  common.checkScorer();
+  const { filter, knn } = parseQuery(text, common);
   if (knn === null && nodesIn(filter).every(({ kind }) => kind !== "vector-range")) return filter;
   throw new SearchError(`SEARCH_VECTOR_NOT_ALLOWED Vector expressions are not allowed in FT.HYBRID ${place}`);
 }

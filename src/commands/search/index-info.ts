@@ -58,7 +58,7 @@ const flagOrder = [
 /** node-redis 4 reads the fields up to `stopwords_list` by their positions. Those about parts that vlot does not have are 0. */
 export function writeIndexInfo(
   reply: Reply,
-  { name, schema }: Pick<SearchIndex, "name" | "schema">,
+  { isStrict, name, schema }: Pick<SearchIndex, "isStrict" | "name" | "schema">,
   { failures, fieldFailures }: Pick<IndexContents, "failures" | "fieldFailures">,
   figures: IndexFigures,
 ): void {
@@ -92,7 +92,7 @@ export function writeIndexInfo(
       index_capacity: BigInt(cursorCountMax),
       index_total: BigInt(figures.cursors ?? 0),
     },
-    ...(schema.stopWords !== defaultStopWords && { stopwords_list: [...schema.stopWords] }),
+    ...((schema.stopWords !== defaultStopWords || !isStrict) && { stopwords_list: [...schema.stopWords] }),
     tag_overhead_sz_mb: 0,
     text_overhead_sz_mb: 0,
     geoshapes_sz_mb: megabytes(figures.shapeBytes),

@@ -20,14 +20,41 @@ export class CommonQueryOptions {
   timeoutMs: number;
   readonly parameters = new Map<string, string>();
   #hasDialect = false;
+  /** A name after SCORER that is none. */
+  #unknownScorer: string | null = null;
 
-  constructor({ dialect, prefixBytesMin, scorer, tanhFactor, timeoutMs }: QueryDefaults) {
-    this.matching = { dialect, prefixBytesMin, scorer: scorerNamed(scorer), tanhFactor };
+  constructor({
+    dialect,
+    isStrict,
+    prefixBytesMin,
+    scorer,
+    stemmedBytesMin,
+    tanhFactor,
+    timeoutMs,
+  }: QueryDefaults) {
+    this.matching = {
+      dialect,
+      isStrict,
+      prefixBytesMin,
+      scorer: scorerNamed(scorer)!,
+      stemmedBytesMin,
+      tanhFactor,
+    };
     this.timeoutMs = Math.min(timeoutMs || timeoutMsMax, timeoutMsMax);
   }
 
   get dialect(): number {
     return this.matching.dialect;
+  }
+
+  get isStrict(): boolean {
+    return this.matching.isStrict === true;
+  }
+
+  /** For a command that uses no scores, any SCORER will do. Throws SearchError. */
+  checkScorer(): void {
+    if (this.#unknownScorer !== null)
+      throw new SearchError(`SEARCH_QUERY_BAD No such scorer ${shown(this.#unknownScorer)}`);
   }
 
   /** Reads the next option if it is one of these. Throws SearchError. */
@@ -81,8 +108,13 @@ export class CommonQueryOptions {
 
   #takeScoreOption(args: Arguments): boolean {
     const { matching } = this;
-    if (args.take("SCORER")) matching.scorer = scorerNamed(args.text("SCORER"));
-    else if (args.take("PAYLOAD")) matching.payload = args.text("PAYLOAD");
+    if (args.take("SCORER")) {
+      const name = args.text("SCORER");
+      const scorer = scorerNamed(name);
+      this.#unknownScorer = scorer === undefined ? name : null;
+      if (scorer !== undefined) matching.scorer = scorer;
+      else if (this.isStrict) this.checkScorer();
+    } else if (args.take("PAYLOAD")) matching.payload = args.text("PAYLOAD");
     else if (args.take("BM25STD_TANH_FACTOR")) {
       matching.tanhFactor = integerAfter(args, "Need an argument for BM25STD_TANH_FACTOR");
       if (matching.tanhFactor < 1 || matching.tanhFactor > tanhFactorMax)
@@ -110,8 +142,6 @@ function integerAfter(args: Arguments, missingError: string): number {
   return parseSafeInteger(args.text("")) ?? -1;
 }
 
-function scorerNamed(given: string): ScorerName {
-  const name = scorerNames.find((each) => each === given.toUpperCase());
-  if (name === undefined) throw new SearchError(`SEARCH_QUERY_BAD No such scorer ${shown(given)}`);
-  return name;
+function scorerNamed(given: string): ScorerName | undefined {
+  return scorerNames.find((each) => each === given.toUpperCase());
 }

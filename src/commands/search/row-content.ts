@@ -77,16 +77,17 @@ export class RowContent {
     }
   }
 
-  /** As in Redis: the distances, the field that is sorted by, and the document without its score, language and payload. */
+  /** As in Redis: the distances, the field that is sorted by, and the document without its language, its payload and, if strict, its score. */
   *#whole(document: number): Generator<Item> {
     const view = this.#view;
-    const { sortBy } = this.#request;
+    const { isStrict, sortBy } = this.#request;
     const dialect = valueDialectOf(this.#request);
     const { fields, keyType, languageField, payloadField, scoreField } = view.contents.schema;
     for (const [name, distances] of this.#matches.distances)
       if (distances.has(document)) yield [name, this.#distanceText(distances.get(document)!), name];
     const loaded = view.load(document);
-    const sorted = sortBy === null ? undefined : fields.get(sortBy.name);
+    const sorted =
+      sortBy === null || this.#matches.distances.has(sortBy.name) ? undefined : fields.get(sortBy.name);
     const first = sorted === undefined ? null : loaded.text(sorted.identifier, dialect);
     if (sorted !== undefined && first !== null) {
       const isCopy = keyType === "HASH" && sorted.identifier !== sorted.name && sorted.type !== "NUMERIC";
@@ -96,7 +97,8 @@ export class RowContent {
     for (let at = 0; at < content.length; at += 2) {
       const name = content[at]!;
       const isHidden =
-        keyType === "HASH" && (name === scoreField || name === languageField || name === payloadField);
+        keyType === "HASH" &&
+        ((name === scoreField && isStrict === true) || name === languageField || name === payloadField);
       if (!isHidden && (first === null || name !== sorted!.name))
         yield [name, content[at + 1]!, this.#textFieldNames.get(name) ?? name];
     }

@@ -60,8 +60,9 @@ export function parseSearch(list: readonly string[], defaults: QueryDefaults): S
   while (!args.isAtEnd) {
     if (args.take("FILTER")) filters.push(parseFilter(args));
     else if (args.take("GEOFILTER")) filters.push(parseGeoFilter(args));
-    else if (!common.take(args) && !options.excerpts.take(args)) takeOption(args, options);
+    else if (!common.take(args) && !options.excerpts.take(args)) takeOption(args, options, common.isStrict);
   }
+  common.checkScorer();
   if (filters.length > queryClausesMax)
     throw new SearchError(`ERR a query is limited to ${queryClausesMax} clauses`);
   if (Math.max(options.count, options.offset) > rowsMax)
@@ -71,10 +72,10 @@ export function parseSearch(list: readonly string[], defaults: QueryDefaults): S
   if (options.explainsScores && !options.hasScores)
     throw new SearchError("SEARCH_PARSE_ARGS EXPLAINSCORE must be accompanied with WITHSCORES");
   if (options.returned?.length === 0) options.hasContent = false;
-  const { dialect, matching, parameters, timeoutMs } = common;
+  const { dialect, matching, timeoutMs } = common;
   options.hasCount = options.count === 0 || (options.hasCount ?? dialect < 4);
   options.count = Math.min(options.count, rowsMax - options.offset);
-  const { filter, knn } = parseQuery(list[2]!, dialect, parameters);
+  const { filter, knn } = parseQuery(list[2]!, common);
   if (knn !== null)
     options.sortBy ??= { name: knn.distanceName!, isDescending: false, isThenByScore: filter.kind !== "all" };
   const query: Query = {
@@ -84,13 +85,14 @@ export function parseSearch(list: readonly string[], defaults: QueryDefaults): S
   return { ...options, ...matching, indexName: list[1]!, query, timeoutMs };
 }
 
-function takeOption(args: Arguments, options: SearchOptions): void {
+function takeOption(args: Arguments, options: SearchOptions, isStrict: boolean): void {
   if (args.take("NOCONTENT")) options.hasContent = false;
   else if (args.take("WITHCOUNT")) options.hasCount = true;
   else if (args.take("WITHOUTCOUNT")) options.hasCount = false;
   else if (args.take("WITHSCORES")) options.hasScores = true;
   else if (args.take("WITHSORTKEYS")) options.hasSortKeys = true;
-  else if (args.take("RETURN")) options.returned = parseReturned(new Arguments(args.list("RETURN")));
+  else if (args.take("RETURN"))
+    options.returned = parseReturned(new Arguments(args.list("RETURN")), isStrict);
   else if (args.take("EXPLAINSCORE")) options.explainsScores = true;
   else if (args.take("WITHPAYLOADS")) options.hasPayloads = true;
   else if (args.take("LIMIT")) {
@@ -101,7 +103,7 @@ function takeOption(args: Arguments, options: SearchOptions): void {
     options.offset = Number(offset);
     options.count = Number(count);
   } else if (args.take("SORTBY")) {
-    if (options.sortBy !== null)
+    if (options.sortBy !== null && isStrict)
       throw new SearchError("SEARCH_PARSE_ARGS Multiple SORTBY steps are not allowed");
     if (args.isAtEnd) throw new SearchError("SEARCH_PARSE_ARGS Bad SORTBY arguments");
     const name = args.text("SORTBY").replace(/^@/, "");
@@ -112,14 +114,14 @@ function takeOption(args: Arguments, options: SearchOptions): void {
   else throw args.unknown();
 }
 
-function parseReturned(args: Arguments): ReturnedField[] {
+function parseReturned(args: Arguments, isStrict: boolean): ReturnedField[] {
   const returned = new Map<string, ReturnedField>();
   while (!args.isAtEnd) {
     const source = args.text("RETURN").replace(/^@/, "");
     const isRenamed = args.take("AS");
     if (isRenamed && args.isAtEnd)
       throw new SearchError("SEARCH_PARSE_ARGS RETURN path AS name - must be accompanied with NAME");
-    if (isRenamed && args.keyword === "AS")
+    if (isRenamed && args.keyword === "AS" && isStrict)
       throw new SearchError("SEARCH_PARSE_ARGS Alias for RETURN cannot be `AS`");
     const name = isRenamed ? args.text("RETURN") : source;
     if (!returned.has(name)) returned.set(name, { source, name });

@@ -18,7 +18,7 @@ import { resolveName } from "../../search/indexes.ts";
 import { formatSlots, parseSlots, type SlotRange } from "../../sharding/state/slots.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { olderQueryDefaults, type QueryDefaults } from "../../engine/query-defaults.ts";
+import { builtInQueryDefaults, type QueryDefaults } from "../../engine/query-defaults.ts";
 import { eachTextIn } from "../../engine/slots/encoded-replies.ts";
 import { denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
 import {
@@ -44,7 +44,7 @@ const defaultsAt = 3;
 export function searchPartArgs(
   wanted: WantedSlots,
   args: readonly string[],
-  defaults: QueryDefaults | null = null,
+  defaults: Partial<QueryDefaults> | null = null,
 ): readonly string[] {
   return [
     searchPartCommand.name,
@@ -88,7 +88,9 @@ export const searchPartCommand: DataCommand = {
     const { shard } = keyspace;
     const args = all.slice(commandAtIn(all));
     const defaults =
-      commandAtIn(all) === defaultsAt ? olderQueryDefaults : (JSON.parse(all[defaultsAt]!) as QueryDefaults);
+      commandAtIn(all) === defaultsAt
+        ? builtInQueryDefaults
+        : { ...context.queryDefaults, ...(JSON.parse(all[defaultsAt]!) as Partial<QueryDefaults>) };
     const wanted = wantedSlotsIn(keyspace, all[1]!, all[2]!);
     const read = shardReadOf(args[0]?.toLowerCase() ?? "");
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);

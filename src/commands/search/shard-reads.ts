@@ -74,7 +74,7 @@ const info: ShardRead = {
     const head: InfoHead = [index.name, index.definition, last?.key, last?.message, ofFields];
     return [head, ...Object.entries<number>({ ...figures })];
   },
-  merge({ reply }, _args, parts) {
+  merge({ defaults, reply }, _args, parts) {
     const heads = parts.map(([head]) => head as InfoHead);
     const [name, definition, key = noFailures.key, message = noFailures.message] =
       heads.find((head) => head[2] !== undefined) ?? heads[0]!;
@@ -95,7 +95,7 @@ const info: ShardRead = {
     const failures = { count: sums.failures!, key, message };
     writeIndexInfo(
       reply,
-      { name, schema: schemaOf(definition)! },
+      { isStrict: defaults.isStrict, name, schema: schemaOf(definition)! },
       { failures, fieldFailures },
       sums as IndexFigures,
     );

@@ -50,8 +50,9 @@ export const ftSpellCheckCommand: DataCommand = queryCommand({
         while (!args.isAtEnd && !keywords.includes(args.keyword));
       } else if (!keywords.includes(args.keyword) || !common.take(args)) throw args.unknown();
     }
-    const { dialect, parameters, timeoutMs } = common;
-    const query = parseQuery(list[2]!, dialect, parameters);
+    const { dialect, timeoutMs } = common;
+    // A word with two readings would get suggestions for both.
+    const query = parseQuery(list[2]!, { dialect, isStrict: true, parameters: common.parameters });
     return sharedQuery(timeoutMs, {
       *part(view) {
         const clause = yield* clauseFor(view, query, { dialect, isVerbatim: true, keepsStopWords: true });

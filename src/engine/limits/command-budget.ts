@@ -17,10 +17,15 @@ const bytesMaxMin = 64 * megabyte;
 const bytesMaxWithoutMaxmemory = 1024 * megabyte;
 
 /** The limits of a read, and of a logged command from feature level 15 on. */
-export function budgetLimitsOf({ memoryBytes, scriptSteps }: Limits): BudgetLimits {
+export function budgetLimitsOf(
+  { memoryBytes, scriptSteps }: Limits,
+  doublesJsonMemory: boolean = true,
+): BudgetLimits {
+  const bytesMax = memoryBytes === 0 ? bytesMaxWithoutMaxmemory : Math.max(memoryBytes / 2, bytesMaxMin);
   return {
     stepsMax: Math.max(scriptSteps, defaultLimits.scriptSteps) / commandsPerScript,
-    bytesMax: memoryBytes === 0 ? bytesMaxWithoutMaxmemory : Math.max(memoryBytes / 2, bytesMaxMin),
+    bytesMax,
+    documentBytesMax: doublesJsonMemory && memoryBytes > 0 ? 2 * bytesMax : bytesMax,
   };
 }
 
@@ -61,7 +66,10 @@ export class CommandBudgets {
   current(isLogged: boolean): Budget {
     if (!this.#isFilled) {
       const { limits, rules } = this.#keyspace;
-      this.#budget.begin(isLogged && !rules.budgetsWrites ? noLimits : budgetLimitsOf(limits));
+      const doublesJsonMemory = !isLogged || rules.doublesJsonMemory;
+      this.#budget.begin(
+        isLogged && !rules.budgetsWrites ? noLimits : budgetLimitsOf(limits, doublesJsonMemory),
+      );
       this.#isFilled = true;
     }
     return this.#budget;

@@ -75,7 +75,8 @@ export class Indexing {
   constructor(options: IndexingOptions) {
     this.#options = options;
     this.#memory = new IndexMemory(options);
-    options.config.onChange("search-max-memory", () => this.poll());
+    for (const name of ["search-max-memory", "strict-redis-modules"] as const)
+      options.config.onChange(name, () => this.poll());
   }
 
   stop(): void {
@@ -210,6 +211,7 @@ export class Indexing {
   /** Those of the current keyspace, with the contents that they can start from. */
   #currentIndexes(): Indexes {
     const indexes = indexesOf(this.#options.keyspace());
+    indexes.setStrict(this.#options.config.get("strict-redis-modules"));
     if (this.#indexes !== null && this.#indexes !== indexes) indexes.continueFrom(this.#indexes);
     this.#indexes = indexes;
     this.#options.indexFiles?.poll(indexes, this.#freeBytes);

@@ -29,10 +29,19 @@ export interface FieldIndex extends Transferable {
   match?(node: FieldNode, context: MatchContext): Sliced<Matcher>;
 }
 
-/** The values, or without nulls the elements of the only one if that is an array. As in Redis, no field takes an array among several values. */
+/** The values, or without nulls the elements of the only one if that is an array. An array among several values is invalid, as in Redis. */
 export function elementsOf(values: readonly Json[]): readonly Json[] {
   const [first] = values;
   return values.length === 1 && Array.isArray(first) ? first.filter((value) => value !== null) : values;
+}
+
+/** The values in a form that the field takes also if Redis would not: arrays among several values are joined, and booleans are tags. */
+export function relaxedValues({ type }: Field, values: readonly Json[]): readonly Json[] {
+  if (type === "VECTOR" || type === "GEOSHAPE" || (values.length === 1 && !Array.isArray(values[0])))
+    return values;
+  const joined = values.length > 1 && values.some(Array.isArray) ? [values.flat()] : values;
+  if (type !== "TAG" || !elementsOf(joined).some((value) => typeof value === "boolean")) return joined;
+  return [elementsOf(joined).map((value) => (typeof value === "boolean" ? String(value) : value))];
 }
 
 /** As `elementsOf`. Throws SearchError unless all are strings. */

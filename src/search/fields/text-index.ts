@@ -13,8 +13,8 @@ import { spansOf } from "../text/spans.ts";
 import { appendLowerCaseWords, lowerCasePieces } from "../words.ts";
 import { type FieldIndex, textsOf } from "./field-index.ts";
 
-/** As in Redis, shorter words match only as they are written. */
-const stemmedBytesMin = 4;
+/** Shorter words match only as they are written. */
+const stemmedBytesMin = { english: 3, other: 4 } as const;
 const soundingBytesMin = 3;
 const soundMark = "<";
 const noWords: ReadonlySet<string> = new Set();
@@ -93,9 +93,11 @@ export class TextIndex implements FieldIndex {
     return this.postings.set(document, new IdList(budget), budget);
   }
 
-  /** Not the stem itself. They have it in documents of that language. */
-  wordsWithStem(stem: string, language: Language): Set<number> {
-    return this.#wordsWith(markOf(language) + stem);
+  /** Not the stem itself. They have it in documents of that language, and at least `bytesMin` bytes. */
+  wordsWithStem(stem: string, language: Language, bytesMin: number): Set<number> {
+    const words = this.#wordsWith(markOf(language) + stem);
+    for (const word of words) if (this.#isShort(word, language, bytesMin)) words.delete(word);
+    return words;
   }
 
   wordsWithSound(sound: string): Set<number> {
@@ -103,8 +105,13 @@ export class TextIndex implements FieldIndex {
   }
 
   /** The stem and the sound of a word in a document of that language, each after a mark; null for none. */
-  formsOf(word: number, language: Language): readonly [stem: string | null, sound: string | null] {
-    const forms = this.#storedForms(word);
+  formsOf(
+    word: number,
+    language: Language,
+    bytesMin: number,
+  ): readonly [stem: string | null, sound: string | null] {
+    const isShort = this.#isShort(word, language, bytesMin);
+    const forms = this.#storedForms(word).filter((form) => !isShort || form.startsWith(soundMark));
     return [markOf(language), soundMark].map(
       (mark) => forms.find((form) => form.startsWith(mark)) ?? null,
     ) as [string, string];
@@ -157,9 +164,14 @@ export class TextIndex implements FieldIndex {
   }
 
   #stemForms(text: string, language: Language): string[] {
-    const isShort = text.length < stemmedBytesMin && language !== "chinese";
+    const isShort =
+      text.length < stemmedBytesMin[language === "english" ? language : "other"] && language !== "chinese";
     const stem = isShort || this.field.flags.has("NOSTEM") ? null : stemOf(text, language);
     return stem === null || stem === text ? [] : [markOf(language) + stem];
+  }
+
+  #isShort(word: number, language: Language, bytesMin: number): boolean {
+    return language !== "chinese" && this.postings.dictionary.texts.lengthOf(word) < bytesMin;
   }
 
   #storedForms(word: number): string[] {

@@ -93,7 +93,8 @@ export class VectorFieldIndex implements FieldIndex {
     this.vectors.transfer(image);
   }
 
-  #checkName(name: string, { distances }: MatchContext): void {
+  #checkName(name: string, { distances, isStrict }: MatchContext): void {
+    if (!isStrict) return;
     if (this.#schema.fields.has(name))
       throw new SearchError(`SEARCH_INDEX_EXISTS Property \`${shown(name)}\` already exists in schema`);
     if (distances.has(name))

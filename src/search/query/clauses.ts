@@ -22,7 +22,14 @@ export interface ClauseOptions extends WordOptions {
 export type TermForm = "word" | "stem" | "sound" | "synonym";
 
 type ClauseBody =
-  | { readonly kind: "term"; readonly form: TermForm; readonly text: string; readonly isExpansion: boolean }
+  /** `word` is the word of the query that an expansion stands for. */
+  | {
+      readonly kind: "term";
+      readonly form: TermForm;
+      readonly text: string;
+      readonly isExpansion: boolean;
+      readonly word?: string;
+    }
   | { readonly kind: "pattern"; readonly pattern: Pattern }
   /** The children of a phrase are words. */
   | { readonly kind: "and" | "or" | "phrase"; readonly children: readonly Clause[] }
@@ -38,6 +45,8 @@ export type Clause = ClauseOptions & ClauseBody;
 export interface ClauseContext {
   readonly schema: Schema;
   readonly dialect: number;
+  /** A field name within another selects only what both name. */
+  readonly isStrict: boolean;
   readonly stopWords: ReadonlySet<string>;
   readonly budget: Budget;
 }
@@ -112,7 +121,9 @@ export function* resolve(
       return yield* resolve(
         node.child,
         context,
-        (fields ?? textFieldsOf(context.schema)).filter((field) => named.has(field)),
+        ((context.isStrict ? fields : null) ?? textFieldsOf(context.schema)).filter((field) =>
+          named.has(field),
+        ),
       );
     }
     default:
@@ -157,7 +168,7 @@ function resolveWord(
 ): Clause | null {
   const text = lowerCase(pattern.text);
   context.budget.spend(text.length);
-  if (text === "" && fields !== null && fields.length > 0)
+  if (text === "" && fields !== null && fields.length > 0 && (fields.length === 1 || context.isStrict))
     checkIndexesEmpty(fields.find(({ flags }) => flags.has("INDEXEMPTY")) ?? fields[0]!);
   if (pattern.kind !== "exact") return clauseOf({ kind: "pattern", pattern: { ...pattern, text } }, fields);
   if (context.stopWords.has(text)) return null;
@@ -170,9 +181,7 @@ function resolveWord(
 function resolvePhrase(text: string, context: ClauseContext, fields: ClauseOptions["fields"]): Clause | null {
   if (text === "") return resolveWord({ kind: "exact", text }, context, fields);
   const words: string[] = [];
-  // As in Redis, from dialect 2 on a `$` in a phrase is part of a word, as if it were escaped.
-  const escaped = context.dialect === 1 ? text : text.replace(/\\.|\$/gs, (it) => (it === "$" ? "\\$" : it));
-  appendWords(words, escaped, context.stopWords);
+  appendWords(words, text, context.stopWords);
   context.budget.spend(text.length + 50 * words.length);
   if (words.length > queryClausesMax)
     throw new SearchError(`ERR a phrase is limited to ${queryClausesMax} words`);

@@ -74,10 +74,11 @@ export function* clauseFor(
   { filter }: Query,
   options: QueryOptions,
 ): Sliced<Clause> {
-  const { dialect, expander = "DEFAULT" } = options;
+  const { dialect, expander = "DEFAULT", isStrict = false } = options;
   const stopWords = options.keepsStopWords === true ? new Set<string>() : schema.stopWords;
   const clause =
-    (yield* resolve(filter, { schema, dialect, stopWords, budget })) ?? clauseOf({ kind: "nothing" });
+    (yield* resolve(filter, { schema, dialect, isStrict, stopWords, budget })) ??
+    clauseOf({ kind: "nothing" });
   const language = options.language ?? schema.defaultLanguage;
   const whole =
     options.isVerbatim === true || expander === null

@@ -51,7 +51,7 @@ function expansionsOf(
 ): Clause[] {
   const others: Clause[] = [];
   const add = (form: TermForm, other: string, where: readonly TextField[] | null = fields): void =>
-    void others.push(clauseOf({ kind: "term", form, text: other, isExpansion: true }, where));
+    void others.push(clauseOf({ kind: "term", form, text: other, isExpansion: true, word: text }, where));
   const uses = (name: Expander): boolean => expander === name || expander === "DEFAULT";
   const stemmed = fields?.filter(({ flags }) => !flags.has("NOSTEM")) ?? null;
   // As in Redis, NOSTEM in all of the named fields turns off all expansions.

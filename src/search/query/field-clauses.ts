@@ -32,19 +32,26 @@ export function parseFieldName(scanner: Scanner): FieldName {
 export function parseTags(scanner: Scanner, name: FieldName): FieldNode {
   const patterns: Pattern[] = [];
   do {
-    const isPlain = !/["'$]/.test(scanner.peek());
     const { offset } = scanner;
-    const first = scanner.pattern(true);
-    if (first === null) throw scanner.syntaxError();
-    if (first.kind === "exact") {
-      const written = isPlain ? scanner.textFrom(offset) : first.text;
-      const words = [first.text];
-      for (let word = scanner.value(); word !== null; word = scanner.value()) words.push(word);
-      patterns.push({ kind: "exact", text: words.join(" "), words: words.with(0, written) });
-    } else patterns.push(first);
+    const pattern = parseTag(scanner);
+    const other = scanner.redisReading(offset, parseTag);
+    patterns.push(pattern);
+    if (other !== null) patterns.push(other);
   } while (scanner.peek() === "|" && scanner.take("|"));
   scanner.expect("}");
   return { ...name, kind: "tags", patterns };
+}
+
+function parseTag(scanner: Scanner): Pattern {
+  const isPlain = !/["'$]/.test(scanner.peek());
+  const { offset } = scanner;
+  const first = scanner.pattern(true);
+  if (first === null) throw scanner.syntaxError();
+  if (first.kind !== "exact") return first;
+  const written = isPlain ? scanner.textFrom(offset) : first.text;
+  const words = [first.text];
+  for (let word = scanner.value(); word !== null; word = scanner.value()) words.push(word);
+  return { kind: "exact", text: words.join(" "), words: words.with(0, written) };
 }
 
 /** After `[`. */
@@ -75,7 +82,7 @@ export function parseBrackets(scanner: Scanner, name: FieldName): FieldNode {
 export function parseComparison(scanner: Scanner, name: FieldName): QueryNode | null {
   const operator = ["==", "!=", ">=", "<=", ">", "<"].find((each) => scanner.take(each));
   if (operator === undefined) return null;
-  if (scanner.isAt(moreOperators)) throw scanner.syntaxError();
+  if (scanner.isStrict && scanner.isAt(moreOperators)) throw scanner.syntaxError();
   const value = scanner.number();
   const range: FieldNode = {
     ...name,

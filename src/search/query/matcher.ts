@@ -23,6 +23,8 @@ export interface MatchContext {
   expansionsLeft: number;
   /** All document ids are below it. */
   readonly idLimit: number;
+  /** `strict-redis-modules`. */
+  readonly isStrict: boolean;
   /** Where a vector clause puts the distance of each document that it matches: by the clause's `distanceName`, then by document. */
   readonly distances: Map<string, LargeMap<number, number>>;
 }

@@ -17,16 +17,26 @@ import {
   parseTags,
   takeAttributes,
 } from "./field-clauses.ts";
-import { Scanner } from "./scanner.ts";
+import { type QuerySyntax, Scanner } from "./scanner.ts";
 import type { Query, QueryNode } from "./syntax.ts";
 import { parseKnn, parseVectorRange } from "./vector-clauses.ts";
 
 /** Throws SearchError. */
-export function parseQuery(text: string, dialect: number, parameters: ReadonlyMap<string, string>): Query {
-  const scanner = new Scanner(text, dialect, parameters);
+export function parseQuery(text: string, syntax: QuerySyntax): Query {
+  try {
+    return parseOnce(text, syntax);
+  } catch (error) {
+    // Only in Redis' reading can a backslash stand before a number or a keyword.
+    if (syntax.isStrict || !(error instanceof SearchError) || !/\\[A-Za-z\d]/.test(text)) throw error;
+    return parseOnce(text, { ...syntax, isStrict: true });
+  }
+}
+
+function parseOnce(text: string, syntax: QuerySyntax): Query {
+  const scanner = new Scanner(text, syntax);
   if (scanner.peek() === "") return { filter: { kind: "or", children: [] }, knn: null };
   const filter = new Parser(scanner).expression();
-  const knn = dialect > 1 && scanner.take("=>") && scanner.take("[") ? parseKnn(scanner) : null;
+  const knn = syntax.dialect > 1 && scanner.take("=>") && scanner.take("[") ? parseKnn(scanner) : null;
   if (scanner.peek() !== "") throw scanner.syntaxError();
   return { filter, knn };
 }
@@ -36,6 +46,7 @@ class Parser {
   readonly #isFirstDialect: boolean;
   #depth = 0;
   #clauseCount = 0;
+  #otherClauseCount = 0;
 
   constructor(scanner: Scanner) {
     this.#scanner = scanner;
@@ -90,7 +101,7 @@ class Parser {
         scanner.expect(")");
         return this.#clause({ ...name, kind: "missing" });
       }
-      children.push(this.#clause({ kind: "word", pattern }));
+      children.push(this.#withRedisReading(this.#clause({ kind: "word", pattern }), offset));
       if (!this.#isFirstDialect || pattern.kind !== "exact") break;
     }
     return children.length > 1 ? { kind: "and", children } : (children[0] ?? null);
@@ -112,17 +123,40 @@ class Parser {
     if (scanner.peek() === "%") return this.#fuzzy();
     const text = scanner.quoted();
     if (text === null) throw scanner.syntaxError();
-    return this.#clause({ kind: "phrase", text });
+    const phrase = this.#clause({ kind: "phrase", text });
+    // In Redis, from dialect 2 on a `$` in a phrase is part of a word, as if it were escaped.
+    const escaped = this.#isFirstDialect ? text : text.replace(/\\.|\$/gs, (it) => (it === "$" ? "\\$" : it));
+    if (escaped === text) return phrase;
+    const ofRedis: QueryNode = { kind: "phrase", text: escaped };
+    return scanner.isStrict ? ofRedis : { kind: "or", children: [phrase, ofRedis] };
+  }
+
+  /** `node` is what has been passed since `offset`. The clauses of Redis' readings have a limit of their own. */
+  #withRedisReading(node: QueryNode, offset: number): QueryNode {
+    const other = this.#scanner.redisReading(offset, (scanner) => {
+      const parser = new Parser(scanner);
+      parser.#clauseCount = this.#otherClauseCount;
+      try {
+        return parser.expression();
+      } finally {
+        this.#otherClauseCount = parser.#clauseCount;
+      }
+    });
+    return other === null ? node : { kind: "or", children: [node, other] };
   }
 
   #fuzzy(): QueryNode {
     const scanner = this.#scanner;
+    const { offset } = scanner;
     let distance = 0;
     while (distance < 3 && scanner.take("%")) distance++;
     const text = scanner.value();
     if (text === null) throw scanner.syntaxError();
     for (let count = 0; count < distance; count++) scanner.expect("%");
-    return this.#clause({ kind: "word", pattern: { kind: "fuzzy", text, distance } });
+    return this.#withRedisReading(
+      this.#clause({ kind: "word", pattern: { kind: "fuzzy", text, distance } }),
+      offset,
+    );
   }
 
   #field(): QueryNode {

@@ -12,11 +12,11 @@ import { matcherOf, Term } from "../scoring/term.ts";
 import type { Clause } from "./clauses.ts";
 import { filtered, intersection, listed, type MatchContext, nothing, union } from "./matcher.ts";
 import type { FieldNode, Pattern } from "./syntax.ts";
-import { TextFields } from "./text-fields.ts";
+import { TextFields, type TextOptions } from "./text-fields.ts";
 
-export interface PlanOptions {
-  /** Words are looked for in these fields only. */
-  readonly textFields?: readonly string[] | null;
+export interface PlanOptions extends TextOptions {
+  /** `strict-redis-modules`. */
+  readonly isStrict?: boolean;
   /** For the intersections that have no attributes of their own. */
   readonly slop?: number | null;
   readonly isInOrder?: boolean;
@@ -36,6 +36,7 @@ export class Planner implements MatchContext {
   readonly budget: MatchContext["budget"];
   expansionsLeft = expansionsMax;
   readonly idLimit: number;
+  readonly isStrict: boolean;
   readonly distances: MatchContext["distances"] = new Map();
   readonly textFields: TextFields;
   readonly #view: IndexView;
@@ -45,7 +46,8 @@ export class Planner implements MatchContext {
   constructor(view: IndexView, options: PlanOptions) {
     this.budget = view.budget;
     this.idLimit = view.contents.keys.idLimit;
-    this.textFields = new TextFields(view, this, options.textFields ?? null);
+    this.isStrict = options.isStrict === true;
+    this.textFields = new TextFields(view, this, options);
     this.#view = view;
     this.#options = options;
   }
@@ -61,7 +63,10 @@ export class Planner implements MatchContext {
       case "all":
         return { kind: "all", matcher: all, weight, frequency: 1 };
       case "term":
-        return scoredTerm(this.#counted(this.textFields.term(clause.form, clause.text, fields)), weight);
+        return scoredTerm(
+          this.#counted(this.textFields.term(clause.form, clause.text, fields, clause.word)),
+          weight,
+        );
       case "pattern": {
         if (this.#isTooShort(clause.pattern)) return none;
         const words = yield* this.textFields.pattern(clause.pattern, fields);

@@ -1,4 +1,11 @@
 // The tokens of a query. The parser says which one it expects, since the same bytes mean different things in texts, tag lists and ranges.
+//
+// Redis reads three things in another way than vlot 0.14 did. Unless a query is strict, such a word or tag stands for both readings:
+//
+//                              vlot                    Redis
+//   x\y                        the word xy             the words x and y; in a quoted tag, x\y
+//   $p with the value a\-b     a\-b                    a-b
+//   w'$p'                      the pattern $p          the value of the parameter
 
 import { numberOf, shown } from "../arguments.ts";
 import { queryBytesMax, SearchError } from "../limits.ts";
@@ -10,9 +17,18 @@ const number = /[+-]?(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?/iy;
 const escapes = /\\([\t-\r -/:-@[-`{-~])/g;
 const infinity = /[+-]?inf(?:inity)?\b/iy;
 
+/** What decides how the text of a query is read. */
+export interface QuerySyntax {
+  readonly dialect: number;
+  readonly parameters: ReadonlyMap<string, string>;
+  /** `strict-redis-modules`. */
+  readonly isStrict: boolean;
+}
+
 /** Methods throw SearchError. */
 export class Scanner {
   readonly dialect: number;
+  readonly isStrict: boolean;
   readonly #text: string;
   readonly #parameters: ReadonlyMap<string, string>;
   /** May be set back to an earlier value. */
@@ -22,8 +38,11 @@ export class Scanner {
   readonly #lastApostrophe: number;
   /** As in Redis, an error at punctuation names it. */
   #lastWord = "";
+  /** Where the last token ends that Redis reads in another way. */
+  #ambiguousEnd = 0;
 
-  constructor(text: string, dialect: number, parameters: ReadonlyMap<string, string>) {
+  constructor(text: string, { dialect, isStrict, parameters }: QuerySyntax) {
+    this.isStrict = isStrict;
     this.#text = text;
     this.dialect = dialect;
     this.#parameters = parameters;
@@ -144,14 +163,15 @@ export class Scanner {
     ) {
       this.offset++;
       const inner = this.quoted()!;
-      return { kind: "wildcard", text: inner.startsWith("$") ? this.parameterNamed(inner.slice(1)) : inner };
+      const isParameter = inner.startsWith("$") && this.#readsAsRedis();
+      return { kind: "wildcard", text: isParameter ? this.parameterNamed(inner.slice(1)) : inner };
     }
     if (first === "*") this.offset++;
     const isQuoted =
       mayBeQuoted &&
       (text[this.offset] === '"' ||
         (text[this.offset] === "'" && this.dialect > 1 && this.offset < this.#lastApostrophe));
-    const word = isQuoted ? this.quoted()!.replace(escapes, "$1") : this.#valueHere();
+    const word = isQuoted ? this.#quotedTag() : this.#valueHere();
     if (word === null) {
       this.offset = start;
       return null;
@@ -159,6 +179,20 @@ export class Scanner {
     if (text[this.offset] !== "*") return { kind: first === "*" ? "suffix" : "exact", text: word };
     this.offset++;
     return { kind: first === "*" ? "infix" : "prefix", text: word };
+  }
+
+  /** What `parse` makes of Redis' reading of all that has been passed since `offset`; null if that is the same, or an error. */
+  redisReading<Result>(offset: number, parse: (scanner: Scanner) => Result): Result | null {
+    if (this.#ambiguousEnd <= offset) return null;
+    try {
+      const syntax = { dialect: this.dialect, parameters: this.#parameters, isStrict: true };
+      const scanner = new Scanner(this.textFrom(offset), syntax);
+      const result = parse(scanner);
+      return scanner.peek() === "" ? result : null;
+    } catch (error) {
+      if (error instanceof SearchError) return null;
+      throw error;
+    }
   }
 
   /** What has been passed since `offset`, with its escapes. */
@@ -183,7 +217,7 @@ export class Scanner {
     const start = this.offset;
     const text = this.parameter();
     const value = numberOf(text);
-    if (value !== null && (Number.isFinite(value) || !/\d/.test(text))) return value;
+    if (value !== null && (Number.isFinite(value) || !/\d/.test(text) || !this.isStrict)) return value;
     const name = shown(this.#text.slice(start + 1, this.offset));
     throw new SearchError(
       `SEARCH_NUMERIC_VALUE_INVALID Invalid numeric value (${shown(text)}) for parameter \`${name}\``,
@@ -196,8 +230,23 @@ export class Scanner {
       throw new SearchError(`ERR a query with its parameters is limited to ${queryBytesMax} bytes`);
   }
 
+  /** To be called after a token with two readings. */
+  #readsAsRedis(): boolean {
+    if (!this.isStrict) this.#ambiguousEnd = this.offset;
+    return this.isStrict;
+  }
+
+  #quotedTag(): string {
+    const inner = this.quoted()!;
+    const text = inner.replace(escapes, "$1");
+    return text === unescaped(inner) || this.#readsAsRedis() ? text : unescaped(inner);
+  }
+
   #valueHere(): string | null {
-    return this.#text[this.offset] === "$" ? this.parameter().replace(escapes, "$1") : this.#wordHere();
+    if (this.#text[this.offset] !== "$") return this.#wordHere();
+    const value = this.parameter();
+    const text = value.replace(escapes, "$1");
+    return text === value || this.#readsAsRedis() ? text : value;
   }
 
   #wordHere(): string | null {
@@ -216,9 +265,10 @@ export class Scanner {
     return end;
   }
 
-  /** As in Redis, a backslash before a letter or a digit only separates words. */
+  /** In Redis, a backslash before a letter or a digit only separates words. */
   #isEscape(at: number): boolean {
-    return this.#text[at] === "\\" && /[^A-Za-z\d]/.test(this.#text.charAt(at + 1));
+    if (this.#text[at] !== "\\" || at + 1 === this.#text.length) return false;
+    return !this.isStrict || /[^A-Za-z\d]/.test(this.#text.charAt(at + 1));
   }
 
   /** 0 if it does not match here. */
@@ -228,8 +278,10 @@ export class Scanner {
   }
 
   #passTo(end: number): string {
-    const text = unescaped(this.#text.slice(this.offset, end));
+    const written = this.#text.slice(this.offset, end);
+    const text = unescaped(written);
     this.offset = end;
+    if (text !== written && text !== written.replace(escapes, "$1")) this.#readsAsRedis();
     return (this.#lastWord = text);
   }
 }

@@ -9,16 +9,26 @@ import type { IndexView } from "../index-view.ts";
 import { SearchError } from "../limits.ts";
 import type { TextField } from "../schema.ts";
 import { Term, type TermContext, type TermSource } from "../scoring/term.ts";
+import type { Language } from "../text/languages.ts";
 import type { TermForm } from "./clauses.ts";
 import { markedText } from "./explanation.ts";
 import { filtered, intersection, type MatchContext, type Matcher, nothing, union } from "./matcher.ts";
 import type { Pattern } from "./syntax.ts";
+
+/** What a query's options say about its words. */
+export interface TextOptions {
+  /** Words without a field name, or if the query is strict all words, are looked for in these fields only. */
+  readonly textFields?: readonly string[] | null;
+  /** A shorter word of a document is not found by its stem. */
+  readonly stemmedBytesMin?: number;
+}
 
 /** Null for all. */
 type Searched = readonly TextField[] | null;
 
 /** As in Redis, the distance in words between two values of one field. */
 const valueDistance = 100;
+const scoredStemBytesMin = 4;
 
 /** For one query. */
 export class TextFields {
@@ -28,8 +38,14 @@ export class TextFields {
   readonly #indexes: readonly TextIndex[];
   /** INFIELDS. */
   readonly #names: ReadonlySet<string> | null;
+  readonly #stemmedBytesMin: number;
 
-  constructor(view: IndexView, context: MatchContext, names: readonly string[] | null) {
+  constructor(
+    view: IndexView,
+    context: MatchContext,
+    { stemmedBytesMin = 0, textFields: names = null }: TextOptions,
+  ) {
+    this.#stemmedBytesMin = stemmedBytesMin;
     const { fields, keys, schema } = view.contents;
     this.#view = view;
     this.#context = context;
@@ -45,7 +61,8 @@ export class TextFields {
     };
   }
 
-  term(form: TermForm, text: string, searched: Searched): Term {
+  /** `word` is the word of the query that has this stem. */
+  term(form: TermForm, text: string, searched: Searched, word: string = ""): Term {
     const { budget, contents, synonyms } = this.#view;
     const words = form === "synonym" ? synonyms.groups.get(text)! : [text];
     budget.spend(this.#indexes.length * 30 * (1 + words.length));
@@ -53,7 +70,7 @@ export class TextFields {
       if (form === "sound") return [this.#source(index, index.wordsWithSound(text), searched)];
       if (form !== "stem") return [this.#source(index, idsOf(index, words), searched)];
       return index.languages.map((language) => ({
-        ...this.#source(index, index.wordsWithStem(text, language), searched),
+        ...this.#source(index, this.#wordsWithStem(index, text, language, word), searched),
         frequency: index.stemFrequency,
         appliesTo:
           contents.schema.languageField === null
@@ -121,13 +138,25 @@ export class TextFields {
         if (word === 0) return;
         budget.spend(100);
         const text = index.postings.dictionary.texts.get(word);
-        const [stem, sound] = index.formsOf(word, language);
+        const [stem, sound] = index.formsOf(
+          word,
+          language,
+          Math.max(this.#stemmedBytesMin, scoredStemBytesMin),
+        );
         add(`=${text}`, index.wordFrequency);
         if (stem !== null) add(stem, index.stemFrequency);
         if (sound !== null) add(sound, index.wordFrequency);
         for (const id of synonyms.groupIds.get(text) ?? []) add(`~${id}`, index.wordFrequency);
       });
     return top;
+  }
+
+  /** As in Redis, a short word that matches as it is written gets no score for its stem. */
+  #wordsWithStem(index: TextIndex, stem: string, language: Language, word: string): Set<number> {
+    const words = index.wordsWithStem(stem, language, this.#stemmedBytesMin);
+    if (word.length < scoredStemBytesMin && language === "english")
+      words.delete(index.postings.dictionary.idOf(word));
+    return words;
   }
 
   #source(index: TextIndex, terms: ReadonlySet<number>, searched: Searched): TermSource {
@@ -137,6 +166,7 @@ export class TextFields {
 
   #isSearched({ field }: TextIndex, searched: Searched): boolean {
     if (this.#view.contents.schema.flags.has("NOFIELDS")) return true;
+    if (searched !== null && !this.#context.isStrict) return searched.includes(field);
     return (searched?.includes(field) ?? true) && (this.#names?.has(field.name) ?? true);
   }
 

@@ -35,14 +35,14 @@ export function parseKnn(scanner: Scanner): Knn {
     else attributes.push([attribute, value]);
   }
   takeTrailing(scanner, attributes, aliases);
-  const distanceName = aliases[0] ?? `__${name.field}_score`;
+  const distanceName = aliases.at(-1) ?? `__${name.field}_score`;
   return {
     field: name.field,
     offset: name.offset,
     count: Number(countText),
     vector,
     written: { parameterName, attributes },
-    options: vectorOptionsOf(attributes, "knn"),
+    options: vectorOptionsOf(countedOf(attributes, scanner), "knn"),
     distanceName,
   };
 }
@@ -56,14 +56,14 @@ export function parseVectorRange(scanner: Scanner, name: FieldName): FieldNode {
   const attributes: Attribute[] = [];
   const aliases: string[] = [];
   takeTrailing(scanner, attributes, aliases);
-  const options = vectorOptionsOf(attributes, "range");
+  const options = vectorOptionsOf(countedOf(attributes, scanner), "range");
   return {
     ...name,
     kind: "vector-range",
     radius,
     vector,
     written: { parameterName, attributes },
-    distanceName: aliases[0] ?? null,
+    distanceName: aliases.at(-1) ?? null,
     options,
   };
 }
@@ -105,6 +105,11 @@ export function vectorQueryError(problem: string): SearchError {
   return new SearchError(`SEARCH_QUERY_BAD Error parsing vector similarity query: ${problem}`);
 }
 
+/** Unless the query is strict, only the last attribute of each name counts. */
+function countedOf(attributes: readonly Attribute[], { isStrict }: Scanner): readonly Attribute[] {
+  return isStrict ? attributes : [...new Map(attributes.map(([name, value]) => [name.toUpperCase(), value]))];
+}
+
 function takeTrailing(scanner: Scanner, attributes: Attribute[], aliases: string[]): void {
   for (const [written, value] of takeAttributes(scanner)) {
     const name = written.toUpperCase();
@@ -114,7 +119,7 @@ function takeTrailing(scanner: Scanner, attributes: Attribute[], aliases: string
     else if (name !== "WEIGHT" || (numberOf(value) ?? -1) < 0)
       throw new SearchError(`SEARCH_OPTION_INVALID Invalid attribute ${shown(name.toLowerCase())}`);
   }
-  if (aliases.length > 1)
+  if (aliases.length > 1 && scanner.isStrict)
     throw new SearchError(
       `SEARCH_FIELD_DUP Distance field was specified twice for vector query: ${shown(aliases[0]!)} and ${shown(aliases[1]!)}`,
     );

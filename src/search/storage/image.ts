@@ -7,7 +7,7 @@
 // To change what any `transfer` passes, or what is indexed for a document, raise `imageFormat`.
 
 /** Files of another format are not loaded. */
-export const imageFormat = 2;
+export const imageFormat = 3;
 
 export type Page = Int32Array | Float64Array;
 

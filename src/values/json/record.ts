@@ -62,6 +62,7 @@ function* readDocument(input: RdbInput, version: number): Steps<JsonValue | null
 }
 
 function documentIn(bytes: Buffer, version: number, budget: Budget): JsonValue | null {
+  budget.allowDocuments();
   try {
     const root =
       version === cborVersion ? decodeCbor(bytes, budget) : parseWithin(budget, byteStringOf(bytes)).value;

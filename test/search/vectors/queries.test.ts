@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { indexesOf } from "../../../src/search/indexes.ts";
 import { sized } from "../../support/long-tests.ts";
-import { NodeState } from "../node-state.ts";
+import { NodeState, redisDefaults } from "../node-state.ts";
 import {
   blobOf,
   expectVectorsAsScan,
@@ -54,6 +54,7 @@ test("a write that leaves the vector as it is does not change the graph", () => 
 
 test("invalid vectors, attributes and definitions are refused", () => {
   const node = new NodeState();
+  node.queryDefaults = redisDefaults;
   const blob = blobOf([0, 0]);
   expect(node.ask(["FT.CREATE", "i", "SCHEMA", "v", ...vectorField("HNSW", "FLOAT32", "M", "1")])).toContain(
     "between 2 and 128",

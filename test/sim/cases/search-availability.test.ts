@@ -120,7 +120,7 @@ test("a cursor reads the documents as they were, when its pages are read", () =>
   ]);
 });
 
-test("the default dialect and timeout are set on all nodes, and other settings are not accepted silently", () => {
+test("the default dialect and timeout are set on all nodes, and in strict mode settings without effect are refused", () => {
   const world = newWorld();
   const [second, third] = ["n2", "n3"].map((name) => new Talk(world, name));
   const query = "FT.SEARCH i @n>=$p PARAMS 2 p 300 NOCONTENT";
@@ -131,7 +131,7 @@ test("the default dialect and timeout are set on all nodes, and other settings a
   ]);
   expect(
     third.ask(query, "CONFIG GET search-timeout", "FT.CONFIG GET DEFAULT_DIALECT", "FT.CONFIG GET minprefix"),
-  ).toEqual(["[1, k300]", "[search-timeout, 700]", "[[DEFAULT_DIALECT, 2]]", "[[MINPREFIX, 2]]"]);
+  ).toEqual(["[1, k300]", "[search-timeout, 700]", "[[DEFAULT_DIALECT, 2]]", "[[MINPREFIX, 1]]"]);
   const scored = "FT.SEARCH i * SCORER BM25STD.TANH WITHSCORES NOCONTENT LIMIT 0 1";
   const [byArgument] = third.ask(`${scored} BM25STD_TANH_FACTOR 9`);
   expect(third.ask(scored)).not.toEqual([byArgument]);
@@ -158,15 +158,30 @@ test("the default dialect and timeout are set on all nodes, and other settings a
   const pages = ["", "LIMIT 2 3", "LIMIT 3 3"].map((limit) => `FT.SEARCH i @n>=296 NOCONTENT ${limit}`);
   expect(third.ask(...pages)).toEqual(["[5, k296, k297, k298]", "[5, k298]", "[5]"]);
   second.ask("FT.CREATE words PREFIX 1 w SCHEMA t TEXT", "HSET w t fox");
-  expect(third.ask("FT.SEARCH words f* NOCONTENT")).toEqual(["[0]"]);
-  second.ask("FT.CONFIG SET MINPREFIX 1");
   expect(third.ask("FT.SEARCH words f* NOCONTENT")).toEqual(["[1, w]"]);
+  second.ask("FT.CONFIG SET MINPREFIX 2");
+  expect(third.ask("FT.SEARCH words f* NOCONTENT")).toEqual(["[0]"]);
+  const modules = [
+    "CONFIG SET search-on-timeout return",
+    "CONFIG SET search-other 1",
+    "CONFIG SET bf-error-rate 0.5",
+  ];
+  expect(third.ask(...modules, "CONFIG GET search-on-timeout")).toEqual([
+    "OK",
+    "OK",
+    "OK",
+    "[search-on-timeout, fail]",
+  ]);
+  second.ask("FT.CREATE lists ON JSON SCHEMA $[*] AS n NUMERIC", "JSON.SET lists $ [[1],[2]]");
+  expect(third.ask("FT.SEARCH lists * NOCONTENT")).toEqual(["[1, lists]"]);
+  second.ask("CONFIG SET strict-redis-modules yes");
+  expect(third.ask("FT.SEARCH lists * NOCONTENT")).toEqual(["[0]"]);
   const refused = [
     "FT.CONFIG SET _NUMERIC_COMPRESS true",
     "CONFIG SET search-nonsense 1",
     "FT.CONFIG SET NONSENSE 1",
     "FT.CONFIG SET DEFAULT_DIALECT 9",
-    "FT.CONFIG SET ON_TIMEOUT return",
+    "CONFIG SET bf-error-rate 0.5",
   ];
   expect(third.ask(...refused).map((reply) => reply.slice(0, 4))).toEqual(refused.map(() => "-ERR"));
 });

@@ -17,7 +17,12 @@ import {
   searchPartOf,
 } from "../../../commands/search/shard-parts.ts";
 import { shardReadOf } from "../../../commands/search/shard-reads.ts";
-import { olderQueryDefaults, type QueryDefaults, queryDefaultsOf } from "../../../engine/query-defaults.ts";
+import {
+  builtInQueryDefaults,
+  passedDefaultsOf,
+  type QueryDefaults,
+  queryDefaultsOf,
+} from "../../../engine/query-defaults.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { ReplyBuffer } from "../../../resp/reply-buffer.ts";
 import { searchErrors } from "../../../resp/search-errors.ts";
@@ -32,9 +37,9 @@ const retryMs = 10;
 export function* readIndex(session: Session, call: FoundCall): Task<string> {
   const untilMs = timeoutAtOf(session);
   const monotonicMs = (): number => session.clock.monotonicMs();
-  const { passesQueryDefaults } = rulesAt(levelOfAllShards(session.keyspace()));
-  const defaults = passesQueryDefaults ? queryDefaultsOf(session.config) : null;
-  const argsOf: typeof searchPartArgs = (wanted, args) => searchPartArgs(wanted, args, defaults);
+  const defaults = queryDefaultsOf(session.config);
+  const passed = passedDefaultsOf(defaults, rulesAt(levelOfAllShards(session.keyspace())));
+  const argsOf: typeof searchPartArgs = (wanted, args) => searchPartArgs(wanted, args, passed);
   for (; ; yield* pause(session, retryMs)) {
     const parts = yield* readEachSlot(session, call, { argsOf, resultOf: searchPartOf });
     if (typeof parts === "string" && isUpgrading(session)) return errorReply(searchErrors.shardTooOld);
@@ -49,7 +54,7 @@ export function* readIndex(session: Session, call: FoundCall): Task<string> {
       session.counts.retries++;
       continue;
     }
-    return yield* merge(session, call, covering, defaults ?? olderQueryDefaults);
+    return yield* merge(session, call, covering, passed === null ? builtInQueryDefaults : defaults);
   }
 }
 

@@ -5,6 +5,7 @@ import { expect, test } from "bun:test";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { differencesTable } from "../differential/comparison/expected-differences.ts";
+import { changesTable } from "../releases/changed-results.ts";
 import { commandTables, internalCommandList } from "./command-reference.ts";
 import { readPages, root } from "./pages.ts";
 import { inapplicableTable, optionTable } from "./option-table.ts";
@@ -55,6 +56,8 @@ test.each([
   ["docs/differences.md", "differences", differencesTable],
   // It reads the pages again, because it repeats the table above.
   ["docs/commands.md", "commands", () => commandTables(readPages())],
+  ["docs/upgrades.md", "changes-15", () => changesTable(15)],
+  ["docs/upgrades.md", "changes-14", () => changesTable(14)],
   ["docs/raft-commands.md", "internal", internalCommandList],
 ])("%s holds the table of %s", (path, name, table) => {
   const text = readFileSync(join(root, path), "utf8");

@@ -5,6 +5,7 @@ import type { Sliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
 import type { Schema, TextField } from "../schema.ts";
 import { IntColumn } from "../storage/columns.ts";
+import type { Dictionary } from "../storage/dictionary.ts";
 import { IdList } from "../storage/id-list.ts";
 import type { Image } from "../storage/image.ts";
 import { Postings } from "../storage/postings.ts";
@@ -57,6 +58,10 @@ export class TextIndex implements FieldIndex {
     return this.postings.recordCount;
   }
 
+  get formDictionary(): Dictionary {
+    return this.#forms.dictionary;
+  }
+
   /** Those that its documents may have. */
   get languages(): readonly Language[] {
     return languages.filter(
@@ -104,17 +109,21 @@ export class TextIndex implements FieldIndex {
     return this.#wordsWith(soundMark + sound);
   }
 
-  /** The stem and the sound of a word in a document of that language, each after a mark; null for none. */
-  formsOf(
+  /** Visits the stem and the sound that a word has in a document of that language, as ids of `formDictionary`. */
+  forEachForm(
     word: number,
     language: Language,
     bytesMin: number,
-  ): readonly [stem: string | null, sound: string | null] {
-    const isShort = this.#isShort(word, language, bytesMin);
-    const forms = this.#storedForms(word).filter((form) => !isShort || form.startsWith(soundMark));
-    return [markOf(language), soundMark].map(
-      (mark) => forms.find((form) => form.startsWith(mark)) ?? null,
-    ) as [string, string];
+    visit: (form: number, isStem: boolean) => void,
+  ): void {
+    const { dictionary, runs, terms } = this.#forms;
+    const start = runs.startOf(word);
+    for (let posting = start; posting < start + runs.lengthOf(word); posting++) {
+      const form = terms.get(posting);
+      const mark = dictionary.texts.get(form)[0];
+      if (mark === soundMark) visit(form, false);
+      else if (mark === markOf(language) && !this.#isShort(word, language, bytesMin)) visit(form, true);
+    }
   }
 
   transfer(image: Image): void {

@@ -9,6 +9,7 @@ import type { IndexView } from "../index-view.ts";
 import { SearchError } from "../limits.ts";
 import type { TextField } from "../schema.ts";
 import { Term, type TermContext, type TermSource } from "../scoring/term.ts";
+import { TermCounts } from "../scoring/term-counts.ts";
 import type { Language } from "../text/languages.ts";
 import type { TermForm } from "./clauses.ts";
 import { markedText } from "./explanation.ts";
@@ -39,6 +40,7 @@ export class TextFields {
   /** INFIELDS. */
   readonly #names: ReadonlySet<string> | null;
   readonly #stemmedBytesMin: number;
+  #counts: { readonly forms: TermCounts; readonly words: TermCounts } | null = null;
 
   constructor(
     view: IndexView,
@@ -126,28 +128,32 @@ export class TextFields {
   topFrequencyOf(document: number): number {
     const { budget, contents, synonyms } = this.#view;
     const language = contents.languageOf(document);
-    const frequencies = new Map<string, number>();
+    const { forms, words } = (this.#counts ??= {
+      forms: new TermCounts(budget),
+      words: new TermCounts(budget),
+    });
+    const groups = new Map<string, number>();
+    const bytesMin = Math.max(this.#stemmedBytesMin, scoredStemBytesMin);
     let top = 0;
-    const add = (key: string, frequency: number): void => {
-      const sum = frequency + (frequencies.get(key) ?? 0);
-      frequencies.set(key, sum);
-      top = Math.max(top, sum);
-    };
-    for (const index of this.#indexes)
-      index.postings.forEachTerm(document, (word) => {
+    for (const index of this.#indexes) {
+      const { formDictionary, postings, stemFrequency, wordFrequency } = index;
+      const addForm = (form: number, isStem: boolean): void => {
+        top = Math.max(top, forms.add(formDictionary, form, isStem ? stemFrequency : wordFrequency));
+      };
+      postings.forEachTerm(document, (word) => {
         if (word === 0) return;
-        budget.spend(100);
-        const text = index.postings.dictionary.texts.get(word);
-        const [stem, sound] = index.formsOf(
-          word,
-          language,
-          Math.max(this.#stemmedBytesMin, scoredStemBytesMin),
-        );
-        add(`=${text}`, index.wordFrequency);
-        if (stem !== null) add(stem, index.stemFrequency);
-        if (sound !== null) add(sound, index.wordFrequency);
-        for (const id of synonyms.groupIds.get(text) ?? []) add(`~${id}`, index.wordFrequency);
+        budget.spend(50);
+        top = Math.max(top, words.add(postings.dictionary, word, wordFrequency));
+        index.forEachForm(word, language, bytesMin, addForm);
+        if (synonyms.groupIds.size === 0) return;
+        for (const id of synonyms.groupIds.get(postings.dictionary.texts.get(word)) ?? []) {
+          groups.set(id, wordFrequency + (groups.get(id) ?? 0));
+          top = Math.max(top, groups.get(id)!);
+        }
       });
+    }
+    words.clear();
+    forms.clear();
     return top;
   }
 

@@ -151,6 +151,20 @@ export const changedResults: readonly ChangedResult[] = [
   },
   {
     from: [15],
+    commands: /^ft\.search$/,
+    note: "A JSON field without `SORTABLE` whose path selects `null` first is sorted by its next value again.",
+    example: [
+      "FT.CREATE i ON JSON SCHEMA $..t AS t TEXT",
+      `JSON.SET d:1 $ '{"t":null,"a":{"t":"x"}}'`,
+      "FT.SEARCH i * SORTBY t WITHSORTKEYS",
+    ],
+    without: (value, call) =>
+      / \$\.\.t AS /.test(definitionOf(call)) && /SORTBY [tg]/.test(call.args.join(" "))
+        ? { ...value, rows: byKey(value.rows).map((row) => omitted(row, /^sortkey$/)) }
+        : value,
+  },
+  {
+    from: [15],
     commands: /^config\|(set|get)$/,
     note: "`CONFIG SET` accepts any value again for an option of a Redis module that has [no effect](configuration.md#options-without-effect).",
     setting: strict,

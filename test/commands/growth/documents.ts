@@ -11,8 +11,8 @@ import { range } from "./stored.ts";
 
 const counts = globalThis.workCounts;
 const sliceSteps = 2000;
-/** By how many steps the longest slice may grow with each byte of the document. Some work has no pauses: see `readsAtOnce`. */
-const sliceStepsPerByte = { usual: 2, atOnce: 20, deletion: 0.1 };
+/** By how many steps the longest slice may grow with each byte of the document. Some work has no pauses: see `kindOf`. */
+const sliceStepsPerByte = { deletion: 0.1, tags: 0.5, usual: 2, path: 5, atOnce: 20 };
 /** Ten times the document may take so many times the steps; an order takes more than ten. */
 const growthMax = 14;
 
@@ -108,23 +108,25 @@ function* probes() {
           isCore:
             (at === 0 && definition === definitions[0]) ||
             (/Chinese/.test(name) && /chinese/.test(definition)),
-          readsAtOnce: readsAtOnce(definition, name),
+          kind: kindOf(definition, name),
           schema: schemaOf(JSON.stringify([definition.trim().split(" ")])),
           make,
         };
     }
 }
 
-/** Text without spaces, a sort key, a filter and a JSONPath that visits the values are each read several times, without a pause. */
-function readsAtOnce(definition, valueName) {
-  return /SORTABLE|FILTER|\[/.test(definition) || /^(one|Chinese) /.test(valueName);
+/** Text without spaces, a sort key, a filter and a JSONPath are each read without a pause. The tags of a hash are not read in advance. */
+function kindOf(definition, valueName) {
+  if (/SORTABLE|FILTER|\.\./.test(definition) || /^(one|Chinese) /.test(valueName)) return "atOnce";
+  if (definition.includes("[*]")) return "path";
+  return valueName.endsWith("tags") ? "tags" : "usual";
 }
 
 function faultOf(small, large, probe) {
   for (const [change, { steps, sliceMax }] of Object.entries(large.changes)) {
     if (steps > sliceSteps + growthMax * small.changes[change].steps)
       return `${change}: ${small.changes[change].steps} to ${steps} steps`;
-    const kind = probe.readsAtOnce ? "atOnce" : change === "deleted" ? "deletion" : "usual";
+    const kind = change === "deleted" && probe.kind !== "atOnce" ? "deletion" : probe.kind;
     const grownMax = sliceStepsPerByte[kind] * (large.bytes - small.bytes);
     if (sliceMax - small.changes[change].sliceMax > grownMax)
       return `${change}: ${small.changes[change].sliceMax} to ${sliceMax} steps without a pause, for ${large.bytes} bytes`;

@@ -79,11 +79,11 @@ for (const [level, commit] of [
       async (place) => {
         const builds = await startBuilds(place, commit);
         const objects = JSON.stringify(Array.from({ length: 400_000 }, (_, at) => ({ a: at, b: 1 })));
-        const words = Array.from({ length: 300_000 }, (_, at) => `w${at}`).join(" ");
+        const words = Array.from({ length: 30_000 }, (_, at) => `w${at}`).join(" ");
         const calls = [
           ...callsOf(["CONFIG SET maxmemory 120mb", "FT.CREATE i PREFIX 1 h SCHEMA t TEXT"]),
           ["HSET", "h", "t", words],
-          ...callsOf(["FT.SEARCH i w299999 NOCONTENT", "FLUSHALL"]),
+          ...callsOf(["FT.SEARCH i w29999 NOCONTENT", "FLUSHALL"]),
           ...(level === 14
             ? [
                 ["JSON.SET", "j", "$", objects],

@@ -8,6 +8,19 @@ import { until } from "../../support/until.ts";
 
 const words = (count) => Array.from({ length: count }, (_, at) => `w${at.toString(36)}`).join(" ");
 const megabyte = 1024 * 1024;
+const search = (node) => node.ask("FT.SEARCH", "i", "w0", "NOCONTENT");
+const expectSuspended = async (node) => {
+  let peakBytes = 0;
+  await until(
+    `${node.name} has suspended the index`,
+    async () => {
+      peakBytes = Math.max(peakBytes, node.residentBytes);
+      return /search_indexes_suspended:1/.test(await node.ask("INFO", "search"));
+    },
+    60_000,
+  );
+  expect(peakBytes).toBeLessThan(400 * megabyte);
+};
 
 long(scenario)(
   "a document beyond the limit suspends its index on all nodes, and is found with more memory",
@@ -17,19 +30,6 @@ long(scenario)(
       flags: ["--search-max-memory", "32mb", "--follower-mode", "proxy"],
     });
     const client = await cluster.nodes[0].connect();
-    const search = (node) => node.ask("FT.SEARCH", "i", "w0", "NOCONTENT");
-    const expectSuspended = async (node) => {
-      let peakBytes = 0;
-      await until(
-        `${node.name} has suspended the index`,
-        async () => {
-          peakBytes = Math.max(peakBytes, node.residentBytes);
-          return /search_indexes_suspended:1/.test(await node.ask("INFO", "search"));
-        },
-        60_000,
-      );
-      expect(peakBytes).toBeLessThan(400 * megabyte);
-    };
     expect(
       await client.askAll([
         ["FT.CREATE", "i", "SCHEMA", "t", "TEXT"],

@@ -92,8 +92,8 @@ export const moves: readonly Mutant[] = [
     edits: [
       {
         file: "engine/execution.ts",
-        find: "const refusal = slotRefusalOf(this, call) ?? ",
-        replace: "const refusal = ",
+        find: "this.#denialOf(call, user) ?? slotRefusalOf(this, call) ?? ",
+        replace: "this.#denialOf(call, user) ?? ",
       },
     ],
   },

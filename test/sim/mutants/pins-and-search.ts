@@ -48,7 +48,7 @@ export const pinsAndSearch: readonly Mutant[] = [
     edits: [
       {
         file: "sharding/coordination/cross-shard/all-keys.ts",
-        find: "for (let round = 0; isOpen.includes(1); round++) {",
+        find: "for (let round = 0; round === 0 || isOpen.includes(1); round++) {",
         replace: "for (let round = 0; round === 0; round++) {",
       },
     ],

@@ -4,6 +4,7 @@ import { fullGC, gcAndSweep } from "bun:jsc";
 import { bytesLeftBehind } from "../../keyspace/left-behind.ts";
 import { platform } from "../../platform/platform.ts";
 import { OldGarbage } from "./old-garbage.ts";
+import { PromotedGarbage } from "./promoted-garbage.ts";
 import { collectYoungGarbage } from "./young-garbage.ts";
 
 /** Bytes. */
@@ -22,13 +23,14 @@ export interface Memory {
   usage(mappedBytes: number): MemoryUsage;
   /** As {@link collectGarbage}. */
   collect(sweeps?: boolean): void;
-  /** As {@link collectYoungGarbage}. */
+  /** As {@link collectYoungGarbage}, and collects all garbage if many objects have survived. */
   collectYoung(): void;
   /** Collects all garbage if removed keys have left enough of it among the `heapBytes` that are in use outside of blocks. */
   collectOld(heapBytes: number): void;
 }
 
 const oldGarbage = new OldGarbage();
+const promotedGarbage = new PromotedGarbage();
 let lastKnown: MemoryUsage = { used: 0, rss: 0, files: 0 };
 
 /**
@@ -59,6 +61,17 @@ export function collectGarbage(sweeps = false): void {
   else fullGC();
 }
 
+/** The runtime's figures agree with each other only right after a collection. */
+function hasPromotedGarbage(): boolean {
+  try {
+    const { external, heapUsed } = process.memoryUsage();
+    return promotedGarbage.takeTurn(heapUsed - external);
+  } catch (error) {
+    if (!isSystemError(error)) throw error;
+    return false;
+  }
+}
+
 function isSystemError(error: unknown): boolean {
   return error instanceof Error && "syscall" in error;
 }
@@ -67,7 +80,9 @@ function isSystemError(error: unknown): boolean {
 export const processMemory: Memory = {
   usage: memoryUsage,
   collect: collectGarbage,
-  collectYoung: collectYoungGarbage,
+  collectYoung(): void {
+    if (collectYoungGarbage() && hasPromotedGarbage()) collectGarbage();
+  },
   collectOld(heapBytes: number): void {
     if (oldGarbage.takeTurn(bytesLeftBehind(), heapBytes)) collectGarbage();
   },

@@ -24,14 +24,15 @@ let commandHeapBytes = 0;
 // Both the engines and the garbage collector exist once in a process, however many nodes it runs.
 setCommandGarbageCollector(collectWithinCommand);
 
-/** To be called periodically; does nothing if the process has used little CPU time since the last collection. */
-export function collectYoungGarbage(): void {
+/** To be called periodically; does nothing if the process has used little CPU time since the last collection, and then returns false. */
+export function collectYoungGarbage(): boolean {
   const startedMs = workedMs();
-  if (startedMs < dueMs) return;
+  if (startedMs < dueMs) return false;
   edenGC();
   recordCollection();
   const endedMs = workedMs();
   dueMs = endedMs + Math.max(workMsMin, (endedMs - startedMs) * workShare);
+  return true;
 }
 
 /**

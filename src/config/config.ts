@@ -9,14 +9,14 @@ import { matchesGlob } from "../base/glob.ts";
 import {
   findInapplicable,
   type Inapplicable,
-  inapplicable,
+  inapplicableNames,
   isInForce,
   optionOfModule,
 } from "./inapplicable.ts";
 import type { AnyValue, OptionRow } from "./option.ts";
 import {
   findOption,
-  listedNamesOf,
+  namesOf,
   type NamedRow,
   type OptionName,
   options,
@@ -265,8 +265,8 @@ export class Config {
   }
 
   /**
-   * CONFIG GET: names and texts of all options that match one of the glob patterns, each name once. An exact name is
-   * answered under the name that was asked for; hidden options are shown for their exact name only. In style `raft`,
+   * CONFIG GET: names and texts of all options that match one of the glob patterns, each name once. A pattern finds
+   * every name of an option. An exact name is answered as it was asked for; hidden options are shown for their exact name only. In style `raft`,
    * patterns find RedisRaft's options only.
    */
   getMatching(patterns: readonly string[], style: NameStyle = "redis"): [name: string, text: string][] {
@@ -363,16 +363,12 @@ export class Config {
   #findGlob(pattern: string, style: NameStyle, found: Listing): void {
     for (const { row, text } of this.#settings.values()) {
       if (row.hidden === true || (style === "raft" && row.raft === undefined)) continue;
-      for (const name of style === "raft" ? [row.name] : listedNamesOf(row)) {
+      for (const name of style === "raft" ? [row.name] : namesOf(row))
         if (matchesGlob(pattern, name, true)) list(found, name, text);
-        // Without the prefix a pattern still finds RedisRaft's options, under the name that it matches.
-        else if (name !== row.name && matchesGlob(pattern, row.name, true)) list(found, row.name, text);
-      }
     }
-    for (const { name, kind, value } of inapplicable().values()) {
-      const isShown = (kind === "fixed" || kind === "kept") && style === "redis";
-      if (isShown && matchesGlob(pattern, name, true)) list(found, name, value);
-    }
+    if (style === "raft") return;
+    for (const name of inapplicableNames())
+      if (matchesGlob(pattern, name, true)) this.#findExact(name, found);
   }
 }
 

@@ -57,6 +57,13 @@ export const inapplicable: () => ReadonlyMap<string, Inapplicable> = lazily(
     ),
 );
 
+/** Every name that `findInapplicable` knows. */
+export function inapplicableNames(): readonly string[] {
+  return [...inapplicable().keys()].flatMap((name) =>
+    raftNames.has(name) ? [name, raftPrefix + name] : name,
+  );
+}
+
 /** What options of modules begin with that are part of Redis 8. */
 const modulePrefixes = /^(?:search|ts|bf|cf)-/i;
 

@@ -46,12 +46,6 @@ export function namesOf(row: OptionRow): string[] {
   return row.raft === undefined ? bare : [...bare, ...bare.map((name) => raftPrefix + name)];
 }
 
-/** The names that a listing shows: RedisRaft's options with their prefix, those that Redis has too under both. */
-export function listedNamesOf(row: OptionRow): string[] {
-  if (row.raft === undefined) return [row.name];
-  return row.raft === "shared" ? [row.name, raftPrefix + row.name] : [raftPrefix + row.name];
-}
-
 /** The environment variable of an option: `VLOT_ELECTION_TIMEOUT`. */
 export function environmentNameOf(row: OptionRow): string {
   return `VLOT_${row.name.toUpperCase().replaceAll("-", "_")}`;

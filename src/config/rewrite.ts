@@ -7,7 +7,7 @@ import { messageOf } from "../base/message-of.ts";
 import type { Config } from "./config.ts";
 import { isComment, withoutMark } from "./configuration-file.ts";
 import { clientClasses, type OptionRow } from "./option.ts";
-import { findOption, listedNamesOf, type NamedRow, type OptionName, options, twinOf } from "./options.ts";
+import { findOption, type NamedRow, type OptionName, options, raftPrefix, twinOf } from "./options.ts";
 import { parseValue } from "./parse-value.ts";
 import { quoteArgument } from "../base/quoting.ts";
 import { replaceFile, systemFiles } from "./system-files.ts";
@@ -48,7 +48,8 @@ export function rewriteText(text: string, config: Config): string {
       (row.type !== "enum" || row.sameAs === undefined),
   );
   if (missing.length > 0 && !lines.some((line) => line.trim() === marker)) lines.push(marker);
-  for (const row of missing) lines.push(...linesOf(row, listedNamesOf(row)[0] ?? row.name, config, null));
+  for (const row of missing)
+    lines.push(...linesOf(row, row.raft === true ? raftPrefix + row.name : row.name, config, null));
   return lines.map((line) => `${line}\n`).join("");
 }
 

@@ -187,7 +187,7 @@ describe("CONFIG", () => {
   test("GET answers a flat array in RESP2 and a map in RESP3", async () => {
     expect(await ask("CONFIG", "GET", "maxclients")).toEqual(["maxclients", "10000"]);
     await ask("HELLO", "3");
-    expect(await ask("CONFIG", "GET", "maxclients", "time*")).toEqual({ maxclients: "10000", timeout: "0" });
+    expect(await ask("CONFIG", "GET", "maxclients", "timeo*")).toEqual({ maxclients: "10000", timeout: "0" });
   });
 
   test("SET takes effect on what the server does", async () => {

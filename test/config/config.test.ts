@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
 import { Config, type Origin } from "../../src/config/config.ts";
+import { inapplicable } from "../../src/config/inapplicable.ts";
+import { namesOf, options } from "../../src/config/options.ts";
 
 const fromTest: Origin = { kind: "flag", detail: "--test" };
 
@@ -193,8 +195,8 @@ test("getMatching() knows both styles of names", () => {
     config.getMatching([pattern], style).map(([name]) => name);
   expect(names("raft.*-timeout", "redis")).toContain("raft.election-timeout");
   expect(names("election-*", "redis")).toEqual(["election-timeout"]);
-  expect(names("*election*", "redis")).toEqual(["raft.election-timeout"]);
-  expect(names("RAFT.LOG-F*", "redis")).toEqual(["raft.log-fsync"]);
+  expect(names("*election*", "redis")).toEqual(["election-timeout", "raft.election-timeout"]);
+  expect(names("RAFT.LOG-F*", "redis")).toEqual(["raft.log-fsync", "raft.log-filename"]);
   expect(names("*loglevel", "redis")).toEqual(["loglevel", "raft.loglevel"]);
   expect(names("*", "raft")).toContain("follower-proxy");
   expect(names("*", "raft").filter((name) => name.includes(".") || name === "port")).toEqual([]);
@@ -204,6 +206,18 @@ test("getMatching() knows both styles of names", () => {
     ["port", "6379"],
     ["timeout", "0"],
   ]);
+});
+
+test("a pattern finds every name that is answered, with the same value, except the password between nodes", () => {
+  const config = new Config();
+  config.set(["hz", "100"]);
+  const names = [...options.flatMap(namesOf), ...inapplicable().keys()].flatMap((name) => [
+    name,
+    `raft.${name}`,
+  ]);
+  const byName = config.getMatching(names.filter((name) => !name.endsWith("cluster-password")));
+  expect(new Map(config.getMatching(["*"]))).toEqual(new Map(byName));
+  expect(config.getMatching(["dbfile*", "h?"]).flat()).toEqual(["dbfilename", "dump.rdb", "hz", "100"]);
 });
 
 test("the password between nodes is shown only to who asks for it by name", () => {
@@ -289,8 +303,8 @@ test("a path is a native string, a password a byte string", () => {
 
 test("getMatching() gives each name once, however often and in whatever case it was asked for", () => {
   const config = new Config();
-  expect(config.getMatching(["TIMEOUT", "timeout", "time*", "Timeout"])).toEqual([["TIMEOUT", "0"]]);
-  expect(config.getMatching(["time*", "TIMEOUT"])).toEqual([["timeout", "0"]]);
+  expect(config.getMatching(["TIMEOUT", "timeout", "timeo*", "Timeout"])).toEqual([["TIMEOUT", "0"]]);
+  expect(config.getMatching(["timeo*", "TIMEOUT"])).toEqual([["timeout", "0"]]);
 });
 
 test("follow() puts what the cluster was told before the node's own values, until it is told nothing", () => {

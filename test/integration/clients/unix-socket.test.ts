@@ -64,6 +64,8 @@ scenario("protected mode takes clients on the unix socket for local", 20, async 
     path,
     "unixsocketperm",
     "770",
+    "unixsocketgroup",
+    "",
   ]);
 });
 

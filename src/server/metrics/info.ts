@@ -198,6 +198,7 @@ function clients(figures: ServerFigures): readonly Field[] {
   ];
 }
 
+/** Tools subtract the `mem_` fields that are 0 here from `used_memory`, which has no part that `maxmemory` does not limit. */
 function memory(figures: ServerFigures, statistics: Statistics, mappedBytes: number): readonly Field[] {
   const used = figures.usedMemoryBytes;
   const { used: processBytes, rss } = memoryUsage(mappedBytes);
@@ -212,8 +213,10 @@ function memory(figures: ServerFigures, statistics: Statistics, mappedBytes: num
     ["used_memory_peak", peak],
     ["used_memory_peak_human", humanBytes(peak)],
     ["used_memory_peak_perc", `${((used / peak) * 100).toFixed(2)}%`],
+    ["used_memory_overhead", emptyKeyspaceBytes],
     ["used_memory_startup", emptyKeyspaceBytes],
     ["used_memory_dataset", used - emptyKeyspaceBytes],
+    ["used_memory_dataset_perc", used > emptyKeyspaceBytes ? "100.00%" : "0.00%"],
     ["used_memory_process", processBytes],
     ["used_memory_process_human", humanBytes(processBytes)],
     ["total_system_memory", total],
@@ -223,7 +226,7 @@ function memory(figures: ServerFigures, statistics: Statistics, mappedBytes: num
     ["maxmemory_policy", figures.maxMemoryPolicy],
     ["mem_fragmentation_ratio", (rss / processBytes).toFixed(2)],
     ["mem_fragmentation_bytes", rss - processBytes],
-    ["mem_not_counted_for_evict", Math.max(0, processBytes - used)],
+    ["mem_not_counted_for_evict", 0],
     ["mem_replication_backlog", 0],
     ["mem_total_replication_buffers", 0],
     ["mem_clients_normal", figures.clientBytes],

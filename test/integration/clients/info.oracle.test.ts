@@ -23,8 +23,6 @@ const leftOut: Readonly<Record<string, readonly string[]>> = {
     "mem_cluster_links",
     "rss_overhead_bytes",
     "rss_overhead_ratio",
-    "used_memory_dataset_perc",
-    "used_memory_overhead",
   ],
   "a cycle that looks for expired keys": [
     "expire_cycle_cpu_milliseconds",

@@ -25,7 +25,7 @@ export const vlotOptions = [
     max: 65535,
     default: "0",
     when: "start",
-    help: "Port of the HTTP API on the bind addresses, for @upstash/redis and other clients of Upstash's REST protocol. With a tls-port, it uses HTTPS. Without a password, it serves only this machine. 0: none.",
+    help: "Port of the HTTP API on the bind addresses, for @upstash/redis and other clients of Upstash's REST protocol. With a tls-port, it uses HTTPS. Without a password, it serves only this machine. A write of @vercel/kv can be executed twice unless its client has enableTelemetry: true or retry: false. 0: none.",
   },
   {
     name: "init",

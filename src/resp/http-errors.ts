@@ -36,10 +36,6 @@ export const httpErrors = {
     "TIMEOUT The node closed this client before it had the reply. The command may have been executed",
   retried:
     "TIMEOUT The client has sent this command before and got no response. It may have been executed then, and was not executed again",
-  repliesTooLarge: (megabytes: number): string =>
-    `TIMEOUT The replies to this request exceed ${megabytes} MB, or are nested too deeply. The command may have been executed`,
-  responseTooLarge: (megabytes: number): string =>
-    `ERR The command was executed, but with its reply the response would exceed ${megabytes} MB. Control characters take less space with the header 'Upstash-Encoding: base64'`,
   notUtf8:
     "ERR The command was executed, but its reply is not valid UTF-8. To read binary data, send the header 'Upstash-Encoding: base64'",
 } as const;

@@ -16,6 +16,7 @@
 
 import { assert } from "../base/assert.ts";
 import { type ByteRange, writeBytes } from "../base/byte-range.ts";
+import { bufferOf, bytesOf } from "../base/byte-strings.ts";
 import { freeBytes } from "../base/free-bytes.ts";
 import { formatDouble } from "../base/numbers/format-double.ts";
 import type { Reply } from "./reply.ts";
@@ -282,6 +283,19 @@ export class ReplyBuffer implements Reply {
     return pieceBuffer.subarray(0, piece.length);
   }
 
+  /** Shows the pending bytes after the first `skippedBytes`, and leaves them pending. Each chunk is only lent for the call. */
+  peek(skippedBytes: number, visit: (chunk: Buffer) => void): void {
+    if (skippedBytes >= this.sizeBytes) return;
+    let from = this.#headSent + skippedBytes;
+    for (let at = this.#queueHead; at < this.#queue.length; at++) {
+      const chunk = this.#queue[at]!;
+      if (typeof chunk === "string") peekText(chunk, from, visit);
+      else if (from < chunk.length) visit(bufferOf(chunk).subarray(from));
+      from = Math.max(0, from - chunk.length);
+    }
+    if (this.#from + from < this.#to) visit(this.#open.subarray(this.#from + from, this.#to));
+  }
+
   /** Takes all pending bytes away, in one buffer that belongs to the caller. */
   takeAll(): Uint8Array {
     if (this.#isTooLarge || this.sizeBytes > this.#bytesMax) {
@@ -454,6 +468,15 @@ export class ReplyBuffer implements Reply {
     } else {
       this.#queue[this.#queueHead - 1] = emptyBuffer;
     }
+  }
+}
+
+/** Not through `pieceBuffer`, which `flushTo` may have lent to the caller. */
+function peekText(text: string, from: number, visit: (chunk: Buffer) => void): void {
+  for (let at = from; at < text.length; at += chunkBytes) {
+    const piece = bytesOf(text.slice(at, at + chunkBytes));
+    visit(piece);
+    freeBytes(piece);
   }
 }
 

@@ -11,7 +11,7 @@ export interface GarbageLimitOptions {
   /** The lower of maxmemory and a share of tier-memory; 0 for no limit. */
   readonly limitBytes: () => number;
   readonly dataBytes: () => number;
-  /** Bytes of removed values that only a collection frees, since the start. */
+  /** Bytes of removed values and closed clients that only a collection frees, since the start. */
   readonly removedBytes: () => number;
   /** Collects all garbage. */
   readonly collect: () => void;

@@ -120,7 +120,7 @@ export class Server implements ServerPort, ClientHost {
       clock: options.clock,
       limitBytes: memoryLimitOf(config),
       dataBytes: () => options.cluster.keyspace?.dataBytes ?? 0,
-      removedBytes: bytesLeftBehind,
+      removedBytes: () => bytesLeftBehind() + this.#clientMemory.droppedBytes,
       collect: () => this.#memory.collect(config.get("tier-memory") > 0),
       collectYoung: () => this.#memory.collectYoung(),
     });
@@ -434,6 +434,11 @@ export class Server implements ServerPort, ClientHost {
     client.connection.received(chunk);
     this.#clientMemory.check(client);
     this.#housekeeping.dataReceived();
+  }
+
+  /** The client's socket holds more or less memory than before. Closes clients if they exceed maxmemory-clients. */
+  checkMemoryOf(client: Client): void {
+    this.#clientMemory.check(client);
   }
 
   /**

@@ -316,6 +316,16 @@ export class ClientConnection {
     this.client.replica?.drained();
   }
 
+  /** For a socket that has to see a whole reply before it takes any of it. As `ReplyBuffer.peek`. */
+  peekOutput(skippedBytes: number, visit: (chunk: Buffer) => void): void {
+    this.#out.peek(skippedBytes, visit);
+  }
+
+  /** So much is unsent that the client's commands wait. */
+  get isOutputFull(): boolean {
+    return this.#out.isFull;
+  }
+
   /** For a Redis replica: sends `bytes` once all earlier replies have left. Returns how many of them the socket took. */
   writeDirectly(bytes: Uint8Array): number {
     if (this.#closed || !this.#out.flush()) return 0;
@@ -398,6 +408,11 @@ export class ClientConnection {
 
   get unparsedBytes(): number {
     return this.#parser.bufferedBytes;
+  }
+
+  /** What its socket holds for it in this process. */
+  get socketBytes(): number {
+    return this.#socket.heldBytes ?? 0;
   }
 
   /** Of the commands that are parsed and wait for their turn. */

@@ -22,7 +22,7 @@ export function figuresOf(clients: Iterable<Client>): ClientFigures {
     if (client.isBlocked) blockedClients++;
     inputBytesMax = Math.max(inputBytesMax, inputBytes);
     outputBytesMax = Math.max(outputBytesMax, outputBytes);
-    clientBytes += inputBytes + outputBytes + client.argumentBytes;
+    clientBytes += inputBytes + outputBytes + client.argumentBytes + client.connection.socketBytes;
   }
   return { blockedClients, inputBytesMax, outputBytesMax, clientBytes };
 }

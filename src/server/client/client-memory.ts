@@ -17,9 +17,13 @@ export interface ClientMemoryOptions {
 const uncountedReplyBytes = 16 * 1024;
 /** A lower maxmemory-clients would leave no connection with which to raise it. */
 const limitBytesMin = 128 * 1024;
+/** What a smaller client leaves is mostly young garbage. */
+const droppedBytesMin = 256 * 1024;
 
 /** The memory of all clients of one node. */
 export class ClientMemory {
+  /** The memory that large clients took when they were closed, since the start. Only a full collection of garbage frees it. */
+  droppedBytes = 0;
   readonly #options: ClientMemoryOptions;
   /** 0 for none; nothing is counted then. */
   #limitBytes = 0;
@@ -51,6 +55,8 @@ export class ClientMemory {
 
   /** The client is gone. */
   forget(client: Client): void {
+    const bytes = totalBytesOf(client);
+    if (bytes >= droppedBytesMin) this.droppedBytes += bytes;
     this.#totalBytes -= this.#counted.get(client) ?? 0;
     this.#counted.delete(client);
   }
@@ -86,5 +92,6 @@ export class ClientMemory {
 /** `tot-mem` of CLIENT LIST. */
 export function totalBytesOf(client: Client): number {
   const { inputBytes, argumentBytes, outputBytes, replyBuffer, transaction } = client;
-  return inputBytes + argumentBytes + transaction.queuedBytes + Math.max(replyBuffer.bytes, outputBytes);
+  const requestBytes = inputBytes + argumentBytes + transaction.queuedBytes;
+  return requestBytes + Math.max(replyBuffer.bytes, outputBytes) + client.connection.socketBytes;
 }

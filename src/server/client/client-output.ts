@@ -141,6 +141,11 @@ export class ClientOutput {
     return sent;
   }
 
+  /** As `ReplyBuffer.peek`. */
+  peek(skippedBytes: number, visit: (chunk: Buffer) => void): void {
+    this.#buffer.peek(skippedBytes, visit);
+  }
+
   /** Whether the client has left too many replies unread for too long. */
   isOverLimit(clientClass: ClientClass, nowMs: number): boolean {
     return this.#limit.isExceeded(clientClass, this.#buffer.sizeBytes, nowMs);

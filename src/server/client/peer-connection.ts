@@ -15,6 +15,8 @@ export interface ClientSocket {
   readonly unixPath?: string;
   /** Set if its client has this mode whatever the option `follower-mode` says. */
   readonly followerMode?: FollowerMode;
+  /** Set if it has buffers in this process, and not only in the kernel. They count as memory of its client. */
+  readonly heldBytes?: number;
   /** The runtime asks the kernel each time, so any of these can be undefined from the moment that the other end resets the connection. */
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;

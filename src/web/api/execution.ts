@@ -3,10 +3,12 @@
 import type { CommandTable, FoundCommand } from "../../engine/table.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { httpErrors } from "../../resp/http-errors.ts";
-import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { encodeRequest, encodeRequests } from "../../resp/request-encoder.ts";
 import { beginsHttpLine } from "../../server/client/admission.ts";
+import type { Refusals } from "./reply-json.ts";
 import type { RequestClient } from "./request-client.ts";
 import type { RequestCommand, RequestCommands } from "./request-commands.ts";
+import { readStatusLines } from "./status-lines.ts";
 
 export interface ExecutionOptions {
   readonly client: RequestClient;
@@ -15,13 +17,25 @@ export interface ExecutionOptions {
   readonly isRetry: boolean;
 }
 
-/** One reply for each command, or an error reply if a transaction has failed as a whole. */
+/**
+ * Afterwards, the client's next replies are those of the commands that were not refused. Returns an error reply if the request has failed
+ * as a whole. It keeps no reference to the commands, whose memory counts only once.
+ */
 export function execute(
   { kind, commands }: RequestCommands,
   options: ExecutionOptions,
-): Promise<readonly ReplyValue[] | string> {
-  const checked = commands.map((command) => refusalOf(command, options) ?? command);
-  return kind === "transaction" ? runTransaction(checked, options.client) : runAll(checked, options.client);
+): Refusals | string | Promise<Refusals | string> {
+  const { client } = options;
+  const refusals = commands.map((command) => (isRunnable(command) ? refusalOf(command, options) : command));
+  const accepted = commands.filter((_, at): _ is readonly string[] => refusals[at] === null);
+  const isTransaction = kind === "transaction";
+  if (isTransaction && accepted.length < commands.length) return refusals.find((each) => each !== null)!;
+  const encoded = encodeRequests(isTransaction ? [...accepted, ["EXEC"]] : accepted);
+  client.holdInput(encoded.length);
+  if (client.isEnded) return httpErrors.notSent;
+  if (isTransaction) return runTransaction(encoded, refusals, client);
+  client.send(encoded);
+  return refusals;
 }
 
 /** Null for an error in the place of a command, and for a call that the router will refuse. */
@@ -35,44 +49,35 @@ export function isForEvents(found: FoundCommand | null): boolean {
   return found?.command.scope === "local" && found.command.needsConnection === "for-messages";
 }
 
-function refusalOf(sent: RequestCommand, { table, isRetry }: ExecutionOptions): string | null {
+/** Whether the command may be executed twice. */
+export function changesNothing({ command, isWrite }: FoundCommand): boolean {
+  return command.scope === "data" ? !isWrite : command.group === "connection";
+}
+
+function refusalOf(sent: readonly string[], { table, isRetry }: ExecutionOptions): string | null {
   const found = findCommand(table, sent);
   // The router would close the client for such a name, taking it for a line of HTTP on the RESP port.
-  if (found === null)
-    return isRunnable(sent) && beginsHttpLine(sent[0]!) ? errorFor.unknownCommand(sent) : null;
-  const { command, fullName, isWrite } = found;
+  if (found === null) return beginsHttpLine(sent[0]!) ? errorFor.unknownCommand(sent) : null;
+  const { command, fullName } = found;
   if (isForEvents(found)) return httpErrors.needsOwnRequest(fullName);
   if (command.scope === "local" && command.needsConnection !== undefined)
     return httpErrors.needsConnection(fullName);
-  const changesNothing = command.scope === "data" ? !isWrite : command.group === "connection";
-  return isRetry && !changesNothing ? httpErrors.retried : null;
-}
-
-async function runAll(
-  commands: readonly RequestCommand[],
-  client: RequestClient,
-): Promise<readonly ReplyValue[]> {
-  const replies = await client.ask(commands.filter(isRunnable));
-  let next = 0;
-  return commands.map((command) =>
-    isRunnable(command) ? replies[next++]! : { kind: "error", text: command },
-  );
+  return isRetry && !changesNothing(found) ? httpErrors.retried : null;
 }
 
 async function runTransaction(
-  commands: readonly RequestCommand[],
+  queuedAndExec: Buffer,
+  refusals: Refusals,
   client: RequestClient,
-): Promise<readonly ReplyValue[] | string> {
-  const refusal = commands.find((command) => typeof command === "string");
-  if (refusal !== undefined) return refusal;
+): Promise<Refusals | string> {
   // If MULTI is refused, the commands behind it must not run one by one.
-  const [opened] = await client.ask([["MULTI"]]);
-  if (opened?.kind === "error") return opened.text;
-  const replies = await client.ask([...commands.filter(isRunnable), ["EXEC"]]);
-  const executed = replies.at(-1);
-  if (executed?.kind === "array") return executed.items;
+  client.send(encodeRequest(["MULTI"]));
+  const opened = await readStatusLines(client, 1);
+  if (opened.error !== null) return opened.error;
+  client.send(queuedAndExec);
+  const { error, last } = await readStatusLines(client, refusals.length + 1);
   // The first error is the reason for EXECABORT.
-  return replies.find((reply) => reply.kind === "error")?.text ?? httpErrors.outcomeUnknown;
+  return last === `*${refusals.length}` ? refusals : (error ?? httpErrors.outcomeUnknown);
 }
 
 function isRunnable(command: RequestCommand): command is readonly string[] {

@@ -8,20 +8,24 @@ import type { Logger } from "../../base/logger.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { errors } from "../../resp/errors.ts";
 import { httpErrors } from "../../resp/http-errors.ts";
+import { encodeRequest } from "../../resp/request-encoder.ts";
 import { isLoopback } from "../../server/client/admission.ts";
 import type { HttpsOptions } from "../../tls/secure-context.ts";
 import { isOwnName } from "../host-names.ts";
 import { HttpListener, type HttpServer, isPathAsSent, targetOf } from "../http-listener.ts";
 import { EventStream, isEventName } from "./event-stream.ts";
-import { execute, findCommand, isForEvents } from "./execution.ts";
+import { changesNothing, execute, findCommand, isForEvents } from "./execution.ts";
 import { type Encoding, errorJson, ReplyJson } from "./reply-json.ts";
+import { bodyBytesMax, bodyMegabytesMax, readBody } from "./request-body.ts";
 import { type ApiServer, RequestClient } from "./request-client.ts";
 import { type Query, readCommands, readQuery, type RequestCommands } from "./request-commands.ts";
+import { type BodyFormat, ResponseBody } from "./response-body.ts";
+import { UnmarkedRetries } from "./unmarked-retries.ts";
 
-const bodyMegabytesMax = 16;
-const bodyBytesMax = bodyMegabytesMax * 1024 * 1024;
 /** Longer than the 60 seconds for which most load balancers keep an idle connection. */
 const idleSecondsMax = 65;
+/** For whom a connection waits, and for how long; 0 is for ever. The runtime can close a connection only by this limit. */
+const idleSeconds = { node: 0, receiver: idleSecondsMax, nobody: 1 } as const;
 const segmentsMax = 100;
 /** After so long without a request, load balancers are taken to have removed a node that is shutting down. */
 const quietMs = 1000;
@@ -63,12 +67,15 @@ interface Call {
   /** The token is in a header, which a web page can set only with a permission that this port never gives. */
   readonly hasBearer: boolean;
   readonly encoding: Encoding;
+  /** Its response is sent in chunks, and closes the client after the last one. */
+  isStreamed: boolean;
 }
 
 /** Listens from its construction until `stop`. */
 export class HttpApi {
   readonly listener: HttpListener;
   readonly #options: HttpApiOptions;
+  readonly #unmarkedRetries: UnmarkedRetries;
   #isStopped = false;
   #openCount = 0;
   #lastEndedAtMs = -Infinity;
@@ -76,6 +83,7 @@ export class HttpApi {
   /** Throws ListenError. */
   constructor(options: HttpApiOptions) {
     this.#options = options;
+    this.#unmarkedRetries = new UnmarkedRetries(options.logger);
     this.listener = new HttpListener({
       ...options,
       idleSecondsMax,
@@ -125,37 +133,26 @@ export class HttpApi {
     const refusal = client.connect();
     if (refusal === errors.protectedMode) return failure(403, httpErrors.protectedMode);
     if (refusal !== null) return failure(503, refusal);
-    const hasBearer = bearer !== null;
-    return this.#serve({ request, http, client, path: target.path, query, token, hasBearer, encoding });
+    const [hasBearer, { path }] = [bearer !== null, target];
+    return this.#serve({ request, http, client, path, query, token, hasBearer, encoding, isStreamed: false });
   }
 
   async #serve(call: Call): Promise<Response> {
     const { client, http, request } = call;
-    let isStreaming = false;
     this.#openCount++;
     try {
-      const commands = await this.#read(call);
-      if (commands instanceof Response) return commands;
-      // A command may wait for longer than a connection may be idle.
-      http.timeout(request, 0);
-      const [first = ""] = commands.commands;
-      const { table } = this.#options;
-      if (commands.kind !== "single" || typeof first === "string" || !isForEvents(findCommand(table, first)))
-        return await this.#run(call, commands);
-      if (request.method === "HEAD")
-        return failure(405, httpErrors.methodForEvents, { allow: "GET, POST, PUT" });
-      if (!first.every(isEventName)) return failure(400, httpErrors.channelName);
-      const events = await EventStream.open(client, first, this.#options.clock);
-      if (typeof events === "string") return failure(400, events);
-      isStreaming = true;
-      closeOnAbort(request, client);
-      return new Response(events, { headers: eventHeaders });
+      // Not in a variable, which would keep the commands for as long as they wait.
+      return await this.#read(call).then((read) => (read instanceof Response ? read : this.#run(call, read)));
     } finally {
-      this.#openCount--;
-      this.#lastEndedAtMs = this.#options.clock.monotonicMs();
-      if (!isStreaming) client.close();
+      this.#requestEnded();
+      if (!call.isStreamed) client.close();
       http.timeout(request, idleSecondsMax);
     }
+  }
+
+  #requestEnded(): void {
+    this.#openCount--;
+    this.#lastEndedAtMs = this.#options.clock.monotonicMs();
   }
 
   /** Logs the client in and reads its commands; or returns the response that refuses the request. */
@@ -169,10 +166,10 @@ export class HttpApi {
       if (!isLocal || !hasBearer) return failure(403, httpErrors.noPassword);
     }
     const hasBody = request.method === "POST" || request.method === "PUT";
-    const body = hasBody ? await bodyOf(request) : noBody;
-    if (body === null) return failure(400, httpErrors.bodyIncomplete);
-    if (body.length > bodyBytesMax) return failure(413, httpErrors.bodyTooLarge(bodyMegabytesMax));
+    const body = hasBody ? await readBody(request, client) : noBody;
     if (client.isEnded) return failure(503, httpErrors.notSent);
+    if (body === "incomplete") return failure(400, httpErrors.bodyIncomplete);
+    if (body === "too-large") return failure(413, httpErrors.bodyTooLarge(bodyMegabytesMax));
     if (path !== "/" && !isPathAsSent(request, path)) return failure(400, httpErrors.pathForm(segmentsMax));
     const commands = readCommands({ path, query, body }, (args) => {
       const found = findCommand(this.#options.table, args);
@@ -182,38 +179,99 @@ export class HttpApi {
     return typeof commands === "string" ? failure(400, commands) : commands;
   }
 
-  async #run({ client, encoding, request }: Call, commands: RequestCommands): Promise<Response> {
+  #run(call: Call, commands: RequestCommands): Response | Promise<Response> {
+    const { client, http, request } = call;
     const { table } = this.#options;
+    // A command may wait for longer than a connection may be idle.
+    http.timeout(request, idleSeconds.node);
+    const found = commands.commands.map((command) => findCommand(table, command));
+    const [first = ""] = commands.commands;
+    if (commands.kind === "single" && typeof first !== "string" && isForEvents(found[0] ?? null)) {
+      if (request.method === "HEAD")
+        return failure(405, httpErrors.methodForEvents, { allow: "GET, POST, PUT" });
+      if (!first.every(isEventName)) return failure(400, httpErrors.channelName);
+      client.send(encodeRequest(first));
+      return this.#respondWithEvents(call);
+    }
     // An element that arrives after the HTTP client has gone must stay in its key.
-    if (commands.commands.some((command) => findCommand(table, command)?.command.flags.includes("blocking")))
-      closeOnAbort(request, client);
+    if (found.some((each) => each?.command.flags.includes("blocking"))) closeOnAbort(call);
+    if (
+      this.#unmarkedRetries.applyTo(request) &&
+      found.some((each) => each !== null && !changesNothing(each))
+    )
+      this.#unmarkedRetries.warn(client.remoteAddress);
     const isRetry = request.headers.has("upstash-telemetry-retry");
-    const replies = await execute(commands, { client, table, isRetry });
-    if (typeof replies === "string") return failure(400, replies);
-    const writer = new ReplyJson(encoding);
-    const json = replies.map((reply) => writer.of(reply)).join(",");
-    const headers = this.#options.isShuttingDown() ? lastHeaders : resultHeaders;
-    if (commands.kind !== "single") return new Response(`[${json}]`, { headers });
-    return new Response(json, { status: writer.isError ? 400 : 200, headers });
+    return this.#respondWithJson(
+      call,
+      execute(commands, { client, table, isRetry }),
+      commands.kind !== "single",
+    );
   }
+
+  async #respondWithJson(
+    call: Call,
+    executed: ReturnType<typeof execute>,
+    isArray: boolean,
+  ): Promise<Response> {
+    const refusals = executed instanceof Promise ? await executed : executed;
+    if (typeof refusals === "string") return failure(refusals === httpErrors.notSent ? 503 : 400, refusals);
+    const json = new ReplyJson(refusals, call.encoding, isArray);
+    const body = this.#bodyOf(call, json);
+    await body.begin();
+    const whole = body.takeWhole();
+    const headers = this.#options.isShuttingDown() ? lastHeaders : resultHeaders;
+    const status = json.isError && !isArray ? 400 : 200;
+    if (whole !== null) return new Response(whole, { status, headers });
+    this.#openCount++;
+    const chunks = streamOf(call, body, () => this.#requestEnded());
+    return new Response(chunks, { status, headers });
+  }
+
+  async #respondWithEvents(call: Call): Promise<Response> {
+    const events = new EventStream();
+    const body = this.#bodyOf(call, events);
+    await body.begin();
+    if (events.refusal !== null) return failure(400, events.refusal);
+    events.keepOpen(body, this.#options.clock);
+    return new Response(streamOf(call, body), { headers: eventHeaders });
+  }
+
+  #bodyOf({ client, http, request }: Call, format: BodyFormat): ResponseBody {
+    const { clock } = this.#options;
+    return new ResponseBody({
+      client,
+      format,
+      clock,
+      waitsFor: (whom) => http.timeout(request, idleSeconds[whom]),
+    });
+  }
+}
+
+function streamOf(call: Call, body: ResponseBody, done?: () => void): ReadableStream<Uint8Array> {
+  call.isStreamed = true;
+  const chunks = body.stream(() => {
+    call.client.close();
+    done?.();
+  });
+  onAbort(call.request, () => body.cancel());
+  return chunks;
 }
 
 function failure(status: number, error: string, headers: Readonly<Record<string, string>> = {}): Response {
   return new Response(errorJson(error), { status, headers: { ...jsonHeaders, ...headers } });
 }
 
-function closeOnAbort({ signal }: Request, client: RequestClient): void {
-  if (signal.aborted) client.close();
-  else signal.addEventListener("abort", () => client.close());
+function closeOnAbort({ client, request }: Call): void {
+  onAbort(request, () => client.close());
+}
+
+function onAbort({ signal }: Request, callback: () => void): void {
+  if (signal.aborted) callback();
+  else signal.addEventListener("abort", callback);
 }
 
 /** The token in an `Authorization` header, as a byte string; null if it has none. */
 function bearerIn(authorization: string | null): string | null {
   const match = authorization === null ? null : /^bearer(?: +|$)/i.exec(authorization);
   return match === null ? null : match.input.slice(match[0].length);
-}
-
-/** Null if the sender has gone, or was idle for too long. */
-function bodyOf(request: Request): Promise<Uint8Array | null> {
-  return request.bytes().catch(() => null);
 }

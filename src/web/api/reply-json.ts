@@ -1,57 +1,186 @@
 // Replies as the JSON of Upstash's REST API: {"result": …} or {"error": "…"}. The replies are those of RESP2.
 
-import { isUtf8 } from "node:buffer";
-import { bytesOf, isAscii, textOf } from "../../base/byte-strings.ts";
+import { isAscii } from "node:buffer";
+import { textOf } from "../../base/byte-strings.ts";
 import { httpErrors } from "../../resp/http-errors.ts";
-import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { ReplyTokens } from "./reply-tokens.ts";
+import type { BodyFormat } from "./response-body.ts";
+import { ResponseBytes } from "./response-bytes.ts";
+import { Utf8Check } from "./utf8-check.ts";
 
 /** How strings are written. */
 export type Encoding = "utf-8" | "base64";
 
-/** Above the base64 of the largest replies. As JSON, a control character takes six bytes. */
-const responseMegabytesMax = 96;
-const escapedLengthMax = 6;
+/** For each command of a request: null if the client gets a reply to it, or the error that takes its place. */
+export type Refusals = readonly (string | null)[];
 
-/** Writes the replies of one response. A reply that it cannot write becomes an error. */
-export class ReplyJson {
-  /** The last reply was written as an error. */
+/** What a reply is written as. Clients decode every string from base64, except the reply `OK`. */
+type ReplyForm = "result" | "ok" | "error" | "not-utf8";
+
+/** In `#refusals` and `#forms`. */
+const bytesPerCommand = 16;
+
+const quote = 0x22;
+const comma = 0x2c;
+const arrayStart = 0x5b;
+const arrayEnd = 0x5d;
+const objectEnd = 0x7d;
+
+/** The body of one response. A reply that it cannot write becomes an error. */
+export class ReplyJson implements BodyFormat {
+  readonly output = new ResponseBytes();
+  readonly heldBytes: number;
+  /** The last reply that was begun is written as an error. */
   isError = false;
   readonly #encoding: Encoding;
-  #lengthLeft = responseMegabytesMax * 1024 * 1024;
-  #problem: string | null = null;
+  readonly #isArray: boolean;
+  readonly #commandCount: number;
+  readonly #replyCount: number;
+  #refusals: Refusals;
+  /** Set when no more replies come: the error of the remaining commands. */
+  #endError: string | null = null;
 
-  constructor(encoding: Encoding) {
+  readonly #inspected = new ReplyTokens();
+  readonly #utf8 = new Utf8Check();
+  /** Of all replies that have arrived completely, and of the next one so far. */
+  readonly #forms: ReplyForm[] = [];
+  #nextForm: ReplyForm = "result";
+  #statusText = "";
+
+  readonly #tokens = new ReplyTokens();
+  #writtenCount = 0;
+  #begunReplyCount = 0;
+  /** Of the reply that is being written; null between two. */
+  #form: ReplyForm | null = null;
+  /** Where that reply begins in the body. */
+  #replyOffset = 0;
+  #errorDecoder: TextDecoder | null = null;
+
+  /** Without `isArray` there is one command. */
+  constructor(refusals: Refusals, encoding: Encoding, isArray: boolean) {
+    this.#refusals = refusals;
     this.#encoding = encoding;
+    this.#isArray = isArray;
+    this.#commandCount = refusals.length;
+    this.#replyCount = refusals.reduce((count, refusal) => count + Number(refusal === null), 0);
+    this.heldBytes = refusals.reduce((sum, refusal) => sum + bytesPerCommand + (refusal?.length ?? 0), 0);
   }
 
-  of(reply: ReplyValue): string {
-    this.#problem = reply.kind === "error" ? reply.text : null;
-    // Clients decode every string from base64 except this one.
-    const json = reply.kind === "simple" && reply.text === "OK" ? '"OK"' : this.#value(reply);
-    this.isError = this.#problem !== null;
-    return this.#problem === null ? `{"result":${json}}` : errorJson(this.#problem);
+  get isComplete(): boolean {
+    return this.#writtenCount === this.#commandCount;
   }
 
-  #value(value: ReplyValue): string {
-    if (this.#problem !== null) return "";
-    if (value.kind === "integer") return String(value.value);
-    if (value.kind === "error") return errorJson(value.text);
-    if (value.kind === "bulk" || value.kind === "simple") return this.#string(value.text);
-    return value.kind === "array" ? `[${value.items.map((item) => this.#value(item)).join(",")}]` : "null";
+  /** Not before all commands have run, if that is possible: the status says that they have. */
+  canBegin(isBufferFull: boolean): boolean {
+    return (
+      this.#forms.length >= this.#replyCount || this.#endError !== null || (isBufferFull && this.#isArray)
+    );
   }
 
-  #string(bytes: string): string {
-    if (this.#encoding === "base64") return `"${btoa(bytes)}"`;
-    const fits =
-      escapedLengthMax * bytes.length <= this.#lengthLeft || escapedLengthOf(bytes) <= this.#lengthLeft;
-    const text = fits ? exactTextOf(bytes) : null;
-    if (text === null) {
-      this.#problem = fits ? httpErrors.notUtf8 : httpErrors.responseTooLarge(responseMegabytesMax);
-      return "";
+  inspect(chunk: Buffer): void {
+    const tokens = this.#inspected;
+    const isBase64 = this.#encoding === "base64";
+    const mayBeInvalid = !isBase64 && (this.#utf8.isInCharacter || !isAscii(chunk));
+    for (tokens.offset = 0; tokens.next(chunk);) {
+      const { kind, from, to } = tokens;
+      if (!isBase64 && (kind === "bulk" || kind === "simple")) {
+        if (mayBeInvalid) this.#utf8.add(chunk, from, to);
+        if (tokens.isLastPart && !this.#utf8.end()) this.#nextForm = "not-utf8";
+      } else if (kind === "simple" && tokens.depth === 0 && this.#statusText.length <= 2)
+        this.#statusText += chunk.latin1Slice(from, to);
+      if (!tokens.endsReply) continue;
+      const isError = kind === "error" && tokens.depth === 0;
+      this.#forms.push(isError ? "error" : this.#statusText === "OK" ? "ok" : this.#nextForm);
+      this.#nextForm = "result";
+      this.#statusText = "";
     }
-    const json = JSON.stringify(text);
-    this.#lengthLeft -= json.length;
-    return json;
+  }
+
+  encode(chunk: Buffer): number {
+    const tokens = this.#tokens;
+    tokens.offset = 0;
+    while (!this.output.isFull && !this.isComplete) {
+      if (this.#form === null) {
+        if (this.#beginAnswer()) continue;
+        break;
+      }
+      if (!tokens.next(chunk)) break;
+      if (this.#form === "result" || this.#form === "error") this.#writeToken(chunk);
+      if (!tokens.endsReply) continue;
+      if (this.#form === "result") this.output.byte(objectEnd);
+      this.#endAnswer();
+    }
+    return tokens.offset;
+  }
+
+  end(error: string): boolean {
+    this.#refusals = [];
+    this.#endError = error;
+    if (this.#form !== null && !this.output.truncate(this.#replyOffset)) return false;
+    this.#form = null;
+    return true;
+  }
+
+  /** Begins the next command's object, or writes all of it if there is no reply for it. False if its reply has yet to arrive. */
+  #beginAnswer(): boolean {
+    const { output } = this;
+    const error = this.#endError ?? this.#refusals[this.#writtenCount] ?? null;
+    if (error === null && this.#begunReplyCount === this.#forms.length) return false;
+    this.#replyOffset = output.offset;
+    if (this.#isArray) output.byte(this.#writtenCount === 0 ? arrayStart : comma);
+    if (error !== null) {
+      this.isError = true;
+      output.text(errorBytesOf(error));
+      this.#endAnswer();
+      return true;
+    }
+    const form = this.#forms[this.#begunReplyCount++]!;
+    this.#form = form;
+    this.isError = form === "error" || form === "not-utf8";
+    if (form === "result") output.text('{"result":');
+    else if (form === "ok") output.text('{"result":"OK"}');
+    else if (form === "not-utf8") output.text(errorBytesOf(httpErrors.notUtf8));
+    return true;
+  }
+
+  #endAnswer(): void {
+    this.#form = null;
+    if (++this.#writtenCount === this.#commandCount && this.#isArray) this.output.byte(arrayEnd);
+  }
+
+  #writeToken(chunk: Buffer): void {
+    const { output } = this;
+    const tokens = this.#tokens;
+    const { kind } = tokens;
+    if (tokens.isFirstPart && tokens.position > 0) output.byte(comma);
+    if (kind === "bulk" || kind === "simple") this.#writeString(chunk);
+    else if (kind === "integer") output.copy(chunk, tokens.from, tokens.to);
+    else if (kind === "array") output.byte(arrayStart);
+    else if (kind === "nil") output.text("null");
+    else this.#writeError(chunk);
+    for (let count = tokens.closedCount; count > 0; count--) output.byte(arrayEnd);
+  }
+
+  #writeString(chunk: Buffer): void {
+    const { output } = this;
+    const { from, to, isFirstPart, isLastPart } = this.#tokens;
+    if (isFirstPart) output.byte(quote);
+    if (this.#encoding === "base64") output.base64(chunk, from, to);
+    else output.escaped(chunk, from, to);
+    if (!isLastPart) return;
+    output.endBase64();
+    output.byte(quote);
+  }
+
+  /** Invalid UTF-8 in an error is replaced. */
+  #writeError(chunk: Buffer): void {
+    const { from, to, isFirstPart, isLastPart } = this.#tokens;
+    this.#errorDecoder ??= new TextDecoder("utf-8", { ignoreBOM: true });
+    const part = chunk.subarray(from, to);
+    const text = Buffer.from(this.#errorDecoder.decode(part, { stream: !isLastPart }));
+    if (isFirstPart) this.output.text('{"error":"');
+    this.output.escaped(text, 0, text.length);
+    if (isLastPart) this.output.text('"}');
   }
 }
 
@@ -60,20 +189,6 @@ export function errorJson(text: string): string {
   return `{"error":${JSON.stringify(textOf(text))}}`;
 }
 
-/** The text of a byte string; null unless it is valid UTF-8. */
-export function exactTextOf(bytes: string): string | null {
-  if (isAscii(bytes)) return bytes;
-  const buffer = bytesOf(bytes);
-  return isUtf8(buffer) ? buffer.toString("utf8") : null;
-}
-
-/** At least the length of the JSON string of `bytes`, without its quotes. */
-function escapedLengthOf(bytes: string): number {
-  let length = bytes.length;
-  for (let at = 0; at < bytes.length; at++) {
-    const code = bytes.charCodeAt(at);
-    if (code < 0x20) length += escapedLengthMax - 1;
-    else if (code === 0x22 || code === 0x5c) length++;
-  }
-  return length;
+function errorBytesOf(text: string): string {
+  return Buffer.from(errorJson(text)).latin1Slice();
 }

@@ -1,22 +1,24 @@
 // One HTTP request as a client of this node. It is new for each request, so no state is left for the next one, and it speaks RESP, so the
 // router, the permissions, the limits and the statistics are those of any connection.
 
+import { bufferOf } from "../../base/byte-strings.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { Login } from "../../engine/ports/client-port.ts";
 import { httpErrors } from "../../resp/http-errors.ts";
-import { type ReplyLimits, ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";
-import { encodeRequests } from "../../resp/request-encoder.ts";
+import { encodeRequest } from "../../resp/request-encoder.ts";
 import type { Client } from "../../server/client/client.ts";
 import type { ClientSocket } from "../../server/client/peer-connection.ts";
 import type { Server } from "../../server/server.ts";
+import { readStatusLines } from "./status-lines.ts";
 
-export type ApiServer = Pick<Server, "access" | "admit" | "receive">;
+export type ApiServer = Pick<Server, "access" | "admit" | "checkMemoryOf" | "receive">;
 
 /** Who takes the replies of a client. */
 export interface ReplyReader {
-  /** While it is true, replies stay in the client's output buffer. Call `RequestClient.drained` afterwards. */
-  readonly isFull: boolean;
-  reply(value: ReplyValue): void;
+  /** The memory that it takes, which counts as the client's. */
+  readonly heldBytes: number;
+  /** Returns how many bytes it has used. The rest stays in the client's output buffer until `RequestClient.drained`. */
+  take(chunk: Buffer): number;
   /** No more replies come; `error` is the reply to the commands that have none. */
   ended(error: string): void;
 }
@@ -26,9 +28,6 @@ interface Endpoint {
   readonly port: number;
 }
 
-const replyMegabytesMax = 64;
-const limits: ReplyLimits = { maxDepth: 1000, maxReplyBytes: replyMegabytesMax * 1024 * 1024 };
-
 /** Call `connect` first, and `close` at the end. */
 export class RequestClient implements ClientSocket {
   /** An HTTP client cannot follow a redirection to a RESP port. */
@@ -37,12 +36,13 @@ export class RequestClient implements ClientSocket {
   readonly remotePort: number;
   readonly localAddress: string;
   readonly localPort: number;
+  /** Called when the client has been closed. */
+  onEnd: (() => void) | null = null;
   readonly #server: ApiServer;
-  readonly #parser = new ReplyParser(limits);
+  /** Null before `connect` and after the end, so that a response that is still being sent does not keep the client's buffers. */
   #client: Client | null = null;
   #reader: ReplyReader | null = null;
-  #replyBytesLeft = limits.maxReplyBytes;
-  #isEnded = false;
+  #inputBytes = 0;
 
   constructor(server: ApiServer, remote: Endpoint, local: Endpoint) {
     this.#server = server;
@@ -54,7 +54,18 @@ export class RequestClient implements ClientSocket {
 
   /** The node has closed the client, or `close` was called. */
   get isEnded(): boolean {
-    return this.#isEnded;
+    return this.#client === null;
+  }
+
+  get heldBytes(): number {
+    // The client counts the input that it has not parsed yet.
+    const inputBytes = Math.max(0, this.#inputBytes - (this.#client?.connection.unparsedBytes ?? 0));
+    return inputBytes + (this.#reader?.heldBytes ?? 0);
+  }
+
+  /** The client runs no more commands until replies have been taken. */
+  get isOutputFull(): boolean {
+    return this.#client?.connection.isOutputFull === true;
   }
 
   /** Anybody could have logged in as its user. */
@@ -73,34 +84,43 @@ export class RequestClient implements ClientSocket {
   /** Returns the error reply if `token` is not valid. */
   async logIn(token: string): Promise<string | null> {
     const { user, password } = this.#loginOf(token);
-    const [reply] = await this.ask([["AUTH", user, password]]);
-    if (reply?.kind !== "error") return null;
+    this.send(encodeRequest(["AUTH", user, password]));
+    const { error } = await readStatusLines(this, 1);
     // AUTH has brought a follower's users up to date, which may change what the token means.
-    return this.#isEnded || this.#loginOf(token).user === user ? reply.text : this.logIn(token);
+    return error === null || this.isEnded || this.#loginOf(token).user === user ? error : this.logIn(token);
   }
 
-  /** One reply for each command, also if the client is closed meanwhile. */
-  ask(commands: readonly (readonly string[])[]): Promise<readonly ReplyValue[]> {
-    const { promise, resolve } = Promise.withResolvers<readonly ReplyValue[]>();
-    const replies: ReplyValue[] = [];
-    const reader: ReplyReader = {
-      isFull: false,
-      reply(value) {
-        if (replies.push(value) === commands.length) resolve(replies);
-      },
-      ended(text) {
-        while (replies.length < commands.length) reader.reply({ kind: "error", text });
-      },
-    };
-    if (commands.length === 0) resolve(replies);
-    else this.#send(commands, reader);
-    return promise;
+  /** The request's body or its commands take so much memory from now on. The client may be evicted for it. */
+  holdInput(bytes: number): void {
+    this.#inputBytes = bytes;
+    if (this.#client !== null) this.#server.checkMemoryOf(this.#client);
   }
 
-  /** Sends a command whose replies do not end. */
-  listen(args: readonly string[], reader: ReplyReader): void {
-    this.#replyBytesLeft = Infinity;
-    this.#send([args], reader);
+  /** Runs encoded commands. Their replies wait for `readWith`. */
+  send(commands: Buffer): void {
+    this.#reader = null;
+    try {
+      if (this.#client !== null) this.#server.receive(this.#client, commands);
+    } catch (error) {
+      // A bug may have left the node's state half changed. The runtime would answer with status 500 and continue.
+      queueMicrotask(() => {
+        throw error;
+      });
+    }
+  }
+
+  /** `reader` gets the replies from now on. Those that are there already do not wait for the end of the turn. */
+  readWith(reader: ReplyReader): void {
+    if (this.#client === null) return reader.ended(httpErrors.outcomeUnknown);
+    this.#reader = reader;
+    const { connection } = this.#client;
+    connection.checkOutputLimit();
+    connection.flush();
+  }
+
+  /** Shows the replies that no reader has taken, after the first `skippedBytes`. Each chunk is only lent. */
+  peek(skippedBytes: number, visit: (chunk: Buffer) => void): void {
+    this.#client?.connection.peekOutput(skippedBytes, visit);
   }
 
   /** The reader takes replies again. */
@@ -114,49 +134,20 @@ export class RequestClient implements ClientSocket {
   }
 
   write(bytes: Uint8Array): number {
-    if (this.#isEnded) return -1;
-    if (this.#reader?.isFull === true) return 0;
-    const allowed = bytes.length > this.#replyBytesLeft ? bytes.subarray(0, this.#replyBytesLeft) : bytes;
-    this.#replyBytesLeft -= allowed.length;
-    this.#parser.push(allowed);
-    for (let value = this.#parser.next(); value !== null; value = this.#parser.next())
-      this.#reader?.reply(value);
-    if (allowed !== bytes || this.#parser.error !== null)
-      this.#end(httpErrors.repliesTooLarge(replyMegabytesMax));
-    return bytes.length;
+    return this.isEnded ? -1 : (this.#reader?.take(bufferOf(bytes)) ?? 0);
   }
 
   end(): void {
-    this.#end(httpErrors.outcomeUnknown);
+    if (this.isEnded) return;
+    this.#client = null;
+    this.#reader?.ended(httpErrors.outcomeUnknown);
+    this.onEnd?.();
   }
 
   /** All input is there before the first command runs. */
   pause(): void {}
 
   resume(): void {}
-
-  #send(commands: readonly (readonly string[])[], reader: ReplyReader): void {
-    const client = this.#client;
-    if (client === null || this.#isEnded) return reader.ended(httpErrors.notSent);
-    this.#reader = reader;
-    try {
-      this.#server.receive(client, encodeRequests(commands));
-      // What has been answered at once does not wait for the end of the turn.
-      client.connection.checkOutputLimit();
-      client.connection.flush();
-    } catch (error) {
-      // A bug may have left the node's state half changed. The runtime would answer with status 500 and continue.
-      queueMicrotask(() => {
-        throw error;
-      });
-    }
-  }
-
-  #end(error: string): void {
-    if (this.#isEnded) return;
-    this.#isEnded = true;
-    this.#reader?.ended(error);
-  }
 
   /**
    * A token is `user:password`, or the default user's password, which may have a colon too. ACL LOG shows the user of a failed login, so

@@ -184,21 +184,15 @@ scenario("a wrong or oversized request is refused, and changes nothing", 30, asy
   expect(await ask("/dbsize")).toEqual(result(0));
 });
 
-long(scenario)("the replies to one request are limited", 60, async (place) => {
+long(scenario)("the replies to one request may be larger than the output buffer", 60, async (place) => {
   const { ask } = await open(place);
   await ask("/setrange/big/20000000/x");
-  const { body } = await ask(
-    "/pipeline",
-    Array.from({ length: 5 }, () => ["GET", "big"]),
-    { "upstash-encoding": "base64" },
+  const commands = Array.from({ length: 5 }, () => [["GET", "big"], ["TIME"]]).flat();
+  const { body } = await ask("/pipeline", commands, { "upstash-encoding": "base64" });
+  expect(body.map((each, at) => (at % 2 === 0 ? atob(each.result) : each.result).length)).toEqual(
+    Array.from({ length: 5 }, () => [20_000_001, 2]).flat(),
   );
-  const error = httpErrors.repliesTooLarge(64);
-  expect(body.map((each) => each.error ?? atob(each.result).length)).toEqual([
-    ...Array(3).fill(20_000_001),
-    error,
-    error,
-  ]);
-  expect(await ask("/get/big")).toEqual(refused(400, httpErrors.responseTooLarge(96)));
+  expect((await ask("/get/big")).body.result).toHaveLength(20_000_001);
 });
 
 scenario("without a password, what a web page can send runs no command", 20, async (place) => {

@@ -122,3 +122,19 @@ scenario("a write whose response was lost is not executed again by the client's 
   dropsNext = true;
   expect(await redis.get("counter")).toBe(1);
 });
+
+scenario("the first write of a client that does not mark its retries is logged", 20, async (place) => {
+  const ports = new HttpPorts();
+  const [node] = (await Cluster.form(place, 1, { envOf: ports.envOf })).nodes;
+  const [marking, other] = [true, false].map(
+    (enableTelemetry) => new Redis({ url: ports.urlOf(node), token: "any", enableTelemetry }),
+  );
+  const warnings = () => node.log.split("does not mark its retries").length - 1;
+  await marking.incr("counter");
+  await other.get("counter");
+  await askByHttp(`${ports.urlOf(node)}/incr/counter`);
+  expect(warnings()).toBe(0);
+  await other.incr("counter");
+  await other.incr("counter");
+  expect(warnings()).toBe(1);
+});

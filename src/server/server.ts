@@ -243,6 +243,10 @@ export class Server implements ServerPort, ClientHost {
     this.#options.pause.end();
   }
 
+  get areWritesPaused(): boolean {
+    return this.#options.pause.isOn;
+  }
+
   get shardChanges(): ServerPort["shardChanges"] {
     return this.messaging.shardChanges;
   }

@@ -7,9 +7,10 @@ import { dumpOf } from "../../rdb/dump.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
-import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
+import { type ArgumentSpec, type Command, type LocalCommand, unlessSpanning } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { helpSummary, type HelpTopic, writeHelp } from "../help.ts";
+import { populate } from "./populate.ts";
 import { sampleReplies } from "./protocol-samples.ts";
 import { digestOfAll, digestOfValue } from "./redis-digest.ts";
 
@@ -77,6 +78,18 @@ const toolList: readonly Tool[] = [
     run: overData(describeObject),
   },
   {
+    name: "populate",
+    summary: "Writes numbered string keys for tests, and leaves those that exist as they are.",
+    arguments: [
+      { name: "count", type: "integer" },
+      { name: "prefix", type: "string", optional: true },
+      { name: "size", type: "integer", optional: true },
+    ],
+    countMin: 3,
+    countMax: 5,
+    run: overData(populate),
+  },
+  {
     name: "protocol",
     summary: "Sends a sample reply of one RESP type, to test a client's parser.",
     arguments: [
@@ -137,6 +150,7 @@ const debug: LocalCommand = {
     { name: "subcommand", type: "string" },
     { name: "argument", type: "string", optional: true, multiple: true },
   ],
+  coversOneShard: (args, client) => args[1]?.toLowerCase() === "populate" && unlessSpanning(args, client),
   run(context, args) {
     const word = args[1] as string;
     const tool = tools.get(word.toLowerCase());

@@ -28,6 +28,8 @@ export interface ServerPort {
   /** Holds the commands of all clients of this node for so long: those that write, or all. */
   pauseClients(milliseconds: number, which: "write" | "all"): void;
   resumeClients(): void;
+  /** CLIENT PAUSE is in force on this node. */
+  readonly areWritesPaused: boolean;
   /** Text of INFO for the named sections, in any case; none means the default set. `databases` replace this node's own. */
   info(sections: readonly string[], link?: ClientLink, databases?: readonly DatabaseFigures[]): string;
   /** Text of RAFT.INFO: the same numbers under the short names of 2020 (`node_id`, not `raft_node_id`). */

@@ -12,6 +12,13 @@ export interface ShardsPort {
     timeoutMs: number,
     done: (replies: readonly (string | null)[]) => void,
   ): void;
+  /** The same for one shard. `timeoutMs` ends only the attempts to send it. Null also if the command's keys are another shard's by now. */
+  ask(
+    shardId: string,
+    args: readonly string[],
+    timeoutMs: number,
+    done: (reply: string | null) => void,
+  ): void;
   /** Sends a command to the node at `address`, on a connection that is kept until `closeConnections`. Null when no answer came. */
   poll(
     address: string,

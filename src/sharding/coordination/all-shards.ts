@@ -48,6 +48,16 @@ export class AllShards implements ShardsPort {
     );
   }
 
+  ask(
+    shardId: string,
+    args: readonly string[],
+    timeoutMs: number,
+    done: (reply: string | null) => void,
+  ): void {
+    const { calls, clock } = this.#options;
+    calls.ask({ shardId, args, untilMs: clock.monotonicMs() + timeoutMs, isRepeatable: true }, done);
+  }
+
   poll(
     address: string,
     args: readonly string[],

@@ -65,7 +65,7 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
   },
   wait: {
     usage: "wait [NODE] --leader",
-    summary: "wait until a leader is ready (--timeout 30)",
+    summary: "wait until a leader is ready, or all shards (--slots)",
     run: wait,
   },
   shard: {

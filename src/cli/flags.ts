@@ -68,6 +68,7 @@ const switches: ReadonlySet<string> = new Set([
   "replace",
   "skip-damaged",
   "skip-unsupported",
+  "slots",
   "tls",
   "yes",
 ]);

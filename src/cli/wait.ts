@@ -1,15 +1,21 @@
-// `vlot wait --leader`: for scripts that go on when the cluster is ready.
+// `vlot wait`: for scripts that go on when the cluster is ready.
 
 import type { Credentials } from "../peer/hello.ts";
 import { redirectionOf } from "../node/membership/join.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
+import { slotCount } from "../sharding/state/slots.ts";
 import { askNode, type NodeReport, reportOf, type Unanswered } from "./ask-node.ts";
 import { numberFlag } from "./flags.ts";
 import { polledCluster } from "./polled-cluster.ts";
+import { ShardSession } from "./shard/shard-session.ts";
+import { problemOfSlots } from "./shard/slot-readiness.ts";
 
-const about =
-  "Waits until the node's shard has a leader that accepts commands. Exits with status 1 when the timeout, in seconds, has passed.\n--leader names that condition, and is optional.";
+const about = `Waits until the node's shard has a leader that accepts commands. Exits with status 1 when the timeout, in seconds, has passed.
+
+  --leader     names that condition, and is optional
+  --slots      also wait until every shard has a leader and slots, all slots have an owner, and none is migrating
+  --shards N   as --slots, and until there are at least N shards; the node's option processes counts as such a number`;
 
 const pauseMs = 100;
 
@@ -21,17 +27,21 @@ export async function wait(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  const own = { leader: "--leader", timeout: "--timeout 30" };
+  const own = { leader: "--leader", slots: "--slots", shards: "--shards N", timeout: "--timeout 30" };
   const watched = polledCluster({ name: "wait", flags: own, about, readsSettings: false }, args, env);
   if (watched === null) return 0;
   const { address, flags, login } = watched;
   const seconds = numberFlag("timeout", (flags.get("timeout") ?? "30").replace(/s$/, ""), 0, 86_400);
+  const shardsMin = numberFlag("shards", flags.get("shards") ?? "1", 1, slotCount);
+  const session = flags.has("slots") || flags.has("shards") ? new ShardSession(address, login, 0) : null;
   const deadlineMs = systemClock.monotonicMs() + seconds * 1000;
   for (;;) {
-    const problem = await problemOf(await reportOf(address, login), login);
+    const ofLeader = await problemOf(await reportOf(address, login), login);
+    const problem = ofLeader ?? (session === null ? null : await problemOfSlots(session, address, shardsMin));
     if (problem === null) return 0;
     if (systemClock.monotonicMs() >= deadlineMs) {
-      console.error(`vlot wait: no leader after ${seconds} s: ${problem}`);
+      const missing = ofLeader === null ? "not all shards have their slots" : "no leader";
+      console.error(`vlot wait: ${missing} after ${seconds} s: ${problem}`);
       return 1;
     }
     await new Promise<void>((resolve) => void systemClock.after(pauseMs, resolve));

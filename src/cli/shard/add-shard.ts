@@ -9,9 +9,10 @@ import { forecastOf, prefixesIn, prefixesOfAll } from "../../health/prefix-rules
 import type { InfoSections } from "../../health/info-fields.ts";
 import { isConfirmed } from "../confirmation.ts";
 import { printable } from "../printable.ts";
+import { checkedPlan, measureMemory } from "./shard-memory.ts";
 import { type LedShard, ShardError, type ShardSession } from "./shard-session.ts";
-import { planGrowth } from "./slot-plan.ts";
-import { describeTransfers, nameOfShard, settledShards, transferSlots } from "./slot-transfers.ts";
+import { type ClusterMemory, planGrowth, type Transfer } from "./slot-plan.ts";
+import { describeTransfers, shardsToPlanFor, transferSlots } from "./slot-transfers.ts";
 
 export interface AddOptions {
   readonly isDryRun: boolean;
@@ -31,17 +32,15 @@ export async function addShard(
   nodes: readonly Address[],
   options: AddOptions,
 ): Promise<number> {
-  const shards = await settledShards(session);
+  const shards = await shardsToPlanFor(session, options.isDryRun);
   const model = shards.find(({ slots }) => slots.length > 0)!;
   await checkNewNodes(session, nodes, model.leader);
   const begunId = await shardBegunBy(session, nodes, shards);
   const prefixes = await prefixesToPin(session, shards);
   const names = nodes.map(formatAddress).join(", ");
+  const planned = await planFor(session, shards, begunId ?? unborn);
   console.log(begunId === null ? `Make ${names} a new shard.` : `Continue with the shard of ${names}.`);
-  for (const line of describeTransfers(planGrowth(shards, begunId ?? unborn), (id) =>
-    nameOfShard(shards, id),
-  ))
-    console.log(line);
+  for (const line of describeTransfers(planned.transfers, shards, planned.memory)) console.log(line);
   console.log(`Give it the cluster-wide options and the follower-mode of ${formatAddress(model.leader)}.`);
   if (nodes.length < 3)
     console.log("Warning: with fewer than three nodes, the shard is unavailable when one of them is.");
@@ -52,11 +51,24 @@ export async function addShard(
     return 0;
   }
   if (!(await pinPrefixes(session, model, prefixes, options.pins))) return 1;
+  // Pinning has changed the sizes of slots.
+  const { memory } = prefixes.length === 0 ? planned : await planFor(session, shards, begunId ?? unborn);
   const id = await formShard(session, nodes, model);
   await copyOptions(session, nodes, model.id);
-  await transferSlots(session, (now) => planGrowth(now, id));
+  await transferSlots(session, memory, (now) => planGrowth(now, id, memory));
   console.log(`The shard of ${names} is added.`);
   return 0;
+}
+
+/** Throws ShardError if the share of the new shard does not fit. Whatever limit it has now, it will get that of the others. */
+async function planFor(
+  session: ShardSession,
+  shards: readonly LedShard[],
+  id: string,
+): Promise<{ readonly transfers: readonly Transfer[]; readonly memory: ClusterMemory }> {
+  const { slotBytes, ofShard } = await measureMemory(session, shards);
+  const memory: ClusterMemory = { slotBytes, ofShard: () => ofShard(unborn) };
+  return { transfers: await checkedPlan(session, shards, planGrowth(shards, id, memory), memory), memory };
 }
 
 /** Finds what would otherwise fail when a part of the work is done. */

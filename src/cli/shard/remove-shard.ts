@@ -3,11 +3,10 @@
 
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { InfoSections } from "../../health/info-fields.ts";
-import { megabytes } from "../progress.ts";
+import { checkedPlan, measureMemory } from "./shard-memory.ts";
 import { type LedShard, ShardError, type ShardSession } from "./shard-session.ts";
 import { planDrain } from "./slot-plan.ts";
-import { describeTransfers, nameOfShard, settledShards, transferSlots } from "./slot-transfers.ts";
+import { describeTransfers, shardsToPlanFor, transferSlots } from "./slot-transfers.ts";
 
 /** The shard is still freeing the keys of its last slots, or another node is just leaving it. */
 const notYet =
@@ -15,7 +14,7 @@ const notYet =
 
 /** Returns the exit status. Throws ShardError. */
 export async function removeShard(session: ShardSession, named: Address, isDryRun: boolean): Promise<number> {
-  const shards = await settledShards(session);
+  const shards = await shardsToPlanFor(session, isDryRun);
   const info = await session.info(named);
   const shard = shards.find(
     ({ id, nodes }) => id === info?.get("raft_dbid") || nodes.some((node) => isSame(node, named)),
@@ -27,17 +26,17 @@ export async function removeShard(session: ShardSession, named: Address, isDryRu
   if (shard === undefined)
     throw new ShardError(`${formatAddress(named)} is not a node of this cluster: see vlot status`);
   if (shards.length === 1) throw new ShardError("the cluster has no other shard that could take the slots");
-  const transfers = planDrain(shards, shard.id);
+  const memory = await measureMemory(session, shards);
+  const transfers = await checkedPlan(session, shards, planDrain(shards, shard.id, memory), memory);
   const names = shard.nodes.map(formatAddress).join(", ");
-  for (const line of describeTransfers(transfers, (id) => nameOfShard(shards, id))) console.log(line);
+  for (const line of describeTransfers(transfers, shards, memory)) console.log(line);
   console.log(`Remove ${names} from the cluster.`);
-  await checkMemory(session, shards, shard);
   if (isDryRun) {
     console.log("This was a dry run: nothing was changed.");
     return 0;
   }
   session.avoid(shards, shard.id);
-  await transferSlots(session, (now) => planDrain(now, shard.id));
+  await transferSlots(session, memory, (now) => planDrain(now, shard.id, memory));
   await removeNodes(session, shard, info?.get("raft_node_id") ?? "");
   console.log(`The shard is removed. Its nodes belong to no cluster now, and can be stopped: ${names}.`);
   return 0;
@@ -45,26 +44,6 @@ export async function removeShard(session: ShardSession, named: Address, isDryRu
 
 function isSame(one: Address, other: Address): boolean {
   return one.host === other.host && one.port === other.port;
-}
-
-/** Refuses if the other shards together have less free memory below their limits than the shard's data need. */
-async function checkMemory(
-  session: ShardSession,
-  shards: readonly LedShard[],
-  leaving: LedShard,
-): Promise<void> {
-  let freeBytes = 0;
-  for (const shard of shards) {
-    const text = await session.retried(() => session.text(shard.leader, ["INFO", "memory"]));
-    const [used, limit] = ["used_memory", "maxmemory"].map((name) =>
-      Number(new InfoSections(text).get(name)),
-    );
-    freeBytes += (shard === leaving ? 0 : limit! || Infinity) - used!;
-  }
-  if (freeBytes < 0 && leaving.slots.length > 0)
-    throw new ShardError(
-      `the other shards would exceed their maxmemory by ${megabytes(-freeBytes)}: raise it first`,
-    );
 }
 
 /** Nodes that do not answer are removed first, while the others have a majority. */

@@ -55,13 +55,18 @@ export class ShardSession {
   }
 
   /** The reply, which is no error. Throws ShardError; `alsoTransient` are further errors that count as transient. */
-  async ask(address: Address, args: readonly string[], alsoTransient?: RegExp): Promise<ReplyValue> {
+  async ask(
+    address: Address,
+    args: readonly string[],
+    alsoTransient?: RegExp,
+    timeoutMs: number = answerMsMax,
+  ): Promise<ReplyValue> {
     const call = {
       ...address,
       credentials: this.#login,
       args,
       network: commandNetwork,
-      timeoutMs: answerMsMax,
+      timeoutMs,
     };
     const reply = await callNode(call);
     const node = formatAddress(address);
@@ -135,6 +140,12 @@ export class ShardSession {
     }
     throw new ShardError(`the shard of ${nodes.map(formatAddress).join(", ")} has no leader`, true);
   }
+}
+
+/** The shard in a message. */
+export function nameOfShard(shards: readonly LedShard[], id: string): string {
+  const shard = shards.find((each) => each.id === id);
+  return shard === undefined ? "the new shard" : `the shard of ${formatAddress(shard.leader)}`;
 }
 
 /** Null in place of a transient ShardError. */

@@ -1,33 +1,44 @@
 // Carries out a plan of slot migrations, and shows the progress.
 
-import { formatAddress } from "../../config/parse-value.ts";
-import { formatSlots, slotCount } from "../../sharding/state/slots.ts";
+import { formatSlots, slotCount, slotsOf } from "../../sharding/state/slots.ts";
 import { counted } from "../counted.ts";
 import { pause } from "../pause.ts";
-import { Progress } from "../progress.ts";
-import { type LedShard, ShardError, type ShardSession } from "./shard-session.ts";
-import { sizeOf, type Transfer } from "./slot-plan.ts";
+import { megabytes, Progress } from "../progress.ts";
+import { checkedPlan } from "./shard-memory.ts";
+import { type LedShard, nameOfShard, ShardError, type ShardSession } from "./shard-session.ts";
+import { bytesIn, type ClusterMemory, isShortage, type Plan, sizeOf, type Transfer } from "./slot-plan.ts";
 
 const pollMs = 100;
 /** The source has yet to hear of the target, or has changed since it was asked. */
 const outdatedView = /Unknown node name|Slots are not served|already migrating/;
 
-/** One line for each transfer. `nameOf` names a shard by its id. */
-export function describeTransfers(transfers: readonly Transfer[], nameOf: (id: string) => string): string[] {
-  return transfers.map(
-    ({ from, to, slots }) =>
-      `Migrate ${counted(sizeOf(slots), "slot", "slots")} (${formatSlots(slots)}) from ${nameOf(from)} to ${nameOf(to)}.`,
-  );
+/** One line for each transfer. */
+export function describeTransfers(
+  transfers: readonly Transfer[],
+  shards: readonly LedShard[],
+  memory: ClusterMemory,
+): string[] {
+  return transfers.map(({ from, to, slots }) => {
+    const what = `${counted(sizeOf(slots), "slot", "slots")} (${formatSlots(slots)})`;
+    const size = megabytes(bytesIn(slotsOf(slots), memory));
+    return `Migrate ${what} from ${nameOfShard(shards, from)} to ${nameOfShard(shards, to)}. They take ${size}.`;
+  });
 }
 
-/** The shard in a message. */
-export function nameOfShard(shards: readonly LedShard[], id: string): string {
-  const shard = shards.find((each) => each.id === id);
-  return shard === undefined ? "the new shard" : `the shard of ${formatAddress(shard.leader)}`;
+/** The shards when the migrations that are under way have ended, such as those of an interrupted run. A dry run does not wait. */
+export async function shardsToPlanFor(
+  session: ShardSession,
+  isDryRun: boolean,
+): Promise<readonly LedShard[]> {
+  let shards = await settledShards(session);
+  const isBusy = (): boolean => !isDryRun && shards.some(({ isMigrating }) => isMigrating);
+  if (isBusy()) console.log("Waiting for the slot migrations that are under way.");
+  for (; isBusy(); shards = await settledShards(session)) await pause(pollMs);
+  return shards;
 }
 
 /** The shards at a moment when each slot has one owner. While slots migrate, their leaders may report a slot twice or not at all. */
-export function settledShards(session: ShardSession): Promise<readonly LedShard[]> {
+function settledShards(session: ShardSession): Promise<readonly LedShard[]> {
   return session.retried(async () => {
     const shards = await session.shards();
     const ownedCount = shards.reduce((sum, { slots }) => sum + sizeOf(slots), 0);
@@ -39,15 +50,19 @@ export function settledShards(session: ShardSession): Promise<readonly LedShard[
 /** Migrates slots until `planOf` finds nothing more to do. Migrations that are under way end first. */
 export async function transferSlots(
   session: ShardSession,
-  planOf: (shards: readonly LedShard[]) => readonly Transfer[],
+  memory: ClusterMemory,
+  planOf: (shards: readonly LedShard[]) => Plan,
 ): Promise<void> {
   const progress = new Progress(false);
   let [totalCount, shownTenths] = [0, 0];
   for (; ; await pause(pollMs)) {
     const leftCount = await session.retried(async () => {
       const shards = await settledShards(session);
-      const transfers = planOf(shards);
+      const plan = planOf(shards);
       const isBusy = shards.some(({ isMigrating }) => isMigrating);
+      // During a migration a slot may count for two shards.
+      if (isBusy && isShortage(plan)) return plan.slots.length;
+      const transfers = await checkedPlan(session, shards, plan, memory);
       if (!isBusy) for (const transfer of transfers) await begin(session, shards, transfer);
       return isBusy || transfers.length > 0 ? sizeOf(transfers.flatMap(({ slots }) => slots)) : null;
     });

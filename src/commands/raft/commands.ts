@@ -6,6 +6,7 @@ import { haltCommands } from "./halt.ts";
 import { inspectionCommands } from "./inspection.ts";
 import { membershipCommands } from "./membership.ts";
 import { peerCommands } from "./peer.ts";
+import { slotSizesCommand } from "./slot-sizes.ts";
 import { snapshotCommands } from "./snapshot.ts";
 
 export const raftCommands: readonly Command[] = [
@@ -15,4 +16,5 @@ export const raftCommands: readonly Command[] = [
   ...snapshotCommands,
   ...bootstrapCommands,
   ...haltCommands,
+  slotSizesCommand,
 ];

@@ -10,10 +10,12 @@
 import type { Logger } from "../../base/logger.ts";
 import type { Timer } from "../../base/clock.ts";
 import { type Introduction, introductionIn } from "../../commands/raft/introduction.ts";
+import { slotSizesCommand, slotSizesIn } from "../../commands/raft/slot-sizes.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import type { NodeCall } from "../../node/requests/node-call.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { firstShares, type SlotShare } from "../state/first-shares.ts";
+import { firstShares, type ShareLimit, type SlotShare } from "../state/first-shares.ts";
 import { type Handover, type LedShard, nextHandover } from "../state/leader-places.ts";
 import { addressParts } from "../state/remote-shard.ts";
 import type { Shard } from "../state/shard.ts";
@@ -44,6 +46,9 @@ const failurePause = 60;
 
 /** The leaders must be unchanged for this many polls before a leadership is transferred. */
 const stablePollsMin = 2;
+
+/** For a shard to visit all its keys. */
+const measureMsMax = 120_000;
 
 export class SiblingShards {
   readonly #options: SiblingShardsOptions;
@@ -166,15 +171,36 @@ export class SiblingShards {
         });
         // This shard has given up its slots if it had no keys and the first sibling had some.
         if (this.#shard?.isNewcomer === true) confirmed.unshift(this.#shard.id);
-        if (confirmed.length > 0) return this.#share(confirmed, siblingCount);
+        if (confirmed.length > 0)
+          return this.#measure((limit) => this.#share(confirmed, siblingCount, limit));
         this.#isSettled = newcomers.length === 0 && merged.length === siblingCount;
         this.#again();
       },
     );
   }
 
+  /** With maxmemory, asks all shards for the sizes of their slots. The slots of a build that cannot tell count as empty. */
+  #measure(done: (limit?: ShareLimit) => void): void {
+    const { keyspace } = this.#options.member.replica.stateMachine;
+    if (keyspace.limits.memoryBytes === 0) return done();
+    // The shards that are getting their slots are still newcomers, and are not worth a visit of all keys at each poll.
+    if ((this.#shard?.outgoingMigrations.size ?? 0) > 0) return this.#again();
+    const leaders = this.#ledShards.map(({ nodes }) => addressParts(nodes[0]?.address ?? ""));
+    this.#askAll(
+      leaders.map((address) => ({ address, args: [slotSizesCommand.name], timeoutMs: measureMsMax })),
+      (answers) => {
+        if (answers.some((answer) => answer === null || isLoading(answer))) return this.#again();
+        const measured = answers.map(slotSizesIn).filter((sizes) => sizes !== null);
+        done({
+          bytesMax: keyspace.limits.memoryBytes - (measured[0]?.otherBytes ?? 0),
+          bytesOf: (slot) => Math.max(0, ...measured.map(({ slotBytes }) => slotBytes[slot]!)),
+        });
+      },
+    );
+  }
+
   /** Starts migrations of slots to shards that never had any. */
-  #share(newcomers: readonly ShardId[], siblingCount: number): void {
+  #share(newcomers: readonly ShardId[], siblingCount: number, limit?: ShareLimit): void {
     const shard = this.#shard;
     const shards = this.#ledShards;
     if (shard === null) return this.#again();
@@ -183,7 +209,7 @@ export class SiblingShards {
       (id) => !this.#offered.has(id) && shards.some((known) => known.id === id),
     );
     const shardCount = Math.max(shards.length, siblingCount + 1);
-    const shares = firstShares((slot) => ownerAfterMigrations(shard, slot), waiting, shardCount);
+    const shares = firstShares((slot) => ownerAfterMigrations(shard, slot), waiting, shardCount, limit);
     const bySource = Map.groupBy(shares, ({ source }) => source);
     const migrations = [...bySource].map(([source, given]) => ({
       address: addressParts(leaderOf(shards, source)?.address ?? ""),
@@ -246,10 +272,7 @@ export class SiblingShards {
   }
 
   /** Sends all questions at once; null stands for no answer. */
-  #askAll(
-    questions: readonly { readonly address: Address; readonly args: readonly string[] }[],
-    done: (answers: readonly (ReplyValue | null)[]) => void,
-  ): void {
+  #askAll(questions: readonly NodeCall[], done: (answers: readonly (ReplyValue | null)[]) => void): void {
     const answers: (ReplyValue | null)[] = questions.map(() => null);
     let open = questions.length;
     if (open === 0) return done(answers);
@@ -278,6 +301,10 @@ export class SiblingShards {
     if (notice !== this.#lastNotice) this.#options.logger.warning(notice);
     this.#lastNotice = notice;
   }
+}
+
+function isLoading(answer: ReplyValue): boolean {
+  return answer.kind === "error" && answer.text.startsWith("LOADING ");
 }
 
 /** The owner of the slot, or the target of its outgoing migration. */

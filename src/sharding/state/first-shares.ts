@@ -10,14 +10,23 @@ export interface SlotShare {
   readonly slots: readonly SlotRange[];
 }
 
+export interface ShareLimit {
+  /** What the slots of one newcomer may take. */
+  readonly bytesMax: number;
+  bytesOf(slot: number): number;
+}
+
+const noLimit: ShareLimit = { bytesMax: Infinity, bytesOf: () => 0 };
+
 /**
  * Gives each of `newcomers` up to 1/`shardCount` of all slots, taking the highest slots of the shards that own the most. A shard
- * that owns no more than its share gives none. Slots without a known owner are left out.
+ * that owns no more than its share gives none. Slots without a known owner are left out, and so are those that would exceed the `limit`.
  */
 export function firstShares(
   ownerOf: (slot: number) => ShardId,
   newcomers: readonly ShardId[],
   shardCount: number,
+  limit: ShareLimit = noLimit,
 ): readonly SlotShare[] {
   const shareSize = Math.floor(slotCount / shardCount);
   const owned = new Map<ShardId, number[]>();
@@ -30,10 +39,23 @@ export function firstShares(
   // The highest slots are taken first, so in reverse order shards that join together get ascending ranges.
   return newcomers.toReversed().flatMap((target) => {
     const taken = new Map<ShardId, Set<number>>();
-    for (let count = 0; count < shareSize; count++) {
-      const [source, slots] = richest(owned);
+    const offering = new Map(owned);
+    /** How many of a source's highest slots do not fit. */
+    const skipped = new Map<ShardId, number>();
+    let freeBytes = Math.max(0, limit.bytesMax);
+    for (let count = 0; count < shareSize;) {
+      const [source, slots] = richest(offering);
       if (slots.length <= shareSize) break;
-      taken.set(source, (taken.get(source) ?? new Set()).add(slots.pop() ?? 0));
+      let at = slots.length - 1 - (skipped.get(source) ?? 0);
+      while (at >= 0 && limit.bytesOf(slots[at]!) > freeBytes) at--;
+      skipped.set(source, slots.length - 1 - at);
+      if (at < 0) offering.delete(source);
+      else {
+        const slot = slots.splice(at, 1)[0]!;
+        taken.set(source, (taken.get(source) ?? new Set()).add(slot));
+        freeBytes -= limit.bytesOf(slot);
+        count++;
+      }
     }
     return [...taken].map(([source, slots]) => ({
       source,

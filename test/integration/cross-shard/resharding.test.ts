@@ -6,6 +6,7 @@ import { Cluster } from "../../support/cluster.ts";
 import { long, sized } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
+import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { until } from "../../support/until.ts";
 
 const flags = ["--follower-mode", "standalone"];
@@ -78,5 +79,63 @@ long(scenario)(
     await succeeds(place, "shard", "remove", second.addresses[1], first.addresses[1]);
     expect(await second.nodes[2].ask("MGET", ...keys)).toEqual(keys);
     expect(await second.nodes[2].ask("CLUSTER", "SHARDS")).toHaveLength(1);
+  },
+);
+
+scenario("wait tells when a shard has slots, and remove refuses slots that do not fit", 60, async (place) => {
+  const forming = ["a", "b"].map((prefix) =>
+    Cluster.form(place, 1, { flags: [...flags, "--maxmemory", "2000000"], prefix }),
+  );
+  const [first, second] = (await Promise.all(forming)).map(({ nodes }) => nodes[0]);
+  await second.ask("CLUSTER", "MEET", "127.0.0.1", String(first.port));
+  const early = await runVlot(place, ["wait", second.address, "--slots", "--timeout", "0"]);
+  expect([early.status, early.errors]).toEqual([
+    1,
+    expect.stringContaining("not all shards have their slots"),
+  ]);
+  const slot = String(await first.ask("CLUSTER", "KEYSLOT", "large"));
+  const name = await second.ask("CLUSTER", "MYID");
+  await until(
+    "the slot migrates",
+    async () => (await first.ask("CLUSTER", "SETSLOT", slot, "NODE", name)) === "OK",
+  );
+  await succeeds(place, "wait", second.address, "--slots");
+  await first.ask("MSET", "large", "x".repeat(1_400_000), "other", "x".repeat(1_000_000));
+  const { status, errors } = await runVlot(place, ["shard", "remove", first.address, second.address]);
+  expect([status, errors]).toEqual([1, expect.stringContaining(`slot ${slot} with 1.4 MB`)]);
+});
+
+long(scenario)(
+  "a shard is removed by the sizes of its slots, and not at all if one does not fit",
+  120,
+  async (place) => {
+    const shards = await StandaloneShards.form(place, [1, 1, 1], { flags: ["--maxmemory", "2000000"] });
+    const [first, second, leaving] = shards.nodes;
+    await succeeds(place, "wait", leaving.address, "--shards", "3");
+    const tooFew = await runVlot(place, ["wait", first.address, "--shards", "4", "--timeout", "0"]);
+    expect([tooFew.status, tooFew.errors]).toEqual([1, expect.stringContaining("has 3 of 4 shards")]);
+    const client = await first.connect();
+    await until(
+      "the prefix is pinned",
+      async () => (await client.ask("CLUSTER", "PINPREFIX", "big:")) === "OK",
+    );
+    const slot = await first.ask("CLUSTER", "KEYSLOT", "big:0");
+    const owner = [0, 1, 2].find((at) => slot <= shards.slotsOf(at)[1]);
+    if (owner !== 2) await shards.migrate([slot, slot], owner, 2);
+    for (const at of [0, 1]) await client.ask("SET", shards.keyOn(at, "a"), "x".repeat(1_000_000));
+    expect(await first.ask("DEBUG", "POPULATE", "14", "big", "100000")).toBe("OK");
+
+    const remove = ["shard", "remove", first.address, leaving.address];
+    const layout = await leaving.ask("CLUSTER", "SLOTS");
+    const refused = await runVlot(place, remove);
+    expect([refused.status, refused.output]).toEqual([1, ""]);
+    expect(refused.errors).toContain(`slot ${slot} with 1.4 MB (pinned prefix`);
+    expect(await leaving.ask("CLUSTER", "SLOTS")).toEqual(layout);
+
+    await first.ask("DEL", shards.keyOn(1, "a"));
+    await succeeds(place, ...remove);
+    expect([await second.ask("CLUSTER", "COUNTKEYSINSLOT", String(slot)), await first.ask("DBSIZE")]).toEqual(
+      [14, 15],
+    );
   },
 );

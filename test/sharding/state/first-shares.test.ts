@@ -31,3 +31,9 @@ test("nobody gives what the others have to have, and nobody's slots go nowhere",
   expect(sharesOf((slot) => (slot < 5000 ? "a" : ""), ["b"], 4)).toEqual(["a → b: 4096-4999"]);
   expect(sharesOf((slot) => (slot % 2 === 0 ? "a" : "b"), ["c"], 2)).toEqual([]);
 });
+
+test("a slot that would take a newcomer over its limit stays where it is", () => {
+  const limit = { bytesMax: 20, bytesOf: (slot) => (slot === 8000 || slot === 16_000 ? 14 : 0) };
+  const shares = firstShares((slot) => (slot < slotCount / 2 ? "a" : "b"), ["c"], 4, limit);
+  expect(shares.map(({ slots }) => formatSlots(slots))).toEqual(["6144-8191", "14335-15999,16001-16383"]);
+});

@@ -34,7 +34,8 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *   15   a record of removed keys for WATCH, pipelines that commit on several shards, corrected results of scripts, feeds and permissions,
  *        a budget for each command, the overhead of JSON trees in the size of the data, pinned prefixes, scripts that run again
  *        with an undeclared key, subscriber counts of other shards, Bloom filters, suggestion dictionaries, the script flag allow-key-locking
- *   16   permissions that are checked again when a command is applied
+ *   16   permissions that are checked again when a command is applied, followers that report that they are loading, more temporary memory
+ *        for JSON, the options of search that restore the results of level 14
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
  * entries, their results or frames gets a rule in level-rules.ts.

@@ -1,4 +1,4 @@
-// The switch between `npm test`, which must end within 8 minutes on two slow cores, and `npm run test:long`, which sets LONG_TESTS.
+// The switch between `npm test`, which must end within 6 minutes on two cores, and `npm run test:long`, which sets LONG_TESTS.
 // Every feature keeps a test in the quick run; the long run adds variants of them, and more seeds and rounds.
 
 const isLongRun = process.env["LONG_TESTS"] !== undefined;

@@ -32,7 +32,7 @@ withRedis(
       await compare(followers, { fault: () => leader.kill() });
     });
 
-    scenario("on three shards, and while their slots migrate", 2 * seconds, async (place) => {
+    long(scenario)("on three shards, and while their slots migrate", 2 * seconds, async (place) => {
       const shards = await StandaloneShards.form(place, [1, 2, 1], { password });
       await compare(shards.nodes);
       const stopMigrating = shards.keepMigrating();

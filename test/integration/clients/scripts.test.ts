@@ -36,7 +36,7 @@ redis.register_function('add', function(keys, args) return redis.call('RPUSH', k
   expect(new Set(await cluster.digests()).size).toBe(1);
 });
 
-scenario("a script that does not end is stopped by all nodes at the same place", 120, async (place) => {
+long(scenario)("a script that does not end is stopped by all nodes at the same place", 120, async (place) => {
   const cluster = await Cluster.form(place, 2);
   const leader = await cluster.leader();
   const client = await leader.connect(60_000);

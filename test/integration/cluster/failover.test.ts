@@ -100,7 +100,7 @@ scenario(
   },
 );
 
-scenario(
+long(scenario)(
   "a leader that hung serves no stale read, and says of its open writes what is true",
   60,
   async (place) => {

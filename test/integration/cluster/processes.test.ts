@@ -8,6 +8,7 @@ import { FollowingClient } from "../../support/following-client.ts";
 import { NotifySocket } from "../../support/notify-socket.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { runVlot } from "../../support/run-vlot.ts";
+import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
@@ -88,7 +89,7 @@ scenario("one line runs several shards, and more when it says so", 90, async (pl
   expect(fewer).toMatchObject({ status: 3, errors: expect.stringContaining("shard-3 has data of a shard") });
 });
 
-scenario("leaders are spread over the machines", 60, async (place) => {
+long(scenario)("leaders are spread over the machines", 60, async (place) => {
   const port = freePortRow(2);
   const hosts = ["127.0.0.1", "127.0.0.2"];
   const machines = hosts.map((host, at) => {

@@ -62,7 +62,7 @@ async function noMovesLeft(clusters: readonly Cluster[]): Promise<void> {
   );
 }
 
-scenario(
+long(scenario)(
   "two clusters become shards of one, whose slots move with their keys, channels and clients",
   180,
   async (place) => {

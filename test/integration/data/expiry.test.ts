@@ -6,6 +6,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { plain } from "../../server/test-client.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { FollowingClient } from "../../support/following-client.ts";
+import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 import { until } from "../../support/until.ts";
@@ -70,7 +71,7 @@ scenario("a deadline means the same to the next leader", 30, async (place) => {
   expect(await successor.ask("PEXPIRETIME", "k")).toBe(deadline);
 });
 
-scenario(
+long(scenario)(
   `no key goes before its deadline, is read after it, or comes back, while leaders die (SEED=${seed})`,
   60,
   async (place) => {

@@ -9,6 +9,7 @@ import { rdbFile, string } from "../../rdb/rdb-bytes.ts";
 import { contentsOf, writeSamples } from "../../support/contents.ts";
 import { foundedNode } from "../../support/founded-node.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { long } from "../../support/long-tests.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
@@ -94,7 +95,7 @@ else {
     expect([alone.status, alone.errors]).toEqual([4, expect.stringContaining("Name their directory")]);
   });
 
-  scenario("import takes the keys of all masters of a Redis Cluster", 30, async (place) => {
+  long(scenario)("import takes the keys of all masters of a Redis Cluster", 30, async (place) => {
     const masters = await startCluster(place);
     const expected: string[] = [];
     for (let number = 0; number < keyCount; number++) {

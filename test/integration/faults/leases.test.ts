@@ -5,7 +5,7 @@ import { expect } from "bun:test";
 import { PeerNetwork } from "../../nemesis/peer-network.ts";
 import { plain } from "../../server/test-client.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { isUnanswered, type RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 
@@ -25,7 +25,7 @@ async function readMany(client: RespClient, count: number): Promise<unknown[]> {
   }
 }
 
-scenario(
+long(scenario)(
   "a leader with quorum-reads lease that was stopped while another took writes answers nothing old",
   60,
   async (place) => {

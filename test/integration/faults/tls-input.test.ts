@@ -6,6 +6,7 @@ import { connect as connectTls } from "node:tls";
 import { TestAuthority } from "../../support/certificates.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { long } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
@@ -67,19 +68,23 @@ scenario(
   },
 );
 
-scenario("who says nothing in a handshake counts as a client until its time is over", 30, async (place) => {
-  const { node, tlsPort } = await serve(place, "--maxclients", "20");
-  const silent = await Promise.all(Array.from({ length: 20 }, () => open(place, tlsPort)));
-  silent[0]?.socket.write(Buffer.from([0x16, 3, 1]));
-  const isFull = async (): Promise<boolean> =>
-    (await node.ask("PING").catch(() => "")) === "-ERR max number of clients reached";
-  await until("no room for clients", isFull);
-  await Promise.all(silent.map(({ ended }) => ended));
-  expect(await node.ask("PING")).toBe("PONG");
-  expect(node.log).toContain("ended: the TLS handshake timed out");
-  const lines = node.log.match(/the TLS handshake timed out/g) ?? [];
-  expect(lines.length).toBeLessThan(15);
-});
+long(scenario)(
+  "who says nothing in a handshake counts as a client until its time is over",
+  30,
+  async (place) => {
+    const { node, tlsPort } = await serve(place, "--maxclients", "20");
+    const silent = await Promise.all(Array.from({ length: 20 }, () => open(place, tlsPort)));
+    silent[0]?.socket.write(Buffer.from([0x16, 3, 1]));
+    const isFull = async (): Promise<boolean> =>
+      (await node.ask("PING").catch(() => "")) === "-ERR max number of clients reached";
+    await until("no room for clients", isFull);
+    await Promise.all(silent.map(({ ended }) => ended));
+    expect(await node.ask("PING")).toBe("PONG");
+    expect(node.log).toContain("ended: the TLS handshake timed out");
+    const lines = node.log.match(/the TLS handshake timed out/g) ?? [];
+    expect(lines.length).toBeLessThan(15);
+  },
+);
 
 scenario("rubbish in an encrypted connection ends that one", 20, async (place) => {
   const { node, tlsPort, authority } = await serve(place);

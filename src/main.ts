@@ -12,7 +12,6 @@ import { tellUnexpectedErrors } from "./cli/failures.ts";
 import { importData } from "./cli/import/import.ts";
 import { isInBackground, releaseStarter, runInBackground, StarterFiles } from "./cli/background.ts";
 import { shard } from "./cli/shard/shard-command.ts";
-import { makeSnapshotCommand, runSnapshotProcess, snapshotProcesses } from "./cli/snapshot-process.ts";
 import { escapeOutputOf } from "./cli/printable.ts";
 import { recover } from "./cli/recover.ts";
 import { restore } from "./cli/backup/restore.ts";
@@ -152,7 +151,6 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
   seedStringHash(systemRandom().below(2 ** 32));
   platform.nameProcess();
   escapeOutputOf(console);
-  if (argv[0] === makeSnapshotCommand) process.exit(await runSnapshotProcess(argv.slice(1)));
   if (argv[0] === "help") return printHelp(helpText);
   const host = hostLinkOf(argv);
   const files = new StarterFiles();
@@ -177,7 +175,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
       if (host !== null) {
         // The file is that of all nodes on this machine: what one of them would write to it is not true of the others.
         const own = { configFile: null, supervisor: "host", host, listening: null } as const;
-        return serve({ ...invocation, ...own, snapshotWorker: snapshotProcesses });
+        return serve({ ...invocation, ...own });
       }
       const supervisor = supervisorOf(invocation.config.get("supervised"), env);
       const isDaemon = invocation.config.get("daemonize") && supervisor === null;
@@ -190,7 +188,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
           command: selfCommand,
         });
       removeMarksBeyond(config.get("dir"), 1);
-      serve({ ...invocation, supervisor, listening, host: null, snapshotWorker: snapshotProcesses });
+      serve({ ...invocation, supervisor, listening, host: null });
     }
   }
 }

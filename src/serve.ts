@@ -24,7 +24,6 @@ import type { HostLink } from "./host/host-link.ts";
 import { demandExecutableMemory } from "./node/executable-memory.ts";
 import { advertisedAddress } from "./node/membership/advertised-address.ts";
 import { CommandFailure } from "./node/replica/command-failure.ts";
-import type { SnapshotWorker } from "./node/snapshots/snapshot-worker.ts";
 import { systemClock } from "./platform/system-clock.ts";
 import { fillRandom, systemRandom } from "./platform/system-random.ts";
 import { BunNetwork } from "./peer/sockets/bun-network.ts";
@@ -64,7 +63,6 @@ export interface ServeOptions {
   readonly host: HostLink | null;
   /** Told once the node listens; null for a process that was not sent into the background. */
   readonly listening: (() => void) | null;
-  readonly snapshotWorker: SnapshotWorker;
 }
 
 const standardError = 2;
@@ -293,7 +291,6 @@ class ServingProcess {
       machineBytes: Math.min(totalmem(), platform.memoryLimitBytes() ?? Infinity),
       commands: this.#commands,
       featureLevel,
-      snapshotWorker: this.#options.snapshotWorker,
       siblings: this.#options.host?.siblings,
       archive: archiveOf(this.#config),
       firstSlots: this.#options.host?.firstSlots,

@@ -10,7 +10,7 @@ import { commandExitStatus, ConfigError, startExitStatus, usageExitStatus } from
 import { formatAddress } from "../config/parse-value.ts";
 import { segmentSizeOf } from "../node/configured.ts";
 import { CommandFailure } from "../node/replica/command-failure.ts";
-import { replayedState, type ReplayedState, storedStateIn } from "../node/snapshots/snapshot-maker.ts";
+import { replayedState, type ReplayedState, storedStateIn } from "../node/snapshots/stored-state.ts";
 import { type CheckedNode, checkDirectory } from "../storage/check/check-directory.ts";
 import { DataDirectory, type NodeFiles } from "../storage/data-directory.ts";
 import { ApplyMarkerFile, noMarker } from "../storage/notes/apply-marker.ts";

@@ -395,6 +395,16 @@ export const vlotOptions = [
     help: "Memory for values on this node. Beyond it, the values that are used least move to files in the data directory, and are read from there when a command needs them. Key names stay in memory. 0 keeps all values in memory.",
   },
   {
+    name: "tier-max-resident",
+    group: "process",
+    type: "memory",
+    min: 0,
+    max: Number.MAX_SAFE_INTEGER,
+    default: "0",
+    when: "runtime",
+    help: "With tier-memory: the maximum memory of the keys and of all else that cannot move to disk. Above it, a leader refuses writes that need memory. 0 means three quarters of the memory of the machine or container, after 128 MB for the process.",
+  },
+  {
     name: "search-max-memory",
     group: "process",
     type: "memory",

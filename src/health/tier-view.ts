@@ -10,6 +10,11 @@ export interface TierView {
   readonly hotBytes: number;
   readonly coldBytes: number;
   readonly deadBytes: number;
+  /** What cannot leave memory, and its limit, which is 0 if there is none. */
+  readonly residentBytes: number;
+  readonly residentLimitBytes: number;
+  /** The keys that keep the most in memory, with their names escaped. */
+  readonly largest: readonly { readonly key: string; readonly bytes: number }[];
   /** From 0 to 1. */
   readonly hitRate: number;
   readonly readCount: number;
@@ -24,6 +29,7 @@ export interface TierView {
 const readCountMin = 1000;
 const slowReadMs = 5;
 const blockingShareMax = 0.25;
+const nearLimitShare = 0.8;
 const excessFactor = 1.5;
 const excessBytesMin = 16 * 1024 * 1024;
 
@@ -36,6 +42,12 @@ export function tierIn(text: (field: string) => string): TierView | null {
     hotBytes: number("hot_bytes"),
     coldBytes: number("cold_bytes"),
     deadBytes: number("dead_bytes"),
+    residentBytes: number("resident_bytes"),
+    residentLimitBytes: number("max_resident"),
+    largest: [0, 1, 2, 3, 4].flatMap((at) => {
+      const [, bytes, key] = /^bytes=(\d+),key=(.*)$/.exec(text(`tier_resident_key_${at}`)) ?? [];
+      return key === undefined ? [] : { key, bytes: Number(bytes) };
+    }),
     hitRate: number("hit_rate"),
     readCount: number("reads"),
     blockingReadCount: number("blocking_reads"),
@@ -70,11 +82,20 @@ export function tierFinding({ address, tier }: NodeView): Finding | null {
       `cannot write to its tier (${writeError}), so its values stay in memory`,
       "Free space on the disk of its data directory. The node then continues by itself.",
     );
+  const { largest, residentBytes, residentLimitBytes } = tier;
+  const names = largest.map(({ bytes, key }) => `"${key}" (${bytesText(bytes)})`).join(", ");
+  const staying = `Key names, values below 64 bytes, JSON documents above 8 MB and the pending entries of large streams stay in memory.${names === "" ? "" : ` The keys that keep the most there are ${names}.`}`;
+  if (budgetBytes > 0 && residentLimitBytes > 0 && residentBytes > nearLimitShare * residentLimitBytes)
+    return found(
+      "risk",
+      `has ${bytesText(residentBytes)} of data that cannot move to its tier, and as a leader refuses writes that need memory from ${bytesText(residentLimitBytes)} on`,
+      `${staying} Delete keys, or raise tier-max-resident if the machine has the memory.`,
+    );
   if (budgetBytes > 0 && hotBytes > excessFactor * budgetBytes + excessBytesMin)
     return found(
       "hint",
       `has ${bytesText(hotBytes)} of values in memory, although tier-memory is ${bytesText(budgetBytes)}`,
-      "Values below 64 bytes or above 8 MB, and hashes with field TTLs, stay in memory. Plan the machine's memory for them.",
+      `${staying} Plan the machine's memory for them.`,
     );
   if (readCount < readCountMin) return null;
   if (readMs > slowReadMs)

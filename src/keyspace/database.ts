@@ -11,7 +11,7 @@ import { asString, type ByteRange, type ByteString } from "../base/byte-range.ts
 import type { Pins } from "../sharding/state/pins.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
 import type { KeyChange } from "./change-events.ts";
-import { FrozenKeys, type Moment } from "./snapshots/frozen-keys.ts";
+import { KeysFork } from "./snapshots/keys-fork.ts";
 import { KeyEntry, type StoredKey } from "./key-entry.ts";
 import { KeyListing } from "./table/key-listing.ts";
 import { KeyStore } from "./table/key-store.ts";
@@ -20,7 +20,7 @@ import { SlotIndex } from "./table/slot-index.ts";
 import type { ChangeDetails, Timeline } from "./timeline.ts";
 import type { StoredString } from "../values/string/string-value.ts";
 import { type NewValue, valueType } from "../values/value.ts";
-import { PastValues } from "./snapshots/past-values.ts";
+import type { Forkable } from "../values/pages/forkable.ts";
 import type { ColdValue } from "./records/cold-records.ts";
 import type { Tier } from "./tier/tier.ts";
 import type { TieredKeys } from "./tier/tiered-keys.ts";
@@ -34,11 +34,6 @@ export class Database {
   readonly #counters: KeyspaceCounters;
   #keys: KeyStore;
   #lastSequence = 0;
-  /** What was removed at once, until all its memory is given back. */
-  readonly #discarded: KeyStore[] = [];
-  /** These keys as they were, while somebody reads that: told of each change before it happens. */
-  #frozen: FrozenKeys | null = null;
-  #past: readonly PastValues[] = [];
 
   constructor(index: number, timeline: Timeline, counters: KeyspaceCounters) {
     this.index = index;
@@ -67,9 +62,9 @@ export class Database {
     return this.#keys.records.overheadBytes;
   }
 
-  /** The part of both that is in values in memory. */
-  get hotBytes(): number {
-    return this.#keys.records.hotBytes;
+  /** The size of the old values that forks of these keys keep, without their pages. */
+  get keptBytes(): number {
+    return this.#keys.forks.reduce((sum, { keptBytes }) => sum + keptBytes, 0);
   }
 
   /** What keys and values take of memory, but for objects. */
@@ -215,7 +210,7 @@ export class Database {
 
   /** Gives a key that is there another value, and takes its deadline. */
   #reset(entry: KeyEntry, value: NewValue, event: ChangeDetails): void {
-    if (this.#isReadLater) this.#keep(entry, true);
+    if (this.#isReadLater) this.#keep(entry);
     this.#dropDeadline(entry);
     if (this.#timeline.frequency !== null) this.#noteAccess(entry, this.#timeline.accessMs);
     this.replaceValue(entry, value, event);
@@ -223,7 +218,7 @@ export class Database {
 
   /** Gives `entry` another value and keeps its deadline. The new value is not `rawEncoded`, unless the caller says so after. */
   replaceValue(entry: KeyEntry, value: NewValue, event?: ChangeDetails): void {
-    if (this.#isReadLater) this.#keep(entry, true);
+    if (this.#isReadLater) this.#keep(entry);
     this.release(entry);
     const { accessMs, frequency } = this.#timeline;
     this.#keys.records.replace(entry.row, value);
@@ -235,7 +230,7 @@ export class Database {
   /** To be called after a value was changed in place. A collection without elements takes its key along. */
   changed(entry: KeyEntry, event?: ChangeDetails): void {
     const object = this.#keys.records.heldObjectOf(entry.row);
-    if (this.#frozen !== null) this.#frozen.noteChange(entry);
+    if (this.#isReadLater) for (const fork of this.#keys.forks) fork.checkKept(entry);
     if (object !== null) {
       if (object.isSpent) return this.#drop(entry, "emptied", event);
       if (object instanceof HashValue) this.#keys.hashExpiries.update(entry);
@@ -308,35 +303,9 @@ export class Database {
     return this.#keys.averageTtl(nowMs);
   }
 
-  /**
-   * The stored keys as they are at `moment`, which is now, to be read while they change; there are no others frozen. They go
-   * with the keys when databases are swapped, until `thaw`.
-   */
-  freeze(moment: Moment): FrozenKeys {
-    this.#frozen = new FrozenKeys(this.index, this.#lastSequence, this.#keys, moment);
-    return this.#frozen;
-  }
-
-  /** Nobody reads on what was frozen here, wherever those keys are by now. */
-  thaw(frozen: FrozenKeys): void {
-    this.#discarded.push(...frozen.leftOver);
-    this.#frozen = null;
-  }
-
-  /** The values of the wanted keys as they are now, until `forget`. */
-  retain(isWanted: (key: string) => boolean): PastValues {
-    const past = new PastValues(this.#keys, this.#timeline.revision, isWanted);
-    this.#past = [...this.#past, past];
-    return past;
-  }
-
-  forget(past: PastValues): void {
-    this.#past = this.#past.filter((each) => each !== past);
-  }
-
-  /** What `retain` has given can no longer be read. */
-  loseRetained(why: string): void {
-    for (const past of this.#past) past.lose(why);
+  /** The stored keys as they are now, to be read while they change. O(1). */
+  fork(): KeysFork {
+    return new KeysFork(this, this.#keys, this.#timeline);
   }
 
   /** For the tier of this keyspace, or of the one that stages these keys. */
@@ -344,25 +313,33 @@ export class Database {
     return tier.keysOf(this.#keys);
   }
 
-  /** Nobody reads these keys any more. */
-  leaveTier(): void {
-    for (const keys of [this.#keys, ...this.#discarded]) keys.tiered?.release();
+  /** Null unless the key exists, and its value is cold or may have cold pages. */
+  tieredValueOf(key: ByteString): ColdValue | Forkable | null {
+    const { records, table, tiered } = this.#keys;
+    if (tiered === null || tiered.coldCount + tiered.tier.pages.coldCount === 0) return null;
+    const row = table.rowOf(key);
+    const object = records.seenObjectOf(row);
+    if (object === null) return records.cold.of(row);
+    return object.pagedBytes > 0 && tiered.tier.pages.coldCount > 0 ? object : null;
   }
 
-  /** Null unless the key exists and its value is cold. */
-  coldOf(key: ByteString): ColdValue | null {
-    const { records, table, tiered } = this.#keys;
-    return tiered === null || tiered.coldCount === 0 ? null : records.cold.of(table.rowOf(key));
+  /** Loads the value of a key if it is cold. To be called between commands. */
+  loadValue(key: string): void {
+    const { records, table } = this.#keys;
+    const row = table.rowOf(key);
+    if (records.cold.of(row) !== null) records.cold.loaded(row);
+  }
+
+  /** Has the keys freed in the background. They are not used afterwards. */
+  discard(): void {
+    this.#timeline.discarded.add(this.#keys);
   }
 
   /** Removes all keys; the order of creation counts on. */
   clear(): void {
-    this.loseRetained("the database was flushed");
     this.#timeline.openCollections.close();
     this.#timeline.removedKeys?.addFlushed(this.index, this.#keys);
-    if (this.#frozen === null) this.#discarded.push(this.#keys);
-    else this.#frozen.leaveAlone();
-    this.#frozen = null;
+    this.discard();
     this.#keys = new KeyStore(this.#timeline.openCollections);
     this.adoptPrefixes();
     this.#timeline.revision += 1;
@@ -424,12 +401,15 @@ export class Database {
     this.#keys.hashExpiries.remove(entry);
   }
 
+  /** Frees at once all keys that were flushed, as far as no fork reads them. */
+  freeDiscarded(): void {
+    while (this.#timeline.discarded.step());
+  }
+
   /** See `Keyspace.defragment`. */
   defragment(countMax: number): boolean {
     this.#timeline.openCollections.close();
-    const [discarded] = this.#discarded;
-    if (discarded !== undefined && !discarded.discard()) this.#discarded.shift();
-    return this.#keys.defragment(countMax) || discarded !== undefined;
+    return this.#keys.defragment(countMax);
   }
 
   /** There is little space for more keys: `defragment` is urgent. */
@@ -444,10 +424,8 @@ export class Database {
 
   /** Swaps everything but the numbers of the two. */
   swapWith(other: Database): void {
-    for (const past of [...this.#past, ...other.#past]) past.lose("the database was swapped");
     [this.#keys, other.#keys] = [other.#keys, this.#keys];
     [this.#lastSequence, other.#lastSequence] = [other.#lastSequence, this.#lastSequence];
-    [this.#frozen, other.#frozen] = [other.#frozen, this.#frozen];
     this.#markUsed();
     other.#markUsed();
     this.#timeline.announceSwap(this.index, other.index);
@@ -455,13 +433,12 @@ export class Database {
 
   /** Somebody still reads the keys as they were. */
   get #isReadLater(): boolean {
-    return this.#frozen !== null || this.#past.length > 0;
+    return this.#keys.forks.length > 0;
   }
 
-  /** To be called before anything about `entry` changes. `isValueDone`: its value is never used again. */
-  #keep(entry: KeyEntry, isValueDone = false): void {
-    this.#frozen?.keep(entry, isValueDone);
-    PastValues.keep(this.#past, entry);
+  /** To be called before anything about `entry` changes. */
+  #keep(entry: KeyEntry): void {
+    for (const fork of this.#keys.forks) fork.keep(entry);
   }
 
   #markUsed(): void {
@@ -511,7 +488,7 @@ export class Database {
   /** What happened to a key whose deadline has come is that, whoever comes upon it. */
   #drop(entry: KeyEntry, change: KeyChange = "removed", event?: ChangeDetails): void {
     const isExpired = this.#isExpired(entry.row);
-    if (this.#isReadLater) this.#keep(entry, true);
+    if (this.#isReadLater) this.#keep(entry);
     this.release(entry);
     this.#dropDeadline(entry);
     this.#timeline.removedKeys?.add(this.index, entry.name, entry.version);

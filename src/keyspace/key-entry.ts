@@ -6,6 +6,7 @@ import type { TextOutput } from "../values/collections/listpack-entry.ts";
 import type { ObjectValue } from "./records/key-records.ts";
 import type { KeyStore } from "./table/key-store.ts";
 import type { Value, ValueType } from "../values/value.ts";
+import { StringBuffer } from "../values/string/string-buffer.ts";
 import type { Collection } from "../values/collections/collection.ts";
 
 /** What replicas share of a key. */
@@ -33,6 +34,8 @@ export interface WrittenKey extends StoredKey {
   readonly isText: boolean;
   /** The value if it is a cold collection. Each use reads it from the tier. */
   readonly encoded?: EncodedValue | null | undefined;
+  /** The value if it is a string that changes in place. */
+  readonly textBuffer?: StringBuffer | null | undefined;
   writeName(output: TextOutput): void;
   /** Writes the bytes of the value, which is a string. */
   writeString(output: TextOutput): void;
@@ -155,14 +158,19 @@ export class KeyEntry implements WrittenKey {
     return this.store.tiered?.encodedOf(this.row) ?? null;
   }
 
+  get textBuffer(): StringBuffer | null {
+    const object = this.store.records.seenObjectOf(this.row);
+    return object instanceof StringBuffer ? object : null;
+  }
+
   get isCold(): boolean {
     return this.store.records.cold.of(this.row) !== null;
   }
 
-  /** Gives this key the value of `other`, which is cold and has the same name, without reading it. Announces nothing. */
+  /** Gives this key the value of `other`, which is cold, without reading it. Announces nothing. */
   shareColdValue(other: KeyEntry): void {
     const { records, tiered } = other.store;
-    tiered!.tier.keysOf(this.store).setCold(this.row, records.cold.of(other.row)!);
+    tiered!.tier.keysOf(this.store).share(this.row, records.cold.of(other.row)!);
   }
 
   /** See `KeyRecords.packText`: for a command that has just stored the value, and is charged for its length. */

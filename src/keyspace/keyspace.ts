@@ -23,7 +23,6 @@ import { Definitions } from "./definitions.ts";
 import { type DefinitionVersions, isShared } from "./definition-versions.ts";
 import { Feeds } from "./feeds/feeds.ts";
 import { RemoteSubscribers } from "./remote-subscribers.ts";
-import { type FrozenKeys, Moment } from "./snapshots/frozen-keys.ts";
 import { KeyspaceCounters } from "./keyspace-counters.ts";
 import type { KeyspaceObserver } from "./keyspace-observer.ts";
 import type { LiveImport } from "./live-import.ts";
@@ -95,8 +94,6 @@ export class Keyspace {
   #isBehind = false;
   /** A database was full when the entry begun last was. */
   #mayBeFull = false;
-  /** What `freeze` gave, until it is thawed. */
-  #frozen: readonly FrozenKeys[] = [];
 
   constructor(databaseCount: number) {
     const databases: Database[] = [];
@@ -197,17 +194,12 @@ export class Keyspace {
 
   /** False if no command can need the tier's files. */
   get hasColdValues(): boolean {
-    return this.tier !== null && !this.tier.store.isEmpty;
+    return this.tier !== null && this.tier.store.count > 0;
   }
 
   /** No database from this number on has ever had a key. */
   get usedDatabaseCount(): number {
     return this.#timeline.usedDatabases;
-  }
-
-  /** Between `freeze` and `thaw`. */
-  get isFrozen(): boolean {
-    return this.#frozen.length > 0;
   }
 
   /** What the blocks of all databases take of memory. */
@@ -318,11 +310,13 @@ export class Keyspace {
   }
 
   /**
-   * A database has no room for more keys, in the memory of this node. What is in the log already finds some still, on every
+   * A database has no room for more keys in the memory of this node, or the tier cannot make any. What is in the log already finds some still, on every
    * replica; whoever writes to the log is to refuse what brings more.
    */
   get isFull(): boolean {
-    return this.#mayBeFull && this.databases.some((database) => database.isFull);
+    return (
+      this.tier?.isFull === true || (this.#mayBeFull && this.databases.some((database) => database.isFull))
+    );
   }
 
   /**
@@ -332,7 +326,7 @@ export class Keyspace {
   defragment(): boolean {
     let hasMore = false;
     for (const database of this.databases) if (database.defragment(defragmentedAtOnceMax)) hasMore = true;
-    return hasMore;
+    return this.#timeline.discarded.step() || hasMore;
   }
 
   /** To be called before each command of the entry begun last: frees some of what that has left, and undoes `beginRead`. */
@@ -386,22 +380,20 @@ export class Keyspace {
     if (a !== b) this.db(a).swapWith(this.db(b));
   }
 
-  /** The keys of all databases as they are now, to be read while commands go on, until `thaw`; one moment at a time. */
-  freeze(): { readonly moment: Moment; readonly databases: readonly FrozenKeys[] } {
-    assert(this.#frozen.length === 0, "one moment frozen at a time");
-    const moment = new Moment(this.revision);
-    this.#frozen = this.databases.map((database) => database.freeze(moment));
-    return { moment, databases: this.#frozen };
-  }
-
-  /** The size of the old values that the frozen moment still needs. */
+  /** The size of the old values that forks of the databases keep, without their pages. */
   get keptBytes(): number {
-    return this.#frozen.reduce((sum, { keptBytes }) => sum + keptBytes, 0);
+    return this.databases.reduce((sum, { keptBytes }) => sum + keptBytes, 0);
   }
 
-  thaw(): void {
-    for (const frozen of this.#frozen) this.db(frozen.index).thaw(frozen);
-    this.#frozen = [];
+  /** Removes the staging of a migration, if there is one, and frees what it still has. */
+  endStaging(id: string): void {
+    const staging = this.stagings.get(id);
+    if (staging === undefined) return;
+    this.stagings.delete(id);
+    staging.receive(null);
+    staging.store.openCollections.close();
+    for (const database of staging.store.databases) database.discard();
+    this.#timeline.discarded.takeAll(staging.store.#timeline.discarded);
   }
 
   clear(): void {

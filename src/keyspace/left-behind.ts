@@ -2,8 +2,6 @@
 // heap memory is freed only by a full collection, which the runtime does not start in a shrinking process. The count is for the
 // whole process, and no replicated state depends on it.
 
-import { dataBytesOf, overheadBytesOf, type Value } from "../values/value.ts";
-
 let totalBytes = 0;
 
 /** The approximate total since the process started. */
@@ -11,12 +9,7 @@ export function bytesLeftBehind(): number {
   return totalBytes;
 }
 
-/** Counts a value on the heap that its key no longer holds. */
-export function leaveValue(value: Value): void {
-  totalBytes += dataBytesOf(value) + overheadBytesOf(value);
-}
-
-/** Counts the temporary memory that a command has used. */
+/** Counts memory on the heap that a key or a command no longer uses. */
 export function leaveBytes(bytes: number): void {
   totalBytes += bytes;
 }

@@ -22,7 +22,7 @@ export function purgeStagings(keyspace: Keyspace): void {
   if (id === undefined || staging === undefined) return;
   keyspace.changes.withOrigin("cleanup", () => {
     if (keyspace.databases.every((database) => staging.removeSome(database, purgedPerEntryMax)))
-      keyspace.stagings.delete(id);
+      keyspace.endStaging(id);
   });
 }
 

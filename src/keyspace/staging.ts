@@ -6,15 +6,13 @@
 //
 // A staging whose migration was not accepted is abandoned. Each log entry then removes some of its keys.
 
-import { bytesOf } from "../base/byte-strings.ts";
 import type { SlotRange } from "../sharding/state/slots.ts";
 import { databaseCount } from "./database-count.ts";
 import type { Database } from "./database.ts";
+import type { IncomingKey } from "./incoming-key.ts";
 import { KeyDigest } from "./key-digest.ts";
 import type { KeyEntry, StoredKey } from "./key-entry.ts";
 import { Keyspace } from "./keyspace.ts";
-import { SnapshotFormatError } from "./snapshots/snapshot-chunk.ts";
-import { keyLoader } from "./snapshots/snapshot-loader.ts";
 
 /** The keys of one incoming migration. Operations on one key are O(1). */
 export class Staging {
@@ -23,11 +21,21 @@ export class Staging {
   readonly store = new Keyspace(2 * databaseCount);
   /** By database. */
   readonly digests = Array.from({ length: databaseCount }, () => new KeyDigest());
-  /** The large key that is arriving; null when none is. */
-  incoming: IncomingKey | null = null;
+  #incoming: IncomingKey | null = null;
 
   constructor(slots: readonly SlotRange[]) {
     this.slots = slots;
+  }
+
+  /** The large key that is arriving; null when none is. */
+  get incoming(): IncomingKey | null {
+    return this.#incoming;
+  }
+
+  /** Frees the key that was arriving. */
+  receive(incoming: IncomingKey | null): void {
+    this.#incoming?.free();
+    this.#incoming = incoming;
   }
 
   get digest(): string {
@@ -90,7 +98,7 @@ export class Staging {
     return true;
   }
 
-  /** Ends the staging: the large keys become the shard's. O(large keys). */
+  /** The large keys become the shard's. O(large keys). */
   moveTo(keyspace: Keyspace): void {
     for (const database of keyspace.databases) {
       const large = this.largeKeys(database.index);
@@ -117,32 +125,4 @@ export function storeKey(
   const entry = database.set(key, value);
   if (rawEncoded) entry.rawEncoded = true;
   if (expireAtMs !== 0) database.setExpiry(entry, expireAtMs);
-}
-
-/** A large key, decoded chunk by chunk. The chunks are kept until the last, because a half-read value cannot be put into a snapshot. */
-export class IncomingKey {
-  readonly chunks: string[] = [];
-  #read: { readonly dbIndex: number; readonly stored: StoredKey } | null = null;
-  #isCorrupt = false;
-  readonly #loader = keyLoader((dbIndex, stored) => (this.#read = { dbIndex, stored }));
-
-  add(chunk: string): void {
-    this.chunks.push(chunk);
-    this.#attempt(() => this.#loader.load(bytesOf(chunk)));
-  }
-
-  /** Null when the chunks are not those of a whole key. */
-  finish(): { readonly dbIndex: number; readonly stored: StoredKey } | null {
-    this.#attempt(() => this.#loader.finish());
-    return this.#isCorrupt ? null : this.#read;
-  }
-
-  #attempt(step: () => void): void {
-    try {
-      if (!this.#isCorrupt) step();
-    } catch (error) {
-      if (!(error instanceof SnapshotFormatError)) throw error;
-      this.#isCorrupt = true;
-    }
-  }
 }

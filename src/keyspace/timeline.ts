@@ -9,6 +9,7 @@ import type { KeyspaceObserver } from "./keyspace-observer.ts";
 import type { Shard } from "../sharding/state/shard.ts";
 import type { KeyRows } from "./records/key-rows.ts";
 import { OpenCollections } from "./records/open-collections.ts";
+import { DiscardedKeys } from "./table/discarded-keys.ts";
 import type { KeyStore } from "./table/key-store.ts";
 import type { RemovedKeys } from "./removed-keys.ts";
 import type { Staging } from "./staging.ts";
@@ -52,6 +53,7 @@ export class Timeline {
   /** Null until it is needed; see `Keyspace.removedKeys`. */
   removedKeys: RemovedKeys | null = null;
   readonly openCollections = new OpenCollections();
+  readonly discarded = new DiscardedKeys();
   readonly changes = new ChangeEvents();
   /** Commands that wait for keys. */
   readonly waiters = new Waiters(this.changes);

@@ -39,7 +39,6 @@ import {
   newTiering,
   newTransport,
   newUnheardAnswers,
-  tieredWorker,
 } from "./member-parts.ts";
 import { allowedLevel } from "./membership/feature-level.ts";
 import { MemberReactions } from "./member-reactions.ts";
@@ -139,7 +138,6 @@ export class ClusterMember {
     this.replica = this.#newReplica(room);
     const { stateMachine } = this.replica;
     this.tiering = newTiering(this, options);
-    const worker = tieredWorker(this, options);
     this.#dataLoading = new DataLoading({ clock, files, raft: this.raft, stateMachine });
     this.lag = new ApplyLag({ clock, config, raft: this.raft, stateMachine, dataLoading: this.#dataLoading });
     this.ticks = new Ticks({ ...options, member: this, look: () => this.#reactions.tick() });
@@ -162,13 +160,12 @@ export class ClusterMember {
     this.compactor = new Compactor({
       ...options,
       replica: this.replica,
-      worker,
       neededIndex: () => this.exchange.neededIndex,
       unarchivedIndex: () => this.archiver?.unarchivedIndex ?? Infinity,
       failed: (error) => options.events.failed(error),
     });
     this.archiver = newArchiver(this, options);
-    this.lending = new SnapshotLending({ ...options, worker, member: this });
+    this.lending = new SnapshotLending({ ...options, member: this });
     this.administration = new Administration({ member: this, config, clock, logger, random, log, clusterId });
     this.proxyOrigin = newProxyOrigin(this, options);
     this.replica.stateMachine.passed = this.proxyOrigin.outcomes;

@@ -12,7 +12,6 @@ import type { ApplyMarkerStore } from "../storage/notes/apply-marker.ts";
 import type { SnapshotSize } from "../storage/snapshots/snapshot-file.ts";
 import type { IndexMemoryOptions } from "./search/index-memory.ts";
 import type { Advertised } from "./membership/relocation.ts";
-import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
 import type { SliceSchedulerOptions } from "../base/slice-scheduler.ts";
 import type { IndexFilesOptions } from "./search/index-files.ts";
 
@@ -25,7 +24,6 @@ export interface ClusterMemberOptions
   /** Speaks for this node while it is busy; none in a simulated world, where no work takes time. */
   readonly heartbeats?: HeartbeatThread | undefined;
   readonly disk: Disk;
-  readonly snapshotWorker: SnapshotWorker;
   readonly files: NodeFiles;
   /** Left out where nothing is kept across restarts. */
   readonly applyMarker?: ApplyMarkerStore | undefined;

@@ -17,7 +17,6 @@ import type { ClusterMember } from "./cluster-member.ts";
 import { IndexFiles } from "./search/index-files.ts";
 import { TemporaryIndexes } from "./search/temporary-indexes.ts";
 import { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
-import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
 import { Tiering } from "./tier/tiering.ts";
 
 /** The first request id is drawn below this, which leaves enough ids for the lifetime of a process. */
@@ -157,19 +156,6 @@ export function newTiering(member: ClusterMember, options: ClusterMemberOptions)
       options.events.failed(error);
     },
   });
-}
-
-/** The snapshot worker, with a tier of its own while the member has one. */
-export function tieredWorker(
-  member: ClusterMember,
-  { snapshotWorker }: ClusterMemberOptions,
-): SnapshotWorker {
-  return {
-    get isPreferred() {
-      return snapshotWorker.isPreferred === true;
-    },
-    make: (task, done) => snapshotWorker.make({ ...task, tier: member.tiering.forChild }, done),
-  };
 }
 
 /** Sends and receives snapshots. */

@@ -117,6 +117,7 @@ export class MemberReactions {
     // This node's own snapshot may still be loading, and would replace the newer one.
     this.loading?.cancel();
     member.compactor.abandon();
+    member.lending.restart();
     this.#undecodable?.state.keyspace.tier?.close();
     this.#undecodable = null;
     member.tiering.poll();

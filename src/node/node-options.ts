@@ -11,7 +11,6 @@ import type { SlotRange } from "../sharding/state/slots.ts";
 import type { Disk } from "../storage/disk/disk.ts";
 import type { ClusterMemberOptions, MemberEvents } from "./member-options.ts";
 import type { Advertised } from "./membership/relocation.ts";
-import type { SnapshotWorker } from "./snapshots/snapshot-worker.ts";
 
 export interface ClusterNodeOptions extends Pick<
   ClusterMemberOptions,
@@ -37,7 +36,6 @@ export interface ClusterNodeOptions extends Pick<
   readonly commands: CommandTable;
   /** What this build can do (base/version.ts). */
   readonly featureLevel: number;
-  readonly snapshotWorker: SnapshotWorker;
   /** Which slots a cluster owns that this node founds by itself; all when left out. */
   readonly firstSlots?: readonly SlotRange[] | undefined;
   /** Where clients and nodes reach this one. */

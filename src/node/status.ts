@@ -12,6 +12,7 @@ import type { LongWait } from "./requests/long-waits.ts";
 import type { SlowSyncs } from "./replica/sync-statistics.ts";
 import type { LinkState } from "../peer/outgoing-link.ts";
 import type { LogIndex, NodeId, Role, Term } from "../raft/types.ts";
+import type { StayingKey } from "../keyspace/tier/replacement.ts";
 import type { TierCounters } from "../storage/tier/tier-directory.ts";
 
 /** The life of a node, in RedisRaft's words, and one of ours: `replacing` a node whose files are damaged. */
@@ -195,6 +196,11 @@ export interface TierStatus extends Readonly<TierCounters> {
   readonly memoryBytes: number;
   readonly coldCount: number;
   readonly coldBytes: number;
+  readonly coldPageCount: number;
+  /** What cannot leave memory, and from which size on writes are refused; that may be Infinity. */
+  readonly residentBytes: number;
+  readonly residentLimitBytes: number;
+  readonly largestStaying: readonly StayingKey[];
   readonly fileBytes: number;
   readonly deadBytes: number;
   /** Uses of keys that needed no cold value, and those that did. */

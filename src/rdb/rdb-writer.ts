@@ -1,8 +1,11 @@
 // Writes a keyspace as an RDB file that Redis loads.
 
 import { redisVersion } from "../base/version.ts";
-import type { Database } from "../keyspace/database.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
+import type { WrittenKey } from "../keyspace/key-entry.ts";
+import type { KeysFork } from "../keyspace/snapshots/keys-fork.ts";
+import { freeValue } from "../values/pages/forkable.ts";
+import { dataBytesOf, forkOf } from "../values/value.ts";
 import { opcode } from "../values/rdb/opcodes.ts";
 import { type Chunks, RdbOutput } from "../values/rdb/rdb-output.ts";
 import { RdbReader } from "./rdb-reader.ts";
@@ -17,31 +20,62 @@ export interface RdbOrigin {
   readonly usedMemoryBytes: number;
 }
 
+/** One database as it was when the file began. */
+interface ForkedDatabase {
+  readonly size: number;
+  readonly volatileSize: number;
+  /** The keys are read twice, because the version of the file depends on them. */
+  readonly checked: KeysFork;
+  readonly written: KeysFork;
+  /** Of the stagings of slot migrations: these have a key for each that is not the shard's yet. */
+  readonly staged: readonly KeysFork[];
+  /** Keys whose expiry time is at or before this are left out. */
+  readonly dueMs: number;
+}
+
+const noBytes = Buffer.alloc(0);
+/** So many keys are passed between two chunks at most, and so many bytes of values. */
+const keysPerPause = 1000;
+const bytesPerPause = 256 * 1024;
+
 /**
- * The RDB file of all live keys and functions, in chunks of up to 64 kB that are the receiver's. The keyspace must not change until the
- * last one was taken. O(all bytes).
+ * The RDB file of all live keys and functions as they are when the first chunk is requested, in chunks of up to 64 kB that are the
+ * receiver's; some are empty. The keyspace may change between two chunks. The generator must be read to the end, or ended by `return`.
  */
 export function* writeRdb(keyspace: Keyspace, origin: RdbOrigin): Chunks {
-  const output = new RdbOutput();
-  yield* output.text(`REDIS${String(versionFor(keyspace)).padStart(4, "0")}`);
-  yield* writeAux(output, "redis-ver", redisVersion);
-  yield* writeAux(output, "redis-bits", 64);
-  yield* writeAux(output, "ctime", Math.floor(origin.nowMs / 1000));
-  yield* writeAux(output, "used-mem", origin.usedMemoryBytes);
   const stream = keyspace.replicationStream;
-  if (stream !== null) {
-    yield* writeAux(output, "repl-stream-db", Math.max(0, stream.dbIndex));
-    yield* writeAux(output, "repl-id", stream.id);
-    yield* writeAux(output, "repl-offset", stream.offset);
+  const aux: [string, string | number][] = [
+    ["redis-ver", redisVersion],
+    ["redis-bits", 64],
+    ["ctime", Math.floor(origin.nowMs / 1000)],
+    ["used-mem", origin.usedMemoryBytes],
+  ];
+  if (stream !== null)
+    aux.push(
+      ["repl-stream-db", Math.max(0, stream.dbIndex)],
+      ["repl-id", stream.id],
+      ["repl-offset", stream.offset],
+    );
+  aux.push(["aof-base", 0]);
+  const libraries = Array.from(keyspace.definitions.entries("library"), ([, source]) => source);
+  const databases = forkedDatabases(keyspace);
+  try {
+    const output = new RdbOutput();
+    // Redis 5 and all later ones load version 9, and 7.0 brought functions.
+    const version = Math.max(libraries.length > 0 ? 10 : 9, yield* versionFor(databases));
+    yield* output.text(`REDIS${String(version).padStart(4, "0")}`);
+    for (const [name, value] of aux) yield* writeAux(output, name, value);
+    for (const source of libraries) {
+      yield* output.byte(opcode.functions);
+      yield* output.string(source);
+    }
+    for (const database of databases) yield* writeDatabase(output, database);
+    yield* output.byte(opcode.end);
+    yield* output.end();
+  } finally {
+    for (const { checked, staged, written } of databases)
+      for (const fork of [checked, written, ...staged]) fork.release();
   }
-  yield* writeAux(output, "aof-base", 0);
-  for (const [, source] of keyspace.definitions.entries("library")) {
-    yield* output.byte(opcode.functions);
-    yield* output.string(source);
-  }
-  for (const database of keyspace.databases) if (database.size > 0) yield* writeDatabase(output, database);
-  yield* output.byte(opcode.end);
-  yield* output.end();
 }
 
 /** Where the replication stream continues after the file of `writeRdb` that begins with `head`; null if there was no stream. */
@@ -56,13 +90,42 @@ export function streamPositionIn(head: Uint8Array): { readonly id: string; reado
   return null;
 }
 
-/** The oldest version that knows all that is there: Redis 5 and all later ones load 9, 7.0 brought functions. */
-function versionFor({ databases, definitions }: Keyspace): number {
-  let version = definitions.count("library") > 0 ? 10 : 9;
-  for (const database of databases)
-    for (const { value } of database.listing.entries())
+function forkedDatabases({ databases, dueMs, replicationStream, stagings }: Keyspace): ForkedDatabase[] {
+  return databases
+    .filter(({ size }) => size > 0)
+    .map((database) => ({
+      size: database.size,
+      volatileSize: database.volatileSize,
+      checked: database.fork(),
+      written: database.fork(),
+      staged: Array.from(stagings.values(), ({ store }) => store.db(database.index).fork()),
+      // A Redis replica needs the expired keys that are still stored: a cross-shard transaction may yet use one. Their DEL follows.
+      dueMs: replicationStream === null ? dueMs : 0,
+    }));
+}
+
+/** The oldest version that knows all the values. */
+function* versionFor(databases: readonly ForkedDatabase[]): Generator<Buffer, number, void> {
+  let version = 0;
+  let work = 0;
+  for (const database of databases) {
+    const { checked } = database;
+    for (let entry = checked.next(); entry !== undefined; entry = checked.next()) {
+      const value = entry.isText || !isLive(entry, database) ? "" : entry.value;
       version = Math.max(version, recordOf(value).rdb.versionOf(value));
+      work += 1 / keysPerPause + Math.min(dataBytesOf(value), bytesPerPause) / bytesPerPause;
+      if (work < 1) continue;
+      work = 0;
+      yield noBytes;
+    }
+    checked.release();
+  }
   return version;
+}
+
+function isLive(entry: WrittenKey, { dueMs, staged }: ForkedDatabase): boolean {
+  if (entry.expireAtMs !== 0 && entry.expireAtMs <= dueMs) return false;
+  return staged.every((fork) => fork.get(entry.key) === undefined);
 }
 
 function* writeAux(output: RdbOutput, name: string, value: string | number): Chunks {
@@ -71,13 +134,22 @@ function* writeAux(output: RdbOutput, name: string, value: string | number): Chu
   yield* output.string(value);
 }
 
-function* writeDatabase(output: RdbOutput, database: Database): Chunks {
+function* writeDatabase(output: RdbOutput, database: ForkedDatabase): Chunks {
+  const { written } = database;
   yield* output.byte(opcode.selectDb);
-  yield* output.length(database.index);
+  yield* output.length(written.index);
   yield* output.byte(opcode.resizeDb);
   yield* output.length(database.size);
   yield* output.length(database.volatileSize);
-  for (const { key, value, expireAtMs } of database.listing.entries()) {
+  for (let entry = written.next(), skipped = 0; entry !== undefined; entry = written.next())
+    if (isLive(entry, database)) yield* writeKey(output, entry);
+    else if (++skipped % keysPerPause === 0) yield noBytes;
+}
+
+function* writeKey(output: RdbOutput, entry: WrittenKey): Chunks {
+  const { expireAtMs, key } = entry;
+  const value = forkOf(entry.value);
+  try {
     if (expireAtMs !== 0) {
       yield* output.byte(opcode.deadlineMs);
       yield* output.int64(Math.min(expireAtMs, int64DoubleMax));
@@ -85,5 +157,7 @@ function* writeDatabase(output: RdbOutput, database: Database): Chunks {
     yield* output.byte(recordOf(value).rdb.formatOf(value));
     yield* output.string(key);
     yield* recordOf(value).rdb.write(output, value);
+  } finally {
+    freeValue(value);
   }
 }

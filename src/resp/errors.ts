@@ -233,6 +233,8 @@ export const errors = {
   scriptCommandRefused: "ERR This Redis command is not allowed from script",
   scriptReadOnly: "ERR Write commands are not allowed from read-only scripts.",
   outOfMemory: "OOM command not allowed when used memory > 'maxmemory'.",
+  tierFull:
+    "OOM command not allowed when the data that cannot move to disk exceed 'tier-max-resident'. vlot doctor names the largest keys",
   libraryLineMissing: "ERR Missing library metadata",
   libraryLineInvalid: "ERR Invalid library metadata",
   libraryNameMissing: "ERR Library name was not given",

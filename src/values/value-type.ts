@@ -2,6 +2,7 @@
 
 import type { Collection, PartReader, PartSteps } from "./collections/collection.ts";
 import type { RawValue } from "./collections/raw-value.ts";
+import type { TableReader } from "./pages/forkable.ts";
 import type { Value } from "./value.ts";
 import type { Writer } from "./rdb/opcodes.ts";
 import type { RdbInput, Steps } from "./rdb/rdb-input.ts";
@@ -10,7 +11,7 @@ import type { ValueFormats } from "./rdb/value-format.ts";
 import type { RedisDigest } from "./redis-digest.ts";
 import type { Args } from "./command-text.ts";
 
-/** The value itself knows its size, its encoding and how to copy itself: see `Collection`. */
+/** The value itself knows its size, its encoding and how to fork itself: see `Collection`. */
 export interface TypeRecord<Typed extends Value = Value> {
   /** The first feature level at which a key may hold this type. */
   readonly level: number;
@@ -60,6 +61,8 @@ export interface SnapshotCodec<Typed> {
   formOf(value: Typed): number;
   /** By form. */
   readonly readers: Readonly<Record<number, (reader: PartReader) => PartSteps<Collection>>>;
+  /** Reads what `Forkable.writeTables` wrote. Left out if the type has no pages. */
+  readTables?(reader: TableReader): Typed;
   /** By form: collects the numbers and texts that the reader would read, without checking them. */
   readonly layouts: Readonly<Record<number, (value: RawValue) => PartSteps<unknown>>>;
 }

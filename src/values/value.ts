@@ -1,11 +1,13 @@
-// What a key may hold, and the questions every type answers: its name for TYPE, its encoding for OBJECT ENCODING, a copy of its
-// own. Each type has a folder beside this file.
+// What a key may hold, and the questions every type answers: its name for TYPE, its encoding for OBJECT ENCODING, a
+// fork. Each type has a folder beside this file.
 
 import { ByteRange } from "../base/byte-range.ts";
 import { parseInt64, parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import type { Collection, CollectionEncoding } from "./collections/collection.ts";
 import { integerBytes } from "./collections/data-size.ts";
-import { StringBuffer, type StringValue } from "./string/string-value.ts";
+import { pagedBytesMin } from "./pages/page-sizes.ts";
+import { StringBuffer } from "./string/string-buffer.ts";
+import { type StringValue } from "./string/string-value.ts";
 import type { CollectionType } from "./table.ts";
 
 /**
@@ -52,10 +54,15 @@ export function overheadBytesOf(value: Value): number {
   return isString(value) ? 0 : (value.overheadBytes ?? 0);
 }
 
-/** A value of its own that equals `value`, for COPY. O(n) but for strings. */
-export function copyOf(value: Value): Value {
-  if (typeof value !== "object") return value;
-  return value instanceof StringBuffer ? value.text : value.copy();
+/** The part of its size that is in pages, if that is enough to move by pages; otherwise 0. O(1). */
+export function pagedBytesOf(value: Value): number {
+  const bytes = typeof value === "object" ? value.pagedBytes : 0;
+  return bytes >= pagedBytesMin ? bytes : 0;
+}
+
+/** An equal value; see `Forkable.fork`. */
+export function forkOf(value: Value): Value {
+  return typeof value === "object" ? value.fork() : value;
 }
 
 /** As OBJECT ENCODING names it. */

@@ -8,7 +8,6 @@ import { Execution } from "../../src/engine/execution.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
-import { MomentLostError } from "../../src/keyspace/snapshots/frozen-keys.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks } from "../../src/keyspace/snapshots/snapshot.ts";
 import { noReply } from "../../src/resp/no-reply.ts";
@@ -55,11 +54,7 @@ function measure([add, change, remove]: readonly [string, string, string]): numb
   const changing = longestMs(elementCount / 2, (at) => run(change, at));
   const chunks = keyspaceChunks(keyspace);
   const frozen = longestMs(1000, (at) => {
-    try {
-      chunks.next();
-    } catch (error) {
-      if (!(error instanceof MomentLostError)) throw error;
-    }
+    chunks.next();
     run(change, at);
   });
   chunks.return();

@@ -33,10 +33,10 @@ test("PFMERGE leaves the registers that PFADD of all elements would", () => {
   }
 });
 
-test("a dense HyperLogLog that is text, as after COPY or from a snapshot, goes on as one in a buffer", () => {
+test("a dense HyperLogLog that is text, as from a snapshot, goes on as one in a buffer", () => {
   const h = new CommandHarness();
   add(h, "h", 0, 5000);
-  h.run("COPY h text");
+  h.keyspace.db(0).set("text", h.keyspace.db(0).peek("h").value.text);
   expect(typeof h.keyspace.db(0).peek("text")?.value).toBe("string");
   add(h, "h", 5000, 5000);
   add(h, "text", 5000, 5000);

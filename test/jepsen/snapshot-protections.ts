@@ -60,9 +60,10 @@ export const snapshotProtections: readonly Protection[] = [
     title: "redisraft #44",
     edits: [
       {
-        file: "node/snapshots/snapshot-maker.ts",
-        find: "({ point, membership } = loader.result.head);",
-        replace: "({ point } = loader.result.head);",
+        file: "node/snapshots/compactor.ts",
+        find: "membership: this.#membershipAt(index)",
+        replace:
+          "membership: files.snapshots.newest === null ? this.#membershipAt(index) : { index: 0, membership: emptyMembership }",
       },
     ],
   },

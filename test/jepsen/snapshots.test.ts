@@ -8,7 +8,7 @@ import { CommandTable } from "../../src/engine/table.ts";
 import { nobody } from "../../src/engine/call.ts";
 import { stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { BatchBuilder } from "../../src/node/requests/batch.ts";
-import { makeSnapshot } from "../../src/node/snapshots/snapshot-maker.ts";
+import { replayedState } from "../../src/node/snapshots/stored-state.ts";
 import { StateMachine } from "../../src/node/replica/state-machine.ts";
 import { Entry } from "../../src/raft/types.ts";
 import { recordHeaderBytes } from "../../src/storage/log/record.ts";
@@ -104,13 +104,18 @@ testHistories(
       replayed.runBody(log.body(index));
     }
     const { clusterId, nodeId } = logOptions(disk);
-    const path = "data/snapshot";
     const owner = { clusterId, nodeId };
-    const state = { owner, logDirectory, previous: null, founding: null, skips: [], toIndex };
-    const task = { ...state, format: "snapshot", path, isUrgent: false } as const;
-    const steps = makeSnapshot(disk, commands, task);
+    const steps = replayedState(disk, commands, {
+      owner,
+      logDirectory,
+      previous: null,
+      founding: null,
+      skips: [],
+      toIndex,
+    });
     let changes = 0;
-    while (steps.next().done !== true) {
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) {
       if (random.below(2) === 0) {
         term++;
         const from = toIndex + 1 + random.below(log.lastIndex - toIndex + 1);
@@ -120,14 +125,14 @@ testHistories(
       while (random.below(3) > 0 && log.prepareAhead()) disk.completeSyncs();
       changes++;
     }
-    const { head, keyspace } = loadedFrom(disk, path);
-    expect([head.point.index, head.point.crc]).toEqual([toIndex, log.crcAt(toIndex)]);
+    const { point, keyspace } = step.value;
+    expect([point.index, point.crc]).toEqual([toIndex, log.crcAt(toIndex)]);
     expect(stateDigest(keyspace)).toBe(stateDigest(replayed.keyspace));
     return { changes };
   },
 );
 
-// The child process may fail in any way, and its disk may lie: what counts is what reads back.
+// The disk may lie: what counts is what reads back.
 test("redisraft #49, #54: a snapshot that was not made, or not as it says, leaves everything as it was", () => {
   const world = compactingCluster(54, 3);
   const [name = ""] = othersThan(world, leaderOf(world));

@@ -10,7 +10,7 @@ import { SetValue } from "../../src/values/set/set-value.ts";
 import { SortedSetValue } from "../../src/values/sorted-set/sorted-set-value.ts";
 import type { Database } from "../../src/keyspace/database.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { StringBuffer } from "../../src/values/string/string-value.ts";
+import { StringBuffer } from "../../src/values/string/string-buffer.ts";
 import type { Value } from "../../src/values/value.ts";
 import { contentOf } from "../support/value-content.ts";
 

@@ -41,7 +41,7 @@ export function recountValue(value: Value): number {
     .flat()
     .filter((part) => typeof part === "string");
   if (value instanceof HashValue) {
-    const expiries = value.deadlines === null ? 0 : 800 + 250 * [...value.deadlines.entries()].length;
+    const expiries = value.deadlines === null ? 0 : 800 + 250 * expiringCountOf(value);
     return (
       expiries +
       (value.encoding === "hashtable" ? tableBytes(texts.slice(0, 2 * value.size), 2) : texts[0]!.length)
@@ -79,9 +79,9 @@ function streamBytes(stream: StreamValue): number {
     for (const consumer of group.consumers.from()) bytes += 400 + consumer.name.length;
   }
   if (stream.idempotency !== null) bytes += 300;
-  for (const { name, records } of stream.idempotency?.producers.from() ?? []) {
+  for (const { name } of stream.idempotency?.producers.from() ?? []) {
     bytes += 300 + name.length;
-    for (const messageId of records.keys()) bytes += 150 + messageId.length;
+    for (const { messageId } of stream.idempotency.recordsOf(name)) bytes += 150 + messageId.length;
   }
   return bytes;
 }
@@ -91,4 +91,10 @@ function integerSetBytes(set: SetValue): number {
   const members = Array.from({ length: set.size }, (_, at) => BigInt(set.memberAt(at)));
   const fits = (width: number): boolean => members.every((each) => BigInt.asIntN(8 * width, each) === each);
   return 1 + members.length * ([1, 2, 3, 4, 5, 6].find(fits) ?? 8);
+}
+
+function expiringCountOf(hash: HashValue): number {
+  let count = 0;
+  for (let at = hash.first(); at >= 0; at = hash.next(at)) if (hash.deadlines?.of(hash.fieldAt(at))) count++;
+  return count;
 }

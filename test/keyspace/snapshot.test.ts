@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { Packr, Unpackr } from "msgpackr/pack";
 import { type Random, SeededRandom } from "../../src/base/random.ts";
 import { KeyspaceLoader } from "../../src/keyspace/snapshots/snapshot-loader.ts";
-import { PendingEntry, StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
+import { pendingEntry, StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
 import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { SnapshotFormatError } from "../../src/keyspace/snapshots/snapshot-chunk.ts";
@@ -93,11 +93,13 @@ describe("keyspaceChunks() and KeyspaceLoader", () => {
     const group = new StreamGroup("group", { ms: 5, seq: 2n ** 63n }, null);
     const consumers = ["a", "b", "c"].map((name) => new StreamConsumer(name, 1_700_000_000_000));
     for (const consumer of consumers) group.addConsumer(consumer);
-    stream.addGroup(group);
+    stream.groups.add(group);
     for (let ms = 1; ms <= 30_000; ms++) {
       const id = { ms, seq: 0 };
       stream.append(id, ["field", `value ${ms}`, "other", "x".repeat(ms % 100)]);
-      group.addPending(new PendingEntry(id, consumers[ms % 3]!, ms, 1));
+      group.addPending(
+        pendingEntry(id, { consumer: consumers[ms % 3]!.name, deliveredMs: ms, deliveryCount: 1 }, 0),
+      );
     }
     keyspace.db(0).set("stream", stream);
     keyspace.db(0).set("behind", "text");

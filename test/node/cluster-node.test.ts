@@ -9,7 +9,6 @@ import { limitBlocks } from "../../src/keyspace/records/blocks.ts";
 import { ClusterNode } from "../../src/node/cluster-node.ts";
 import { MemoryDisk } from "../storage/memory-disk.ts";
 import { plainStation, VirtualNetwork } from "../sim/world/virtual-network.ts";
-import { StepwiseWorker } from "./snapshots/stepwise-worker.ts";
 import { VirtualClock, VirtualTime } from "../sim/world/virtual-time.ts";
 import { commands } from "./recording-requester.ts";
 import { textOf } from "../sim/world/virtual-client.ts";
@@ -212,7 +211,6 @@ function emptyNode(expectedNodes = 0): { node: ClusterNode; disk: MemoryDisk; fa
     disk,
     directory: "/data",
     commands,
-    snapshotWorker: new StepwiseWorker({ clock, disk, commands, stepMs: () => 1 }),
     advertised: () => ({ host: "n2", port: 6379 }),
     events: {
       changed: () => undefined,

@@ -23,7 +23,7 @@ function payloadWithTime(seenMs: number): Buffer {
   stream.append({ ms: 1, seq: 1 }, ["a", "b"]);
   const group = new StreamGroup("group", minStreamId, 0);
   group.addConsumer(new StreamConsumer("consumer", seenMs));
-  stream.addGroup(group);
+  stream.groups.add(group);
   return Buffer.from(dumpOf(stream) ?? "", "latin1");
 }
 

@@ -65,16 +65,16 @@ test(`overlapping queries see the state at their start (SEED=${seed})`, () => {
 }, 120_000);
 
 test.each([["FLUSHALL"], ["SWAPDB", "0", "1"]].map((args) => [args]))(
-  "a query fails if %s takes its documents away",
+  "a query reads the documents that it began with after %s",
   (args) => {
     const node = new NodeState();
     node.ask(["FT.CREATE", "i", "SCHEMA", "n", "NUMERIC"]);
     for (let at = 0; at < 20; at++) node.ask(["HSET", `k${at}`, "n", "1"]);
     const next = node.begin(["FT.SEARCH", "i", "*"], 10);
     node.ask(args);
-    expect(Array.from({ length: 1000 }, next).find(Boolean)).toStartWith(
-      "-TRYAGAIN the query cannot be completed",
-    );
+    let reply = next();
+    while (!reply) reply = next();
+    expect([reply[0], reply.length, reply[2]]).toEqual([20, 21, ["n", "1"]]);
   },
 );
 

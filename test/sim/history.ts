@@ -24,6 +24,8 @@ import type { WorkloadCounts, WorkloadMaker } from "./workload.ts";
 import { CheckedLoad } from "./workload/checked-load.ts";
 import { FeedTrial } from "./workload/feed-trial.ts";
 import { StreamReaders } from "./workload/stream-readers.ts";
+import { withTinyPages } from "../support/tiny-pages.ts";
+import { PageTrial } from "./workload/page-trial.ts";
 import { TierTrial } from "./workload/tier-trial.ts";
 
 export interface HistoryOptions {
@@ -78,6 +80,7 @@ class History {
   readonly #archive: ArchiveTrial | null;
   readonly #streamReaders: StreamReaders | null;
   readonly #tiers: TierTrial | null;
+  readonly #pages: PageTrial | null;
   #feed: FeedTrial | null = null;
   #workloadCounts: () => WorkloadCounts = () => ({ sent: 0, acknowledged: 0, unknown: 0, undecided: 0 });
   #recovery: Recovery | null = null;
@@ -92,6 +95,7 @@ class History {
     this.#world = world;
     this.#archive = ArchiveTrial.of(seed, world);
     this.#streamReaders = StreamReaders.of(seed, world);
+    this.#pages = this.#tiers === null ? null : new PageTrial(seed, world);
     this.#random = new SeededRandom(world.random.uint32());
     const operator = new Operator(world);
     const budget = new FaultBudget(world, operator);
@@ -107,7 +111,8 @@ class History {
   run(): SeedResult {
     let failure: string | null = null;
     try {
-      this.#live();
+      if (this.#pages === null) this.#live();
+      else withTinyPages(() => this.#live());
     } catch (error) {
       failure = describeFailure(error);
     }
@@ -133,12 +138,14 @@ class History {
     this.#feed?.start();
     workload.start();
     this.#streamReaders?.start();
+    this.#pages?.start();
     world.run(calmMs);
     this.#letFaultsStrike();
     this.#tiers?.end(world.machines);
     this.#injector.end();
     this.#feed?.stop();
     this.#streamReaders?.stop();
+    this.#pages?.stop();
     const parts = { world, swarm, supervisor: this.#supervisor, operator: this.#operator, workload };
     this.#recovery = new Liveness(parts).run();
     if (swarm.triesSlowDisks) {
@@ -157,6 +164,7 @@ class History {
     world.run(500);
     world.runUntil("all nodes have applied that", () => world.isAtRest);
     workload.check();
+    this.#pages?.check();
     this.#feed?.check();
     this.#archive?.check(null, Object.fromEntries(this.#injector.counts));
   }
@@ -211,6 +219,7 @@ class History {
         ...this.#archive?.counts,
         ...this.#feed?.counts,
         ...this.#tiers?.counts,
+        ...this.#pages?.counts,
         ...this.#streamReaders?.counts,
         duplicate: world.network.duplicates,
         ...crossings(world.invariants.committedStates.values(), boundaryOf(this.#seed)),

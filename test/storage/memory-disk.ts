@@ -76,12 +76,12 @@ export class MemoryDisk implements Disk {
   #unreadable: { readonly file: TreeNode | null; readonly offset: number; readonly code: string } | null =
     null;
   #root = new DirectoryNode();
-  readonly #schedule: (complete: () => void) => void;
+  readonly #schedule: (complete: () => void, syncedPath?: string) => void;
   #waiting: (() => void)[] = [];
   readonly #writingBack = new Set<() => void>();
 
   /** `schedule` decides when a background sync completes; without it, `completeSyncs` does. */
-  constructor(schedule?: (complete: () => void) => void) {
+  constructor(schedule?: (complete: () => void, syncedPath?: string) => void) {
     this.#schedule = schedule ?? ((complete) => void this.#waiting.push(complete));
   }
 
@@ -424,7 +424,7 @@ export class MemoryDisk implements Disk {
           syncing = false;
           writeBack();
           done(failure ?? outcome?.error ?? null);
-        });
+        }, path);
       },
       rename: (to) => {
         disk.rename(path, to);

@@ -1,5 +1,5 @@
-// A node with --processes, and a backup, start processes of their own. These outlive a killed parent for a moment, and go on changing
-// files in the test's folder.
+// A node with --processes starts processes of its own. These outlive a killed parent for a moment, and go on changing files in
+// the test's folder.
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 

@@ -36,7 +36,7 @@ function streamParts(stream: StreamValue): string[][] {
     for (const entry of group.pending.from())
       parts.push([
         idText(entry),
-        entry.consumer?.name ?? "",
+        entry.consumer ?? "",
         String(entry.deliveredMs),
         String(entry.deliveryCount),
       ]);

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { FieldDeadlines } from "../../src/values/hash/field-deadlines.ts";
 
-test("FieldDeadlines shows no deleted field, though it removes them in batches", () => {
+test("FieldDeadlines has the time that each field was given last", () => {
   const random = new SeededRandom(1);
   const deadlines = new FieldDeadlines();
   const model = new Map();
@@ -15,6 +15,6 @@ test("FieldDeadlines shows no deleted field, though it removes them in batches",
     }
     expect([deadlines.size, deadlines.of(field)]).toEqual([model.size, model.get(field) ?? 0]);
   }
-  for (const each of [deadlines, deadlines.copy()])
-    expect(new Map([...each.entries()].map(([field, { deadlineMs }]) => [field, deadlineMs]))).toEqual(model);
+  for (const each of [deadlines, deadlines.fork()])
+    expect(new Map(model.keys().map((field) => [field, each.of(field)]))).toEqual(model);
 });

@@ -5,7 +5,7 @@ import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { type Uint64, uint64Max, uint64Of } from "../../src/base/numbers/uint64.ts";
 import { readStream, StreamBuilder } from "../../src/values/stream/stream-builder.ts";
-import { PendingEntry, StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
+import { pendingEntry, StreamConsumer, StreamGroup } from "../../src/values/stream/stream-group.ts";
 import { idText, maxStreamId, minStreamId, type StreamId } from "../../src/values/stream/stream-id.ts";
 import { StreamValue } from "../../src/values/stream/stream-value.ts";
 import { fromParts, partsOf } from "./collections/parts.ts";
@@ -27,7 +27,7 @@ function shown(stream: StreamValue): unknown {
       head: [group.name, group.lastId, group.entriesRead],
       pending: [...group.pending.from()].map((entry) => [
         idText(entry),
-        entry.consumer?.name,
+        entry.consumer,
         entry.deliveredMs,
         entry.deliveryCount,
       ]),
@@ -78,7 +78,7 @@ test.each([30, 3000])("a stream of %i entries keeps them by ID", (size) => {
     }
     expect([stream.size, stream.firstId]).toEqual([model.length, idOf(model[0] ?? minStreamId)]);
     if (step % size !== 0 || model.length === 0) continue;
-    for (const each of [stream, stream.copy(), ...readBack(stream)]) {
+    for (const each of [stream, stream.fork(), ...readBack(stream)]) {
       expect(shown(each)).toEqual(shown(stream));
       expect([...each.entries()]).toEqual(model);
       expect([...each.entriesBackwards()]).toEqual(model.toReversed());
@@ -123,19 +123,25 @@ test("groups and what is pending in them are copied and read back", () => {
   const counts: Uint64[] = [1, 2 ** 53 - 1, uint64Max];
   for (const name of ["b", "a", ""]) {
     const group = new StreamGroup(name, { ms: 5, seq: uint64Max }, name === "a" ? null : 7);
-    stream.addGroup(group);
+    stream.groups.add(group);
     for (const consumerName of ["y", "x"]) {
       const consumer = new StreamConsumer(consumerName, 1000);
       group.addConsumer(consumer);
       if (name === "") continue;
       consumer.activeMs = 900;
       for (const [at, count] of counts.entries())
-        group.addPending(new PendingEntry({ ms: at, seq: consumerName.length + at }, consumer, 800, count));
+        group.addPending(
+          pendingEntry(
+            { ms: at, seq: consumerName.length + at },
+            { consumer: consumerName, deliveredMs: 800, deliveryCount: count },
+            0,
+          ),
+        );
       break;
     }
   }
   expect([...stream.groups.from()].map(({ name }) => name)).toEqual(["", "a", "b"]);
-  for (const each of [stream.copy(), ...readBack(stream)]) expect(shown(each)).toEqual(shown(stream));
+  for (const each of [stream.fork(), ...readBack(stream)]) expect(shown(each)).toEqual(shown(stream));
 });
 
 test("the radix tree's size is that of a tree with these IDs", () => {

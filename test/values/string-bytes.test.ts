@@ -7,7 +7,8 @@ import {
   editedValue,
   piecesOf,
 } from "../../src/values/string/string-bytes.ts";
-import { lengthOf, sliceOf, StringBuffer, stringOf } from "../../src/values/string/string-value.ts";
+import { StringBuffer } from "../../src/values/string/string-buffer.ts";
+import { lengthOf, sliceOf, stringOf } from "../../src/values/string/string-value.ts";
 
 describe("editableBytes() and editedValue()", () => {
   test("leave a short string text, and make a long one a buffer that stays", () => {

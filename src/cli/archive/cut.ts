@@ -9,7 +9,7 @@ import type { Position } from "../../archive/catalog.ts";
 import type { Task } from "../../archive/task.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
-import type { ReplayedState } from "../../node/snapshots/snapshot-maker.ts";
+import type { ReplayedState } from "../../node/snapshots/stored-state.ts";
 import { emptyMembership } from "../../raft/types.ts";
 import { Shard } from "../../sharding/state/shard.ts";
 import type { SlotRange } from "../../sharding/state/slots.ts";

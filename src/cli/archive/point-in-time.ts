@@ -3,7 +3,7 @@
 import { ArchiveError } from "../../archive/archive-error.ts";
 import { promiseOf } from "../../archive/task.ts";
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
-import type { ReplayedState } from "../../node/snapshots/snapshot-maker.ts";
+import type { ReplayedState } from "../../node/snapshots/stored-state.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { counted } from "../counted.ts";
 import { numberFlag } from "../flags.ts";

@@ -8,7 +8,7 @@ import type { CommandTable } from "../../engine/table.ts";
 import { planForSkips, type Skip, skipsIn } from "../../node/replica/skipped-commands.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
 import { StateMachine } from "../../node/replica/state-machine.ts";
-import { type ReplayedState, writeState } from "../../node/snapshots/snapshot-maker.ts";
+import { type ReplayedState, writeState } from "../../node/snapshots/stored-state.ts";
 import { emptyMembership, type MembershipRecord } from "../../raft/types.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 import { bodyOf, type ChainPoint, chainStart, checksumOf } from "../../storage/log/record.ts";

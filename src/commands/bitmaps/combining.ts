@@ -2,7 +2,8 @@
 
 import { type BitOperation, combineBits, invertBits, tallyBits } from "../../base/bits.ts";
 import { piecesOf } from "../../values/string/string-bytes.ts";
-import { lengthOf, StringBuffer, type StringValue } from "../../values/string/string-value.ts";
+import { StringBuffer } from "../../values/string/string-buffer.ts";
+import { lengthOf, type StringValue } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
 import type { Command, DataCommand } from "../../engine/command.ts";
@@ -74,10 +75,10 @@ function combine(context: DataContext, args: readonly string[]): void {
     db.remove(target);
     return;
   }
-  const result = new StringBuffer("", length);
-  if (operation === "one") keepSingleBits(result.bytes, sources);
-  else combineInto(result.bytes, sources, operation);
-  keepBytes(context, target, undefined, result);
+  const result = Buffer.alloc(length);
+  if (operation === "one") keepSingleBits(result, sources);
+  else combineInto(result, sources, operation);
+  keepBytes(context, target, undefined, StringBuffer.of(result));
 }
 
 /** `bytes` are all zero before. DIFF, DIFF1 and ANDOR combine the first source with the union of the others. */

@@ -3,7 +3,8 @@
 import { exactSum } from "../../base/exact-sum.ts";
 import { fieldMax, fitField, readField, writeField } from "../../values/string/bit-field.ts";
 import { editableBytes } from "../../values/string/string-bytes.ts";
-import { lengthOf, type StringBuffer } from "../../values/string/string-value.ts";
+import type { StringBuffer } from "../../values/string/string-buffer.ts";
+import { lengthOf } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
 import type { Growth } from "../../engine/shard-facts.ts";

@@ -5,6 +5,7 @@ import { makeDense, mergeRegisters } from "../../values/hyperloglog/registers.ts
 import { testHyperLogLog } from "../../values/hyperloglog/self-test.ts";
 import { describeRuns } from "../../values/hyperloglog/sparse-runs.ts";
 import { editableBytes } from "../../values/string/string-bytes.ts";
+import { stringOf } from "../../values/string/string-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Command, DataCommand, LocalCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
@@ -69,7 +70,7 @@ function debug(context: DataContext, args: readonly string[]): void {
       return;
     case "decode":
       if (!isSparse(value)) return reply.error(errors.hllNotSparse);
-      return reply.bulk(describeRuns(editableBytes(value, 0).bytes));
+      return reply.bulk(describeRuns(Buffer.from(stringOf(value), "latin1")));
     case "encoding":
       return reply.simple(isSparse(value) ? "sparse" : "dense");
     case "todense":

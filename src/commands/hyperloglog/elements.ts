@@ -19,7 +19,7 @@ import {
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { editableBytes } from "../../values/string/string-bytes.ts";
-import type { StringBuffer } from "../../values/string/string-value.ts";
+import type { StringBuffer } from "../../values/string/string-buffer.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";

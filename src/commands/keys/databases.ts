@@ -134,7 +134,7 @@ export const databaseCommands: readonly Command[] = [flushall, flushdb, swapdb];
 
 /** Flushed keys are freed between log entries, so a script that flushes in a loop would keep them all. */
 function freeFlushed(db: Database): void {
-  while (db.defragment(0));
+  db.freeDiscarded();
 }
 
 function isFlush(args: readonly string[]): boolean {

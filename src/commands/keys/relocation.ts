@@ -5,7 +5,7 @@ import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { valueTypes } from "../../values/table.ts";
-import { copyOf, type Value } from "../../values/value.ts";
+import { forkOf, type Value } from "../../values/value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Command, DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
@@ -108,7 +108,7 @@ const copy = {
     const entry = db.read(args[1] ?? "");
     if (entry === undefined) return reply.integer(0);
     if (options.target.find(name) !== undefined && !options.replace) return reply.integer(0);
-    store(options.target, name, copyOf(entry.value), entry);
+    store(options.target, name, forkOf(entry.value), entry);
     options.target.notice(name, "copy_to");
     reply.integer(1);
   },

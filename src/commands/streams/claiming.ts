@@ -12,7 +12,7 @@ import { oneKey } from "../../engine/key-specs.ts";
 import { holds, readCollection } from "../typed-entry.ts";
 import { claimsEntries, walksStream } from "../costs/streams.ts";
 import { type ClaimOptions, isTooMany, readAutoClaimOptions, readClaimOptions } from "./claim-arguments.ts";
-import { consumerOf, countDelivery } from "./consumers.ts";
+import { consumerOf, nextDeliveryCount } from "./consumers.ts";
 import { answerEntry, answerId } from "./entry-reply.ts";
 import { addAcks, addClaims, addGroupPosition } from "./stream-effects.ts";
 
@@ -109,8 +109,8 @@ function claimByIds(context: DataContext, args: readonly string[]): void {
     }
     if (pending === undefined) {
       if (!options.isForced) continue;
-      pending = found.assign(id, claimant.consumer, nowMs, context.keyspace.level);
-      pending.deliveryCount = 1;
+      const first = { consumer: consumerName, deliveredMs: nowMs, deliveryCount: 1 };
+      pending = found.assign(id, first, context.keyspace.level);
     } else if (!isIdle(pending, options, nowMs)) continue;
     claim(pending, claimant, options);
     claimed.push(id);
@@ -182,12 +182,13 @@ function isIdle(
 }
 
 function claim(pending: PendingEntry, claimant: Claimant, options: ClaimOptions): void {
-  const { deliveredMs, deliveryCount, isJustId } = options;
-  const { keyspace, nowMs } = claimant.context;
-  claimant.group.assign(pending, claimant.consumer, deliveredMs, keyspace.level);
-  claimant.consumer.activeMs = nowMs;
-  if (deliveryCount !== null) pending.deliveryCount = deliveryCount;
-  else if (!isJustId) countDelivery(pending, keyspace.level);
+  const { deliveredMs, isJustId } = options;
+  const { consumer, context, group } = claimant;
+  const { level } = context.keyspace;
+  const deliveryCount =
+    options.deliveryCount ?? (isJustId ? pending.deliveryCount : nextDeliveryCount(pending, level));
+  group.assign(pending, { consumer: consumer.name, deliveredMs, deliveryCount }, level);
+  consumer.activeMs = context.nowMs;
 }
 
 function answerClaimed(

@@ -2,7 +2,7 @@
 
 import { rulesAt } from "../../base/level-rules.ts";
 import { int64Max } from "../../base/numbers/parse-integer.ts";
-import { addToUint64 } from "../../base/numbers/uint64.ts";
+import { addToUint64, type Uint64 } from "../../base/numbers/uint64.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { type PendingEntry, StreamConsumer, type StreamGroup } from "../../values/stream/stream-group.ts";
 
@@ -24,8 +24,8 @@ export function consumerOf(
   return consumer;
 }
 
-/** From feature `level` 10 on the count stops at the value that XNACK with FATAL sets. */
-export function countDelivery(pending: PendingEntry, level: number): void {
-  if (rulesAt(level).boundsDeliveryCount && pending.deliveryCount >= int64Max) return;
-  pending.deliveryCount = addToUint64(pending.deliveryCount, 1);
+/** The count after one more delivery. From feature `level` 10 on it stops at the value that XNACK with FATAL sets. */
+export function nextDeliveryCount({ deliveryCount }: PendingEntry, level: number): Uint64 {
+  const isFinal = rulesAt(level).boundsDeliveryCount && deliveryCount >= int64Max;
+  return isFinal ? deliveryCount : addToUint64(deliveryCount, 1);
 }

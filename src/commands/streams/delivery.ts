@@ -6,7 +6,7 @@ import { idAfter, type StreamId } from "../../values/stream/stream-id.ts";
 import { advanceTo } from "../../values/stream/stream-progress.ts";
 import type { StreamEntry, StreamValue } from "../../values/stream/stream-value.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { countDelivery } from "./consumers.ts";
+import { nextDeliveryCount } from "./consumers.ts";
 import { take } from "./entry-reply.ts";
 import type { ReadOptions } from "./read-arguments.ts";
 
@@ -36,29 +36,31 @@ export function deliver(
 ): StreamEntry[] {
   const from = idAfter(group.lastId);
   const entries = from === null ? [] : take(stream.entries(from), count);
+  const first = { consumer: consumer.name, deliveredMs: nowMs, deliveryCount: 1 };
   for (const entry of entries) {
     advanceTo(stream, group, entry);
     if (isNoAck) continue;
     consumer.activeMs = nowMs;
     // It is pending already if XGROUP SETID has taken the group back to before what it had read.
-    group.assign(entry, consumer, nowMs, keyspace.level).deliveryCount = 1;
+    group.assign(entry, first, keyspace.level);
   }
   return entries;
 }
 
 /** The entries after `lastId` that are pending with the consumer. */
 export function deliverAgain(
-  { keyspace, nowMs }: DataContext,
-  { stream, group, consumer }: Recipient,
+  context: DataContext,
+  to: Recipient,
   lastId: StreamId,
   count: number | bigint,
 ): DeliveredEntry[] {
+  const { stream, consumer } = to;
   const from = idAfter(lastId);
   const pending = from === null ? [] : take(consumer.pending.from(from), count);
   return pending.map((entry) => {
     const found = stream.find(entry);
     if (found === undefined) return { ms: entry.ms, seq: entry.seq, fields: null };
-    countDelivery(group.assign(entry, consumer, nowMs, keyspace.level), keyspace.level);
+    reassign(context, to, entry);
     return found;
   });
 }
@@ -70,17 +72,26 @@ export function claimAndDeliver(
   { count, isNoAck }: ReadOptions,
   idleMs: number,
 ): DeliveredEntry[] {
-  const { keyspace, nowMs } = context;
+  const { nowMs } = context;
   const { stream, group, consumer } = to;
   const claimed = take(claimable(stream, group, nowMs - idleMs), count).map((pending): DeliveredEntry => {
     const earlier = { idleMs: nowMs - pending.deliveredMs, deliveryCount: pending.deliveryCount };
-    countDelivery(group.assign(pending, consumer, nowMs, keyspace.level), keyspace.level);
+    reassign(context, to, pending);
     consumer.activeMs = nowMs;
     return { ms: pending.ms, seq: pending.seq, fields: stream.find(pending)!.fields, earlier };
   });
   if (count > 0 && claimed.length === count) return claimed;
   const fresh = deliver(context, to, { count: count > 0 ? Number(count) - claimed.length : 0, isNoAck });
   return claimed.concat(fresh.map(({ ms, seq, fields }) => ({ ms, seq, fields, earlier: neverDelivered })));
+}
+
+function reassign(
+  { keyspace, nowMs }: DataContext,
+  { group, consumer }: Recipient,
+  entry: PendingEntry,
+): void {
+  const deliveryCount = nextDeliveryCount(entry, keyspace.level);
+  group.assign(entry, { consumer: consumer.name, deliveredMs: nowMs, deliveryCount }, keyspace.level);
 }
 
 /** When the entry was delivered that can be claimed first; Infinity when there is none. */

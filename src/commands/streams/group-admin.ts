@@ -113,7 +113,7 @@ const destroy = {
     if (entry === undefined) return reply.error(errors.groupNeedsKey);
     const found = entry.value.groups.find({ name: args[3]! });
     if (found === undefined) return reply.integer(0);
-    entry.value.deleteGroup(found);
+    entry.value.groups.delete(found);
     context.db.changed(entry);
     reply.integer(1);
   },
@@ -229,7 +229,7 @@ function createGroup(context: DataContext, args: readonly string[]): void {
   const stream = entry?.value ?? newStream(context);
   if (stream.groups.find({ name }) !== undefined) return reply.error(errors.groupExists);
   const created = new StreamGroup(name, id, options.entriesRead);
-  stream.addGroup(created);
+  stream.groups.add(created);
   keepCollection(context, keyName, entry, stream);
   if (context.effects.isOn) addNewGroup(context, keyName, created);
   reply.ok();

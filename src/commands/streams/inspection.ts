@@ -190,7 +190,7 @@ function answerAll({ reply, nowMs }: DataContext, value: StreamValue, count: num
     for (const entry of pending) {
       reply.array(4);
       answerId(reply, entry);
-      reply.bulk(entry.consumer?.name ?? "");
+      reply.bulk(entry.consumer ?? "");
       reply.integer(entry.deliveredMs);
       reply.integer(signedOf(entry.deliveryCount));
     }

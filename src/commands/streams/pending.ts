@@ -151,7 +151,7 @@ function answerPending({ reply, nowMs }: DataContext, found: StreamGroup, filter
   for (const entry of entries) {
     reply.array(4);
     answerId(reply, entry);
-    reply.bulk(entry.consumer?.name ?? "");
+    reply.bulk(entry.consumer ?? "");
     reply.integer(entry.consumer === null ? -1 : wideInteger(Math.max(0, nowMs - entry.deliveredMs)));
     reply.integer(signedOf(entry.deliveryCount));
   }

@@ -59,9 +59,11 @@ const xnack = {
     if (ids === null) return reply.error(errors.streamIdInvalid);
     let count = 0;
     for (const id of ids) {
-      if (group.pending.find(id) === undefined && !(options.isForced && entry.value.has(id))) continue;
-      const pending = group.assign(id, null, 0, keyspace.level);
-      pending.deliveryCount = options.retryCount ?? deliveryCountAfter(options.mode, pending.deliveryCount);
+      const pending = group.pending.find(id);
+      if (pending === undefined && !(options.isForced && entry.value.has(id))) continue;
+      const deliveryCount =
+        options.retryCount ?? deliveryCountAfter(options.mode, pending?.deliveryCount ?? 0);
+      group.assign(id, { consumer: null, deliveredMs: 0, deliveryCount }, keyspace.level);
       count += 1;
     }
     if (count > 0) context.db.changed(entry);

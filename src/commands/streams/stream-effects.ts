@@ -21,7 +21,7 @@ export function addClaims(
   for (let from = 0, to = 0; from < pending.length; from = to) {
     const first = pending[from]!;
     while (to < pending.length && isDeliveredAlike(first, pending[to]!)) to++;
-    const head = ["XCLAIM", key, group.name, first.consumer?.name ?? releasedConsumerName, "0"];
+    const head = ["XCLAIM", key, group.name, first.consumer ?? releasedConsumerName, "0"];
     const state = ["TIME", int64Text(first.deliveredMs), "RETRYCOUNT", int64Text(first.deliveryCount)];
     for (const args of batches(head, pending.slice(from, to).map(idText)))
       context.effects.add(context.dbIndex, [...args, ...state, "FORCE", "JUSTID"]);

@@ -5,7 +5,8 @@ import type { ByteString } from "../../base/byte-range.ts";
 import { errors } from "../../resp/errors.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { editedValue } from "../../values/string/string-bytes.ts";
-import type { StringBuffer, StringValue } from "../../values/string/string-value.ts";
+import type { StringBuffer } from "../../values/string/string-buffer.ts";
+import type { StringValue } from "../../values/string/string-value.ts";
 import { isString } from "../../values/value.ts";
 import type { DataContext } from "../../engine/context.ts";
 

@@ -4,6 +4,8 @@
 import type { RandomState } from "../../base/random.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { ListValue } from "../../values/list/list-value.ts";
+import { attachValue, freeValue } from "../../values/pages/forkable.ts";
 import { isString } from "../../values/value.ts";
 import { streamSettingValues } from "../../values/stream/stream-settings.ts";
 
@@ -14,23 +16,15 @@ export interface JournalEntry {
   readonly random?: RandomState | null;
 }
 
-interface Recorded {
-  /** Count of arguments, time, 1 for a field's expiry, and the state of the random numbers if they were used. */
-  readonly head: string;
-  readonly args: readonly string[];
-  readonly bytes: number;
-  /** The key's version after the change. */
-  readonly version: number;
-  readonly size: number;
-  readonly dataBytes: number;
-}
-
 /** A journal that grows beyond this size is dropped. */
-const journalBytesMax = 256 * 1024 * 1024;
-/** The memory of an entry in addition to the bytes of its arguments. */
+export const journalBytesMax = 256 * 1024 * 1024;
+/** With a tier its pages go to disk, so it may also grow to this multiple of the key's size. */
+const keySizesOnDiskMax = 4;
+/** What an entry counts in addition to the bytes of its arguments. */
 const entryBytes = 128;
 const argumentBytes = 32;
 
+/** It has to be freed. */
 export class KeyJournal {
   readonly dbIndex: number;
   readonly key: string;
@@ -40,18 +34,22 @@ export class KeyJournal {
   bytes = 0;
   readonly #keyspace: Keyspace;
   readonly #rules: string;
-  /** The entries that have yet to be taken: `#older` in reverse, then `#newer`. */
-  #older: Recorded[] = [];
-  #newer: Recorded[] = [];
+  readonly #bytesMax: number;
+  /**
+   * For each entry that has yet to be taken: "version size dataBytes" of the key after it; its head (the count of arguments, the time, 1
+   * for a field's expiry, and the state of the random numbers if they were used); its arguments.
+   */
+  readonly #texts = new ListValue();
   /** The version of the target's copy after the entries taken so far. */
   #takenVersion: number;
 
-  constructor(keyspace: Keyspace, dbIndex: number, { key, version }: KeyEntry) {
+  constructor(keyspace: Keyspace, dbIndex: number, { key, recordBytes, version }: KeyEntry) {
     this.#keyspace = keyspace;
     this.#rules = rulesOf(keyspace);
     this.dbIndex = dbIndex;
     this.key = key;
     this.#takenVersion = version;
+    this.#bytesMax = Math.max(journalBytesMax, keyspace.tier === null ? 0 : keySizesOnDiskMax * recordBytes);
   }
 
   /** To be called after the change. `change` is null if it cannot be replayed. */
@@ -60,40 +58,47 @@ export class KeyJournal {
     const keyspace = this.#keyspace;
     const entry = keyspace.db(this.dbIndex).peekStored(this.key);
     const value = entry?.object ?? null;
-    if (change === null || entry === undefined || value === null || isString(value)) return this.#break();
-    if (this.bytes > journalBytesMax || rulesOf(keyspace) !== this.#rules) return this.#break();
+    if (change === null || entry === undefined || value === null || isString(value)) return this.free();
+    if (this.bytes > this.#bytesMax || rulesOf(keyspace) !== this.#rules) return this.free();
     const { args, isFieldExpiry = false, random = null } = change;
-    const head = `${args.length} ${keyspace.clockMs} ${Number(isFieldExpiry)} ${random?.join(" ") ?? ""}`;
-    const bytes = args.reduce((sum, { length }) => sum + length + argumentBytes, entryBytes);
-    const { size, dataBytes } = value;
-    this.#newer.push({ head, args: args.slice(), bytes, version: entry.version, size, dataBytes });
-    this.bytes += bytes;
+    const texts = this.#texts;
+    texts.pushBack(`${entry.version} ${value.size} ${value.dataBytes}`);
+    texts.pushBack(`${args.length} ${keyspace.clockMs} ${Number(isFieldExpiry)} ${random?.join(" ") ?? ""}`);
+    for (const arg of args) texts.pushBack(arg);
+    this.bytes += bytesOfEntry(args);
+    if (keyspace.tier !== null) attachValue(texts, keyspace.tier.pages);
   }
 
   /** The oldest entries, of about `bytesMax`, as the texts of a `replay` section; null when there are none. */
   take(bytesMax: number, expireAtMs: number): string[] | null {
+    const texts = this.#texts;
     const calls: string[] = [];
     const until = Math.max(0, this.bytes - bytesMax);
-    let last: Recorded | undefined;
+    let keyAfter: string | null = null;
     while (this.bytes > until) {
-      if (this.#older.length === 0) [this.#older, this.#newer] = [this.#newer.reverse(), []];
-      last = this.#older.pop() as Recorded;
-      this.bytes -= last.bytes;
-      calls.push(last.head);
-      for (const arg of last.args) calls.push(arg);
+      keyAfter = texts.popFront();
+      const head = texts.popFront();
+      const args = Array.from({ length: parseInt(head, 10) }, () => texts.popFront());
+      this.bytes -= bytesOfEntry(args);
+      calls.push(head);
+      for (const arg of args) calls.push(arg);
     }
-    if (last === undefined) return null;
-    const facts = [this.dbIndex, this.#takenVersion, last.version, last.size, last.dataBytes, expireAtMs];
-    this.#takenVersion = last.version;
-    return [this.key, facts.join(" "), this.#rules].concat(calls);
+    if (keyAfter === null) return null;
+    const facts = `${this.dbIndex} ${this.#takenVersion} ${keyAfter} ${expireAtMs}`;
+    this.#takenVersion = parseInt(keyAfter, 10);
+    return [this.key, facts, this.#rules].concat(calls);
   }
 
-  #break(): void {
+  /** It is broken from now on. */
+  free(): void {
+    if (!this.isBroken) freeValue(this.#texts);
     this.isBroken = true;
-    this.#older = [];
-    this.#newer = [];
     this.bytes = 0;
   }
+}
+
+function bytesOfEntry(args: readonly string[]): number {
+  return args.reduce((sum, { length }) => sum + length + argumentBytes, entryBytes);
 }
 
 /** The replicated state, apart from the key, on which a command's effect depends. */

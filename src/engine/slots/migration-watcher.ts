@@ -10,7 +10,7 @@ import type { SlotRange } from "../../sharding/state/slots.ts";
 import type { DataCommand } from "../command.ts";
 import type { Execution } from "../execution.ts";
 import { keysOf } from "../keys-of.ts";
-import { KeyJournal } from "./key-journal.ts";
+import { journalBytesMax, KeyJournal } from "./key-journal.ts";
 import { isReplayable, replayedCall } from "./replayed-calls.ts";
 import { SlotWalk, type WalkPlace, walkStart } from "./slot-keys.ts";
 
@@ -34,6 +34,8 @@ export function runWatched(context: Execution, command: DataCommand, args: reado
 
 /** Correct only while it is among the keyspace's `watchers`. A change costs O(1). */
 export class MigrationWatcher implements ChangeSubscriber {
+  /** Some journal has reached a quarter of its least limit. */
+  hasLongJournal = false;
   readonly #keyspace: Keyspace;
   readonly #slots: readonly SlotRange[];
   /** By `database:key`. */
@@ -77,14 +79,19 @@ export class MigrationWatcher implements ChangeSubscriber {
 
   /** Records the key's changes from now on. */
   beginJournal(dbIndex: number, entry: KeyEntry): void {
+    this.endJournal(dbIndex, entry.key);
     this.#journals.set(`${dbIndex}:${entry.key}`, new KeyJournal(this.#keyspace, dbIndex, entry));
   }
 
   endJournal(dbIndex: number, key: string): void {
-    if (this.#journals.size > 0) this.#journals.delete(`${dbIndex}:${key}`);
+    const journal = this.journalOf(dbIndex, key);
+    if (journal === undefined) return;
+    journal.free();
+    this.#journals.delete(`${dbIndex}:${key}`);
   }
 
   endJournals(): void {
+    for (const journal of this.#journals.values()) journal.free();
     this.#journals.clear();
   }
 
@@ -101,6 +108,7 @@ export class MigrationWatcher implements ChangeSubscriber {
       const call =
         command === null || value === null ? null : replayedCall(command, args, journal.key, value);
       journal.record(call === null ? null : { args: call, random });
+      this.hasLongJournal ||= journal.bytes > journalBytesMax / 4;
     }
     this.#touched = null;
   }

@@ -1,17 +1,21 @@
 // What the record of a key holds in place of a value that is in the tier: where that is, and what can be asked without reading it.
 //
-//   0 address: 8   8 length: 4   12 checksum: 4   16 data bytes: 4   20 overhead bytes: 4   24 stamp: 4   28 form: 1
+//   0 number in the store: 4   4 data bytes: 4   8 overhead bytes: 4   12 stamp: 4   16 form, plus 1 if it has pages: 1
 
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
+import type { Forkable } from "../../values/pages/forkable.ts";
 import type { Value } from "../../values/value.ts";
-import type { Place } from "../tier/tier-store.ts";
 import { type Blocks, placeBits, placeMask } from "./blocks.ts";
 import type { KeyRows } from "./key-rows.ts";
 import { coldKind, headBytes, kindMask, nameLengthOf } from "./record-layout.ts";
 
-const coldValueBytes = 29;
+const coldValueBytes = 17;
 
-export interface ColdValue extends Place {
+export interface ColdValue {
+  /** Its number in the store, of which the record is a user. */
+  readonly stored: number;
+  /** What is stored there are the value's tables, which name its pages. */
+  readonly hasPages: boolean;
   /** As `dataBytesOf` and `overheadBytesOf` the value. */
   readonly dataBytes: number;
   readonly overheadBytes: number;
@@ -32,6 +36,8 @@ export interface ColdValues {
   dropped(cold: ColdValue): void;
   /** The record has another value that is not cold, or the same in another size. */
   rewritten(row: number): void;
+  /** The value is large enough to move by pages. */
+  attach(value: Forkable): void;
 }
 
 /** The part of `KeyRecords` for records of the cold kind. */
@@ -68,7 +74,7 @@ export class ColdRecords {
   /** Changes `ColdValue.stamp`. */
   setStamp(row: number, stamp: number): void {
     const record = this.#rows.recordOf(row);
-    this.#blocks.bytes[record >>> placeBits]!.writeUInt32LE(stamp, this.#valueFrom(record) + 24);
+    this.#blocks.bytes[record >>> placeBits]!.writeUInt32LE(stamp, this.#valueFrom(record) + 12);
   }
 
   /** Gives `row` a new record, without its name. `head` is that of its old one. */
@@ -79,13 +85,11 @@ export class ColdRecords {
     words[((record & placeMask) << 2) + 1] = (head & 0xffff & ~kindMask) | coldKind;
     const bytes = this.#blocks.bytes[record >>> placeBits]!;
     const at = this.#valueFrom(record);
-    bytes.writeDoubleLE(cold.address, at);
-    bytes.writeUInt32LE(cold.length, at + 8);
-    bytes.writeUInt32LE(cold.checksum, at + 12);
-    bytes.writeUInt32LE(cold.dataBytes, at + 16);
-    bytes.writeUInt32LE(cold.overheadBytes, at + 20);
-    bytes.writeUInt32LE(cold.stamp, at + 24);
-    bytes[at + 28] = cold.form;
+    bytes.writeUInt32LE(cold.stored, at);
+    bytes.writeUInt32LE(cold.dataBytes, at + 4);
+    bytes.writeUInt32LE(cold.overheadBytes, at + 8);
+    bytes.writeUInt32LE(cold.stamp, at + 12);
+    bytes[at + 16] = cold.form + Number(cold.hasPages);
     this.dataBytes += cold.dataBytes;
     this.overheadBytes += cold.overheadBytes;
     this.#rows.setRecord(row, record);
@@ -104,13 +108,12 @@ export class ColdRecords {
     const bytes = this.#blocks.bytes[record >>> placeBits]!;
     const at = this.#valueFrom(record);
     return {
-      address: bytes.readDoubleLE(at),
-      length: bytes.readUInt32LE(at + 8),
-      checksum: bytes.readUInt32LE(at + 12),
-      dataBytes: bytes.readUInt32LE(at + 16),
-      overheadBytes: bytes.readUInt32LE(at + 20),
-      stamp: bytes.readUInt32LE(at + 24),
-      form: bytes[at + 28]!,
+      stored: bytes.readUInt32LE(at),
+      dataBytes: bytes.readUInt32LE(at + 4),
+      overheadBytes: bytes.readUInt32LE(at + 8),
+      stamp: bytes.readUInt32LE(at + 12),
+      form: bytes[at + 16]! & ~1,
+      hasPages: (bytes[at + 16]! & 1) === 1,
     };
   }
 

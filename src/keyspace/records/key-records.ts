@@ -12,11 +12,11 @@ import { classOfForm, type Packable, typeOfPackedForm } from "../../values/colle
 import { keyBytes } from "../../values/collections/data-size.ts";
 import { type TextOutput, writeDigits } from "../../values/collections/listpack-entry.ts";
 import { KeyRows } from "./key-rows.ts";
-import { leaveValue } from "../left-behind.ts";
 import { PackedTexts } from "./packed-texts.ts";
-import { Objects } from "./objects.ts";
+import type { Objects } from "./objects.ts";
+import { ValueObjects } from "./value-objects.ts";
 import type { CollectionStore, OpenCollections } from "./open-collections.ts";
-import { ColdRecords, type ColdValue } from "./cold-records.ts";
+import { ColdRecords, type ColdValue, type ColdValues } from "./cold-records.ts";
 import { typeOfForm } from "../../values/table.ts";
 import {
   coldKind,
@@ -43,11 +43,11 @@ import {
   textShift,
   valueBytesIn,
 } from "./record-layout.ts";
+import { StringBuffer } from "../../values/string/string-buffer.ts";
 import {
   copiedBytesMax,
   lengthOf,
   type StoredString,
-  StringBuffer,
   type StringValue,
 } from "../../values/string/string-value.ts";
 import {
@@ -66,7 +66,8 @@ export class KeyRecords implements CollectionStore {
   readonly rows = new KeyRows();
   readonly #blocks = new Blocks();
   readonly cold = new ColdRecords(this.rows, this.#blocks);
-  readonly #objects = new Objects<Value>(dataBytesOf, overheadBytesOf);
+  readonly #values: ValueObjects;
+  readonly #objects: Objects<Value>;
   readonly #packedTexts = new PackedTexts();
   /** By row. */
   readonly #longNames = new LargeMap<number, string>();
@@ -79,6 +80,8 @@ export class KeyRecords implements CollectionStore {
 
   constructor(open: OpenCollections) {
     this.#open = open;
+    this.#values = new ValueObjects(open);
+    this.#objects = this.#values.all;
   }
 
   /** The sum of {@link dataBytesOf} all keys. Not to be read while a command is changing a value. */
@@ -97,14 +100,19 @@ export class KeyRecords implements CollectionStore {
     return this.#objects.overheadBytes + this.cold.overheadBytes;
   }
 
-  /**
-   * The part of both sums that is in values in memory. Objects count half as much again: as a tier replaces them, they leave garbage and partly
-   * used pages, which blocks do not.
-   */
+  /** The part of `dataBytes` that is in the pages of large values, cold or not. */
+  get pagedBytes(): number {
+    return this.#objects.pagedBytes;
+  }
+
+  /** The part of `dataBytes` that counts for the keys themselves. */
+  get keyBytes(): number {
+    return this.#keyBytes;
+  }
+
+  /** What the values in memory take of a tier's budget, without their pages. */
   get hotBytes(): number {
-    const { dataBytes, overheadBytes } = this.#objects;
-    const slackBytes = Math.floor((dataBytes + overheadBytes) / 2);
-    return this.dataBytes + overheadBytes + slackBytes - this.#keyBytes - this.cold.dataBytes;
+    return this.dataBytes + this.#values.hotCorrectionBytes - this.#keyBytes - this.cold.dataBytes;
   }
 
   /** What names and values take, but for objects. */
@@ -241,6 +249,14 @@ export class KeyRecords implements CollectionStore {
     return kind === objectKind ? this.#objectAt(record) : null;
   }
 
+  /** The value if it is stored as an object, not to be changed; null for any other, and for a packed collection. */
+  seenObjectOf(row: number): ObjectValue | null {
+    const record = this.rows.recordOf(row);
+    const value =
+      (this.#headOf(record) & kindMask) === objectKind ? this.#objects.get(this.#objectPlaceOf(record)) : 0;
+    return typeof value === "object" ? value : null;
+  }
+
   /** The value if it is an object now; null for any other, and for a packed collection that is not open. */
   heldObjectOf(row: number): ObjectValue | null {
     const record = this.rows.recordOf(row);
@@ -333,9 +349,15 @@ export class KeyRecords implements CollectionStore {
   movableBytesOf(row: number, bytesMin: number): number {
     const head = this.#headOf(this.rows.recordOf(row));
     const kind = head & kindMask;
-    if (kind === coldKind || kind === integerKind || ((head >>> nameShift) & nameMask) === isApart) return 0;
+    if (kind === coldKind || kind === integerKind) return 0;
     if (kind <= textKind) return head >>> textShift >= bytesMin ? head >>> textShift : 0;
     return Math.max(1, this.dataBytesOf(row) + this.overheadBytesOf(row) - this.#bytesInRecord(row, head));
+  }
+
+  /** From now on, `tier` hears of these records. */
+  useTier(tier: ColdValues): void {
+    this.cold.values = tier;
+    this.#values.watchPaged((value) => tier.attach(value));
   }
 
   /** Gives the key a cold value, and keeps whether it is raw. */
@@ -405,7 +427,7 @@ export class KeyRecords implements CollectionStore {
 
   /** See `Blocks.discard`. */
   discard(countMax: number): boolean {
-    return this.#blocks.discard(countMax) || this.#objects.discard(leaveValue) || this.#packedTexts.discard();
+    return this.#blocks.discard(countMax) || this.#values.discard() || this.#packedTexts.discard();
   }
 
   /** A row has another number. */
@@ -452,7 +474,7 @@ export class KeyRecords implements CollectionStore {
     } else {
       words[at + 1] = (typeof value === "number" ? integerKind : objectKind) | name;
       if (typeof value === "number") this.#blocks.doubles[record >>> placeBits]![(at >> 1) + 1] = value;
-      else words[at + 2] = this.#objects.add(value);
+      else words[at + 2] = this.#values.add(value);
       const mayFit = typeof value === "object" && !(value instanceof StringBuffer) && !mayPack;
       if (mayFit && this.#unpacked.push(row) === 1) this.#open.holdsObjects(this);
     }
@@ -487,7 +509,7 @@ export class KeyRecords implements CollectionStore {
   /** Frees what a record of this kind keeps outside of its block. */
   #dropValue(row: number, record: number, kind: number): void {
     if (isPackedKind(kind)) this.#open.slotOfRow(this, row)?.detach();
-    else if (kind === objectKind) leaveValue(this.#objects.delete(this.#objectPlaceOf(record)));
+    else if (kind === objectKind) this.#values.drop(this.#objectPlaceOf(record));
     else if (kind === longTextKind) this.#packedTexts.delete(this.#objectPlaceOf(record));
     else if (kind === coldKind) this.cold.drop(record);
   }

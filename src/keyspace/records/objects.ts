@@ -10,9 +10,19 @@ const pageMask = (1 << pageShift) - 1;
 /** In place of the size of a value that is not in the total. */
 const unmeasured = -1;
 
+/** The sizes of a value. Each takes O(1). */
+export interface Measures<Value> {
+  sizeOf(value: Value): number;
+  /** Two more, which few values have. */
+  overheadOf?(value: Value): number;
+  pagedOf?(value: Value): number;
+}
+
+/** No value is a number. */
 export class Objects<Value> {
-  readonly #sizeOf: (value: Value) => number;
-  readonly #overheadOf: (value: Value) => number;
+  /** Called each time a value is measured whose `pagedOf` is not 0. */
+  onPaged: ((value: Value) => void) | null = null;
+  readonly #measures: Measures<Value>;
   readonly #pages: (Value | number)[][] = [];
   /** What each value adds to `#measuredBytes`, in pages like the values. */
   readonly #sizes: number[][] = [];
@@ -22,21 +32,28 @@ export class Objects<Value> {
   /** The same for a second size, which few values have. */
   readonly #overheads = new Map<number, number>();
   #measuredOverheadBytes = 0;
+  /** And for a third, in pages like the values, which are made when they are needed. */
+  readonly #pagedSizes: (Float64Array | undefined)[] = [];
+  #measuredPagedBytes = 0;
   #fresh = 0;
   /** The first number that was given back; in its place stands the next. -1 for none. */
   #free = -1;
   #used = 0;
 
-  /** Both functions take O(1). No value is a number. */
-  constructor(sizeOf: (value: Value) => number, overheadOf: (value: Value) => number = () => 0) {
-    this.#overheadOf = overheadOf;
-    this.#sizeOf = sizeOf;
+  constructor(measures: Measures<Value>) {
+    this.#measures = measures;
   }
 
   /** The sum of the sizes of all values. O(1) for each value that was added or handed out since the last call. */
   get dataBytes(): number {
     if (this.#unmeasured.length > 0) this.measure();
     return this.#measuredBytes;
+  }
+
+  /** The same for `pagedOf`. */
+  get pagedBytes(): number {
+    if (this.#unmeasured.length > 0) this.measure();
+    return this.#measuredPagedBytes;
   }
 
   /** The same for `overheadOf`. */
@@ -84,13 +101,25 @@ export class Objects<Value> {
     while (this.#unmeasured.length > 0) {
       const at = this.#unmeasured.pop()!;
       const value = this.#pages[at >>> pageShift]![at & pageMask]!;
-      const size = typeof value === "number" ? 0 : this.#sizeOf(value);
+      const size = typeof value === "number" ? 0 : this.#measures.sizeOf(value);
       this.#sizes[at >>> pageShift]![at & pageMask] = size;
       this.#measuredBytes += size;
-      const overheadBytes = typeof value === "number" ? 0 : this.#overheadOf(value);
+      const overheadBytes = typeof value === "number" ? 0 : (this.#measures.overheadOf?.(value) ?? 0);
       if (overheadBytes > 0) this.#overheads.set(at, overheadBytes);
       this.#measuredOverheadBytes += overheadBytes;
+      const pagedBytes = typeof value === "number" ? 0 : (this.#measures.pagedOf?.(value) ?? 0);
+      if (pagedBytes === 0) continue;
+      (this.#pagedSizes[at >>> pageShift] ??= new Float64Array(pageMask + 1))[at & pageMask] = pagedBytes;
+      this.#measuredPagedBytes += pagedBytes;
+      this.onPaged?.(value as Value);
     }
+  }
+
+  /** Has `onPaged` called at the next measuring for all values to which it applies. O(n) if there are any. */
+  remeasurePaged(): void {
+    for (const [page, sizes] of this.#pagedSizes.entries())
+      for (const [at, bytes] of sizes?.entries() ?? [])
+        if (bytes > 0) this.#forgetSize((page << pageShift) + at);
   }
 
   /** Lets go of a page, whose values it shows to `leave`; false when there are no more. None is asked for any more. */
@@ -107,6 +136,11 @@ export class Objects<Value> {
     sizes[at & pageMask] = unmeasured;
     this.#measuredBytes -= size;
     this.#unmeasured.push(at);
+    const pagedSizes = this.#pagedSizes[at >>> pageShift];
+    if (pagedSizes !== undefined) {
+      this.#measuredPagedBytes -= pagedSizes[at & pageMask]!;
+      pagedSizes[at & pageMask] = 0;
+    }
     if (this.#overheads.size === 0) return;
     this.#measuredOverheadBytes -= this.#overheads.get(at) ?? 0;
     this.#overheads.delete(at);
@@ -116,6 +150,7 @@ export class Objects<Value> {
   #giveBack(): void {
     this.#pages.length = 0;
     this.#sizes.length = 0;
+    this.#pagedSizes.length = 0;
     this.#unmeasured.length = 0;
     this.#fresh = 0;
     this.#free = -1;

@@ -3,11 +3,12 @@
 // nothing is allocated for a small collection, and nothing but its record is kept.
 //
 // Beyond `slotCount` collections in one command, and outside commands, a collection is unpacked into an object of its own. `close` packs
-// those too. Nobody may use a collection after that.
+// those too, and frees the values that have lost their keys. Nobody may use a collection after that.
 
 import type { PackedForm } from "../../values/collections/collection.ts";
 import { workspaceBytes } from "../../values/collections/listpack.ts";
 import type { Packable, PackableClass } from "../../values/collections/packed-collection.ts";
+import { type Forkable, freeValue } from "../../values/pages/forkable.ts";
 import type { Value } from "../../values/value.ts";
 
 /** Enough for the scripts of job queues; each lookup of a collection searches the slots in use. */
@@ -63,7 +64,7 @@ export class Slot {
     // A value that has lost its key may have another one by now, as after RENAME.
     const isFree = store === null ? value.isSpent : !mayHaveChanged || store.writeBack(row, value);
     if (isFree) return;
-    value.release(this.bytes);
+    value.unload(this.bytes);
     this.#objects.delete(value.constructor as PackableClass);
   }
 }
@@ -76,6 +77,11 @@ export class OpenCollections {
   #depth = 0;
   #mayHaveChanged = false;
   readonly #withObjects: CollectionStore[] = [];
+  readonly #dropped: Forkable[] = [];
+
+  get isInCommand(): boolean {
+    return this.#depth > 0;
+  }
 
   beginCommand(isRead: boolean): void {
     this.#depth++;
@@ -84,7 +90,7 @@ export class OpenCollections {
 
   endCommand(): void {
     if (--this.#depth > 0) return;
-    if (this.#usedCount + this.#withObjects.length > 0) this.close();
+    if (this.#usedCount + this.#withObjects.length + this.#dropped.length > 0) this.close();
     this.#mayHaveChanged = false;
   }
 
@@ -92,6 +98,20 @@ export class OpenCollections {
     for (let at = 0; at < this.#usedCount; at++) this.#slots[at]!.close(this.#mayHaveChanged);
     this.#usedCount = 0;
     while (this.#withObjects.length > 0) this.#withObjects.pop()!.packObjects();
+    this.freeDropped();
+  }
+
+  /** A key no longer has `value`. The running command may still use it, or give it to another key. */
+  drop(value: Forkable): void {
+    if (--value.holders === 0) this.#dropped.push(value);
+  }
+
+  /** To be called between commands, which may be those of a script. */
+  freeDropped(): void {
+    while (this.#dropped.length > 0) {
+      const value = this.#dropped.pop()!;
+      if (value.holders === 0) freeValue(value);
+    }
   }
 
   /** A slot for the caller to load; null when there is none. */

@@ -8,7 +8,7 @@ import { Objects } from "./objects.ts";
 
 /** The long strings of one database, by number. */
 export class PackedTexts {
-  readonly #buffers = new Objects<Buffer>((bytes) => bytes.length);
+  readonly #buffers = new Objects<Buffer>({ sizeOf: (bytes) => bytes.length });
 
   /** The sum of their lengths. */
   get totalBytes(): number {

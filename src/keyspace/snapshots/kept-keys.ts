@@ -1,12 +1,14 @@
-// The old values of keys that have changed before a snapshot in progress reached them. Under load there are millions, so they are
+// The old values of keys that have changed before a fork of their database has read them. Under load there are millions, so they are
 // stored in blocks like live keys: as objects they stalled the node for a quarter of a second at a time.
 
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import { type EncodedValue, KeyEntry, type WrittenKey } from "../key-entry.ts";
 import { KeyStore } from "../table/key-store.ts";
-import type { NewValue, Value } from "../../values/value.ts";
-import type { Tier } from "../tier/tier.ts";
+import { type NewValue, pagedBytesOf, type Value } from "../../values/value.ts";
 import { coldBytesMax } from "../tier/tiered-keys.ts";
+import type { Tier } from "../tier/tier.ts";
+import type { OpenCollections } from "../records/open-collections.ts";
+import type { StringBuffer } from "../../values/string/string-buffer.ts";
 
 /** Keys with different names, which are added in any order and taken oldest first. */
 export class KeptKeys {
@@ -14,13 +16,14 @@ export class KeptKeys {
    * To be discarded at the end. Its creation order is unused: the expiry heap orders the rows by their sequence, and a row's
    * access time holds its expiry time.
    */
-  readonly store = new KeyStore();
+  readonly store: KeyStore;
   /** The row of the key that was taken last, whose long text may still be read; 0 before the first. */
   #takenRow = 0;
   readonly #tier: Tier | null;
 
-  /** `tier` is that of the live keys. */
-  constructor(tier: Tier | null = null) {
+  /** Both are those of the live keys. */
+  constructor(open: OpenCollections, tier: Tier | null = null) {
+    this.store = new KeyStore(open);
     this.#tier = tier;
   }
 
@@ -33,13 +36,20 @@ export class KeptKeys {
     return this.store.table.rowOf(key) !== 0;
   }
 
-  /** Keeps `entry` as it is, with a `value` that is no longer changed. That goes to the tier if live values do. */
+  /** As `KeyRecords.seenValueOf`; undefined if the key is not kept. */
+  get(key: string): Value | undefined {
+    const row = this.store.table.rowOf(key);
+    return row === 0 ? undefined : this.store.records.seenValueOf(row);
+  }
+
+  /** Keeps `entry` as it is, with a `value` of its own. That goes to the tier if live values do; pages move by themselves. */
   add(entry: KeyEntry, value: NewValue): void {
     const row = this.#place(entry, value);
     if (this.#tier === null || this.#tier.hasRoomFor(this.store.records.hotBytes)) return;
     const tiered = this.#tier.keysOf(this.store);
-    const bytes = tiered.movableBytesOf(row);
-    if (bytes > 0 && bytes <= coldBytesMax) tiered.spill(row, null);
+    const hasPages = pagedBytesOf(this.store.records.seenObjectOf(row) ?? 0) > 0;
+    const bytes = hasPages ? 0 : tiered.movableBytesOf(row);
+    if (bytes > 0 && bytes <= coldBytesMax && !tiered.mustStay(row)) tiered.spill(row, 0);
   }
 
   /** The same for a key whose value is cold. */
@@ -59,17 +69,22 @@ export class KeptKeys {
 
   /** Removes and returns the oldest key, which must exist. The result is valid until the next call. */
   takeFirst(): WrittenKey {
-    const { deadlines, records, rows, table } = this.store;
-    if (this.#takenRow !== 0) {
-      records.delete(this.#takenRow);
-      rows.delete(this.#takenRow);
-    }
+    const { deadlines, table } = this.store;
+    this.deleteTaken();
     const row = deadlines.rowAt(0);
     const taken = new TakenKey(new KeyEntry(this.store, row, null, true));
     deadlines.delete(row);
     table.delete(taken.key, row);
     this.#takenRow = row;
     return taken;
+  }
+
+  /** Nobody reads the key that was taken last any more. To be called before the store is discarded. */
+  deleteTaken(): void {
+    if (this.#takenRow === 0) return;
+    this.store.records.delete(this.#takenRow);
+    this.store.rows.delete(this.#takenRow);
+    this.#takenRow = 0;
   }
 }
 
@@ -98,6 +113,10 @@ class TakenKey implements WrittenKey {
 
   get encoded(): EncodedValue | null {
     return this.#entry.encoded;
+  }
+
+  get textBuffer(): StringBuffer | null {
+    return this.#entry.textBuffer;
   }
 
   get isText(): boolean {

@@ -15,6 +15,7 @@
 import { Packr, Unpackr } from "msgpackr/pack";
 import { assert } from "../../base/assert.ts";
 import type { PartReader, PartWriter } from "../../values/collections/collection.ts";
+import type { StringBuffer } from "../../values/string/string-buffer.ts";
 
 /** A chunk is full with so many bytes of text, or so many numbers. */
 const chunkBytes = 64 * 1024;
@@ -22,6 +23,8 @@ const chunkNumbers = 4 * 1024;
 const shortTextBytesMax = 64 * 1024;
 /** A long text is cut into pieces of this size, which only need copying. */
 const pieceBytes = 256 * 1024;
+/** A chunk is also full with so many bytes of long texts, which are kept until it is taken and may be copies of cold values. */
+const longBytesMax = 1024 * 1024;
 /** Texts that may be written to a chunk after it was last asked whether it is full. */
 const textsAheadMax = 2;
 
@@ -52,14 +55,16 @@ export class SnapshotFormatError extends Error {
   }
 }
 
+/** A text that is read a part at a time, when its chunk is taken. */
+export type LongText = Pick<StringBuffer, "length" | "slice">;
+
 /** Gathers one chunk after the other. */
 export class ChunkWriter implements PartWriter {
   readonly #bytes = Buffer.allocUnsafeSlow(chunkBytes + textsAheadMax * shortTextBytesMax);
   #length = 0;
   #numbers: (number | null)[] = [];
-  #longTexts: string[] = [];
-  /** Of the long texts that had to be copied for this chunk. */
-  #copiedBytes = 0;
+  #longTexts: LongText[] = [];
+  #longBytes = 0;
 
   get isEmpty(): boolean {
     return this.#numbers.length === 0;
@@ -67,23 +72,26 @@ export class ChunkWriter implements PartWriter {
 
   /** To be asked after every key or element, which writes at most two texts. */
   get isFull(): boolean {
-    return this.#length + this.#copiedBytes >= chunkBytes || this.#numbers.length >= chunkNumbers;
+    return (
+      this.#length >= chunkBytes || this.#longBytes >= longBytesMax || this.#numbers.length >= chunkNumbers
+    );
   }
 
   number(value: number): void {
     this.#numbers.push(Object.is(value, -0) ? null : value);
   }
 
-  text(text: string): void {
+  text(text: LongText): void {
     const { length } = text;
     if (length > shortTextBytesMax) {
       this.#numbers.push(wentAhead);
       this.#longTexts.push(text);
+      this.#longBytes += length;
       return;
     }
     assert(this.#length + length <= this.#bytes.length, "a chunk that was asked whether it is full");
     this.#numbers.push(length);
-    this.#bytes.latin1Write(text, this.#length, length);
+    this.#bytes.latin1Write(typeof text === "string" ? text : text.slice(0, length), this.#length, length);
     this.#length += length;
   }
 
@@ -94,10 +102,7 @@ export class ChunkWriter implements PartWriter {
   /** Makes no string: a hash of 100,000 fields is written in 31 ms, with strings in 50 ms. */
   bulkSlice(bytes: Buffer, from: number, to: number): void {
     const length = to - from;
-    if (length > shortTextBytesMax) {
-      this.#copiedBytes += length;
-      return this.text(bytes.latin1Slice(from, to));
-    }
+    if (length > shortTextBytesMax) return this.text(bytes.latin1Slice(from, to));
     assert(this.#length + length <= this.#bytes.length, "a chunk that was asked whether it is full");
     this.#numbers.push(length);
     bytes.copy(this.#bytes, this.#length, from, to);
@@ -108,7 +113,7 @@ export class ChunkWriter implements PartWriter {
   *take(kind: string): Generator<Uint8Array, void, undefined> {
     const longTexts = this.#longTexts;
     this.#longTexts = [];
-    this.#copiedBytes = 0;
+    this.#longBytes = 0;
     for (const text of longTexts) yield* longTextChunks(text);
     const chunk = packr.pack([kind, this.#numbers, this.#bytes.subarray(0, this.#length)]);
     this.#numbers = [];
@@ -117,7 +122,7 @@ export class ChunkWriter implements PartWriter {
   }
 }
 
-function* longTextChunks(text: string): Generator<Uint8Array, void, undefined> {
+function* longTextChunks(text: LongText): Generator<Uint8Array, void, undefined> {
   const bytes = Buffer.allocUnsafeSlow(pieceBytes);
   for (let from = 0; from < text.length; from += pieceBytes) {
     const piece = text.slice(from, from + pieceBytes);

@@ -1,11 +1,15 @@
 // Fills a keyspace from chunks. The format is described in snapshot.ts.
 
 import { assert } from "../../base/assert.ts";
+import { recordGarbage } from "../../base/command-garbage.ts";
 import { stringForms } from "../../values/string/record.ts";
 import { collectionReaders, typeRecords } from "../../values/table.ts";
 import type { SnapshotCodec } from "../../values/value-type.ts";
 import type { Collection, PartSteps } from "../../values/collections/collection.ts";
 import { RawValue } from "../../values/collections/raw-value.ts";
+import { attachValue, type Forkable, freeValue } from "../../values/pages/forkable.ts";
+import { pagedBytesMin } from "../../values/pages/page-sizes.ts";
+import type { Tier } from "../tier/tier.ts";
 import { databaseCount } from "../database-count.ts";
 import type { StoredKey } from "../key-entry.ts";
 import { Keyspace } from "../keyspace.ts";
@@ -16,6 +20,8 @@ import { formatVersion, hasDeadline, isRawEncoded } from "./snapshot-writer.ts";
 import type { StatePart } from "./state-part.ts";
 
 const { MAX_SAFE_INTEGER } = Number;
+/** The bytes of a chunk become strings and buffers on their way into values. */
+const copiesPerChunk = 2;
 
 const collectionLayouts: SnapshotCodec<Value>["layouts"] = Object.assign(
   {},
@@ -55,12 +61,16 @@ interface Head {
 export class KeyspaceLoader {
   /** Set it before the first chunk, and values that cannot be decoded go there instead of ending the load. That is slower. */
   dropped: DroppedValue[] | null = null;
+  /** Gets the pages of a large value while it is read. Null for that of the keyspace. */
+  tier: Tier | null = null;
   readonly #keyspace: Keyspace;
   readonly #parts: readonly StatePart[];
   readonly #databases: readonly KeyReceiver[];
   readonly #longTexts = new LongTexts();
   #head: Head | null = null;
   #partial: PartialKey | null = null;
+  /** Its value so far, if the type tells. */
+  #partialValue: Forkable | null = null;
   /** The part other than keys that is being read, if it continues in the next chunk. */
   #part: { readonly kind: string; readonly steps: PartSteps<void> } | null = null;
   readonly #partsRead = new Set<string>();
@@ -87,7 +97,13 @@ export class KeyspaceLoader {
     else this.#loadContent(reader, this.#head);
     reader.end();
     this.#chunkCount += 1;
-    this.#keyspace.tier?.makeRoom();
+    const tier = this.tier ?? this.#keyspace.tier;
+    if (tier !== null) this.#keepWithin(tier, chunk.length);
+  }
+
+  /** No further chunk follows: frees the value that was being read. */
+  abandon(): void {
+    if (this.#partialValue !== null) freeValue(this.#partialValue);
   }
 
   /** To be called after the last chunk; throws a {@link SnapshotFormatError} when it was not the last. */
@@ -96,6 +112,13 @@ export class KeyspaceLoader {
     const { clockMs, revision, lastSequences } = this.#head;
     this.#keyspace.resume(clockMs, revision, lastSequences);
     if (this.#keyspace.shard !== null) this.#keyspace.shard.pastSinceMs = clockMs;
+  }
+
+  #keepWithin(tier: Tier, chunkBytes: number): void {
+    const value = this.#partialValue;
+    if (value !== null && value.pagedBytes >= pagedBytesMin) attachValue(value, tier.pages);
+    tier.makeRoom();
+    recordGarbage(copiesPerChunk * chunkBytes);
   }
 
   #readHead(reader: ChunkReader): Head {
@@ -169,13 +192,17 @@ export class KeyspaceLoader {
     const steps = this.dropped === null ? read(reader) : readOrDrop(form, loading, reader, this.dropped);
     const step = namingKey(loading, () => steps.next());
     if (step.done === true) restore(loading, step.value);
-    else this.#partial = { ...loading, steps };
+    else {
+      this.#partial = { ...loading, steps };
+      this.#partialValue = step.value ?? null;
+    }
     return step.done === true;
   }
 
   /** Continues the value in the next chunk; false if it does not end there either. */
   #completePartial(partial: PartialKey, reader: ChunkReader): boolean {
     const step = namingKey(partial, () => partial.steps.next(reader));
+    this.#partialValue = step.done === true ? null : (step.value ?? this.#partialValue);
     if (step.done !== true) return false;
     restore(partial, step.value);
     this.#partial = null;

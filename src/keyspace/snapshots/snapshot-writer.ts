@@ -4,7 +4,11 @@ import { recordOf } from "../../values/table.ts";
 import type { StoredKey, WrittenKey } from "../key-entry.ts";
 import { Keyspace } from "../keyspace.ts";
 import { ChunkWriter } from "./snapshot-chunk.ts";
-import { isString } from "../../values/value.ts";
+import type { Collection } from "../../values/collections/collection.ts";
+import { freeValue } from "../../values/pages/forkable.ts";
+import { pageBytes } from "../../values/pages/page-sizes.ts";
+import { StringBuffer } from "../../values/string/string-buffer.ts";
+import { dataBytesOf } from "../../values/value.ts";
 import { presentParts, type StatePart } from "./state-part.ts";
 
 /** Counts up when older versions would misread a chunk of a kind that they know. */
@@ -14,8 +18,8 @@ export const formatVersion = 1;
 export const hasDeadline = 1;
 export const isRawEncoded = 2;
 
-/** A collection of at most about so many chunks is written at once, and may change as soon as they are read. */
-const chunksAtOnceMax = 32;
+/** A value of up to so many pages is written at once. A larger one is forked, and written between other work. */
+const pagesAtOnceMax = 16;
 
 /** The keys of one database as they are to be written. */
 export interface KeySource {
@@ -23,12 +27,8 @@ export interface KeySource {
   readonly index: number;
   /** No key has a higher sequence. */
   readonly lastSequence: number;
-  /** Its values never change between chunks, so none needs to be written at once. */
-  readonly isStable?: true;
   /** The next key, oldest first; undefined after the last. */
   next(): WrittenKey | undefined;
-  /** Called with the last key while its value is written in several steps, and with null when that is done. */
-  hold(key: StoredKey | null): void;
 }
 
 /** As `keyspaceChunks`, with those of `parts` that are present. */
@@ -37,18 +37,17 @@ export function* chunksOfState(
   parts: readonly StatePart[],
 ): Generator<Uint8Array, void, undefined> {
   const writer = new ChunkWriter();
-  const { moment, databases } = keyspace.freeze();
+  const databases = keyspace.databases.map((database) => database.fork());
   try {
     let count = 0;
     for (const chunk of contentChunks(keyspace, databases, parts, writer)) {
       count += 1;
       yield chunk;
-      moment.resume();
     }
     writer.number(count);
     yield* writer.take("end");
   } finally {
-    keyspace.thaw();
+    for (const database of databases) database.release();
   }
 }
 
@@ -123,31 +122,52 @@ function* keyChunks(database: KeySource, writer: ChunkWriter): Generator<Uint8Ar
   for (let entry = database.next(); entry !== undefined; entry = database.next()) {
     // A string's bytes are copied straight from its record into the chunk.
     const encoded = entry.encoded ?? null;
-    const value = encoded !== null || entry.isText ? "" : entry.value;
-    const collection = encoded ?? (isString(value) ? null : value);
+    const value = encoded !== null ? "" : entry.isText ? (entry.textBuffer ?? "") : entry.value;
     if (before === null) writer.number(database.index);
     writeHead(writer, entry, encoded?.form ?? recordOf(value).snapshot.formOf(value), before);
     before = entry;
     if (typeof value === "number") writer.number(value);
-    else if (collection === null) entry.writeString(writer);
-    else {
-      const ready: Uint8Array[] = [];
-      for (const _ of collection.write(writer)) {
-        if (!writer.isFull) continue;
-        ready.push(...writer.take("keys"));
-        before = null;
-        if (ready.length < chunksAtOnceMax && database.isStable !== true) continue;
-        database.hold(entry);
-        yield* ready.splice(0);
-      }
-      database.hold(null);
-      yield* ready;
-    }
+    else if (typeof value === "object" && dataBytesOf(value) > pagesAtOnceMax * pageBytes) {
+      if (yield* forkChunks(value.fork(), writer)) before = null;
+    } else if (encoded !== null || (typeof value === "object" && !(value instanceof StringBuffer))) {
+      const chunks = [...collectionChunks(encoded ?? (value as Collection), writer)];
+      if (chunks.length > 0) before = null;
+      yield* chunks;
+    } else entry.writeString(writer);
     if (!writer.isFull) continue;
     yield* writer.take("keys");
     before = null;
   }
   if (!writer.isEmpty) yield* writer.take("keys");
+}
+
+/** Writes `fork` and frees it. Returns whether a chunk has ended. */
+function* forkChunks(
+  fork: Collection | StringBuffer,
+  writer: ChunkWriter,
+): Generator<Uint8Array, boolean, undefined> {
+  try {
+    if (!(fork instanceof StringBuffer)) return yield* collectionChunks(fork, writer);
+    writer.text(fork);
+    yield* writer.take("keys");
+    return true;
+  } finally {
+    freeValue(fork);
+  }
+}
+
+/** Returns whether a chunk has ended. */
+function* collectionChunks(
+  value: Pick<Collection, "write">,
+  writer: ChunkWriter,
+): Generator<Uint8Array, boolean, undefined> {
+  let hasEnded = false;
+  for (const _ of value.write(writer)) {
+    if (!writer.isFull) continue;
+    hasEnded = true;
+    yield* writer.take("keys");
+  }
+  return hasEnded;
 }
 
 /** Writes everything about a key except its value. */

@@ -28,7 +28,7 @@ import { chunksOfState } from "./snapshot-writer.ts";
 
 /**
  * The whole replicated state at the moment when the first chunk is requested, as chunks of bounded size to be loaded in this
- * order. The keyspace may change between two chunks; throws a `MomentLostError` if it changes too much. The generator must be read
+ * order. The keyspace may change between two chunks. The generator must be read
  * to the end, or ended by `return`.
  */
 export function keyspaceChunks(keyspace: Keyspace): Generator<Uint8Array, void, undefined> {

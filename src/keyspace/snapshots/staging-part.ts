@@ -12,11 +12,13 @@ import {
   type PartSteps,
   type PartWriter,
 } from "../../values/collections/collection.ts";
+import type { PageTable } from "../../values/pages/page-table.ts";
 import { KeyDigest } from "../key-digest.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { digestOfState } from "./digest.ts";
 import { KeyspaceLoader } from "./snapshot-loader.ts";
-import { IncomingKey, Staging } from "../staging.ts";
+import { IncomingKey } from "../incoming-key.ts";
+import { Staging } from "../staging.ts";
 import { chunksOfState } from "./snapshot-writer.ts";
 import type { StatePart } from "./state-part.ts";
 
@@ -31,12 +33,13 @@ export function* writeStagings(
   const frozen = Array.from(stagings, ([id, { slots, digests, incoming, store }]) => {
     const rest = chunksOfState(store, parts);
     const sums = digests.flatMap(({ count, sum }) => [count, sum]);
-    // Asking for the first chunk freezes the store.
+    // Asking for the first chunk forks the store.
     return {
       id,
       slots,
       sums,
-      incoming: incoming?.chunks.slice(),
+      incoming: incoming?.chunks.fork(),
+      incomingCount: incoming?.chunkCount ?? -1,
       first: rest.next().value as Uint8Array,
       rest,
     };
@@ -44,20 +47,23 @@ export function* writeStagings(
   try {
     yield;
     writer.number(frozen.length);
-    for (const { id, slots, sums, incoming, first, rest } of frozen) {
+    for (const { id, slots, sums, incoming, incomingCount, first, rest } of frozen) {
       writer.text(id);
       writer.text(formatSlots(slots));
       for (const sum of sums) writer.number(sum);
-      writer.number(incoming?.length ?? -1);
+      writer.number(incomingCount);
       yield;
-      for (const chunks of [incoming ?? [], [first], rest, [""]])
+      for (const chunks of [textsOf(incoming), [first], rest, [""]])
         for (const chunk of chunks) {
           writer.text(typeof chunk === "string" ? chunk : byteStringOf(chunk));
           yield;
         }
     }
   } finally {
-    for (const { rest } of frozen) rest.return();
+    for (const { incoming, rest } of frozen) {
+      incoming?.free();
+      rest.return();
+    }
   }
 }
 
@@ -69,15 +75,19 @@ export function digestStagings(
 ): void {
   for (const [id, { slots, digest, incoming, store }] of stagings) {
     for (const text of [id, formatSlots(slots), digest, digestOfState(store, parts)]) writer.text(text);
-    writer.number(incoming?.chunks.length ?? -1);
-    for (const chunk of incoming?.chunks ?? []) writer.text(chunk);
+    writer.number(incoming?.chunkCount ?? -1);
+    for (const chunk of textsOf(incoming?.chunks)) writer.text(chunk);
   }
+}
+
+function* textsOf(chunks: PageTable<Buffer> | undefined): Generator<string, void, void> {
+  for (const page of chunks?.pages() ?? []) yield page.read().latin1Slice();
 }
 
 /** Reads what `writeStagings` wrote. */
 export function* readStagings(
   first: PartReader,
-  { stagings }: Keyspace,
+  { stagings, tier }: Keyspace,
   parts: readonly StatePart[],
 ): PartSteps<void> {
   let reader = first;
@@ -87,17 +97,20 @@ export function* readStagings(
     const slots = parseSlots(reader.text());
     if (slots === null) throw reader.damage("a slot migration without slots");
     const staging = new Staging(slots);
+    // The tier has to see its keys while they are loaded.
+    stagings.set(id, staging);
     for (const at of staging.digests.keys()) {
       const keyCount = reader.integer("count of keys", 0, MAX_SAFE_INTEGER);
       staging.digests[at] = new KeyDigest(keyCount, reader.integer("digest", 0, MAX_SAFE_INTEGER));
     }
     const chunkCount = reader.integer("count of chunks", -1, MAX_SAFE_INTEGER);
-    if (chunkCount >= 0) staging.incoming = new IncomingKey();
+    if (chunkCount >= 0) staging.receive(new IncomingKey());
     for (let left = chunkCount; left > 0; left--) {
       reader = yield* more(reader);
-      staging.incoming?.add(reader.text());
+      staging.incoming?.add(reader.text(), tier);
     }
     const loader = new KeyspaceLoader(staging.store, parts);
+    loader.tier = tier;
     for (;;) {
       reader = yield* more(reader);
       const chunk = reader.text();
@@ -105,6 +118,5 @@ export function* readStagings(
       loader.load(bytesOf(chunk));
     }
     loader.finish();
-    stagings.set(id, staging);
   }
 }

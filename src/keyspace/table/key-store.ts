@@ -18,6 +18,7 @@ import { KeyOrder } from "./key-order.ts";
 import { KeyRecords } from "../records/key-records.ts";
 import { KeyTable } from "./key-table.ts";
 import type { NewValue } from "../../values/value.ts";
+import type { KeysFork } from "../snapshots/keys-fork.ts";
 import type { TieredKeys } from "../tier/tiered-keys.ts";
 
 /** INFO's average time to live looks at fewer than twice this many keys of a database. */
@@ -25,6 +26,7 @@ const ttlSamplesMax = 1000;
 
 /** In blocks, which take up to 0.1 ms each. */
 const discardedAtOnce = 16;
+const releasedRowsAtOnce = 4000;
 
 export class KeyStore {
   readonly records: KeyRecords;
@@ -35,6 +37,10 @@ export class KeyStore {
   readonly hashExpiries: HashExpiries;
   /** Null until a tier looks at these keys. */
   tiered: TieredKeys | null = null;
+  /** Those who read these keys as they were. Each is told of a change before it happens. */
+  forks: readonly KeysFork[] = [];
+  /** While the keys are discarded: the rows that may still have a cold value. */
+  #unreleased: Iterator<number, void> | null = null;
   /** The entry of the key that was looked up by a range last. */
   readonly #entryByRange = new KeyEntry(this, 0, null);
 
@@ -117,9 +123,21 @@ export class KeyStore {
 
   /** Gives back the memory of keys that nobody needs any more, some MB at a time. False when nothing is left. */
   discard(): boolean {
-    this.tiered?.release();
+    this.tiered?.tier.forget(this.tiered);
+    if (this.tiered !== null && this.tiered.coldCount > 0) return this.#releaseCold(this.tiered);
     const parts = [this.table, this.order, this.deadlines, this.records, this.rows];
     return parts.some((part) => part.discard(discardedAtOnce));
+  }
+
+  #releaseCold(tiered: TieredKeys): true {
+    const { deadlines, order, records } = this;
+    // Kept keys are in no order, but all are in the heap.
+    this.#unreleased ??= order.size > 0 ? order.ascending() : rowsIn(deadlines);
+    for (let left = releasedRowsAtOnce; left > 0 && tiered.coldCount > 0; left--) {
+      const cold = records.cold.of(this.#unreleased.next().value!);
+      if (cold !== null) tiered.dropped(cold);
+    }
+    return true;
   }
 
   #renumber(from: number, to: number): void {
@@ -131,4 +149,8 @@ export class KeyStore {
     this.deadlines.renumber(to);
     this.hashExpiries.renumber(new KeyEntry(this, to, key));
   }
+}
+
+function* rowsIn(deadlines: DeadlineHeap): Generator<number, void, void> {
+  for (let place = 0; place < deadlines.size; place++) yield deadlines.rowAt(place);
 }

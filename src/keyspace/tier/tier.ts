@@ -1,16 +1,16 @@
-// Keeps the values of a keyspace within a budget of memory, by moving some to disk. Such a value is *cold*: its record says where it is,
-// and whoever needs it gets it from there. That is one node's own affair, and changes nothing that replicas share.
+// Keeps the values of a keyspace within a budget of memory, by moving small values and the pages of large ones to disk. These are *cold*, and
+// whoever needs one gets it from there. That is one node's own affair, and changes nothing that replicas share.
 
-import type { ByteString } from "../../base/byte-range.ts";
 import type { Database } from "../database.ts";
 import type { KeyspaceCounters } from "../keyspace-counters.ts";
 import type { Keyspace } from "../keyspace.ts";
 import type { ColdValue } from "../records/cold-records.ts";
-import type { Staging } from "../staging.ts";
 import type { KeyStore } from "../table/key-store.ts";
-import { Replacement } from "./replacement.ts";
-import type { FetchWait, TierStore } from "./tier-store.ts";
+import { PageCache } from "./page-cache.ts";
+import { Replacement, type StayingKey } from "./replacement.ts";
+import type { TierStore } from "./tier-store.ts";
 import { TieredKeys } from "./tiered-keys.ts";
+import { storedPagesIn } from "./value-codec.ts";
 
 export interface TierOptions {
   readonly store: TierStore;
@@ -25,39 +25,57 @@ const coldBytesMin = 64;
 const queuedShare = 0.5;
 /** And in batches of so many. */
 const offeredAtOnce = 32;
+/** What can leave memory keeps this share of the budget, however much there is that cannot. */
+const movableShare = 0.25;
+/** Pages leave before any value while those on probation take more than this share of the budget. */
+const probationShare = 0.1;
+/** Within one command, pages may exceed the budget by this share. */
+const overshootShare = 0.125;
 /** Each command that adds to the memory frees that much, and up to so much more. */
 const extraBytes = 16 * 1024;
 const looksPerStep = 500;
 const bytesPerStep = 512 * 1024;
+const releasedTablesPerStep = 16;
 const stampUnitBytes = 64;
 
-/** Belongs to one keyspace. Only `makeRoom` and `step` make values cold. */
+/** Belongs to one keyspace. Only `makeRoom` and `step` make whole values cold. */
 export class Tier {
   readonly store: TierStore;
+  readonly pages: PageCache;
   readonly counters: KeyspaceCounters;
   coldBytesMin = coldBytesMin;
+  isClosed = false;
+  /** `residentBytes` are above their limit. The node sets it. */
+  isFull = false;
   readonly #keyspace: Keyspace;
   readonly #wallMs: () => number;
   readonly #keysById = new Map<number, TieredKeys>();
-  readonly #replacement = new Replacement(this.#keysById);
-  /** The large keys of incoming migrations have databases of their own. */
-  readonly #staged = new Map<Staging, readonly Database[]>();
+  readonly #replacement: Replacement;
+  /** The stored tables of values that are gone. They have to be read to release their pages. */
+  readonly #droppedTables: number[] = [];
+  /** Without a budget: the walk that brings the values back. */
+  #returning: Generator<void, void, void> | null = null;
   #budgetBytes = 0;
   #lastId = 0;
   /** `memoryBytes` after the last `makeRoom`. */
-  #knownBytes = 0;
+  #knownBytes: number;
   /** Of all values that have left memory or passed through it. */
   #passedBytes = 0;
+  /** Above 0 while the pages have been looked at more often than the values, for their counts. */
+  #pageLead = 0;
+  /** `counters.accesses` at the last miss. */
+  #missedAccess = -1;
 
   constructor(keyspace: Keyspace, { budgetBytes, store, wallMs }: TierOptions) {
     this.store = store;
     this.counters = keyspace.counters;
+    this.pages = new PageCache(store, () => keyspace.openCollections.isInCommand && this.countMiss());
     this.#keyspace = keyspace;
     this.#wallMs = wallMs;
+    this.#replacement = new Replacement(this.#keysById, store);
     this.budgetBytes = budgetBytes;
-    store.move = (name, address, frame) => {
-      for (const tiered of this.#keysById.values()) tiered.move(name, address, frame);
-    };
+    // What is there already leaves in steps.
+    this.#knownBytes = this.memoryBytes;
   }
 
   /** With Infinity, all values return to memory in the background. */
@@ -66,10 +84,14 @@ export class Tier {
   }
 
   set budgetBytes(bytes: number) {
+    if (bytes === this.#budgetBytes) return;
     // Without a budget, `offer` has queued nothing.
     if (this.#budgetBytes === Infinity)
       for (const tiered of this.#keysById.values()) tiered.offeredSequence = 0;
+    this.#returning?.return();
+    this.#returning = null;
     this.#budgetBytes = bytes;
+    this.pages.limitBytes = Infinity;
     this.coldBytesMin = Math.max(1, Math.min(coldBytesMin, Math.floor(bytes / 1024)));
     this.store.setBudget(bytes);
   }
@@ -77,18 +99,33 @@ export class Tier {
   /** What counts towards the budget. To be read between commands. */
   get memoryBytes(): number {
     const { databases, stagings, usedDatabaseCount } = this.#keyspace;
-    let bytes = this.#replacement.bytes;
-    for (let index = 0; index < usedDatabaseCount; index++) bytes += databases[index]!.hotBytes;
-    if (stagings.size > 0) for (const database of this.#stagedDatabases()) bytes += database.hotBytes;
-    return bytes;
+    let bytes = 0;
+    for (let index = 0; index < usedDatabaseCount; index++) bytes += this.#hotBytesOf(databases[index]!);
+    if (stagings.size > 0)
+      for (const database of this.#stagedDatabases()) bytes += this.#hotBytesOf(database);
+    return bytes + this.#replacement.bytes + this.pages.hotBytes + this.pages.tableBytes;
   }
 
-  /** The count and size of the cold values. */
+  /** The memory of the keys, and of whatever else cannot leave. That includes anything beyond the budget, as on a full disk. */
+  get residentBytes(): number {
+    let bytes = this.memoryBytes - Math.min(this.#movableBytes, this.#budgetBytes);
+    for (const { keys } of this.#keysById.values()) bytes += keys.records.keyBytes;
+    return Math.max(0, bytes);
+  }
+
+  /** The values that keep the most in memory, largest first. */
+  get largestStaying(): readonly StayingKey[] {
+    return this.#replacement.largestStaying;
+  }
+
+  /** The count of the values that are cold as a whole, and the size of all that is cold. */
   get cold(): { readonly count: number; readonly bytes: number } {
-    const all = [...this.#keysById.values()];
+    const all = this.#keyspace.databases.filter(({ size }) => size > 0).map((each) => each.tieredIn(this));
+    const pagedBytes = all.reduce((sum, { keys }) => sum + keys.records.pagedBytes, 0);
+    const pagesBytes = this.pages.coldCount === 0 ? 0 : Math.max(0, pagedBytes - this.pages.hotBytes);
     return {
       count: all.reduce((sum, { coldCount }) => sum + coldCount, 0),
-      bytes: all.reduce((sum, { keys }) => sum + keys.records.cold.totalBytes, 0),
+      bytes: all.reduce((sum, { keys }) => sum + keys.records.cold.totalBytes, pagesBytes),
     };
   }
 
@@ -96,30 +133,26 @@ export class Tier {
   makeRoom(): void {
     const bytes = this.memoryBytes;
     const grownBytes = bytes - this.#knownBytes;
-    this.#knownBytes = bytes;
+    this.pages.freeRetired();
+    if (grownBytes === 0) return;
+    this.#know(bytes);
     if (grownBytes > 0 && bytes > this.#budgetBytes * queuedShare)
       this.#free(Math.min(bytes - this.#budgetBytes, grownBytes + extraBytes), looksPerStep + grownBytes / 8);
   }
 
   /** Does about a millisecond of what is left to do, such as after a lower budget. False if nothing more can be done now. */
   step(): boolean {
-    const bytes = (this.#knownBytes = this.memoryBytes);
-    this.#releaseEndedStagings();
-    if (bytes > this.#budgetBytes) this.#replacement.recheckStaying(looksPerStep);
-    if (bytes <= this.#budgetBytes * queuedShare) return false;
-    const isUnfinished = this.#free(Math.min(bytes - this.#budgetBytes, bytesPerStep), looksPerStep);
-    return isUnfinished || (this.#knownBytes < bytes && this.#knownBytes > this.#budgetBytes);
-  }
-
-  /** Begins to read the key's value if it is cold. */
-  prefetch(dbIndex: number, key: ByteString, wait: FetchWait): void {
-    const cold = this.#keyspace.db(dbIndex).coldOf(key);
-    if (cold !== null) this.store.prefetch(cold, wait);
+    for (const stored of this.#droppedTables.splice(-releasedTablesPerStep))
+      this.releaseTables(stored, this.store.read(stored, true));
+    this.pages.freeRetired();
+    const hasMore = this.#budgetBytes === Infinity ? this.#returnSome() : this.#freeSome();
+    return hasMore || this.#droppedTables.length > 0;
   }
 
   /** The keyspace is not used any more. */
   close(): void {
-    for (const database of this.#keyspace.databases) database.loseRetained("the node has loaded a snapshot");
+    this.isClosed = true;
+    this.pages.close();
     this.store.close();
   }
 
@@ -129,8 +162,14 @@ export class Tier {
     if (keys.tiered !== null) return keys.tiered;
     const tiered = new TieredKeys(++this.#lastId, this, keys);
     this.#keysById.set(tiered.id, tiered);
-    keys.tiered = keys.records.cold.values = tiered;
+    keys.tiered = tiered;
+    keys.records.useTier(tiered);
     return tiered;
+  }
+
+  /** False once its keys are being discarded. */
+  has({ id }: TieredKeys): boolean {
+    return this.#keysById.has(id);
   }
 
   forget({ id }: TieredKeys): void {
@@ -143,6 +182,30 @@ export class Tier {
     if (rows.isQueued(row) || this.#budgetBytes === Infinity) return;
     const checkedMs = Math.max(rows.accessedMsOf(row), this.#wallMs());
     this.#replacement.add(tiered, row, checkedMs, loadedFrom);
+  }
+
+  /** A use of a key needs the disk; it counts once, however many pages it reads. Returns true. */
+  countMiss(): true {
+    const { counters } = this;
+    if (this.#missedAccess !== counters.accesses) counters.coldAccesses++;
+    this.#missedAccess = counters.accesses;
+    return true;
+  }
+
+  /** Releases the stored tables of a value, which are `bytes`, and with their last user the pages that they name. */
+  releaseTables(stored: number, bytes: Buffer): void {
+    if (this.store.usersOf(stored) === 1) for (const page of storedPagesIn(bytes)) this.store.release(page);
+    this.store.release(stored);
+  }
+
+  releaseTablesLater(stored: number): void {
+    if (this.store.usersOf(stored) > 1) this.store.release(stored);
+    else this.#droppedTables.push(stored);
+  }
+
+  /** More than half of the budget is taken by what does not leave. */
+  get isCrowded(): boolean {
+    return this.#knownBytes - this.#movableBytes > this.#budgetBytes / 2;
   }
 
   hasRoomFor(bytes: number): boolean {
@@ -162,21 +225,81 @@ export class Tier {
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** Frees `wantedBytes`, if that is positive. True if it has stopped because it has looked at `looksMax` keys. */
+  get #movableBytes(): number {
+    return this.#replacement.movableBytes + this.pages.hotBytes;
+  }
+
+  #hotBytesOf(database: Database): number {
+    return database.size === 0 ? 0 : database.tieredIn(this).keys.records.hotBytes;
+  }
+
+  #know(bytes: number): void {
+    const budgetBytes = this.#budgetBytes;
+    this.#knownBytes = bytes;
+    this.pages.limitBytes =
+      this.pages.hotBytes + Math.max(0, budgetBytes - bytes) + budgetBytes * overshootShare;
+  }
+
+  #freeSome(): boolean {
+    const bytes = this.memoryBytes;
+    this.#know(bytes);
+    if (bytes > this.#budgetBytes) this.#replacement.recheckStaying(looksPerStep);
+    if (bytes <= this.#budgetBytes * queuedShare) {
+      if (this.#replacement.count > 2 * this.#hotKeyCount) this.#replacement.refresh(looksPerStep, false);
+      return false;
+    }
+    const isUnfinished = this.#free(Math.min(bytes - this.#budgetBytes, bytesPerStep), looksPerStep);
+    return isUnfinished || (this.#knownBytes < bytes && this.#knownBytes > this.#budgetBytes);
+  }
+
+  /** A walk can miss a page that is copied meanwhile, so there is another for as long as anything is stored. */
+  #returnSome(): boolean {
+    this.#know(this.memoryBytes);
+    if (this.store.count === 0 && this.#returning === null) return false;
+    this.#returning ??= this.#returnAll();
+    if (this.#returning.next().done === true) this.#returning = null;
+    return this.#returning !== null;
+  }
+
+  *#returnAll(): Generator<void, void, void> {
+    for (let left = this.#replacement.count; left > 0; left -= looksPerStep)
+      yield this.#replacement.refresh(looksPerStep, true);
+    for (const tiered of this.#keysById.values()) yield* tiered.loadAll();
+  }
+
+  /** Frees `wantedBytes`, if that is positive. True if it has stopped because it has looked at `looksMax` keys and pages. */
   #free(wantedBytes: number, looksMax: number): boolean {
     const replacement = this.#replacement;
     let looksLeft = looksMax - this.#offerNewKeys(wantedBytes > 0 ? 1 : offeredAtOnce, looksMax / 2);
     const hasMoreKeys = looksLeft <= looksMax / 2;
-    for (let left = wantedBytes; left > 0 && looksLeft > 0 && replacement.hasCandidates; looksLeft--) {
-      left -= replacement.spillNext(this.#budgetBytes);
+    const keptBytes = this.#budgetBytes * movableShare;
+    let left = wantedBytes;
+    for (; left > 0 && looksLeft > 0 && this.#movableBytes > keptBytes; looksLeft--) {
+      left -= this.#spillNext();
       if (!this.store.canAppend) break;
     }
-    // While nothing has to leave, nothing else removes the items of deleted keys.
-    if (wantedBytes <= 0 && replacement.count > 2 * this.#hotKeyCount + offeredAtOnce)
-      replacement.dropStale(8);
+    // While nothing leaves, nothing else notices the values that have grown, or removes the items of deleted keys.
+    if (left > 0 && looksLeft > 0) replacement.refresh(looksLeft / 64, false);
+    else if (wantedBytes <= 0 && replacement.count > 2 * this.#hotKeyCount + offeredAtOnce)
+      replacement.refresh(8, false);
+    this.#keyspace.openCollections.freeDropped();
     this.store.keepUp();
-    this.#knownBytes = this.memoryBytes;
+    this.#know(this.memoryBytes);
     return hasMoreKeys || looksLeft <= 0;
+  }
+
+  /** Beyond probation, values and pages are looked at in proportion to their counts, so that both stay unused equally long. */
+  #spillNext(): number {
+    const { pages } = this;
+    const replacement = this.#replacement;
+    const probationBytes = this.#budgetBytes * probationShare;
+    if (replacement.candidateCount === 0 || pages.probationBytes > probationBytes) return pages.spillNext();
+    if (pages.queuedCount > 0 && replacement.probationBytes <= probationBytes) {
+      const isPage = this.#pageLead <= 0;
+      this.#pageLead += isPage ? 1 / pages.queuedCount : -1 / replacement.candidateCount;
+      if (isPage) return pages.spillNext();
+    }
+    return replacement.spillNext(probationBytes);
   }
 
   get #hotKeyCount(): number {
@@ -213,24 +336,10 @@ export class Tier {
     return count;
   }
 
-  #stagedDatabases(): readonly Database[] {
+  /** The large keys of incoming migrations have databases of their own. */
+  *#stagedDatabases(): Generator<Database, void, void> {
     const { databases, stagings } = this.#keyspace;
     for (const staging of stagings.values())
-      if (!this.#staged.has(staging))
-        this.#staged.set(
-          staging,
-          databases.map(({ index }) => staging.largeKeys(index)),
-        );
-    return [...stagings.values()].flatMap((staging) => this.#staged.get(staging)!);
-  }
-
-  /** A snapshot in progress may still read them. */
-  #releaseEndedStagings(): void {
-    const { isFrozen, stagings } = this.#keyspace;
-    for (const [staging, databases] of this.#staged) {
-      if (isFrozen || stagings.values().some((each) => each === staging)) continue;
-      this.#staged.delete(staging);
-      for (const database of databases) database.leaveTier();
-    }
+      for (const { index } of databases) yield staging.largeKeys(index);
   }
 }

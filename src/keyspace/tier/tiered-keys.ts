@@ -1,22 +1,37 @@
 // The values of one `KeyStore` on their way to the tier and back. Which of them go is decided in replacement.ts.
+//
+// A small value is stored whole. The pages of a large one move by themselves (page-cache.ts); when its key is not used either, the rest of
+// it, its tables, are stored like a small value, with the numbers of the pages in them.
 
 import { ByteRange } from "../../base/byte-range.ts";
 import { recordGarbage } from "../../base/command-garbage.ts";
 import type { Collection } from "../../values/collections/collection.ts";
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
+import { attachValue, type Forkable, freeValue, pagesOf } from "../../values/pages/forkable.ts";
+import { Page } from "../../values/pages/page.ts";
+import { pagedBytesMin } from "../../values/pages/page-sizes.ts";
 import { stringForms } from "../../values/string/record.ts";
-import { copiedBytesMax } from "../../values/string/string-value.ts";
+import { StringBuffer } from "../../values/string/string-buffer.ts";
+import { copiedBytesMax, stringOf, type StringValue } from "../../values/string/string-value.ts";
 import { recordOf } from "../../values/table.ts";
-import type { Value } from "../../values/value.ts";
+import { dataBytesOf, overheadBytesOf, pagedBytesOf, type Value } from "../../values/value.ts";
 import type { EncodedValue } from "../key-entry.ts";
 import type { ColdValue, ColdValues } from "../records/cold-records.ts";
 import type { KeyStore } from "../table/key-store.ts";
+import { dataOf } from "./page-cache.ts";
 import type { Tier } from "./tier.ts";
-import type { Place, References } from "./tier-store.ts";
-import { decodeCollection, repeatItems, ValueEncoder } from "./value-codec.ts";
+import { decodeCollection, decodeTables, repeatItems, type StoredPage, ValueEncoder } from "./value-codec.ts";
 
-/** A larger value stays in memory: the node does nothing else while it encodes or decodes one. */
+/** Of a larger value only pages leave memory: the node does nothing else while it encodes or decodes one. */
 export const coldBytesMax = 8 * 1024 * 1024;
+
+/** The tables of a value with more than this in pages leave memory only if it is scarce: each change would write all of them again. */
+const keptTablesBytesMin = 256 * 1024;
+/** About what the tables of a value with pages take, and the share of the pages' size that adds to that. */
+const tablesBytesMin = 1000;
+const tablesShare = 1 / 40;
+/** Keys or pages between two pauses of a walk. */
+const walkedPerStep = 64;
 
 const encoder = new ValueEncoder();
 const loadedText = new ByteRange();
@@ -29,125 +44,214 @@ export class TieredKeys implements ColdValues {
   coldCount = 0;
   /** Keys with a higher sequence have not been offered to the replacement policy yet. */
   offeredSequence = 0;
-  readonly #references: References;
-  /** The place of the value that is being loaded. */
+  /** The value that is being loaded. */
   #loading: ColdValue | null = null;
 
   constructor(id: number, tier: Tier, keys: KeyStore) {
     this.id = id;
     this.tier = tier;
     this.keys = keys;
-    this.#references = tier.store.newReferences();
   }
 
-  /** What moving the value would free; 0 if it is cold, or too small to be worth it. */
+  /** What moving the value would free, beside its pages; 0 if it is cold, or too small to be worth it. */
   movableBytesOf(row: number): number {
-    return this.keys.records.movableBytesOf(row, this.tier.coldBytesMin);
-  }
-
-  /** For a value with movable bytes: whether it has to stay in memory as it is now. */
-  mustStay(row: number, bytes: number): boolean {
-    return bytes > coldBytesMax || (this.keys.hashExpiries.fieldsOf(row)?.size ?? 0) > 0;
-  }
-
-  /** Makes the value cold. `loadedFrom` is where it was, if the key has not changed since. False if the disk takes no more. */
-  spill(row: number, loadedFrom: Place | null): boolean {
     const { records } = this.keys;
-    const { store } = this.tier;
-    if (loadedFrom === null && !store.canAppend) return false;
-    const value = records.isText(row) ? null : (records.seenValueOf(row) as Collection);
-    const bytes =
-      value === null
-        ? encoder.encodeString((output) => records.writeString(row, output, true))
-        : encoder.encodeCollection(value);
-    const name = records.nameOf(row);
-    // A collection can change its encoding without a new version.
-    const isStored = loadedFrom !== null && store.canReuse(loadedFrom, name, bytes);
-    if (!isStored && !store.canAppend) return false;
-    const { address, checksum, length } = isStored ? loadedFrom : store.append(name, bytes);
-    const dataBytes = value?.dataBytes ?? bytes.length;
-    const overheadBytes = value?.overheadBytes ?? 0;
-    const form = value === null ? stringForms.text : recordOf(value).snapshot.formOf(value);
-    const stamp = this.tier.stampAfter(dataBytes + overheadBytes);
-    this.setCold(row, { address, length, checksum, dataBytes, overheadBytes, stamp, form });
-    if (value !== null) recordGarbage(dataBytes + overheadBytes);
+    const bytes = records.movableBytesOf(row, this.tier.coldBytesMin);
+    const pagedBytes = pagedBytesOf(records.seenObjectOf(row) ?? 0);
+    return pagedBytes === 0
+      ? bytes
+      : bytes - pagedBytes + tablesBytesMin + Math.floor(pagedBytes * tablesShare);
+  }
+
+  /** For a value with movable bytes: whether it has to stay in memory as it is now, apart from its pages. */
+  mustStay(row: number): boolean {
+    const { hashExpiries, records } = this.keys;
+    const object = records.seenObjectOf(row);
+    if (object === null) return false;
+    if (object.pagedBytes > keptTablesBytesMin && !this.tier.isCrowded) return true;
+    return (
+      dataBytesOf(object) + overheadBytesOf(object) > coldBytesMax ||
+      (hashExpiries.fieldsOf(row)?.size ?? 0) > 0
+    );
+  }
+
+  /** Gives pages to a string that is too long to move whole, or that has been changed in place. True if it has. */
+  splitText(row: number): boolean {
+    const { records } = this.keys;
+    if (!records.isText(row) || records.seenObjectOf(row) !== null) return false;
+    const length = records.stringLengthOf(row);
+    if (length < pagedBytesMin || (length <= coldBytesMax && !records.isRaw(row))) return false;
+    records.setLoaded(row, new StringBuffer(records.seenValueOf(row) as string));
+    records.measure();
+    recordGarbage(length);
     return true;
   }
 
-  /** Gives the key a value that is in the tier under its name. */
-  setCold(row: number, cold: ColdValue): void {
+  /** Makes the value cold. `loadedFrom` is the page where it was if the key has not changed since, or else 0. False if the disk takes no more. */
+  spill(row: number, loadedFrom: number): boolean {
+    const { records } = this.keys;
+    const { store } = this.tier;
+    if (loadedFrom === 0 && !store.canAppend) return false;
+    const value = records.isText(row) ? records.seenObjectOf(row) : (records.seenValueOf(row) as Collection);
+    const hasPages = value !== null && value.pagedBytes >= pagedBytesMin;
+    if (hasPages && !store.canAppend) return false;
+    const bytes = hasPages ? this.#encodeTables(value) : this.#encode(row, value);
+    // A collection can change its encoding without a new version.
+    const isStored = !hasPages && loadedFrom !== 0 && store.has(loadedFrom, bytes);
+    if (!hasPages && !isStored && !store.canAppend) return false;
+    if (isStored) store.retain(loadedFrom);
+    const stored = isStored ? loadedFrom : store.add(bytes);
+    const dataBytes = value === null ? bytes.length : dataBytesOf(value);
+    const overheadBytes = value === null ? 0 : overheadBytesOf(value);
+    const form = value === null ? stringForms.text : recordOf(value).snapshot.formOf(value);
+    const freedBytes = hasPages ? bytes.length : dataBytes + overheadBytes;
     this.coldCount++;
-    this.#references.add(cold);
+    records.setCold(row, {
+      stored,
+      dataBytes,
+      overheadBytes,
+      stamp: this.tier.stampAfter(freedBytes),
+      form,
+      hasPages,
+    });
+    if (value !== null) recordGarbage(freedBytes);
+    return true;
+  }
+
+  /** Gives the key the cold value of another. */
+  share(row: number, cold: ColdValue): void {
+    this.coldCount++;
+    this.tier.store.retain(cold.stored);
     this.keys.records.setCold(row, cold);
   }
 
   load(row: number): void {
     const cold = this.keys.records.cold.of(row)!;
-    this.tier.counters.coldAccesses++;
-    this.#put(row, cold, this.tier.store.read(cold, false));
+    this.tier.countMiss();
+    this.#put(row, cold, this.tier.store.read(cold.stored, false));
   }
 
+  /** It has all its pages in memory, and shares none. */
   copyOf(row: number): Value {
     const cold = this.keys.records.cold.of(row)!;
-    const bytes = this.tier.store.read(cold, true);
-    const value = cold.form === stringForms.text ? bytes.latin1Slice() : decodeCollection(cold.form, bytes);
+    const { store } = this.tier;
+    const bytes = store.read(cold.stored, true);
     recordGarbage(cold.dataBytes + cold.overheadBytes);
-    return value;
+    if (!cold.hasPages)
+      return cold.form === stringForms.text ? bytes.latin1Slice() : decodeCollection(cold.form, bytes);
+    return decodeTables(cold.form, Buffer.from(bytes), (page) => {
+      return new Page(dataOf(page, store.read(page.stored, true)), page.form, page.length, page.count);
+    });
   }
 
-  /** Null unless the value is a cold collection. */
+  /** Null unless the value is a cold collection without pages. */
   encodedOf(row: number): EncodedValue | null {
     const cold = this.keys.records.cold.of(row);
-    if (cold === null || cold.form === stringForms.text) return null;
-    const bytes = Buffer.from(this.tier.store.read(cold, true));
+    if (cold === null || cold.form === stringForms.text || cold.hasPages) return null;
+    const bytes = Buffer.from(this.tier.store.read(cold.stored, true));
     return { form: cold.form, write: (writer) => repeatItems(bytes, writer) };
   }
 
   /** A string that is read once stays cold. */
   writeString(row: number, output: TextOutput, isSeenOnly: boolean): void {
-    const { tier } = this;
-    const cold = this.keys.records.cold.of(row)!;
-    const bytes = tier.store.read(cold, isSeenOnly);
+    const { keys, tier } = this;
+    const cold = keys.records.cold.of(row)!;
+    if (cold.hasPages)
+      return output.bulk(
+        stringOf((isSeenOnly ? this.copyOf(row) : keys.records.valueOf(row)) as StringValue),
+      );
+    const bytes = tier.store.read(cold.stored, isSeenOnly);
     output.bulkSlice(bytes, 0, bytes.length);
     if (isSeenOnly) return;
-    tier.counters.coldAccesses++;
+    tier.countMiss();
     if (tier.hasRoomFor(bytes.length) || tier.isRecent(cold.stamp)) this.#put(row, cold, bytes);
-    else this.keys.records.cold.setStamp(row, tier.stampAfter(bytes.length));
+    else keys.records.cold.setStamp(row, tier.stampAfter(bytes.length));
   }
 
   dropped(cold: ColdValue): void {
     this.coldCount--;
-    this.#references.delete(cold);
+    // `#put` releases it in the end.
+    if (this.#loading !== null) return;
+    if (cold.hasPages) this.tier.releaseTablesLater(cold.stored);
+    else this.tier.store.release(cold.stored);
   }
 
   rewritten(row: number): void {
     if (this.keys.rows.sequenceOf(row) <= this.offeredSequence) this.tier.offer(this, row, this.#loading);
   }
 
-  /** As `TierStore.move`. */
-  move(name: string, address: number, frame: Buffer): void {
-    const row = this.coldCount === 0 ? 0 : this.keys.table.rowOf(name);
-    const cold = row === 0 ? null : this.keys.records.cold.of(row);
-    if (cold?.address !== address) return;
-    const { budgetBytes, store } = this.tier;
-    if (budgetBytes === Infinity) this.#put(row, cold, store.read(cold, true));
-    else this.setCold(row, { ...cold, address: store.appendFrame(frame) });
+  attach(value: Forkable): void {
+    attachValue(value, this.tier.pages);
   }
 
-  /** Nobody reads these keys any more. */
-  release(): void {
-    this.#references.clear();
-    this.coldCount = 0;
-    this.tier.forget(this);
+  /** Brings all values back into memory, with pauses in which the keys may change. */
+  *loadAll(): Generator<void, void, void> {
+    const { order, records, rows } = this.keys;
+    for (let sequence = 0; this.tier.has(this); yield) {
+      const next = order.ascendingAfter(sequence).take(walkedPerStep).toArray();
+      if (next.length === 0) return;
+      for (const row of next) {
+        sequence = rows.sequenceOf(row);
+        const cold = records.cold.of(row);
+        if (cold !== null) this.#put(row, cold, this.tier.store.read(cold.stored, true));
+        const object = records.seenObjectOf(row);
+        if (object === null || !pagesOf(object).some(({ stored }) => stored !== 0)) continue;
+        yield* this.#loadPages(object.fork());
+        break;
+      }
+    }
+  }
+
+  *#loadPages(fork: Forkable): Generator<void, void, void> {
+    try {
+      let count = 0;
+      for (const page of pagesOf(fork)) {
+        page.read();
+        if (page.stored !== 0) this.tier.pages.forgetStored(page);
+        if (++count % walkedPerStep === 0) yield;
+      }
+    } finally {
+      freeValue(fork);
+    }
+  }
+
+  #encode(row: number, value: Collection | StringBuffer | null): Buffer {
+    if (value !== null && !(value instanceof StringBuffer)) return encoder.encodeCollection(value);
+    return encoder.encodeString((output) => this.keys.records.writeString(row, output, true));
+  }
+
+  /** Stores the pages of `value`, and becomes a user of each. */
+  #encodeTables(value: Forkable): Buffer {
+    const { pages, store } = this.tier;
+    this.attach(value);
+    return encoder.encodeTables(value, (page) => {
+      store.retain(pages.store(page));
+      return page.stored;
+    });
   }
 
   #put(row: number, cold: ColdValue, bytes: Buffer): void {
     const { records } = this.keys;
     this.#loading = cold;
-    if (cold.form !== stringForms.text) records.setLoaded(row, decodeCollection(cold.form, bytes));
+    if (cold.hasPages) this.#putTables(row, cold, Buffer.from(bytes));
+    else if (cold.form !== stringForms.text) records.setLoaded(row, decodeCollection(cold.form, bytes));
     else if (bytes.length > copiedBytesMax) records.setLoaded(row, bytes.latin1Slice());
     else records.setLoaded(row, loadedText.set(bytes, 0, bytes.length));
     loadedText.clear();
     this.#loading = null;
+    if (!cold.hasPages) this.tier.store.release(cold.stored);
+  }
+
+  #putTables(row: number, cold: ColdValue, bytes: Buffer): void {
+    const value = decodeTables(cold.form, bytes, (page) => this.#coldPage(page));
+    this.attach(value as Forkable);
+    this.keys.records.setLoaded(row, value);
+    this.tier.releaseTables(cold.stored, bytes);
+  }
+
+  #coldPage({ count, form, length, stored }: StoredPage): Page {
+    const page = new Page(null, form, length, count);
+    page.stored = stored;
+    return page.attach(this.tier.pages);
   }
 }

@@ -1,21 +1,31 @@
 // A value as bytes for the tier. A string is its own bytes. A collection is what it writes into a snapshot, item by item, with the places
-// where it pauses: so a snapshot can repeat the items without building the collection.
+// where it pauses: so a snapshot can repeat the items without building the collection. The tables of a large value are such items too.
 //
-//   item   0 pause   1 integer: 4   2 double: 8   3 length: 1, text   4 length: 4, text
+//   item   0 pause   1 integer: 4   2 double: 8   3 length: 1, text   4 length: 4, text   5 page: number 4, length 4, count 4, form 1
 
 import { assert } from "../../base/assert.ts";
-import type { Collection, PartReader, PartWriter } from "../../values/collections/collection.ts";
+import type { Collection, PartWriter } from "../../values/collections/collection.ts";
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
-import { collectionReaders } from "../../values/table.ts";
+import type { Forkable, TableReader, TableWriter } from "../../values/pages/forkable.ts";
+import type { Page, PageData, PageForm } from "../../values/pages/page.ts";
+import { collectionReaders, typeOfForm, valueTypes } from "../../values/table.ts";
+import type { Value } from "../../values/value.ts";
+
+/** What tables say of a page. */
+export type StoredPage = Pick<Page, "count" | "form" | "length" | "stored">;
 
 const pause = 0;
 const integer = 1;
 const double = 2;
 const shortText = 3;
 const longText = 4;
+const pageItem = 5;
+const pageItemBytes = 13;
+const pageForms: readonly PageForm[] = ["bytes", "integers", "text"];
 
 /** Encodes one value after the other. Each result is valid until the next. */
-export class ValueEncoder implements PartWriter {
+export class ValueEncoder implements TableWriter {
+  #storePage: ((page: Page) => number) | null = null;
   #bytes = Buffer.alloc(0);
   #length = 0;
   readonly #plain: TextOutput = {
@@ -33,6 +43,23 @@ export class ValueEncoder implements PartWriter {
     this.#length = 0;
     for (const _ of value.write(this)) this.#putTag(pause, 0);
     return this.#bytes.subarray(0, this.#length);
+  }
+
+  /** `storePage` returns the number of a page in the store. */
+  encodeTables(value: Forkable, storePage: (page: Page) => number): Buffer {
+    this.#length = 0;
+    this.#storePage = storePage;
+    value.writeTables!(this);
+    this.#storePage = null;
+    return this.#bytes.subarray(0, this.#length);
+  }
+
+  page(page: Page): void {
+    const at = this.#putTag(pageItem, pageItemBytes);
+    this.#bytes.writeUInt32LE(this.#storePage!(page), at);
+    this.#bytes.writeUInt32LE(page.length, at + 4);
+    this.#bytes.writeUInt32LE(page.count, at + 8);
+    this.#bytes[at + 12] = pageForms.indexOf(page.form);
   }
 
   number(value: number): void {
@@ -97,6 +124,23 @@ export function decodeCollection(form: number, bytes: Buffer): Collection {
   return step.value;
 }
 
+/** `pageFor` makes each page of the value. */
+export function decodeTables(form: number, bytes: Buffer, pageFor: (page: StoredPage) => Page): Value {
+  return valueTypes[typeOfForm(form)].snapshot.readTables!(new ItemReader(bytes, pageFor));
+}
+
+/** The numbers of the pages that tables name. */
+export function storedPagesIn(bytes: Buffer): number[] {
+  const numbers: number[] = [];
+  for (const reader = new ItemReader(bytes); reader.at < bytes.length;) {
+    const tag = bytes[reader.at];
+    if (tag === pageItem) numbers.push(reader.storedPage().stored);
+    else if (tag === integer || tag === double) reader.double();
+    else reader.passText();
+  }
+  return numbers;
+}
+
 /** As `Collection.write` of the encoded value. */
 export function* repeatItems(bytes: Buffer, writer: PartWriter): Generator<void, void, void> {
   const reader = new ItemReader(bytes);
@@ -109,14 +153,32 @@ export function* repeatItems(bytes: Buffer, writer: PartWriter): Generator<void,
 }
 
 /** The bytes have passed their checksum, so nothing is checked here. */
-class ItemReader implements PartReader {
+class ItemReader implements TableReader {
   at = 0;
   /** All of a value is here, so its reader never has to wait for more. */
   readonly isAtEnd = false;
   readonly #bytes: Buffer;
+  readonly #pageFor: ((page: StoredPage) => Page) | undefined;
 
-  constructor(bytes: Buffer) {
+  constructor(bytes: Buffer, pageFor?: (page: StoredPage) => Page) {
     this.#bytes = bytes;
+    this.#pageFor = pageFor;
+  }
+
+  page<Data extends PageData>(): Page<Data> {
+    return this.#pageFor!(this.storedPage()) as Page<Data>;
+  }
+
+  storedPage(): StoredPage {
+    const bytes = this.#bytes;
+    const at = this.at + 1;
+    this.at = at + pageItemBytes;
+    return {
+      stored: bytes.readUInt32LE(at),
+      length: bytes.readUInt32LE(at + 4),
+      count: bytes.readUInt32LE(at + 8),
+      form: pageForms[bytes[at + 12]!]!,
+    };
   }
 
   integer(): number {

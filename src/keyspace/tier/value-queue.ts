@@ -1,8 +1,8 @@
 // A queue of values in memory that may be moved to the tier. There can be millions, so they are kept in typed arrays.
 
-export const queuedValueBytes = 56;
+export const queuedValueBytes = 48;
 
-const valuesPerPage = 256;
+const valuesPerChunk = 256;
 const doublesPerValue = queuedValueBytes / 8;
 const wordsPerValue = queuedValueBytes / 4;
 
@@ -17,17 +17,15 @@ export class QueuedValue {
   checkedMs = 0;
   /** How many more times it stays without a new access. */
   credits = 0;
-  /** The key's version when the value was loaded from this place; 0 if it was not. */
+  /** The page of the store from which the value was loaded, of which the item is a user; 0 for none. And the key's version then. */
+  stored = 0;
   version = 0;
-  address = 0;
-  length = 0;
-  checksum = 0;
 }
 
-class Page {
-  readonly doubles = new Float64Array(valuesPerPage * doublesPerValue);
+class Chunk {
+  readonly doubles = new Float64Array(valuesPerChunk * doublesPerValue);
   readonly words = new Uint32Array(this.doubles.buffer);
-  next: Page | null = null;
+  next: Chunk | null = null;
 }
 
 /** First in, first out. */
@@ -35,29 +33,27 @@ export class ValueQueue {
   count = 0;
   /** The sum of the items' `bytes`. */
   bytes = 0;
-  #first: Page | null = null;
-  #last: Page | null = null;
-  /** Items taken from the first page, and put into the last. */
+  #first: Chunk | null = null;
+  #last: Chunk | null = null;
+  /** Items taken from the first chunk, and put into the last. */
   #taken = 0;
-  #put = valuesPerPage;
+  #put = valuesPerChunk;
 
   push(value: QueuedValue): void {
-    if (this.#put === valuesPerPage) this.#addPage();
+    if (this.#put === valuesPerChunk) this.#addChunk();
     const { doubles, words } = this.#last!;
     const [double, word] = [this.#put * doublesPerValue, this.#put * wordsPerValue];
     doubles[double] = value.sequence;
     doubles[double + 1] = value.checkedMs;
     doubles[double + 2] = value.version;
-    doubles[double + 3] = value.address;
+    doubles[double + 3] = value.bytes;
     words[word + 8] = value.keysId;
     words[word + 9] = value.row;
-    words[word + 10] = value.bytes;
-    words[word + 11] = value.credits;
-    words[word + 12] = value.length;
-    words[word + 13] = value.checksum;
+    words[word + 10] = value.credits;
+    words[word + 11] = value.stored;
     this.#put++;
     this.count++;
-    this.bytes += words[word + 10]!;
+    this.bytes += value.bytes;
   }
 
   /** Moves the first item, which must exist, into `value`. */
@@ -67,25 +63,23 @@ export class ValueQueue {
     value.sequence = doubles[double]!;
     value.checkedMs = doubles[double + 1]!;
     value.version = doubles[double + 2]!;
-    value.address = doubles[double + 3]!;
+    value.bytes = doubles[double + 3]!;
     value.keysId = words[word + 8]!;
     value.row = words[word + 9]! | 0;
-    value.bytes = words[word + 10]!;
-    value.credits = words[word + 11]!;
-    value.length = words[word + 12]!;
-    value.checksum = words[word + 13]!;
+    value.credits = words[word + 10]!;
+    value.stored = words[word + 11]!;
     this.count--;
     this.bytes -= value.bytes;
-    if (++this.#taken < valuesPerPage) return;
+    if (++this.#taken < valuesPerChunk) return;
     this.#taken = 0;
     this.#first = next;
   }
 
-  #addPage(): void {
-    const page = new Page();
-    if (this.#first === null) this.#first = page;
-    else this.#last!.next = page;
-    this.#last = page;
+  #addChunk(): void {
+    const chunk = new Chunk();
+    if (this.#first === null) this.#first = chunk;
+    else this.#last!.next = chunk;
+    this.#last = chunk;
     this.#put = 0;
   }
 }

@@ -5,7 +5,7 @@ import type { ExportedSnapshot, SnapshotsPort } from "../../engine/ports/snapsho
 import type { Connection, ConnectionHandlers } from "../../peer/connection.ts";
 import type { Done } from "../requests/request.ts";
 import { RdbTransfer } from "../snapshots/rdb-transfer.ts";
-import type { SnapshotFormat } from "../snapshots/snapshot-maker.ts";
+import type { SnapshotFormat } from "../snapshots/snapshot-lending.ts";
 import type { MemberSource } from "./member-source.ts";
 
 type Source = MemberSource<"compactor" | "lending">;

@@ -1,12 +1,16 @@
 // Starts to read the cold values that a command will need. That only saves time: a command reads whatever is missing when it runs.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import { keyAccesses } from "../../engine/key-access.ts";
 import { keysOf } from "../../engine/keys-of.ts";
+import { namedArguments } from "../../engine/named-arguments.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { transactionOf } from "../../engine/transactions/codec.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { FetchWait } from "../../keyspace/tier/tier-store.ts";
+import { type NamedArguments, prefetchValue } from "../../keyspace/tier/value-prefetch.ts";
+import { anyCommand, anyWrite } from "../../values/pages/forkable.ts";
 import type { Request } from "../requests/request.ts";
 
 export type PrefetchedCall = Pick<Request, "args" | "command" | "dbIndex" | "soleKey">;
@@ -19,13 +23,12 @@ export function prefetchCall(
   wait: FetchWait,
 ): void {
   const { command, dbIndex, soleKey } = call;
-  const tier = keyspace.tier!;
-  const db = keyspace.db(dbIndex);
+  const database = keyspace.db(dbIndex);
   if (command.ignoresValues === true) return;
   if (soleKey !== null) {
-    const cold = db.coldOf(soleKey);
     const spec = command.keySpecs[0]!;
-    if (cold !== null && needsValue(spec.flagsOf?.(call.args) ?? spec.flags)) tier.store.prefetch(cold, wait);
+    if (database.tieredValueOf(soleKey) !== null && needsValue(spec.flagsOf?.(call.args) ?? spec.flags))
+      prefetchKey(keyspace, call, { dbIndex, key: soleKey }, wait);
     return;
   }
   const { args } = call;
@@ -35,10 +38,25 @@ export function prefetchCall(
       if (known !== null) prefetchCall(keyspace, commands, { ...inner, command: known, soleKey: null }, wait);
     }
   else if (command.usedKeys !== undefined)
-    for (const used of command.usedKeys(args).keys) tier.prefetch(used.dbIndex, used.key, wait);
-  else if (keysOf(command, args).some((at) => db.coldOf(args[at]!) !== null))
+    for (const used of command.usedKeys(args).keys) prefetchKey(keyspace, call, used, wait);
+  else if (keysOf(command, args).some((at) => database.tieredValueOf(args[at]!) !== null))
     for (const { flags, key } of keyAccesses(command, args))
-      if (needsValue(flags)) tier.prefetch(dbIndex, key, wait);
+      if (needsValue(flags)) prefetchKey(keyspace, call, { dbIndex, key }, wait);
+}
+
+function prefetchKey(
+  keyspace: Keyspace,
+  call: PrefetchedCall,
+  { dbIndex, key }: { readonly dbIndex: number; readonly key: ByteString },
+  wait: FetchWait,
+): void {
+  const named = (): NamedArguments => {
+    const all = namedArguments(call.command, call.args);
+    all.push([anyCommand, ""]);
+    if (call.command.flags.includes("write")) all.push([anyWrite, ""]);
+    return all;
+  };
+  prefetchValue(keyspace.tier!, { database: keyspace.db(dbIndex), key, namedArguments: named }, wait);
 }
 
 /** By the flags of a key specification: not if the key is only overwritten or removed. */

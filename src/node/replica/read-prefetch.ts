@@ -61,8 +61,8 @@ export class ReadPrefetch {
     const { dbIndex, soleKey } = request;
     const db = this.#options.stateMachine.keyspace.db(dbIndex);
     return soleKey === null
-      ? request.args.some((arg) => db.coldOf(arg) !== null)
-      : db.coldOf(soleKey) !== null;
+      ? request.args.some((arg) => db.tieredValueOf(arg) !== null)
+      : db.tieredValueOf(soleKey) !== null;
   };
 
   #newWait(): FetchWait {

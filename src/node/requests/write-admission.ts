@@ -6,14 +6,17 @@ import { rulesAt } from "../../base/level-rules.ts";
 import { redis8Level } from "../../base/version.ts";
 import { nobody } from "../../engine/call.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
-import { refusalOfCalls } from "../../engine/call-refusal.ts";
+import { type Invocation, refusalOfCalls } from "../../engine/call-refusal.ts";
 import { isBetweenNodes } from "../../engine/command.ts";
+import { keysOf } from "../../engine/keys-of.ts";
 import { needsMemory } from "../../engine/limits/memory-guard.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { transactionOf } from "../../engine/transactions/codec.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { coldBytesMax } from "../../keyspace/tier/tiered-keys.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
 import type { Request } from "./request.ts";
 
 export interface Admission {
@@ -22,7 +25,7 @@ export interface Admission {
   readonly level: number;
   /** The applied data exceed maxmemory, and nothing can be evicted. */
   readonly isMemoryFull: boolean;
-  readonly keyspace: Pick<Keyspace, "databases" | "isFull">;
+  readonly keyspace: Pick<Keyspace, "databases" | "isFull" | "tier">;
 }
 
 /** The caller of a command that runs others, before it is admitted. What no log keeps may take what this build allows. */
@@ -65,7 +68,9 @@ export function refusalOfWrite(
   // The client's earlier writes may yet free memory.
   if (isCheckedLater && request.requester.pendingWrites > 0) return null;
   if (command.runsOthers === true && !isCheckedLater) request.caller = { ...request.caller, noMemory: true };
-  return refusalOfCalls(request, commands, errors.outOfMemory, (call) => {
+  const isTierFull = keyspace.tier?.isFull === true;
+  return refusalOfCalls(request, commands, isTierFull ? errors.tierFull : errors.outOfMemory, (call) => {
+    if (isTierFull && addsPendingEntries(keyspace, request.dbIndex, call)) return true;
     const filled = call.command.fills?.(call.args);
     return needsMemory(call) || (filled !== undefined && keyspace.databases[filled]?.isFull === true);
   });
@@ -90,4 +95,19 @@ function laterCallRefusal(request: Request, commands: CommandTable, level: numbe
   return errorFor.transactionDiscarded(
     errorFor.levelTooLow((later.args[0] ?? "").toLowerCase(), redis8Level, level),
   );
+}
+
+/** Whether the call is a read of a consumer group on a stream that has very many pending entries. Any other such read drains a backlog. */
+function addsPendingEntries(
+  keyspace: Pick<Keyspace, "databases">,
+  dbIndex: number,
+  { args, command }: Invocation,
+): boolean {
+  if (command.group !== "stream" || !command.flags.includes("blocking") || !command.flags.includes("write"))
+    return false;
+  return keysOf(command, args).some((at) => {
+    const entry = keyspace.databases[dbIndex]?.peek(args[at]!, true);
+    const value = entry === undefined || entry.isCold ? null : entry.value;
+    return value instanceof StreamValue && value.groups.bytes > coldBytesMax;
+  });
 }

@@ -3,10 +3,7 @@
 //   idle ──log has grown, or somebody asks──► making ──whole──► verifying ──reads back──► in force, log shortened ──► idle
 //                                                └──────────────failed: the log stays──────┘
 //
-// It is written from memory, in pieces between the node's other work (live-snapshot.ts). Only where large collections change all the
-// time it is made beside the node, of files: the snapshot before and the log. That takes as much memory again, and as
-// much work as applying the log did, which cost a cluster on two cores a third of its writes. Should those files be damaged, it is
-// written from memory while the node does nothing else.
+// It is written from memory, in pieces between the node's other work (live-snapshot.ts).
 //
 // How much is enough: `log-max-file-size`, or the size of the last snapshot if that is more. So however large the data are,
 // writing them again and again costs about as much as the log itself, and log and snapshot stay in proportion.
@@ -25,19 +22,18 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
-import { MomentLostError } from "../../keyspace/snapshots/frozen-keys.ts";
-import type { LogIndex, Term } from "../../raft/types.ts";
+import { keyspaceChunks } from "../../keyspace/snapshots/snapshot.ts";
+import { emptyMembership, type LogIndex, type MembershipRecord, type Term } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
-import { SnapshotReader, type SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
+import { foundingMembership } from "../../storage/notes/identity.ts";
+import { SnapshotReader, type SnapshotSize, SnapshotWriter } from "../../storage/snapshots/snapshot-file.ts";
 import { LiveSnapshot } from "./live-snapshot.ts";
 import type { Replica } from "../replica/replica.ts";
 import { isBeforeSkip } from "../replica/skipped-commands.ts";
 import type { Done } from "../requests/request.ts";
-import { type ReplayedState, storedStateIn, writeState } from "./snapshot-maker.ts";
-import type { SnapshotJob, SnapshotResult, SnapshotWorker } from "./snapshot-worker.ts";
 
 export interface CompactorOptions {
   readonly config: Config;
@@ -46,7 +42,6 @@ export interface CompactorOptions {
   readonly disk: Disk;
   readonly files: NodeFiles;
   readonly replica: Replica;
-  readonly worker: SnapshotWorker;
   /** The first entry that a follower still needs which is getting a snapshot; Infinity when there is none. */
   readonly neededIndex: () => LogIndex;
   /** The first entry that may not be in the archive; Infinity without an archive. */
@@ -70,12 +65,6 @@ interface Making {
 const keptBehindFraction = 4;
 const keptFactorMax = 2;
 const heldFactor = 4;
-/**
- * Compacting beside the node begins with the lowest priority, and at that takes sixty times as long on a machine without a
- * core to spare. When the log has grown by this many sizes more meanwhile, it begins anew with the priority of the server
- * itself, so that writes need not wait in the end.
- */
-const hurryAfterSizes = 1;
 /** After a failure it is tried again so much later, and each time twice as late. */
 const firstRetryMs = 1000;
 const retryMsMax = 60_000;
@@ -98,10 +87,8 @@ const verifyingPauseMs = 2;
 
 export class Compactor {
   readonly #options: CompactorOptions;
-  #job: SnapshotJob | null = null;
+  #job: LiveSnapshot | null = null;
   #making: Making | null = null;
-  /** It is made beside the node, and has time. */
-  #isPatient = false;
   /** Those who wait for the next snapshot that covers all that was applied when they asked. */
   #waiting: { readonly index: LogIndex; readonly done: Done }[] = [];
   /** What slow commands have taken since the last snapshot was begun, and the entry of the last of them. */
@@ -184,7 +171,6 @@ export class Compactor {
   tick(): void {
     if (!this.#isFreeing) this.#free();
     this.#options.files.log.releaseMemory();
-    this.#hurryWhenLate();
     this.#beginWhenDue();
     if (this.#hasBacklog) this.#dropBacklog();
     this.#holdsWrites = this.#making !== null && this.#logSizes >= heldFactor;
@@ -212,17 +198,7 @@ export class Compactor {
     if (toIndex < wantedIndex || !isNews) return replica.syncSoon();
     // A state that commands still change cannot be written: when this entry has been applied.
     if (replica.stateMachine.isWithinEntry) clock.after(withinEntryPauseMs, () => this.#beginWhenDue());
-    else this.#begin(toIndex);
-  }
-
-  /** Gives up what is being made without haste when the log has grown too long for that: it is made anew at once. */
-  #hurryWhenLate(): void {
-    const making = this.#making;
-    if (making === null || !this.#isPatient || this.#job === null || !this.#isUrgent) return;
-    this.#job.cancel();
-    this.#job = null;
-    this.#making = null;
-    this.#useDisk(() => this.#options.disk.remove(making.path));
+    else this.#begin();
   }
 
   /** A leader's snapshot has taken the place of everything: it covers what was to be covered by one that is made here. */
@@ -278,93 +254,43 @@ export class Compactor {
     );
   }
 
-  get #isUrgent(): boolean {
-    return this.#logSizes >= this.#patience + hurryAfterSizes;
-  }
-
-  #begin(toIndex: LogIndex): void {
-    const { clock, files, logger, replica, worker } = this.#options;
-    const state = worker.isPreferred === true ? null : this.#stateInMemory();
+  #begin(): void {
+    const { clock, disk, files, logger, replica } = this.#options;
+    const { appliedIndex: index, keyspace, stampMs } = replica.stateMachine;
+    const crc = replica.log.soundCrcAt(index);
+    if (crc === null) return this.#fail(`the log is corrupt at index ${index}`);
+    const point = { index, term: replica.log.termAt(index), stampMs, crc };
+    const { clusterId, nodeId } = files.identity;
+    const head = { point, membership: this.#membershipAt(index), owner: { clusterId, nodeId } };
     this.#useDisk(() => {
       const path = files.snapshots.newPath("making");
-      const { revision } = replica.stateMachine.keyspace;
-      const { index, term } = state?.point ?? { index: toIndex, term: replica.log.termAt(toIndex) };
-      const making = { path, toIndex: index, toTerm: term, revision, sinceMs: clock.monotonicMs() };
+      const { revision } = keyspace;
+      const making = { path, toIndex: index, toTerm: point.term, revision, sinceMs: clock.monotonicMs() };
       this.#making = making;
       this.#slowMs = 0;
-      logger.notice(`Compacting the log: creating a snapshot up to index ${making.toIndex}`);
-      if (state === null) this.#makeBeside(making);
-      else this.#writeBetween(making, state);
+      logger.notice(`Compacting the log: creating a snapshot up to index ${index}`);
+      const done = (result: SnapshotSize | DiskError): void => {
+        this.#job = null;
+        if (result instanceof DiskError) this.#refused(result);
+        else this.#beginVerifying(making, result);
+      };
+      const file = new SnapshotWriter(disk, path, head);
+      this.#job = new LiveSnapshot({ clock, keyspace, chunks: keyspaceChunks(keyspace), file, done });
     });
   }
 
-  /** Null when it cannot be written now: a configuration is not committed yet, or where the log stands is damaged. */
-  #stateInMemory(): ReplayedState | null {
-    const { log, raft, stateMachine } = this.#options.replica;
-    const { keyspace, appliedIndex: index } = stateMachine;
-    if (stateMachine.isWithinEntry || raft.membershipIndex > index) return null;
-    const crc = log.soundCrcAt(index);
-    if (crc === null) return null;
-    const point = { index, term: log.termAt(index), stampMs: stateMachine.stampMs, crc };
-    return { keyspace, point, membership: { index: raft.membershipIndex, membership: raft.membership } };
-  }
-
-  #writeBetween(making: Making, state: ReplayedState): void {
-    const { clock, disk, files, logger } = this.#options;
-    this.#isPatient = false;
-    const { owner } = storedStateIn(files, making.toIndex);
-    const done = (result: SnapshotSize | DiskError | MomentLostError): void => {
-      this.#job = null;
-      if (this.#stopped) return;
-      if (!(result instanceof Error)) return this.#beginVerifying(making, result);
-      if (result instanceof DiskError) return this.#refused(result);
-      logger.verbose(`Creating the snapshot in a child process: ${result.message}`);
-      this.#makeBeside(making);
+  /** The one in effect at an entry that has been applied. */
+  #membershipAt(index: LogIndex): MembershipRecord {
+    const { log, raft } = this.#options.replica;
+    if (raft.membershipIndex <= index) return { index: raft.membershipIndex, membership: raft.membership };
+    const { hardState, identity, snapshots } = this.#options.files;
+    const founding = {
+      index: 0,
+      membership: foundingMembership(identity, hardState.level) ?? emptyMembership,
     };
-    this.#job = new LiveSnapshot({ clock, disk, target: { path: making.path, owner }, state, done });
-  }
-
-  #makeBeside({ path, toIndex }: Making): void {
-    const { files, replica, worker } = this.#options;
-    const isUrgent = this.#isUrgent;
-    this.#isPatient = !isUrgent;
-    const task = {
-      ...storedStateIn(files, Math.min(toIndex, replica.log.durableIndex)),
-      format: "snapshot",
-      path,
-      isUrgent,
-    } as const;
-    this.#job = worker.make(task, (result) => this.#made(result));
-  }
-
-  #made(result: SnapshotResult): void {
-    this.#job = null;
-    const making = this.#making;
-    if (this.#stopped || making === null) return;
-    if (!("error" in result)) this.#beginVerifying(making, result);
-    else if (result.foundDamage) this.#writeFromMemory(making, result.error);
-    else this.#fail(result.error);
-  }
-
-  /** See the file's header. */
-  #writeFromMemory(begun: Making, finding: string): void {
-    const { disk, files, logger, replica } = this.#options;
-    const state = this.#stateInMemory();
-    if (state === null || replica.log.durableIndex < state.point.index) return this.#fail(finding);
-    logger.warning(`Writing the snapshot from memory, because this node's files are corrupt: ${finding}`);
-    const { index, term } = state.point;
-    const making = { ...begun, toIndex: index, toTerm: term, revision: state.keyspace.revision };
-    this.#making = making;
-    this.#useDisk(() => {
-      const steps = writeState(
-        disk,
-        { path: making.path, owner: storedStateIn(files, making.toIndex).owner },
-        state,
-      );
-      let step = steps.next();
-      while (step.done !== true) step = steps.next();
-      this.#beginVerifying(making, step.value);
-    });
+    return (
+      log.memberships().findLast((each) => each.index <= index) ?? snapshots.newest?.membership ?? founding
+    );
   }
 
   #beginVerifying({ path }: Making, promised: SnapshotSize): void {

@@ -1,26 +1,25 @@
-// Writes the state of a running node as a snapshot, a piece at a time between its other work: commands go on meanwhile, and
-// the snapshot holds what was there when it began. It takes 0.3 s of the node's time for a million keys, and the memory of what is
-// changed meanwhile.
+// Writes the state of a running node to a file, a piece at a time between its other work: commands go on meanwhile, and the file holds what
+// was there when it began. It takes 0.3 s of the node's time for a million keys, and the memory of the keys and pages that change meanwhile.
 
 import type { Clock, Timer } from "../../base/clock.ts";
-import { MomentLostError } from "../../keyspace/snapshots/frozen-keys.ts";
-import { keyspaceChunks } from "../../keyspace/snapshots/snapshot.ts";
-import { type Disk, DiskError } from "../../storage/disk/disk.ts";
-import { type SnapshotSize, SnapshotWriter } from "../../storage/snapshots/snapshot-file.ts";
-import type { ReplayedState, SnapshotTask } from "./snapshot-maker.ts";
-import type { SnapshotJob } from "./snapshot-worker.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { DiskError } from "../../storage/disk/disk.ts";
+import type { SnapshotSize, SnapshotWriter } from "../../storage/snapshots/snapshot-file.ts";
+import { pageGrowth } from "../../values/pages/page.ts";
+
+/** A snapshot, or an RDB file. */
+export type ChunkFile = Pick<SnapshotWriter, "add" | "close" | "end" | "isSyncDue" | "syncInBackground">;
 
 export interface LiveSnapshotOptions {
   readonly clock: Clock;
-  readonly disk: Disk;
-  readonly target: Pick<SnapshotTask, "path" | "owner">;
   /** Between two entries. */
-  readonly state: ReplayedState;
-  /**
-   * Called once, later, unless it is cancelled before: the snapshot is whole and durable, or the disk refused, or too much changed
-   * in large collections.
-   */
-  readonly done: (result: SnapshotSize | DiskError | MomentLostError) => void;
+  readonly keyspace: Keyspace;
+  /** Of the keyspace as it is when the first is asked for. */
+  readonly chunks: Generator<Uint8Array, void, undefined>;
+  /** It is closed in the end. */
+  readonly file: ChunkFile;
+  /** Called once, later, unless it is cancelled before: the file is whole and durable, or the disk refused. */
+  readonly done: (result: SnapshotSize | DiskError) => void;
 }
 
 /** Between two steps. A piece takes about a third of a millisecond. */
@@ -34,27 +33,27 @@ const stepMsMax = 6;
 const keptBytesMin = 4 * 1024 * 1024;
 const keptShare = 0.05;
 
-export class LiveSnapshot implements SnapshotJob {
+/** One file that is being written. */
+export class LiveSnapshot {
   readonly #options: LiveSnapshotOptions;
   readonly #chunks: Generator<Uint8Array, void, undefined>;
-  readonly #writer: SnapshotWriter;
+  readonly #writer: ChunkFile;
+  readonly #pageGrowthBytes = pageGrowth.bytes;
+  #first: Uint8Array | null;
   #timer: Timer | null = null;
   #dueMs = 0;
   #isOver = false;
 
-  /** Begins. Throws DiskError. */
+  /** Begins. */
   constructor(options: LiveSnapshotOptions) {
-    const { disk, state, target } = options;
-    const { point, membership, keyspace } = state;
     this.#options = options;
-    this.#writer = new SnapshotWriter(disk, target.path, { point, membership, owner: target.owner });
-    this.#chunks = keyspaceChunks(keyspace);
-    // What is there when the first one is asked for counts.
-    const first = this.#chunks.next();
-    if (first.done !== true) this.#writer.add(first.value);
+    this.#writer = options.file;
+    this.#chunks = options.chunks;
+    this.#first = this.#chunks.next().value ?? null;
     this.#rest();
   }
 
+  /** Gives it up. What it has written stays behind. */
   cancel(): void {
     if (this.#isOver) return;
     this.#isOver = true;
@@ -64,21 +63,25 @@ export class LiveSnapshot implements SnapshotJob {
   }
 
   readonly #step = (): void => {
-    const { clock, state } = this.#options;
+    const { clock, keyspace } = this.#options;
     const beganMs = clock.monotonicMs();
-    const { keptBytes, residentBytes } = state.keyspace;
+    const { residentBytes } = keyspace;
+    const keptBytes = keyspace.keptBytes + Math.max(0, pageGrowth.bytes - this.#pageGrowthBytes);
     const isUrgent = keptBytes > Math.max(keptBytesMin, residentBytes * keptShare);
     const dueCount = Math.max(1, Math.min(Math.floor(beganMs - this.#dueMs), piecesPerStepMax));
     const pieces = isUrgent ? urgentPiecesMax : dueCount;
     try {
+      if (this.#first !== null) this.#writer.add(this.#first);
+      this.#first = null;
       for (let left = pieces; left > 0 && !this.#writer.isSyncDue; left--) {
         const step = this.#chunks.next();
         if (step.done === true) return this.#finish();
         this.#writer.add(step.value);
+        keyspace.tier?.makeRoom();
         if (clock.monotonicMs() - beganMs >= stepMsMax) break;
       }
     } catch (error) {
-      if (!(error instanceof DiskError || error instanceof MomentLostError)) throw error;
+      if (!(error instanceof DiskError)) throw error;
       return this.#end(error);
     }
     if (this.#writer.isSyncDue) this.#sync(this.#rest);
@@ -104,7 +107,7 @@ export class LiveSnapshot implements SnapshotJob {
     });
   }
 
-  #end(result: SnapshotSize | DiskError | MomentLostError): void {
+  #end(result: SnapshotSize | DiskError): void {
     this.cancel();
     this.#options.done(result);
   }

@@ -1,35 +1,44 @@
-// Writes a keyspace into a file on disk that Redis loads.
+// A file that Redis loads, for a client that has asked for one.
 
-import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { writeRdb } from "../../rdb/rdb-writer.ts";
-import type { Disk } from "../../storage/disk/disk.ts";
+import type { Disk, DiskError, DiskFile } from "../../storage/disk/disk.ts";
 import type { SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
+import type { ChunkFile } from "./live-snapshot.ts";
 
-/**
- * Writes the RDB file at `path`, whole and durable at the end but for its name. Pauses after each chunk; the keyspace must not
- * change meanwhile. Throws DiskError.
- */
-export function* writeRdbFile(
-  disk: Disk,
-  path: string,
-  keyspace: Keyspace,
-): Generator<void, SnapshotSize, undefined> {
-  const file = disk.create(path, 0);
-  let sizeBytes = 0;
-  let checksum = 0;
-  const origin = { nowMs: keyspace.clockMs, usedMemoryBytes: process.memoryUsage.rss() };
-  const chunks = writeRdb(keyspace, origin);
-  // A Redis replica needs the expired keys that are still stored: a cross-shard transaction may yet use one. Their DEL follows.
-  const atMs = keyspace.replicationStream === null ? keyspace.clockMs : 0;
-  for (;;) {
-    const { done, value: chunk } = keyspace.atTime(atMs, () => chunks.next());
-    if (done === true) break;
-    file.write(chunk, sizeBytes);
-    sizeBytes += chunk.length;
-    checksum = Bun.hash.crc32(chunk, checksum);
-    yield;
+/** More unsynced bytes would delay the syncs of the log. */
+const syncBytes = 1024 * 1024;
+
+/** Any method may throw DiskError. */
+export class RdbFile implements ChunkFile {
+  readonly #file: DiskFile;
+  #sizeBytes = 0;
+  #syncedBytes = 0;
+  #checksum = 0;
+
+  constructor(disk: Disk, path: string) {
+    this.#file = disk.create(path, 0);
   }
-  file.sync();
-  file.close();
-  return { sizeBytes, checksum };
+
+  get isSyncDue(): boolean {
+    return this.#sizeBytes - this.#syncedBytes >= syncBytes;
+  }
+
+  add(chunk: Uint8Array): void {
+    if (chunk.length === 0) return;
+    this.#file.write(chunk, this.#sizeBytes);
+    this.#sizeBytes += chunk.length;
+    this.#checksum = Bun.hash.crc32(chunk, this.#checksum);
+  }
+
+  syncInBackground(done: (error: DiskError | null) => void): void {
+    this.#syncedBytes = this.#sizeBytes;
+    this.#file.syncInBackground(done);
+  }
+
+  end(): SnapshotSize {
+    return { sizeBytes: this.#sizeBytes, checksum: this.#checksum };
+  }
+
+  close(): void {
+    this.#file.close();
+  }
 }

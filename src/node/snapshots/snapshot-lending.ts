@@ -2,8 +2,8 @@
 // has one made, gets an id, and reads the file under it piece by piece, at its own speed and over as many connections as it
 // needs. The file stays open here, so it does not matter if a newer snapshot takes its place meanwhile.
 //
-//   create ──► confirmed: it is up to date ─► snapshot of all that is applied ──► lent, until it is given back
-//                                                   └─ as RDB: written from it by a process of its own ─┘    or idle for long
+//   create ──► confirmed: it is up to date ─┬─► snapshot of all that is applied ─┬─► lent, until it is given back
+//                                           └─► or an RDB file of it ────────────┘   or idle for long
 //
 // Bounds: few are lent at once, and only one is being made; an RDB file has no name while it is lent, so nothing is left of
 // it whatever happens.
@@ -16,13 +16,17 @@ import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";
 import type { SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
-import type { SnapshotFile, StoredSnapshot } from "../../storage/snapshots/snapshot-store.ts";
+import type { SnapshotFile } from "../../storage/snapshots/snapshot-store.ts";
 import { confirmState } from "../replica/read-barrier.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Compactor } from "./compactor.ts";
-import { type SnapshotFormat, storedStateIn } from "./snapshot-maker.ts";
-import type { SnapshotJob, SnapshotWorker } from "./snapshot-worker.ts";
+import { LiveSnapshot } from "./live-snapshot.ts";
+import { RdbFile } from "./rdb-file.ts";
+import { writeRdb } from "../../rdb/rdb-writer.ts";
 import type { ExportedSnapshot } from "../../engine/ports/snapshots-port.ts";
+
+/** `snapshot` is what a node goes on from, `rdb` a file that Redis loads. */
+export type SnapshotFormat = "snapshot" | "rdb";
 
 /** The member whose state is lent. */
 export interface LendingMember {
@@ -41,7 +45,6 @@ export interface SnapshotLendingOptions {
   readonly random: Random;
   readonly disk: Disk;
   readonly commands: CommandTable;
-  readonly worker: SnapshotWorker;
   readonly files: NodeFiles;
   readonly member: LendingMember;
 }
@@ -57,8 +60,8 @@ interface Loan {
 const loansMax = 8;
 /** A client that reads nothing for so long has gone. */
 const idleMsMax = 60_000;
-/** How often an RDB file is begun anew because the snapshot that it is made from was replaced just then. */
-const attemptsMax = 3;
+/** An entry so long that it is applied in slices ends soon. */
+const withinEntryPauseMs = 2;
 /** Each takes half an election timeout at most. */
 const catchUpAttemptsMax = 20;
 
@@ -67,7 +70,8 @@ export class SnapshotLending {
   readonly #loans = new Map<string, Loan>();
   /** Those that are being made, or wait for it; the first one is at it. */
   readonly #orders: { readonly format: SnapshotFormat; readonly done: Done }[] = [];
-  #job: SnapshotJob | null = null;
+  /** The RDB file that is being written. */
+  #job: { readonly snapshot: LiveSnapshot; readonly path: string } | null = null;
   #isStopped = false;
 
   constructor(options: SnapshotLendingOptions) {
@@ -76,7 +80,7 @@ export class SnapshotLending {
 
   stop(): void {
     this.#isStopped = true;
-    this.#job?.cancel();
+    this.#job?.snapshot.cancel();
     for (const { file } of this.#loans.values()) file.close();
     this.#loans.clear();
   }
@@ -110,6 +114,18 @@ export class SnapshotLending {
     return this.#loans.delete(id);
   }
 
+  /** A leader's snapshot has replaced the data: an RDB file that is being written begins again. */
+  restart(): void {
+    const job = this.#job;
+    if (job === null) return;
+    job.snapshot.cancel();
+    this.#job = null;
+    this.#useDisk(() => {
+      this.#options.disk.remove(job.path);
+      this.#options.clock.after(0, () => this.#writeRdb());
+    });
+  }
+
   /** Time has passed. */
   tick(): void {
     if (this.#loans.size === 0) return;
@@ -138,6 +154,7 @@ export class SnapshotLending {
   }
 
   #make(): void {
+    if (this.#orders[0]?.format === "rdb") return this.#writeRdb();
     this.#options.member.compactor.request((error) => (error === null ? this.#made() : this.#end({ error })));
   }
 
@@ -147,32 +164,29 @@ export class SnapshotLending {
     const { newest } = snapshots;
     if (newest === null || newest.checksum === null) return this.#end({ error: errors.snapshotFailed });
     const { sizeBytes, checksum, point } = newest;
-    if (this.#orders[0]?.format === "rdb") this.#convert(newest, 1);
-    else this.#useDisk(() => this.#lend(snapshots.openNewest(), point.index, { sizeBytes, checksum }));
+    this.#useDisk(() => this.#lend(snapshots.openNewest(), point.index, { sizeBytes, checksum }));
   }
 
-  #convert(from: StoredSnapshot, attempt: number): void {
-    const { disk, files, worker } = this.#options;
-    const { snapshots } = files;
-    const toIndex = from.point.index;
+  #writeRdb(): void {
+    const { clock, disk, files, member } = this.#options;
+    const { appliedIndex, isLoaded, isWithinEntry, keyspace } = member.replica.stateMachine;
+    if (this.#isStopped) return;
+    if (!isLoaded) return this.#end({ error: errors.loading });
+    if (isWithinEntry) return void clock.after(withinEntryPauseMs, () => this.#writeRdb());
     this.#useDisk(() => {
-      const path = snapshots.newPath("rdb");
-      // What the other process reads must stay as it is.
-      const held = snapshots.openNewest();
-      // A client waits for the file, and a Redis replica's backlog grows meanwhile.
-      const task = { ...storedStateIn(files, toIndex), format: "rdb", path, isUrgent: true } as const;
-      this.#job = worker.make(task, (result) => {
+      const path = files.snapshots.newPath("rdb");
+      const done = (result: SnapshotSize | DiskError): void => {
         this.#job = null;
-        held.close();
         this.#useDisk(() => {
-          if (!("error" in result)) return this.#lend(openUnnamed(disk, path), toIndex, result);
+          if (!(result instanceof DiskError))
+            return this.#lend(openUnnamed(disk, path), appliedIndex, result);
           disk.remove(path);
-          const { newest } = snapshots;
-          const isReplaced = newest !== null && newest.path !== from.path;
-          if (isReplaced && attempt < attemptsMax) this.#convert(newest, attempt + 1);
-          else this.#fail(result.error);
+          this.#fail(result.message);
         });
-      });
+      };
+      const chunks = writeRdb(keyspace, { nowMs: keyspace.clockMs, usedMemoryBytes: keyspace.dataBytes });
+      const file = new RdbFile(disk, path);
+      this.#job = { path, snapshot: new LiveSnapshot({ clock, keyspace, chunks, file, done }) };
     });
   }
 

@@ -1,4 +1,4 @@
-// The tiers of a process that is no node, and loads all data: a subcommand, or the child process that writes a snapshot. Their files have no
+// The tiers of a process that is no node, but a subcommand that loads all data. Their files have no
 // names, so nothing is left of them however the process ends.
 
 import { setTierOfNewKeyspaces } from "../../keyspace/keyspace.ts";

@@ -1,8 +1,6 @@
 // Gives a member's keyspaces their tiers by the option `tier-memory`, and does the tier's background work.
 
 import type { Clock, Timer } from "../../base/clock.ts";
-import type { Logger } from "../../base/logger.ts";
-import type { Config } from "../../config/config.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { Tier } from "../../keyspace/tier/tier.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
@@ -10,14 +8,12 @@ import type { Disk } from "../../storage/disk/disk.ts";
 import { TierCounters, TierDirectory } from "../../storage/tier/tier-directory.ts";
 import { TierFiles } from "../../storage/tier/tier-files.ts";
 import type { TierStatus } from "../status.ts";
-import type { TemporaryTier } from "./temporary-tier.ts";
+import { checkResidentLimit, residentLimitOf, type ResidentLimitOptions } from "./resident-limit.ts";
 
-export interface TieringOptions {
+export interface TieringOptions extends ResidentLimitOptions {
   readonly clock: Clock;
-  readonly config: Config;
   readonly disk: Disk;
   readonly files: Pick<NodeFiles, "tierPath">;
-  readonly logger: Logger;
   /** The one in use. */
   readonly keyspace: () => Keyspace;
   /** A value cannot be read back. The process must end in this call. */
@@ -27,7 +23,7 @@ export interface TieringOptions {
 const sliceMs = 2;
 /** For simulations, whose clock stands still during a slice. */
 const stepsPerSliceMax = 16;
-/** A keyspace that is loaded beside the one in use, and a child process, get at least this share of the budget. */
+/** A keyspace that is loaded beside the one in use gets at least this share of the budget. */
 const secondShare = 1 / 8;
 
 /** One for each member. */
@@ -51,14 +47,8 @@ export class Tiering {
         options.failed(error);
       },
     });
-    config.onChange("tier-memory", () => this.poll());
-  }
-
-  /** For a child process that loads the data; null without a tier. */
-  get forChild(): TemporaryTier | null {
-    const { config, files } = this.#options;
-    const budgetBytes = Math.ceil(config.get("tier-memory") * secondShare);
-    return budgetBytes === 0 ? null : { budgetBytes, path: files.tierPath };
+    for (const name of ["tier-memory", "tier-max-resident"] as const)
+      config.onChange(name, () => this.poll());
   }
 
   /** Null without a tier. */
@@ -74,6 +64,10 @@ export class Tiering {
       memoryBytes: tier.memoryBytes,
       coldCount: count,
       coldBytes: bytes,
+      coldPageCount: tier.pages.coldCount,
+      residentBytes: tier.residentBytes,
+      residentLimitBytes: residentLimitOf(this.#options),
+      largestStaying: tier.largestStaying,
       fileBytes: sizeBytes,
       deadBytes: Math.max(0, sizeBytes - liveBytes),
       hits: Math.max(0, counters.accesses - counters.coldAccesses),
@@ -102,6 +96,7 @@ export class Tiering {
     tier.budgetBytes = budgetBytes;
     filesOf(tier).poll();
     this.#reportFailure(tier);
+    checkResidentLimit(tier, this.#options);
     this.#timer ??= this.#options.clock.after(0, this.#work);
   }
 

@@ -1,7 +1,10 @@
 // INFO's section about the tier: the values of this node in memory and on disk.
 
+import { escapedBytes } from "../../base/byte-strings.ts";
 import type { TierStatus } from "../../node/status.ts";
 import type { Field, Section } from "./info-section.ts";
+
+const keyBytesMax = 128;
 
 /** It is left out on a node without a tier. */
 export function tierSection(status: () => TierStatus | null): Section {
@@ -16,6 +19,13 @@ function fieldsOf(tier: TierStatus | null): readonly Field[] | null {
     ["tier_hot_bytes", tier.memoryBytes],
     ["tier_cold_values", tier.coldCount],
     ["tier_cold_bytes", tier.coldBytes],
+    ["tier_cold_pages", tier.coldPageCount],
+    ["tier_resident_bytes", tier.residentBytes],
+    ["tier_max_resident", Number.isFinite(tier.residentLimitBytes) ? tier.residentLimitBytes : 0],
+    ...tier.largestStaying.map(({ bytes, key }, at): Field => [
+      `tier_resident_key_${at}`,
+      `bytes=${bytes},key=${escapedBytes(key, keyBytesMax).replaceAll(",", "\\x2c").replaceAll("=", "\\x3d")}`,
+    ]),
     ["tier_file_bytes", tier.fileBytes],
     ["tier_dead_bytes", tier.deadBytes],
     ["tier_hits", hits],

@@ -106,6 +106,7 @@ export class StepwiseCopy {
 
   close(): void {
     this.#endTransfer();
+    this.#watcher.endJournals();
     const { watchers } = this.#keyspace;
     if (watchers.get(this.#outgoing.id) === this.#watcher) watchers.delete(this.#outgoing.id);
   }
@@ -131,8 +132,8 @@ export class StepwiseCopy {
 
   get left(): Work["left"] {
     const isFenced = this.#outgoing.stage === "fenced";
-    // Chunks and the walk are paced, unless clients wait. Changes never are, or they would not be caught up with.
-    const paced = isFenced ? "much" : "all";
+    // Chunks and the walk are paced, unless clients wait or a journal may overflow. Changes never are, or they would not be caught up with.
+    const paced = isFenced || this.#watcher.hasLongJournal ? "much" : "all";
     if (this.#pending !== null) return "much";
     if (this.#transfer !== null) return paced;
     const changes = this.#changes();

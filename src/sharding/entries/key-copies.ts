@@ -15,7 +15,8 @@ import type { NamedKey } from "../../engine/slots/text-lists.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { keyLoader } from "../../keyspace/snapshots/snapshot-loader.ts";
 import { chunksOfKeys, type KeySource } from "../../keyspace/snapshots/snapshot-writer.ts";
-import type { Collection, FrozenValue } from "../../values/collections/collection.ts";
+import { freeValue } from "../../values/pages/forkable.ts";
+import { StringBuffer } from "../../values/string/string-buffer.ts";
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { KeyDigest } from "../../keyspace/key-digest.ts";
@@ -25,7 +26,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { ChunkWriter } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { storeKey } from "../../keyspace/staging.ts";
 import { recordOf } from "../../values/table.ts";
-import { copyOf, isString, type Value } from "../../values/value.ts";
+import { forkOf, type Value } from "../../values/value.ts";
 import { isPart, joinedPiece } from "./piece-parts.ts";
 import type { Change } from "../state/change-record.ts";
 
@@ -71,32 +72,23 @@ export interface KeyCopy {
   release(): void;
 }
 
-/** O(1) for a value that can be frozen. Others are copied at once: lists and streams node by node. */
+/** Forks the value. */
 export function copyOfKey(dbIndex: number, entry: KeyEntry): KeyCopy {
-  const { key, version, expireAtMs, rawEncoded, value: live } = entry;
-  const frozen = isString(live) ? null : (live.freeze?.() ?? null);
-  const value = frozen === null || isString(live) ? copyOf(live) : writtenAs(live, frozen);
+  const { key, version, expireAtMs, rawEncoded } = entry;
+  const value = forkOf(entry.value);
   const databases = Array.from({ length: databaseCount }, (_, index) => new CopiedKeys(index));
   databases[dbIndex]?.add({
     ...{ key, version, expireAtMs, rawEncoded, value, sequence: 1, isText: typeof value === "string" },
     writeName: (output) => output.bulk(key),
-    writeString: (output) => output.bulk(String(value)),
+    writeString: (output) => output.bulk(value instanceof StringBuffer ? value.text : String(value)),
   });
   const chunks = chunksOfKeys({ clockMs: 0, revision: version }, databases, new ChunkWriter());
-  return { chunks, release: () => frozen?.release() };
-}
-
-/** The members of a collection that the chunk writer needs, with the frozen contents. */
-function writtenAs(live: Collection, frozen: FrozenValue): Collection {
-  const { type, encoding, size, isSpent, dataBytes } = live;
   return {
-    type,
-    encoding,
-    size,
-    isSpent,
-    dataBytes,
-    copy: () => live.copy(),
-    write: (writer) => frozen.write(writer),
+    chunks,
+    release() {
+      chunks.return();
+      freeValue(value);
+    },
   };
 }
 
@@ -154,7 +146,6 @@ class PieceMaker {
 /** Keys of one database that go into a piece, as if they had been created in this order. */
 class CopiedKeys implements KeySource {
   readonly index: number;
-  readonly isStable = true;
   readonly #keys: CopiedKey[] = [];
   #next = 0;
 
@@ -178,8 +169,6 @@ class CopiedKeys implements KeySource {
   next(): WrittenKey | undefined {
     return this.#keys[this.#next++];
   }
-
-  hold(): void {}
 }
 
 class CopiedKey implements WrittenKey {

@@ -181,7 +181,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
       if (clockMs > keyspace.clockMs) keyspace.beginEntry(clockMs);
       adoptPins(keyspace, pins);
       shard.accept(id);
-      keyspace.stagings.delete(id);
+      keyspace.endStaging(id);
       // Redis replicas get the keys by a full sync.
       if (digest !== new KeyDigest().text) keyspace.replicationStream = null;
       keyspace.changes.withOrigin("accept", () => keys.moveTo(keyspace));

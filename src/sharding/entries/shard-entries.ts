@@ -76,7 +76,7 @@ export function keepSlots(keyspace: Keyspace, shard: Shard): void {
   keyspace.shard = null;
   for (const staging of keyspace.stagings.values())
     for (const database of keyspace.databases) staging.removeSome(database, Infinity);
-  keyspace.stagings.clear();
+  for (const id of [...keyspace.stagings.keys()]) keyspace.endStaging(id);
   for (const database of keyspace.databases) {
     const foreign: string[] = [];
     for (const { key } of database.listing.storedEntries())

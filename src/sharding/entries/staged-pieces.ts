@@ -12,7 +12,8 @@ import type { RandomState } from "../../base/random.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
-import { IncomingKey, type Staging } from "../../keyspace/staging.ts";
+import { IncomingKey } from "../../keyspace/incoming-key.ts";
+import type { Staging } from "../../keyspace/staging.ts";
 import { isString } from "../../values/value.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
@@ -73,15 +74,15 @@ function applyKeys(keyspace: Keyspace, staging: Staging, texts: readonly string[
 
 function applyChunks(keyspace: Keyspace, staging: Staging, texts: readonly string[]): void {
   const [countBefore, isLast, ...chunks] = texts;
-  if (countBefore === "0") staging.incoming = new IncomingKey();
+  if (countBefore === "0") staging.receive(new IncomingKey());
   const { incoming } = staging;
-  if (incoming === null || String(incoming.chunks.length) !== countBefore) return;
-  for (const chunk of chunks) incoming.add(chunk);
+  if (incoming === null || String(incoming.chunkCount) !== countBefore) return;
+  for (const chunk of chunks) incoming.add(chunk, keyspace.tier);
   if (isLast !== "1") return;
-  staging.incoming = null;
   const read = incoming.finish();
   if (read !== null && levelToAccept(read.stored.value) <= keyspace.level)
     staging.putLarge(keyspace.db(read.dbIndex), read.stored);
+  staging.receive(null);
 }
 
 function applyReplay({ keyspace, commands }: DataContext, staging: Staging, texts: readonly string[]): void {

@@ -1,12 +1,12 @@
-// Frees the space of dead values: reads the segment with the smallest live share, has its live values appended again, and removes it.
-// A segment that cannot be parsed stays until its values are dead. Their checksums decide whether they can be used.
+// Frees the space of dead pages: reads the segment with the smallest live share, has its live pages appended again, and removes it.
+// A segment that cannot be parsed stays until its pages are dead. Their checksums decide whether they can be used.
 
 import { failureOf } from "../disk/disk.ts";
-import { frameHeadBytes, frameLengthAt, nameIn } from "./frames.ts";
+import { frameHeadBytes, frameLengthAt } from "./frames.ts";
 import type { Segment, Segments } from "./segments.ts";
 
-/** Moves the value elsewhere if a key of this name still refers to `address`. */
-export type MoveFrame = (name: string, address: number, frame: Buffer) => void;
+/** Moves the frame at `address` elsewhere if it is live. */
+export type MoveFrame = (address: number, frame: Buffer) => void;
 
 /** Dead bytes for each live one: from which on compaction runs in the background, and from which on whoever appends has to help. */
 const dueShare = 0.4;
@@ -16,7 +16,7 @@ const deadBlocksMin = 4;
 
 /** One for each tier. */
 export class Compaction {
-  /** All segments are to be emptied. */
+  /** All pages are about to die, so nothing is moved, and dead segments are removed at once. */
   isEmptying = false;
   readonly #segments: Segments;
   readonly #blockBytes: () => number;
@@ -77,10 +77,10 @@ export class Compaction {
     const isFull = segments.failure !== null;
     if (this.#segment?.liveBytes === 0) this.stop();
     const isDue = (): boolean => this.isEmptying || isFull || this.#hasDead(share);
-    if (this.#segment === null || isFull)
+    if (this.#segment === null || isFull || this.isEmptying)
       for (const dead of segments.all.filter(({ liveBytes }) => liveBytes === 0))
         if (dead.isLeaving || isDue()) segments.remove(dead);
-    if (isFull && !this.isEmptying) return null;
+    if (isFull || this.isEmptying) return null;
     if (this.#segment === null && isDue()) this.#choose();
     return this.#segment;
   }
@@ -92,7 +92,7 @@ export class Compaction {
       if (segment.isLeaving || (segment.unwritten.length > 0 && segment !== segments.current)) continue;
       if (best === null || liveShareOf(segment) < liveShareOf(best)) best = segment;
     }
-    if (best === null || (!this.isEmptying && liveShareOf(best) * (1 + dueShare) > 1)) return;
+    if (best === null || liveShareOf(best) * (1 + dueShare) > 1) return;
     if (best === segments.current) segments.endSegment();
     if (best.unwritten.length > 0) return;
     best.isLeaving = true;
@@ -117,7 +117,7 @@ export class Compaction {
         break;
       }
       const frame = bytes.subarray(at, at + length);
-      this.#move(nameIn(frame), segment.address + this.#offset + at, frame);
+      this.#move(segment.address + this.#offset + at, frame);
       at += length;
     }
     this.#offset += at;

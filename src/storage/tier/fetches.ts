@@ -2,7 +2,6 @@
 // taken. No address is used twice, so they cannot become outdated. A read that fails is forgotten: the command's own read then reports it.
 
 import { freeBytes } from "../../base/free-bytes.ts";
-import type { Place } from "./frames.ts";
 import type { Segment } from "./segments.ts";
 import type { TierDirectory } from "./tier-directory.ts";
 
@@ -14,6 +13,9 @@ export interface FetchWait {
   /** Called later, when none is pending any more. */
   readonly done: () => void;
 }
+
+/** "ready": the bytes are here. "refused": there is no memory for them. */
+export type FetchState = "ready" | "pending" | "refused";
 
 interface Fetch {
   readonly address: number;
@@ -58,19 +60,19 @@ export class Fetches {
     return this.#pendingBytes >= busyBytes;
   }
 
-  /** Does nothing if there is no memory for the value. */
-  begin(segment: Segment, { address, length }: Place, wait: FetchWait): void {
+  begin(segment: Segment, address: number, length: number, wait: FetchWait): FetchState {
     const fetch = this.#byAddress.get(address) ?? this.#add(segment, address, length);
-    if (fetch === null) return;
+    if (fetch === null) return "refused";
     fetch.userCount++;
     wait.bytes += length;
-    if (fetch.waits === null) return;
+    if (fetch.waits === null) return "ready";
     fetch.waits.push(wait);
     wait.pendingCount++;
     this.#readQueued();
+    return "pending";
   }
 
-  /** The frame, valid until the next call; null if it is not here. */
+  /** The bytes, valid until the next call; null if it is not here. */
   take(address: number): Buffer | null {
     if (this.#taken !== null) freeBytes(this.#taken);
     this.#taken = null;

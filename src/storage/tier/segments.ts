@@ -22,9 +22,9 @@ const segmentShare = 1 / 16;
 export class Segment {
   readonly address: number;
   sizeBytes = 0;
-  /** Of the values that keys refer to. */
+  /** Of the pages that have a user. */
   liveBytes = 0;
-  /** Compaction has begun, so no dead value may become live again. */
+  /** Compaction has begun. */
   isLeaving = false;
   /** Null until the first block is written. */
   file: DiskFile | null = null;
@@ -59,7 +59,8 @@ export class Segments {
   #end = 0;
   #open: Block | null = null;
   #failed: Block[] = [];
-  #spare: Buffer | null = null;
+  /** The buffers of written blocks. Only a full garbage collection would free them. */
+  readonly #spares: Buffer[] = [];
   #writeCount = 0;
 
   constructor(directory: TierDirectory, blockBytes: () => number) {
@@ -96,6 +97,14 @@ export class Segments {
     return segment !== undefined && address < segment.address + segment.sizeBytes ? segment : null;
   }
 
+  /** The frame at `address` has become live, or with negative `bytes` dead. */
+  countLive(address: number, bytes: number): void {
+    const segment = this.segmentOf(address);
+    if (segment === null) return;
+    segment.liveBytes += bytes;
+    this.liveBytes += bytes;
+  }
+
   /** Later bytes go to another segment. */
   endSegment(): void {
     this.#closeBlock();
@@ -124,8 +133,8 @@ export class Segments {
     if (this.current === null || this.current.sizeBytes >= Math.min(wantedBytes, segmentBytesMax))
       this.all.push((this.current = new Segment(this.#end)));
     const size = Math.max(length, blockBytes);
-    const bytes = this.#spare?.length === size ? this.#spare : Buffer.allocUnsafeSlow(size);
-    this.#spare = null;
+    const spare = size === blockBytes ? this.#spares.pop() : undefined;
+    const bytes = spare?.length === size ? spare : Buffer.allocUnsafeSlow(size);
     const block = { segment: this.current, address: this.#end, bytes, length: 0 };
     this.current.unwritten.push(block);
     return block;
@@ -161,7 +170,8 @@ export class Segments {
     if (error !== null) return (this.failure = error);
     const { unwritten } = block.segment;
     unwritten.splice(unwritten.indexOf(block), 1);
-    this.#spare = block.bytes;
+    if (block.bytes.length === this.#blockBytes() && this.#spares.length < backgroundWritesMax)
+      this.#spares.push(block.bytes);
     this.#directory.counters.writtenBytes += block.length;
     return null;
   }

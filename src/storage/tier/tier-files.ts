@@ -1,11 +1,12 @@
-// The values of one tier on disk: appended, read back with their checksums, and moved by compaction. It knows a value only as bytes.
+// The pages of one tier on disk: appended, read back with their checksums, and moved by compaction. It knows a page only as bytes with a
+// number. A small value that is stored whole is a page too.
 
 import { assert } from "../../base/assert.ts";
-import type { ByteString } from "../../base/byte-range.ts";
 import { DiskError, failureOf } from "../disk/disk.ts";
-import { Compaction, type MoveFrame } from "./compaction.ts";
-import { Fetches, type FetchWait } from "./fetches.ts";
-import { checksumOf, fillFrame, frameHeadBytes, type Place, valueIn } from "./frames.ts";
+import { Compaction } from "./compaction.ts";
+import { Fetches, type FetchState, type FetchWait } from "./fetches.ts";
+import { checksumOf, fillFrame, frameHeadBytes, numberIn } from "./frames.ts";
+import { Places } from "./places.ts";
 import { type Segment, Segments } from "./segments.ts";
 import type { TierDirectory } from "./tier-directory.ts";
 
@@ -15,13 +16,14 @@ const blockBytesMax = 1024 * 1024;
 const blocksPerBudget = 32;
 /** While compaction is overdue, it reads so many bytes for each that is appended. */
 const compactedPerAppended = 4;
+/** A longer buffer is not kept for the next read. */
+const readBufferBytesMax = 16 * 1024 * 1024;
 
 /** Implements `TierStore` of the keyspace. */
 export class TierFiles {
   readonly segments: Segments;
-  /** Set by the tier. */
-  move: MoveFrame = () => undefined;
   readonly #directory: TierDirectory;
+  readonly #places = new Places();
   readonly #fetches: Fetches;
   readonly #compaction: Compaction;
   #blockBytes = blockBytesMax;
@@ -33,11 +35,13 @@ export class TierFiles {
     this.#directory = directory;
     this.segments = new Segments(directory, blockBytes);
     this.#fetches = new Fetches(directory);
-    this.#compaction = new Compaction(this.segments, blockBytes, (...frame) => this.move(...frame));
+    this.#compaction = new Compaction(this.segments, blockBytes, (address, frame) =>
+      this.#move(address, frame),
+    );
   }
 
-  get isEmpty(): boolean {
-    return this.segments.liveBytes === 0;
+  get count(): number {
+    return this.#places.count;
   }
 
   get canAppend(): boolean {
@@ -53,44 +57,52 @@ export class TierFiles {
     this.#compaction.isEmptying = bytes === Infinity;
   }
 
-  append(name: ByteString, value: Uint8Array): Place {
+  add(bytes: Uint8Array): number {
+    const number = this.#places.add();
     const address = this.segments.end;
-    const length = frameHeadBytes + name.length + value.length;
-    fillFrame(this.segments.append(length), name, value);
-    this.#appendedBytes += length;
-    return { address, length, checksum: checksumOf(value) };
+    const { length } = bytes;
+    fillFrame(this.segments.append(frameHeadBytes + length), number, bytes);
+    this.#places.set(number, { address, length, checksum: checksumOf(bytes) });
+    this.segments.countLive(address, frameHeadBytes + length);
+    this.#appendedBytes += frameHeadBytes + length;
+    return number;
   }
 
-  appendFrame(frame: Buffer): number {
-    const address = this.segments.end;
-    this.segments.append(frame.length).set(frame);
-    return address;
+  has(number: number, bytes: Uint8Array): boolean {
+    const { checksum, length } = this.#places.get(number);
+    return length === bytes.length && checksum === checksumOf(bytes);
   }
 
-  canReuse({ address, checksum, length }: Place, name: ByteString, value: Uint8Array): boolean {
-    if (this.segments.segmentOf(address)?.isLeaving !== false) return false;
-    return length === frameHeadBytes + name.length + value.length && checksum === checksumOf(value);
+  usersOf(number: number): number {
+    return this.#places.usersOf(number);
   }
 
-  newReferences(): References {
-    return new References(this.segments);
+  retain(number: number): void {
+    this.#places.retain(number);
   }
 
-  read(place: Place, isScan: boolean): Buffer {
-    const { address, checksum, length } = place;
-    const segment = this.#segmentOf(address);
-    const frame =
-      (isScan ? null : this.#fetches.take(address)) ??
-      segment.unwrittenAt(address, length) ??
-      this.#readNow(segment, place, isScan);
-    return (
-      valueIn(frame, checksum) ?? this.#fail(corrupt(segment.file?.path ?? this.#directory.options.path))
-    );
+  release(number: number): void {
+    const place = this.#places.release(number);
+    if (place !== null) this.segments.countLive(place.address, -frameHeadBytes - place.length);
   }
 
-  prefetch(place: Place, wait: FetchWait): void {
+  read(number: number, isScan: boolean): Buffer {
+    const place = this.#places.get(number);
+    const address = place.address + frameHeadBytes;
     const segment = this.#segmentOf(place.address);
-    if (segment.unwrittenAt(place.address, place.length) === null) this.#fetches.begin(segment, place, wait);
+    const bytes =
+      segment.unwrittenAt(place.address, frameHeadBytes + place.length)?.subarray(frameHeadBytes) ??
+      this.#fetches.take(address) ??
+      this.#readNow(segment, address, place.length, isScan);
+    if (checksumOf(bytes) === place.checksum) return bytes;
+    return this.#fail(corrupt(segment.file?.path ?? this.#directory.options.path));
+  }
+
+  prefetch(number: number, wait: FetchWait): FetchState {
+    const { address, length } = this.#places.get(number);
+    const segment = this.#segmentOf(address);
+    if (length === 0 || segment.unwrittenAt(address, length) !== null) return "ready";
+    return this.#fetches.begin(segment, address + frameHeadBytes, length, wait);
   }
 
   keepUp(): void {
@@ -113,20 +125,33 @@ export class TierFiles {
     for (const segment of [...this.segments.all]) this.segments.remove(segment);
   }
 
+  /** Appends a frame again, unless its page is dead or has moved. */
+  #move(address: number, frame: Buffer): void {
+    const number = numberIn(frame);
+    const place = this.#places.usersOf(number) === 0 ? null : this.#places.get(number);
+    if (place?.address !== address || frameHeadBytes + place.length !== frame.length) return;
+    const to = this.segments.end;
+    this.segments.append(frame.length).set(frame);
+    this.#places.set(number, { ...place, address: to });
+    this.segments.countLive(to, frame.length);
+    this.segments.countLive(address, -frame.length);
+  }
+
   #segmentOf(address: number): Segment {
     const segment = this.segments.segmentOf(address);
-    assert(segment !== null, "a value in a segment that exists");
+    assert(segment !== null, "a page in a segment that exists");
     return segment;
   }
 
-  #readNow(segment: Segment, { address, length }: Place, isScan: boolean): Buffer {
+  #readNow(segment: Segment, address: number, length: number, isScan: boolean): Buffer {
     const { counters, options } = this.#directory;
-    if (this.#readBuffer.length < length) this.#readBuffer = Buffer.allocUnsafeSlow(length);
-    const frame = this.#readBuffer.subarray(0, length);
+    const buffer = this.#readBuffer.length < length ? Buffer.allocUnsafeSlow(length) : this.#readBuffer;
+    if (length <= readBufferBytesMax) this.#readBuffer = buffer;
+    const bytes = buffer.subarray(0, length);
     const file = segment.file!;
     const startMs = options.clock.monotonicMs();
     const error = failureOf(() => {
-      if (file.read(frame, address - segment.address) < length) throw corrupt(file.path);
+      if (file.read(bytes, address - segment.address) < length) throw corrupt(file.path);
     });
     if (error !== null) this.#fail(error);
     if (isScan) counters.scanReads++;
@@ -135,43 +160,12 @@ export class TierFiles {
       counters.blockingReads++;
       counters.readMs += options.clock.monotonicMs() - startMs;
     }
-    return frame;
+    return bytes;
   }
 
   #fail(error: DiskError): never {
     this.#directory.options.failed(error);
     throw error;
-  }
-}
-
-/** The places that one set of keys refers to. It knows their sum for each segment, so that all can be given up at once. */
-class References {
-  readonly #segments: Segments;
-  readonly #bytes = new Map<Segment, number>();
-
-  constructor(segments: Segments) {
-    this.#segments = segments;
-  }
-
-  add({ address, length }: Place): void {
-    this.#change(this.#segments.segmentOf(address), length);
-  }
-
-  delete({ address, length }: Place): void {
-    this.#change(this.#segments.segmentOf(address), -length);
-  }
-
-  clear(): void {
-    for (const [segment, bytes] of this.#bytes) this.#change(segment, -bytes);
-  }
-
-  #change(segment: Segment | null, bytes: number): void {
-    if (segment === null) return;
-    const sum = (this.#bytes.get(segment) ?? 0) + bytes;
-    if (sum === 0) this.#bytes.delete(segment);
-    else this.#bytes.set(segment, sum);
-    segment.liveBytes += bytes;
-    this.#segments.liveBytes += bytes;
   }
 }
 

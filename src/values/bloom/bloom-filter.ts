@@ -9,10 +9,11 @@ import {
   type PartSteps,
   type PartWriter,
 } from "../collections/collection.ts";
+import type { PageRequest, SharedPart, TableReader, TableWriter } from "../pages/forkable.ts";
+import { PagedBytes } from "../pages/paged-bytes.ts";
 import { decodeHeader, encodeHeader } from "./header.ts";
-import { pageBytes } from "./paged-bits.ts";
 import { bitBytesOf, filterBytesMax, type Header, nextShape, optionBits, subFiltersMax } from "./sizing.ts";
-import { ItemHash, SubFilter } from "./sub-filter.ts";
+import { ItemHash, SubFilter, textBytes } from "./sub-filter.ts";
 
 /** The objects of a filter and of each sub-filter, as `dataBytes` counts them. */
 const filterObjectBytes = 100;
@@ -21,6 +22,7 @@ const subFilterObjectBytes = 400;
 export const stepsPerSubFilter = 3000;
 /** A bit that may have to be cleared again, in an array that grows. */
 const undoBytesPerBit = 16;
+const prefetchedSubFiltersMax = 8;
 
 /** What became of an item. After "full", no further item is tried. "unscalable": no sub-filter can follow the last one. */
 export type Outcome = "added" | "present" | "full" | "unscalable";
@@ -40,9 +42,10 @@ export class BloomFilter implements Collection, Header {
   options = 0;
   expansion = 0;
   subFilters: SubFilter[] = [];
+  holders = 0;
   #dataBytes = 0;
 
-  /** A filter whose bits are all 0. `header` is within the limit on the size. O(pages). */
+  /** A filter whose bits are all 0. `header` is within the limit on the size. */
   static of(header: Header): BloomFilter {
     return BloomFilter.from(
       header,
@@ -69,15 +72,24 @@ export class BloomFilter implements Collection, Header {
     reader = yield* more(reader);
     reader.integer("count of a Bloom filter's pages", filter.size, filter.size);
     for (const { bits } of filter.subFilters) {
-      for (let at = 0; at < bits.length; at += pageBytes) {
-        reader = yield* more(reader);
+      for (let at = 0; at < bits.length; at += textBytes) {
+        reader = yield* more(reader, filter);
         const page = bytesOf(reader.text());
-        if (page.length !== Math.min(pageBytes, bits.length - at))
+        if (page.length !== Math.min(textBytes, bits.length - at))
           throw reader.damage("a Bloom filter's page");
         bits.write(at, page);
       }
     }
     return filter;
+  }
+
+  /** Reads what `writeTables` wrote. */
+  static readTables(reader: TableReader): BloomFilter {
+    const header = decodeHeader(reader.text())!;
+    return BloomFilter.from(
+      header,
+      header.subFilters.map(({ count, shape }) => new SubFilter(shape, count, PagedBytes.readTables(reader))),
+    );
   }
 
   get type(): "mbbloom--" {
@@ -88,9 +100,9 @@ export class BloomFilter implements Collection, Header {
     return "raw";
   }
 
-  /** The count of its pages, which is what a copy costs. */
+  /** The count of the texts with its bits in a snapshot. */
   get size(): number {
-    return this.subFilters.reduce((sum, { shape }) => sum + Math.ceil(shape.bytes / pageBytes), 0);
+    return this.subFilters.reduce((sum, { shape }) => sum + Math.ceil(shape.bytes / textBytes), 0);
   }
 
   get isSpent(): boolean {
@@ -99,6 +111,14 @@ export class BloomFilter implements Collection, Header {
 
   get dataBytes(): number {
     return this.#dataBytes;
+  }
+
+  get pagedBytes(): number {
+    return this.#dataBytes - filterObjectBytes - this.subFilters.length * subFilterObjectBytes;
+  }
+
+  get sharedParts(): readonly SharedPart[] {
+    return this.subFilters.map(({ bits }) => bits.table);
   }
 
   get isScaling(): boolean {
@@ -131,7 +151,7 @@ export class BloomFilter implements Collection, Header {
         target.add(hash, budget, target === last ? changedBits : null);
       }
     } catch (error) {
-      for (const bit of changedBits) last.bits.flip(bit);
+      for (const bit of changedBits) last.flip(bit);
       last.count = count;
       this.#use(subFilters);
       throw error;
@@ -139,23 +159,34 @@ export class BloomFilter implements Collection, Header {
     return outcomes;
   }
 
-  copy(): BloomFilter {
+  prefetch(name: string, text: string, request: PageRequest): void {
+    if (name !== "item") return;
+    hash.compute(text, (this.options & optionBits.wideHash) !== 0);
+    for (const each of this.subFilters.slice(-prefetchedSubFiltersMax)) each.prefetch(hash, request);
+  }
+
+  fork(): BloomFilter {
     return BloomFilter.from(
       this,
-      this.subFilters.map((each) => each.copy()),
+      this.subFilters.map((each) => each.fork()),
     );
   }
 
-  /** Its header, the count of its pages, and each page. */
+  /** Its header, and its bits in texts, after their count. */
   *write(writer: PartWriter): Generator<void, void, void> {
     writer.text(encodeHeader(this));
     writer.number(this.size);
-    for (const { bits } of this.subFilters) {
-      for (const page of bits.texts()) {
-        writer.text(page);
+    for (const each of this.subFilters) {
+      for (const text of each.texts()) {
+        writer.text(text);
         yield;
       }
     }
+  }
+
+  writeTables(writer: TableWriter): void {
+    writer.text(encodeHeader(this));
+    for (const { bits } of this.subFilters) bits.writeTables(writer);
   }
 
   /** "added" if the last sub-filter can take an item afterwards. `countedBytes` is the filter's size as the keyspace knows it. */

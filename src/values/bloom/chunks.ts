@@ -2,7 +2,7 @@
 // lies within one sub-filter, and its iterator is the number of the byte behind it. The header has the iterator 1.
 
 import type { BloomFilter } from "./bloom-filter.ts";
-import type { PagedBits } from "./paged-bits.ts";
+import type { PagedBytes } from "../pages/paged-bytes.ts";
 
 export const headerIterator = 1;
 const chunkBytesMax = 16 * 1024 * 1024;
@@ -11,7 +11,7 @@ const chunkBytesMax = 16 * 1024 * 1024;
 export function placeOfByte(
   filter: BloomFilter,
   number: number,
-): { readonly bits: PagedBits; readonly offset: number } | null {
+): { readonly bits: PagedBytes; readonly offset: number } | null {
   let offset = number - 1;
   for (const { bits } of filter.subFilters) {
     if (offset >= 0 && offset < bits.length) return { bits, offset };
@@ -25,5 +25,5 @@ export function chunkAfter(filter: BloomFilter, iterator: number): string {
   const place = placeOfByte(filter, iterator);
   if (place === null) return "";
   const { bits, offset } = place;
-  return [...bits.texts(offset, Math.min(bits.length, offset + chunkBytesMax))].join("");
+  return bits.bytesIn(offset, Math.min(bits.length, offset + chunkBytesMax)).latin1Slice();
 }

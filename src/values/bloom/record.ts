@@ -8,6 +8,7 @@ import { copiedByte, scannedByte } from "../../base/step-costs.ts";
 import { guaranteesLevel } from "../../base/version.ts";
 import type { Args } from "../command-text.ts";
 import { moduleValueFacts } from "../module-value.ts";
+import { PagedBytes } from "../pages/paged-bytes.ts";
 import {
   readBytesPart,
   readDoublePart,
@@ -22,7 +23,6 @@ import type { CollectionRecord } from "../value-type.ts";
 import { BloomFilter } from "./bloom-filter.ts";
 import { chunkAfter, headerIterator } from "./chunks.ts";
 import { encodeHeader, itemCountOf } from "./header.ts";
-import { PagedBits } from "./paged-bits.ts";
 import { filterBytesMax, isSound, subFiltersMax } from "./sizing.ts";
 import { SubFilter } from "./sub-filter.ts";
 
@@ -45,6 +45,7 @@ export const bloomType: CollectionRecord<BloomFilter> = {
   snapshot: {
     formOf: () => snapshotForm,
     readers: { [snapshotForm]: (reader) => BloomFilter.read(reader) },
+    readTables: (reader) => BloomFilter.readTables(reader),
     layouts: {
       *[snapshotForm](value) {
         yield* value.take("t");
@@ -70,14 +71,15 @@ export const bloomType: CollectionRecord<BloomFilter> = {
 function* writeFilter(output: RdbOutput, filter: BloomFilter): Chunks {
   for (const number of [itemCountOf(filter), filter.subFilters.length, filter.options, filter.expansion])
     yield* writeUnsignedPart(output, number);
-  for (const { bits, count, shape } of filter.subFilters) {
+  for (const subFilter of filter.subFilters) {
+    const { count, shape } = subFilter;
     yield* writeUnsignedPart(output, shape.capacity);
     yield* writeDoublePart(output, shape.errorRate);
     yield* writeUnsignedPart(output, shape.hashes);
     yield* writeDoublePart(output, shape.bitsPerItem);
     yield* writeUnsignedPart(output, 8 * shape.bytes);
     yield* writeUnsignedPart(output, shape.exponent);
-    yield* writeStringPart(output, shape.bytes, bits.texts());
+    yield* writeStringPart(output, shape.bytes, subFilter.texts());
     yield* writeUnsignedPart(output, count);
   }
 }
@@ -106,7 +108,7 @@ function* readFilter(input: RdbInput, version: number): Steps<BloomFilter | null
     input.checkMemory(bitBytes);
     const bytes = yield* readBytesPart(input);
     if (bytes.length !== shape.bytes) return null;
-    const bits = new PagedBits(shape.bytes);
+    const bits = new PagedBytes(shape.bytes);
     bits.write(0, bytes);
     subFilters.push(new SubFilter(shape, yield* readUnsignedPart(input), bits));
   }

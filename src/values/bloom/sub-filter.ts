@@ -3,13 +3,17 @@
 
 import type { Budget } from "../../base/budget.ts";
 import { type Halves, murmurHash32, murmurHash64 } from "../../base/murmur-hash.ts";
-import { PagedBits } from "./paged-bits.ts";
+import type { PageRequest } from "../pages/forkable.ts";
+import { PagedBytes } from "../pages/paged-bytes.ts";
 import { type Shape, usedBitsOf } from "./sizing.ts";
 
 const wideSeed: Halves = { high: 0xc6a4_a793 | 0, low: 0x5bd1_e995 };
 const narrowSeed = 0x9747_b28c;
 /** In a large filter, each bit is a cache miss. */
 const stepsPerBit = 6;
+const prefetchedBitsMax = 16;
+/** The bits are written to a snapshot in texts of this size. */
+export const textBytes = 32 * 1024;
 
 /** The two hashes of an item. One object serves one item after the other. */
 export class ItemHash {
@@ -50,10 +54,10 @@ export class SubFilter {
   readonly shape: Shape;
   /** The number of items that have set a bit. */
   count: number;
-  readonly bits: PagedBits;
+  readonly bits: PagedBytes;
   readonly #usedBits: number;
 
-  constructor(shape: Shape, count: number = 0, bits: PagedBits = new PagedBits(shape.bytes)) {
+  constructor(shape: Shape, count: number = 0, bits: PagedBytes = new PagedBytes(shape.bytes)) {
     this.shape = shape;
     this.count = count;
     this.bits = bits;
@@ -64,7 +68,7 @@ export class SubFilter {
   has(hash: ItemHash, budget: Budget): boolean {
     const { hashes } = this.shape;
     let found = 0;
-    while (found < hashes && this.bits.has(hash.bitAt(found, this.#usedBits))) found++;
+    while (found < hashes && this.#hasBit(hash.bitAt(found, this.#usedBits))) found++;
     budget.spend((found + 1) * stepsPerBit);
     return found === hashes;
   }
@@ -74,15 +78,34 @@ export class SubFilter {
     budget.spend(this.shape.hashes * stepsPerBit);
     for (let index = 0; index < this.shape.hashes; index++) {
       const bit = hash.bitAt(index, this.#usedBits);
-      if (this.bits.has(bit)) continue;
-      this.bits.flip(bit);
+      if (this.#hasBit(bit)) continue;
+      this.flip(bit);
       changed?.push(bit);
     }
     this.count++;
   }
 
-  /** O(pages). */
-  copy(): SubFilter {
-    return new SubFilter(this.shape, this.count, this.bits.copy());
+  flip(bit: number): void {
+    this.bits.setByte(bit >>> 3, this.bits.byteAt(bit >>> 3) ^ (1 << (bit & 7)));
+  }
+
+  /** See `Forkable.prefetch`. */
+  prefetch(hash: ItemHash, request: PageRequest): void {
+    for (let index = 0; index < Math.min(this.shape.hashes, prefetchedBitsMax); index++)
+      this.bits.prefetch(hash.bitAt(index, this.#usedBits) >>> 3, request);
+  }
+
+  /** The bytes in `[from, to)`, as byte strings of `textBytes` and a rest. */
+  *texts(from: number = 0, to: number = this.bits.length): Generator<string, void, void> {
+    for (let at = from; at < to; at += textBytes)
+      yield this.bits.bytesIn(at, Math.min(to, at + textBytes)).latin1Slice();
+  }
+
+  fork(): SubFilter {
+    return new SubFilter(this.shape, this.count, this.bits.fork());
+  }
+
+  #hasBit(bit: number): boolean {
+    return (this.bits.byteAt(bit >>> 3) & (1 << (bit & 7))) !== 0;
   }
 }

@@ -1,6 +1,7 @@
 // What lists, sets, hashes, sorted sets and streams have in common, and how they write themselves into a snapshot or a digest.
 
 import type { TextOutput } from "./listpack-entry.ts";
+import type { Forkable } from "../pages/forkable.ts";
 import type { CollectionType } from "../table.ts";
 
 /** Names as OBJECT ENCODING spells them; each stands for the form that Redis would have chosen. */
@@ -12,7 +13,7 @@ export type PackedForm = number;
 export const packedForms = { list: 1, set: 2, integers: 3, hash: 4, zset: 5 } as const;
 
 /** A value with elements. It knows no key: whoever changes one tells the database (`Database.changed`). */
-export interface Collection {
+export interface Collection extends Forkable {
   /** As TYPE names it, in lower case. */
   readonly type: CollectionType;
   readonly encoding: CollectionEncoding;
@@ -24,21 +25,12 @@ export interface Collection {
   readonly dataBytes: number;
   /** What it adds to that from feature level 15 on, where `dataBytes` is far below its memory. 0 for one that can be packed. O(1). */
   readonly overheadBytes?: number;
-  /** An equal value that shares nothing that changes. O(n). */
-  copy(): Collection;
+  fork(): Collection;
   /**
    * Writes everything that a client could ever observe, so that the reader of its type makes an equal value of it. Pauses
    * after every few numbers and texts: the writer may begin a new chunk there. It must not change meanwhile.
    */
   write(writer: PartWriter): Generator<void, void, void>;
-  /** The value as it is now, to be written while it changes. O(1). Null when only a copy can do that. */
-  freeze?(): FrozenValue | null;
-}
-
-/** A collection as it was at one moment. */
-export interface FrozenValue extends Pick<Collection, "write"> {
-  /** Ends the cost that changes to the collection have meanwhile. */
-  release(): void;
 }
 
 /** What comes by `bulk` and `bulkSlice`, from where texts lie as bytes, is the same as by `text`. */
@@ -62,9 +54,10 @@ export interface PartReader {
 }
 
 /**
- * Reads a collection from one chunk or several: pauses when a chunk is at its end, and takes the next one's reader.
+ * Reads a collection from one chunk or several: pauses when a chunk is at its end, and takes the next one's reader. A pause may
+ * yield the value so far, so that its pages can move to the tier before it is complete.
  */
-export type PartSteps<Value> = Generator<void, Value, PartReader>;
+export type PartSteps<Value> = Generator<Forkable | undefined, Value, PartReader>;
 
 /** An integer of any sign and size, for a number that a command's argument decides and that no reader's safety depends on. */
 export function anyInteger(reader: PartReader, what: string): number {
@@ -72,6 +65,6 @@ export function anyInteger(reader: PartReader, what: string): number {
 }
 
 /** The reader to go on with: the same, or when it is at its end the next chunk's. */
-export function* more(reader: PartReader): PartSteps<PartReader> {
-  return reader.isAtEnd ? yield : reader;
+export function* more(reader: PartReader, partial?: Forkable): PartSteps<PartReader> {
+  return reader.isAtEnd ? yield partial : reader;
 }

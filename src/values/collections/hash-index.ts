@@ -1,191 +1,184 @@
 // Finds positions by the hash of what is there. Whoever has the texts walks over the slots of a segment and compares.
 //
-//   directory   [ A, A, B, C ]              by the highest bits of the hash; a segment may stand in several places
-//   segment     [ 0 0   1 7f3a…   3 03bc…   0 0 … ]      position + 1 and hash, or 0 = free; open addressing by the lowest bits, step 1
+//   segments   [ A, B, -, C ]              pages, by the bits of the hash above the lowest ten
+//   segment    [ 0 0   1 7f3a…   3 03bc…   0 0 … ]      position + 1 and hash, or 0 = free; open addressing by the lowest bits, step 1
 //
-// A full segment splits in two and the rest stays as it is (extendible hashing, Fagin et al. 1979); two that are nearly empty
-// become one again. So neither growing nor shrinking ever stops the node for long.
+// A full segment splits in two and the rest stays as it is (extendible hashing, Fagin et al. 1979); two that are nearly empty become one
+// again. A segment whose hashes share d bits has those bits as its number, and splits off the one with bit d set. So where a number has no
+// segment, the hash belongs to that number without its highest bit, and no directory is needed.
+
+import type { TableReader, TableWriter } from "../pages/forkable.ts";
+import { type Page, pageOf } from "../pages/page.ts";
+import { pageBytes } from "../pages/page-sizes.ts";
+import { PageTable } from "../pages/page-table.ts";
 
 const firstSlots = 8;
-/** A segment of this size splits, which takes some 50 us. */
-const segmentSlotsMax = 8192;
-/** The directory has at most 2^this places; past that, segments grow again. */
-const depthMax = 18;
+const bytesPerSlot = 8;
+/** The bits of a hash that choose the slot in a segment of the largest page size. */
+const slotBits = 10;
+/** A segment whose hashes share all other bits grows instead of splitting. */
+const depthMax = 32 - slotBits;
 /** With fewer than one slot in so many in use, a segment shrinks or joins another. */
 const sparseness = 8;
 
-/** One hash table among those of the directory. At most two thirds of the slots are in use. */
-export class Segment {
-  /** Two numbers a slot. */
-  slots: Int32Array;
-  used = 0;
-  /** How many of the highest bits of the hash all in it share. */
-  readonly depth: number;
+/** Two numbers for each slot. Its `count` is that of the slots in use, which are at most two thirds. */
+type Segment = Page<Int32Array>;
 
-  constructor(slotCount: number, depth: number) {
-    this.slots = new Int32Array(slotCount * 2);
-    this.depth = depth;
-  }
-
-  get slotCount(): number {
-    return this.slots.length / 2;
-  }
-
-  /** Puts `position` into the first free slot for `hash`; there is one. */
-  place(hash: number, position: number): void {
-    const { slots } = this;
-    const mask = slots.length - 2;
-    let at = (hash << 1) & mask;
-    while (slots[at] !== 0) at = (at + 2) & mask;
-    slots[at] = position + 1;
-    slots[at + 1] = hash;
-    this.used++;
-  }
-
-  /** Places all that is in `slots`. */
-  placeAll(slots: Int32Array): void {
-    for (let at = 0; at < slots.length; at += 2)
-      if (slots[at] !== 0) this.place(slots[at + 1]!, slots[at]! - 1);
-  }
-
-  /** The slot that holds `position`, which is inside. */
-  find(hash: number, position: number): number {
-    const { slots } = this;
-    const mask = slots.length - 2;
-    let at = (hash << 1) & mask;
-    while (slots[at] !== position + 1) at = (at + 2) & mask;
-    return at;
-  }
-
-  /** Frees a slot, and moves those behind it up so that no search ends too early. */
-  free(freed: number): void {
-    const { slots } = this;
-    const mask = slots.length - 2;
-    let hole = freed;
-    for (let at = (hole + 2) & mask; slots[at] !== 0; at = (at + 2) & mask) {
-      const home = (slots[at + 1]! << 1) & mask;
-      if (((at - home) & mask) < ((at - hole) & mask)) continue;
-      slots[hole] = slots[at]!;
-      slots[hole + 1] = slots[at + 1]!;
-      hole = at;
-    }
-    slots[hole] = 0;
-    this.used--;
-  }
-
-  copy(): Segment {
-    const copy = new Segment(0, this.depth);
-    copy.slots = this.slots.slice();
-    copy.used = this.used;
-    return copy;
-  }
-}
-
-/** Positions by hash. Adding, moving and deleting take O(1), and never more than some 100 us. */
+/** Positions by hash. Adding, moving and deleting take O(1). */
 export class HashIndex {
-  #directory: Segment[] = [new Segment(firstSlots, 0)];
-  /** The directory has 2^this places. */
-  #depth = 0;
-  #slotCount = firstSlots;
+  readonly segments: PageTable<Int32Array>;
+  /** Covers the bits of all segments' numbers. */
+  #mask = 0;
 
-  get memoryBytes(): number {
-    return this.#slotCount * 8 + this.#directory.length * 8;
+  /** Without `segments`, an empty index. */
+  constructor(segments?: PageTable<Int32Array>) {
+    this.segments = segments ?? new PageTable();
+    if (segments === undefined) this.segments.set(0, segmentOf(firstSlots, []));
+  }
+
+  /** Reads what `writeTables` wrote. */
+  static readTables(reader: TableReader): HashIndex {
+    const index = new HashIndex(PageTable.read(reader));
+    index.#mask = reader.double("mask");
+    return index;
   }
 
   /** Where all positions with this hash are. */
-  segmentOf(hash: number): Segment {
-    return this.#directory[this.#placeOf(hash)]!;
+  segmentFor(hash: number): Segment {
+    return this.segments.pageAt(this.#numberFor(hash));
   }
 
   /** Adds a position that is not inside. */
   add(hash: number, position: number): void {
-    const segment = this.segmentOf(hash);
-    segment.place(hash, position);
-    const { slotCount } = segment;
-    if (segment.used * 3 <= slotCount * 2) return;
-    if (slotCount < segmentSlotsMax || segment.depth === depthMax) this.#resize(segment, slotCount * 2);
-    else this.#split(segment, hash);
+    let number = this.#numberFor(hash);
+    let segment = this.segments.own(number);
+    place(segment.write(), hash, position);
+    segment.count++;
+    while (segment.count * 3 > slotCountOf(segment) * 2) {
+      const depth = this.#depthOf(number);
+      if (segment.length >= pageBytes && depth < depthMax) this.#split(number, depth);
+      else this.segments.set(number, segmentOf(2 * slotCountOf(segment), [segment.read()]));
+      number = this.#numberFor(hash);
+      segment = this.segments.pageAt(number);
+    }
   }
 
   /** Takes out a position that is inside. */
   delete(hash: number, position: number): void {
-    const segment = this.segmentOf(hash);
-    segment.free(segment.find(hash, position));
-    if (segment.used * sparseness < segment.slotCount) this.#shrink(segment, hash);
+    const number = this.#numberFor(hash);
+    const segment = this.segments.own(number);
+    const slots = segment.write();
+    free(slots, slotOf(slots, hash, position));
+    if (--segment.count * sparseness < slotCountOf(segment)) this.#shrink(number);
   }
 
   /** What was at `position` is at `to` now. */
   move(hash: number, position: number, to: number): void {
-    const segment = this.segmentOf(hash);
-    segment.slots[segment.find(hash, position)] = to + 1;
+    const slots = this.segments.own(this.#numberFor(hash)).write();
+    slots[slotOf(slots, hash, position)] = to + 1;
   }
 
-  copy(): HashIndex {
-    const copy = new HashIndex();
-    // The places of a segment lie side by side.
-    let [segment, copied] = [this.#directory[0]!, this.#directory[0]!.copy()];
-    copy.#directory = this.#directory.map((each) => {
-      if (each !== segment) [segment, copied] = [each, each.copy()];
-      return copied;
-    });
-    copy.#depth = this.#depth;
-    copy.#slotCount = this.#slotCount;
-    return copy;
+  fork(): HashIndex {
+    const fork = new HashIndex(this.segments.fork());
+    fork.#mask = this.#mask;
+    return fork;
   }
 
-  #placeOf(hash: number): number {
-    // Shifting by 32 is shifting by 0, hence the two steps.
-    return (hash >>> 1) >>> (31 - this.#depth);
+  writeTables(writer: TableWriter): void {
+    this.segments.write(writer);
+    writer.number(this.#mask);
   }
 
-  #resize(segment: Segment, slotCount: number): void {
-    const old = segment.slots;
-    this.#slotCount += slotCount - segment.slotCount;
-    segment.slots = new Int32Array(slotCount * 2);
-    segment.used = 0;
-    segment.placeAll(old);
+  #numberFor(hash: number): number {
+    let number = (hash >>> slotBits) & this.#mask;
+    while (number !== 0 && this.segments.slotAt(number) === 0) number ^= 1 << (31 - Math.clz32(number));
+    return number;
   }
 
-  #split(segment: Segment, hash: number): void {
-    if (segment.depth === this.#depth) {
-      this.#directory = this.#directory.flatMap((each) => [each, each]);
-      this.#depth++;
-    }
-    const depth = segment.depth + 1;
-    const bit = 1 << (32 - depth);
-    const lower = new Segment(segmentSlotsMax, depth);
-    const upper = new Segment(segmentSlotsMax, depth);
-    const { slots } = segment;
+  /** How many bits all hashes in the segment share. */
+  #depthOf(number: number): number {
+    let depth = 32 - Math.clz32(number);
+    while (this.segments.slotAt(number | (1 << depth)) !== 0) depth++;
+    return depth;
+  }
+
+  #split(number: number, depth: number): void {
+    const slots = this.segments.read(number);
+    const halves = [segmentOf(slots.length / 2, []), segmentOf(slots.length / 2, [])] as const;
     for (let at = 0; at < slots.length; at += 2) {
       if (slots[at] === 0) continue;
-      const each = slots[at + 1]!;
-      ((each & bit) === 0 ? lower : upper).place(each, slots[at]! - 1);
+      const half = halves[((slots[at + 1]! >>> slotBits) & (1 << depth)) === 0 ? 0 : 1];
+      place(half.write(), slots[at + 1]!, slots[at]! - 1);
+      half.count++;
     }
-    this.#slotCount += 2 * segmentSlotsMax - segment.slotCount;
-    this.#put(hash & ~bit, lower);
-    this.#put(hash | bit, upper);
+    this.#mask |= 1 << depth;
+    this.segments.set(number, halves[0]);
+    this.segments.set(number | (1 << depth), halves[1]);
   }
 
-  /** A segment nearly empty gets fewer slots, or takes in the one from which it was split when that is no fuller. */
-  #shrink(segment: Segment, hash: number): void {
-    if (segment.depth === 0) {
-      if (segment.slotCount > firstSlots) this.#resize(segment, segment.slotCount / 2);
+  /** The only segment gets fewer slots. Any other joins the one from which it was split, if that is nearly empty too. */
+  #shrink(number: number): void {
+    const { segments } = this;
+    const segment = segments.pageAt(number);
+    const depth = this.#depthOf(number);
+    if (depth === 0) {
+      const slotCount = slotCountOf(segment);
+      if (slotCount > firstSlots) segments.set(0, segmentOf(slotCount / 2, [segment.read()]));
       return;
     }
-    const places = 1 << (this.#depth - segment.depth);
-    const other = this.#directory[this.#placeOf(hash) ^ places]!;
-    if (other.depth !== segment.depth || (other.used + segment.used) * 4 > segmentSlotsMax) return;
-    const both = new Segment(segmentSlotsMax, segment.depth - 1);
-    both.placeAll(segment.slots);
-    both.placeAll(other.slots);
-    this.#slotCount += segmentSlotsMax - segment.slotCount - other.slotCount;
-    this.#put(hash, both);
+    const bit = 1 << (depth - 1);
+    const other = segments.pageAt(number ^ bit);
+    const slotCount = pageBytes / bytesPerSlot;
+    if (this.#depthOf(number ^ bit) !== depth || (segment.count + other.count) * 4 > slotCount) return;
+    segments.set(number & ~bit, segmentOf(slotCount, [segment.read(), other.read()]));
+    segments.set(number | bit, 0);
   }
+}
 
-  /** Puts a segment into all places whose hashes have its bits in common with `hash`. */
-  #put(hash: number, segment: Segment): void {
-    const places = 1 << (this.#depth - segment.depth);
-    const from = this.#placeOf(hash) & -places;
-    this.#directory.fill(segment, from, from + places);
+function slotCountOf({ length }: Segment): number {
+  return length / bytesPerSlot;
+}
+
+/** A new segment with all positions of `sources`. */
+function segmentOf(slotCount: number, sources: readonly Int32Array[]): Segment {
+  const slots = new Int32Array(slotCount * 2);
+  let count = 0;
+  for (const source of sources)
+    for (let at = 0; at < source.length; at += 2) {
+      if (source[at] === 0) continue;
+      place(slots, source[at + 1]!, source[at]! - 1);
+      count++;
+    }
+  return pageOf(slots, slots.byteLength, count);
+}
+
+/** Puts `position` into the first free slot for `hash`; there is one. */
+function place(slots: Int32Array, hash: number, position: number): void {
+  const mask = slots.length - 2;
+  let at = (hash << 1) & mask;
+  while (slots[at] !== 0) at = (at + 2) & mask;
+  slots[at] = position + 1;
+  slots[at + 1] = hash;
+}
+
+/** The slot that holds `position`, which is inside. */
+function slotOf(slots: Int32Array, hash: number, position: number): number {
+  const mask = slots.length - 2;
+  let at = (hash << 1) & mask;
+  while (slots[at] !== position + 1) at = (at + 2) & mask;
+  return at;
+}
+
+/** Frees a slot, and moves those behind it up so that no search ends too early. */
+function free(slots: Int32Array, freed: number): void {
+  const mask = slots.length - 2;
+  let hole = freed;
+  for (let at = (hole + 2) & mask; slots[at] !== 0; at = (at + 2) & mask) {
+    const home = (slots[at + 1]! << 1) & mask;
+    if (((at - home) & mask) < ((at - hole) & mask)) continue;
+    slots[hole] = slots[at]!;
+    slots[hole + 1] = slots[at + 1]!;
+    hole = at;
   }
+  slots[hole] = 0;
 }

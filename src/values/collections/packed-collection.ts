@@ -17,7 +17,7 @@ export interface Packable extends Collection {
   /** Becomes the value packed in the first `length` bytes of `bytes`, or an empty one if that is 0. It changes `bytes` from then on. */
   load(bytes: Buffer, length: number, form: PackedForm): void;
   /** Copies what it has in `bytes`, which it has loaded, and uses that buffer no more. */
-  release(bytes: Buffer): void;
+  unload(bytes: Buffer): void;
 }
 
 export type PackableClass<Type extends Packable = Packable> = new () => Type;

@@ -1,8 +1,8 @@
 // A set of byte strings, each with a position: the members of a set, the fields of a hash with their values, the members of a
-// sorted set with their scores.
+// sorted set with their scores. All three parts are pages.
 //
 //   index    hash -> position                  hash-index.ts
-//   rows     [ address, hash ] by position     in pages, so that growing copies little; with scores two numbers more
+//   rows     [ address, hash ] by position     with scores two numbers more
 //   texts    address -> text, value            text-blocks.ts
 //
 // Positions have no gaps, so an even random pick is one look-up; a string that is taken out leaves its position to the last
@@ -10,19 +10,19 @@
 // the seed of each.
 
 import type { ByteString } from "../../base/byte-range.ts";
+import type { PageRequest, SharedPart, TableReader, TableWriter } from "../pages/forkable.ts";
+import { pageOf } from "../pages/page.ts";
+import { pageBytes, pageShift } from "../pages/page-sizes.ts";
+import { PageTable } from "../pages/page-table.ts";
 import { tableBytes, tableElementBytes } from "./data-size.ts";
-import { FrozenTable } from "./frozen-table.ts";
 import { HashIndex } from "./hash-index.ts";
 import type { TextOutput } from "./listpack-entry.ts";
 import { hashOf } from "./string-hash.ts";
 import { TextBlocks } from "./text-blocks.ts";
 import { recordLarge } from "./text-limits.ts";
 
-/** A page has 2^this rows, but the first one begins small. */
-const pageBits = 12;
-const pageRows = 1 << pageBits;
-const pageMask = pageRows - 1;
-const firstRows = 8;
+/** The first page of rows begins with so many numbers, and doubles. */
+const firstNumbers = 16;
 /** A first page with so many times more rows than are in use gets half of them. */
 const sparseness = 4;
 
@@ -38,94 +38,115 @@ const twoOfScore = new Int32Array(scoreOfTwo.buffer);
 /** What belongs to each string. */
 export type Companion = "nothing" | "value" | "score";
 
+/** The three parts of a table. */
+export interface TableParts {
+  readonly texts: TextBlocks;
+  readonly index: HashIndex;
+  readonly rows: PageTable<Int32Array>;
+}
+
+/** See the file's header. */
 export class StringTable {
   /** Called when the text at `position` is at another address; the old one is good until it returns. */
   onMove: ((position: number, address: number) => void) | null = null;
+  /** Where the strings lie, by their addresses. */
+  readonly texts: TextBlocks;
   readonly #companion: Companion;
-  readonly #rowLength: number;
-  #texts: TextBlocks;
-  #index = new HashIndex();
-  #pages: Int32Array[];
+  /** A row has 2^this numbers. */
+  readonly #rowShift: number;
+  readonly #index: HashIndex;
+  readonly #rows: PageTable<Int32Array>;
   #size = 0;
-  /** Where to look next for texts that are to leave a sparse block. */
-  #settled = 0;
-  #frozen: FrozenTable | null = null;
+  /** The rows below this position have yet to be checked for texts in sparse blocks. */
+  #unsettled = 0;
 
-  constructor(companion: Companion = "nothing") {
+  /** Without `parts`, an empty table. */
+  constructor(companion: Companion = "nothing", parts?: TableParts) {
     this.#companion = companion;
-    this.#rowLength = companion === "score" ? 4 : 2;
-    this.#texts = new TextBlocks(companion === "value");
-    this.#pages = [new Int32Array(firstRows * this.#rowLength)];
+    this.#rowShift = companion === "score" ? 2 : 1;
+    this.texts = parts?.texts ?? new TextBlocks(companion === "value");
+    this.#index = parts?.index ?? new HashIndex();
+    this.#rows = parts?.rows ?? new PageTable();
+    if (parts === undefined) this.#rows.set(0, pageOf(new Int32Array(firstNumbers), 4 * firstNumbers));
+  }
+
+  /** Reads what `writeTables` wrote. */
+  static readTables(reader: TableReader, companion: Companion): StringTable {
+    const table = new StringTable(companion, {
+      texts: TextBlocks.readTables(reader, companion === "value"),
+      index: HashIndex.readTables(reader),
+      rows: PageTable.read(reader),
+    });
+    table.#size = reader.double("size");
+    table.#unsettled = reader.double("position");
+    return table;
   }
 
   get size(): number {
     return this.#size;
   }
 
-  /** Where the strings lie, by their addresses. */
-  get texts(): TextBlocks {
-    return this.#texts;
-  }
-
   /** See `Collection.dataBytes`. */
   get dataBytes(): number {
-    return tableBytes + this.#size * tableElementBytes + this.#texts.dataBytes;
+    return tableBytes + this.#size * tableElementBytes + this.texts.dataBytes;
+  }
+
+  get sharedParts(): SharedPart[] {
+    return [this.#index.segments, this.#rows, ...this.texts.sharedParts];
   }
 
   /** `position` is in `[0, size)`, here and below. */
   at(position: number): string {
-    return this.#texts.textAt(this.addressAt(position));
+    return this.texts.textAt(this.addressAt(position));
   }
 
   /** Writes the string at `position` without making one. */
   writeAt(position: number, output: TextOutput): void {
-    this.#texts.writeText(this.addressAt(position), output);
+    this.texts.writeText(this.addressAt(position), output);
   }
 
   valueAt(position: number): string {
-    return this.#texts.valueAt(this.addressAt(position));
+    return this.texts.valueAt(this.addressAt(position));
   }
 
   /** As {@link writeAt}, for the value. */
   writeValueAt(position: number, output: TextOutput): void {
-    this.#texts.writeValue(this.addressAt(position), output);
+    this.texts.writeValue(this.addressAt(position), output);
   }
 
   setValue(position: number, value: ByteString): void {
-    if (this.#texts.isLarge) recordLarge(true);
-    if (this.#frozen !== null) this.#frozen.save(position);
-    const page = this.#pages[position >>> pageBits]!;
-    const row = (position & pageMask) * this.#rowLength;
-    page[row] = this.#texts.setValue(page[row]!, value);
+    if (this.texts.isLarge) recordLarge(true);
+    const address = this.addressAt(position);
+    const moved = this.texts.setValue(address, value);
+    if (moved !== address) this.#writableRows(position)[this.#placeOf(position)] = moved;
     this.giveBack(1);
   }
 
   scoreAt(position: number): number {
-    const page = this.#pages[position >>> pageBits]!;
-    const row = (position & pageMask) * this.#rowLength;
-    twoOfScore[0] = page[row + 2]!;
-    twoOfScore[1] = page[row + 3]!;
+    const rows = this.#rows.read(this.#pageOf(position));
+    const at = this.#placeOf(position);
+    twoOfScore[0] = rows[at + 2]!;
+    twoOfScore[1] = rows[at + 3]!;
     return scoreOfTwo[0]!;
   }
 
   setScore(position: number, score: number): void {
-    if (this.#frozen !== null) this.#frozen.save(position);
-    const page = this.#pages[position >>> pageBits]!;
-    const row = (position & pageMask) * this.#rowLength;
+    const rows = this.#writableRows(position);
+    const at = this.#placeOf(position);
     scoreOfTwo[0] = score;
-    page[row + 2] = twoOfScore[0]!;
-    page[row + 3] = twoOfScore[1]!;
+    rows[at + 2] = twoOfScore[0]!;
+    rows[at + 3] = twoOfScore[1]!;
   }
 
   /** Of the string at `position`; good until anything changes. */
   addressAt(position: number): number {
-    return this.#pages[position >>> pageBits]![(position & pageMask) * this.#rowLength]!;
+    return this.#rows.read(this.#pageOf(position))[this.#placeOf(position)]!;
   }
 
   /** The position of the string at `address`, which is inside. */
   positionOfAddress(address: number): number {
-    const hash = this.#texts.hashAt(address);
-    const { slots } = this.#index.segmentOf(hash);
+    const hash = this.texts.hashAt(address);
+    const slots = this.#index.segmentFor(hash).read();
     const mask = slots.length - 2;
     let at = (hash << 1) & mask;
     while (slots[at + 1] !== hash || this.addressAt(slots[at]! - 1) !== address) at = (at + 2) & mask;
@@ -139,7 +160,7 @@ export class StringTable {
 
   /** Whether so many more strings may come, with their values of so many bytes in all. */
   hasRoomFor(count: number, bytes: number): boolean {
-    return !this.#texts.isLarge || this.#texts.hasRoomFor(this.#size + count, bytes);
+    return !this.texts.isLarge || this.texts.hasRoomFor(this.#size + count, bytes);
   }
 
   /**
@@ -150,15 +171,14 @@ export class StringTable {
     const hash = hashOf(text);
     const found = this.#find(text, hash);
     if (found >= 0) return found;
-    if (this.#texts.isLarge) recordLarge(this.#texts.acceptsOneMore(this.#size + 1));
-    const position = this.#size;
-    const page = this.#pageFor(position);
-    const row = (position & pageMask) * this.#rowLength;
-    page[row] = this.#texts.add(text, value);
-    page[row + 1] = hash;
-    this.#size = position + 1;
+    if (this.texts.isLarge) recordLarge(this.texts.acceptsOneMore(this.#size + 1));
+    const position = this.#size++;
+    const address = this.texts.add(text, value);
+    const rows = this.#rowsToAdd(position);
+    rows[this.#placeOf(position)] = address;
+    rows[this.#placeOf(position) + 1] = hash;
     this.#index.add(hash, position);
-    if (this.#texts.areLeaving) this.#settleSome();
+    if (this.#unsettled > 0) this.#settleSome();
     return position;
   }
 
@@ -170,105 +190,134 @@ export class StringTable {
 
   /** As {@link deleteAt}, but no text moves: {@link giveBack} is to be called after the last of several. */
   takeOut(position: number): void {
-    const last = this.#size - 1;
-    if (this.#frozen !== null) {
-      this.#frozen.save(position);
-      this.#frozen.save(last);
-    }
-    const page = this.#pages[position >>> pageBits]!;
-    const row = (position & pageMask) * this.#rowLength;
-    this.#index.delete(page[row + 1]!, position);
-    this.#texts.release(page[row]!);
+    const last = --this.#size;
+    const old = this.#rows.read(this.#pageOf(position));
+    const at = this.#placeOf(position);
+    this.#index.delete(old[at + 1]!, position);
+    this.texts.release(old[at]!);
     if (position !== last) {
-      const lastPage = this.#pages[last >>> pageBits]!;
-      const lastRow = (last & pageMask) * this.#rowLength;
-      for (let at = 0; at < this.#rowLength; at++) page[row + at] = lastPage[lastRow + at]!;
-      this.#index.move(page[row + 1]!, last, position);
+      const lastRows = this.#rows.read(this.#pageOf(last));
+      const lastAt = this.#placeOf(last);
+      const rows = this.#writableRows(position);
+      for (let each = (1 << this.#rowShift) - 1; each >= 0; each--)
+        rows[at + each] = lastRows[lastAt + each]!;
+      this.#index.move(lastRows[lastAt + 1]!, last, position);
     }
-    this.#size = last;
-    this.#dropPage();
+    this.#dropRows();
   }
 
   /** Moves texts out of sparse blocks, if there are such: as many as `changes` are worth. */
   giveBack(changes: number): void {
     for (let left = changes; left > 0; left--) {
-      if (!this.#texts.areLeaving) {
-        if (!this.#texts.isSparse) return;
-        this.#texts.beginLeaving();
+      if (this.#unsettled === 0) {
+        if (!this.texts.isSparse) return;
+        this.texts.beginLeaving();
+        this.#unsettled = this.#size;
       }
       this.#settleSome();
     }
   }
 
-  /** The table as it is now, until that is released. O(1). Null while it is frozen for somebody else. */
-  freeze(): FrozenTable | null {
-    return this.#frozen === null ? (this.#frozen = new FrozenTable(this, this.#companion)) : null;
+  /** See `Forkable.prefetch`. Returns the position at which `text` most likely is; -1 if it is not inside, or that is not known yet. */
+  prefetch(text: string, request: PageRequest): number {
+    const hash = hashOf(text);
+    const segment = this.#index.segmentFor(hash);
+    if (!request(segment)) return -1;
+    const slots = segment.read();
+    const mask = slots.length - 2;
+    let at = (hash << 1) & mask;
+    while (slots[at] !== 0 && slots[at + 1] !== hash) at = (at + 2) & mask;
+    const position = slots[at]! - 1;
+    if (position < 0 || !request(this.#rows.pageAt(this.#pageOf(position)))) return -1;
+    this.texts.prefetch(this.addressAt(position), request);
+    return position;
   }
 
-  /** See `FrozenTable.release`. */
-  thaw(frozen: FrozenTable): void {
-    if (this.#frozen === frozen) this.#frozen = null;
+  /** The same for the pages to which a string is added, and from which the last one moves when another is taken out. */
+  prefetchEnd(request: PageRequest): void {
+    request(this.#rows.pageAt(this.#pageOf(Math.max(0, this.#size - 1))));
+    this.texts.prefetchOpen(request);
   }
 
   /** An equal table with the same positions. */
-  copy(): StringTable {
-    const copy = new StringTable(this.#companion);
-    copy.#texts = this.#texts.copy();
-    copy.#index = this.#index.copy();
-    copy.#pages = this.#pages.map((page) => page.slice());
-    copy.#size = this.#size;
-    copy.#settled = this.#settled;
-    return copy;
+  fork(): StringTable {
+    const parts = { texts: this.texts.fork(), index: this.#index.fork(), rows: this.#rows.fork() };
+    const fork = new StringTable(this.#companion, parts);
+    fork.#size = this.#size;
+    fork.#unsettled = this.#unsettled;
+    return fork;
+  }
+
+  writeTables(writer: TableWriter): void {
+    this.texts.writeTables(writer);
+    this.#index.writeTables(writer);
+    this.#rows.write(writer);
+    writer.number(this.#size);
+    writer.number(this.#unsettled);
   }
 
   #find(text: ByteString, hash: number): number {
-    const { slots } = this.#index.segmentOf(hash);
+    const slots = this.#index.segmentFor(hash).read();
     const mask = slots.length - 2;
     for (let at = (hash << 1) & mask; slots[at] !== 0; at = (at + 2) & mask) {
       if (slots[at + 1] !== hash) continue;
       const position = slots[at]! - 1;
-      if (this.#texts.isText(this.addressAt(position), text)) return position;
+      if (this.texts.isText(this.addressAt(position), text)) return position;
     }
     return -1;
   }
 
-  /** The page for the row behind all others. */
-  #pageFor(position: number): Int32Array {
-    const number = position >>> pageBits;
-    const page = this.#pages[number];
-    if (page === undefined) return (this.#pages[number] = new Int32Array(pageRows * this.#rowLength));
-    if ((position & pageMask) * this.#rowLength < page.length) return page;
-    const larger = new Int32Array(page.length * 2);
-    larger.set(page);
-    return (this.#pages[number] = larger);
+  /** The number of the page with the row. */
+  #pageOf(position: number): number {
+    return position >>> (pageShift - 2 - this.#rowShift);
   }
 
-  /** Lets go of the last page when that and half of the one before are not in use, or of half of a single one. */
-  #dropPage(): void {
-    const pages = this.#pages;
-    if (pages.length > 1) {
-      if (this.#size <= (pages.length - 1.5) * pageRows) pages.pop();
-      return;
+  /** Where the row begins in its page. */
+  #placeOf(position: number): number {
+    return (position << this.#rowShift) & ((pageBytes >>> 2) - 1);
+  }
+
+  #writableRows(position: number): Int32Array {
+    return this.#rows.own(this.#pageOf(position)).write();
+  }
+
+  /** As `#writableRows`, for the row behind all others. */
+  #rowsToAdd(position: number): Int32Array {
+    const number = this.#pageOf(position);
+    const slot = this.#rows.slotAt(number);
+    if (typeof slot === "number") this.#rows.set(number, pageOf(new Int32Array(pageBytes >>> 2), pageBytes));
+    else if (4 * this.#placeOf(position) === slot.length) {
+      const larger = new Int32Array(slot.length >>> 1);
+      larger.set(slot.read());
+      this.#rows.set(number, pageOf(larger, larger.byteLength));
     }
-    const { length } = pages[0]!;
-    if (length > firstRows * this.#rowLength && this.#size * this.#rowLength * sparseness < length)
-      pages[0] = pages[0]!.slice(0, length / 2);
+    return this.#writableRows(position);
   }
 
-  /** Goes round until all are out: a text may get a position that was looked at before. */
+  /** Frees the page behind the last row when half of the last one is unused too, or half of a single page. */
+  #dropRows(): void {
+    const size = this.#size;
+    const number = this.#pageOf(size);
+    const usedBytes = 4 * this.#placeOf(size);
+    if (usedBytes === pageBytes >>> 1 && this.#rows.slotAt(number + 1) !== 0) this.#rows.set(number + 1, 0);
+    if (number > 0) return;
+    const page = this.#rows.pageAt(0);
+    if (page.length > 4 * firstNumbers && usedBytes * sparseness < page.length)
+      this.#rows.set(0, pageOf(page.read().slice(0, page.length >>> 3), page.length >>> 1));
+  }
+
+  /** Goes from the last row to the first: a row only moves to a lower position, so none is missed. */
   #settleSome(): void {
-    if (this.#settled >= this.#size) this.#settled = 0;
-    const rows = this.#texts.isScarce ? rowsAtOnceMax : rowsAtOnce;
-    const to = Math.min(this.#settled + rows, this.#size);
-    for (let position = this.#settled; position < to; position++) {
+    const { texts } = this;
+    const from = Math.min(this.#unsettled, this.#size);
+    this.#unsettled = Math.max(0, from - (texts.isScarce ? rowsAtOnceMax : rowsAtOnce));
+    for (let position = this.#unsettled; position < from; position++) {
       const address = this.addressAt(position);
-      if (!this.#texts.isLeaving(address)) continue;
-      const moved = this.#texts.copyOut(address);
+      if (!texts.isLeaving(address)) continue;
+      const moved = texts.copyOut(address);
       if (this.onMove !== null) this.onMove(position, moved);
-      const page = this.#pages[position >>> pageBits]!;
-      page[(position & pageMask) * this.#rowLength] = moved;
-      this.#texts.leave(address);
+      this.#writableRows(position)[this.#placeOf(position)] = moved;
+      texts.leave(address);
     }
-    this.#settled = to;
   }
 }

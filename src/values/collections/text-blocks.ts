@@ -1,19 +1,24 @@
 // Byte strings in blocks of bytes, one behind the other, so that the garbage collector has a few blocks to look at where it would
 // have millions of strings. Each lies in a record, alone or with a value beside it, and is known by the address of that.
 //
-//   address   block: 18 bits   offset in it: 14 bits, in units of 4 bytes, or of 16 in the upper half of all blocks
+//   address   block: 21 bits   offset in it: 11 bits, in units of 4 bytes, or of 16 in the upper half of all blocks
 //   record    text, value if there are any, up to 3 bytes of nothing
-//   text      0nnnnnnn n chars   1nnnnnnn nnnnnnnn n chars   ff number: 4      a long one is a string, in a list beside
+//   text      0nnnnnnn n chars   1nnnnnnn nnnnnnnn n chars   ff number: 4      a long one, in long-texts.ts
 //
 // So 40 GB can be reached: a collection that is as large as it may be (text-limits.ts) has room for what is dead in it as well.
 //
-// A record that goes leaves dead bytes; a block in which nothing lives any more is let go of. When half of all is dead, the
-// owner moves what is in sparse blocks, a few records with each change: `beginLeaving`, `isLeaving`, `copyOut`, `leave`.
+// A block is a page, whose `count` is its live bytes. A record that goes leaves dead bytes, and a block without live ones is freed. When
+// half of all is dead, the owner moves what is in sparse blocks, a few records with each change: `isSparse`, `isLeaving`, `copyOut`, `leave`.
 
 import { assert } from "../../base/assert.ts";
 import { asString, type ByteString, commonBytes, compareBytes, writeBytes } from "../../base/byte-range.ts";
-import { longTextBytes } from "./data-size.ts";
+import type { PageRequest, SharedPart, TableReader, TableWriter } from "../pages/forkable.ts";
+import { NumberedPages } from "../pages/numbered-pages.ts";
+import { pageOf } from "../pages/page.ts";
+import { pageBytes } from "../pages/page-sizes.ts";
+import type { PageTable } from "../pages/page-table.ts";
 import type { TextOutput } from "./listpack-entry.ts";
+import { LongTexts } from "./long-texts.ts";
 import { hashOf, hashOfBytes } from "./string-hash.ts";
 import { textLimits } from "./text-limits.ts";
 
@@ -21,7 +26,7 @@ import { textLimits } from "./text-limits.ts";
 const narrowShift = 2;
 const wideShift = 4;
 /** An address has so many bits for the place in the block, and the others for its number. */
-const placeBits = 14;
+const placeBits = 11;
 const placeMask = (1 << placeBits) - 1;
 const blocksMax = 2 ** (32 - placeBits);
 /** From this number on blocks have wide units. Their addresses are negative, as all are signed. */
@@ -33,58 +38,61 @@ const growthShift = 2;
 const firstBlockBytes = 256;
 
 const shortCharsMax = 0x7f;
-/** Longer texts stay strings, whose own size matters little then. */
 const charsMax = 1023;
 const longHead = 0xff;
 const longRecordBytes = 5;
 /** Longer ones are compared as strings. */
 const loopCharsMax = 64;
 
-/** What a block takes beside its bytes. */
-const blockObjectBytes = 120;
-
 const noBytes = Buffer.allocUnsafeSlow(0);
 
+/** The texts of one table. */
 export class TextBlocks {
   readonly #hasValues: boolean;
-  /** `noBytes` where a number is free. */
-  #blocks: Buffer[] = [noBytes];
-  /** Bytes of each block that live. */
-  #live: number[] = [0];
-  /** Blocks that are to be emptied. */
-  #leaving: boolean[] = [false];
-  #leavingCount = 0;
-  #freeNumbers: number[] = [];
-  /** The block that is being filled, and the bytes in use there. */
+  readonly #numbers: NumberedPages<Buffer>;
+  readonly #blocks: PageTable<Buffer>;
+  /** Null until there is one. */
+  #long: LongTexts | null = null;
+  /** The block that is being filled. */
   #open = 0;
-  #end = 0;
   #liveBytes = 0;
-  #totalBytes = 0;
-  readonly #limits = textLimits();
-  readonly #largeBytes = this.#limits.bytes / 2;
+  /** With the dead ones. */
+  #usedBytes = 0;
   /** What texts and values take wherever they are: the same on every replica. */
   #contentBytes = 0;
-  #longTexts: string[] = [];
-  #freeLongTexts: number[] = [];
-  #longBytes = 0;
+  readonly #limits = textLimits();
 
-  constructor(hasValues: boolean) {
+  /** Without `numbers`, there is no text. */
+  constructor(hasValues: boolean, numbers?: NumberedPages<Buffer>) {
     this.#hasValues = hasValues;
+    this.#numbers = numbers ?? new NumberedPages();
+    this.#blocks = this.#numbers.table;
+    if (numbers === undefined) this.#numbers.add(pageOf(noBytes, 0));
   }
 
-  /** All bytes of memory. O(1). */
-  get memoryBytes(): number {
-    return this.#totalBytes + this.#longBytes + this.#blocks.length * blockObjectBytes;
+  /** Reads what `writeTables` wrote. */
+  static readTables(reader: TableReader, hasValues: boolean): TextBlocks {
+    const texts = new TextBlocks(hasValues, NumberedPages.read(reader));
+    texts.#open = reader.double("open block");
+    texts.#liveBytes = reader.double("live bytes");
+    texts.#usedBytes = reader.double("used bytes");
+    texts.#contentBytes = reader.double("size");
+    if (reader.double("whether there are long texts") === 1) texts.#long = LongTexts.readTables(reader);
+    return texts;
+  }
+
+  get sharedParts(): SharedPart[] {
+    return this.#long === null ? [this.#blocks] : [this.#blocks, this.#long.pages.table];
   }
 
   /** What the texts and values take without dead bytes and spare capacity: the same on every replica. */
   get dataBytes(): number {
-    return this.#contentBytes + this.#longBytes;
+    return this.#contentBytes + (this.#long?.dataBytes ?? 0);
   }
 
   /** There is so much that one more command may be too much. */
   get isLarge(): boolean {
-    return this.#contentBytes > this.#largeBytes;
+    return 2 * this.#contentBytes > this.#limits.bytes;
   }
 
   /** Whether `count` texts in all are not too many, nor their bytes with so many more. */
@@ -99,12 +107,12 @@ export class TextBlocks {
 
   /** Few numbers are left for more blocks. */
   get isScarce(): boolean {
-    return this.#blocks.length > blocksMax - scarceNumbers && this.#freeNumbers.length < scarceNumbers;
+    return this.#numbers.fresh > blocksMax - scarceNumbers && this.#numbers.freeCount < scarceNumbers;
   }
 
-  /** More than half of the bytes are dead. */
+  /** More than half of the bytes are dead, or more than a third while numbers are scarce. */
   get isSparse(): boolean {
-    return this.#totalBytes > 2 * this.#liveBytes + 4 * firstBlockBytes;
+    return this.#usedBytes > (this.isScarce ? 1.5 : 2) * this.#liveBytes + 4 * firstBlockBytes;
   }
 
   /** The address of `text`; `value` counts only where there are values. */
@@ -112,58 +120,56 @@ export class TextBlocks {
     const textBytes = bytesFor(text);
     const bytes = this.#hasValues ? textBytes + bytesFor(value) : textBytes;
     this.#contentBytes += roomFor(bytes, narrowShift);
+    const longText = this.#addLong(text);
+    const longValue = this.#hasValues ? this.#addLong(value) : 0;
     const address = this.#reserve(bytes);
-    const block = this.#blocks[this.#open]!;
-    const at = offsetOf(address);
-    this.#write(block, at, text);
-    if (this.#hasValues) this.#write(block, at + textBytes, value);
+    const block = this.#writable(address);
+    writeText(block, offsetOf(address), text, longText);
+    if (this.#hasValues) writeText(block, offsetOf(address) + textBytes, value, longValue);
     return address;
   }
 
-  /** Lets go of what is at `address`. */
+  /** Removes what is at `address`. */
   release(address: number): void {
-    const block = this.#blocks[address >>> placeBits]!;
+    const block = this.#blockOf(address);
     const at = offsetOf(address);
-    this.#releaseLong(block, at);
-    let end = endOfText(block, at);
-    if (this.#hasValues) {
-      this.#releaseLong(block, end);
-      end = endOfText(block, end);
-    }
-    this.#contentBytes -= roomFor(end - at, narrowShift);
-    this.#free(address >>> placeBits, end - at);
+    this.#deleteLong(block, at);
+    if (this.#hasValues) this.#deleteLong(block, endOfText(block, at));
+    const bytes = this.#endOfRecord(block, at) - at;
+    this.#contentBytes -= roomFor(bytes, narrowShift);
+    this.#free(address, bytes);
   }
 
   textAt(address: number): string {
-    return this.#textIn(this.#blocks[address >>> placeBits]!, offsetOf(address));
+    return this.#textIn(this.#blockOf(address), offsetOf(address));
   }
 
   valueAt(address: number): string {
-    const block = this.#blocks[address >>> placeBits]!;
+    const block = this.#blockOf(address);
     return this.#textIn(block, endOfText(block, offsetOf(address)));
   }
 
   /** Writes the text without making a string of it. */
   writeText(address: number, output: TextOutput): void {
-    this.#writeTo(output, this.#blocks[address >>> placeBits]!, offsetOf(address));
+    this.#writeTo(output, this.#blockOf(address), offsetOf(address));
   }
 
   /** The same with the value. */
   writeValue(address: number, output: TextOutput): void {
-    const block = this.#blocks[address >>> placeBits]!;
+    const block = this.#blockOf(address);
     this.#writeTo(output, block, endOfText(block, offsetOf(address)));
   }
 
   /** The hash by `hashOf` of the text. */
   hashAt(address: number): number {
-    const block = this.#blocks[address >>> placeBits]!;
+    const block = this.#blockOf(address);
     const at = offsetOf(address);
-    if (block[at] === longHead) return hashOf(this.#longText(block, at));
+    if (block[at] === longHead) return hashOf(this.#textIn(block, at));
     return hashOfBytes(block, startOfChars(block, at), endOfText(block, at));
   }
 
   isText(address: number, text: ByteString): boolean {
-    const block = this.#blocks[address >>> placeBits]!;
+    const block = this.#blockOf(address);
     let at = offsetOf(address);
     const { length } = text;
     const head = block[at]!;
@@ -171,7 +177,7 @@ export class TextBlocks {
       if (head !== length) return false;
       at += 1;
     } else {
-      if (head === longHead) return this.#longText(block, at) === asString(text);
+      if (head === longHead) return this.#textIn(block, at) === asString(text);
       if ((((head & 0x7f) << 8) | block[at + 1]!) !== length) return false;
       at += 2;
     }
@@ -181,204 +187,204 @@ export class TextBlocks {
 
   /** Whether the text at `address` is before `text` in the order of their bytes. */
   isBefore(address: number, text: ByteString): boolean {
-    const block = this.#blocks[address >>> placeBits]!;
+    const block = this.#blockOf(address);
     const at = offsetOf(address);
-    if (block[at] === longHead) return this.#longText(block, at) < asString(text);
+    if (block[at] === longHead) return this.#textIn(block, at) < asString(text);
     const from = startOfChars(block, at);
     return compareBytes(block, from, endOfText(block, at) - from, text) < 0;
   }
 
   /** Puts another value beside a text. Its address then, which stays when the value takes as much room as the old one. */
   setValue(address: number, value: ByteString): number {
-    const block = this.#blocks[address >>> placeBits]!;
+    const block = this.#blockOf(address);
     const from = offsetOf(address);
     const valueFrom = endOfText(block, from);
-    this.#releaseLong(block, valueFrom);
+    if (block[valueFrom] === longHead && value.length > charsMax) {
+      const long = this.#long!.replace(longAt(block, valueFrom), value);
+      if (long !== longAt(block, valueFrom)) writeText(this.#writable(address), valueFrom, value, long);
+      return address;
+    }
+    this.#deleteLong(block, valueFrom);
+    const long = this.#addLong(value);
     const bytes = endOfText(block, valueFrom) - from;
     const newBytes = valueFrom - from + bytesFor(value);
     this.#contentBytes += roomFor(newBytes, narrowShift) - roomFor(bytes, narrowShift);
     const shift = shiftOf(address >>> placeBits);
     if (roomFor(newBytes, shift) === roomFor(bytes, shift)) {
-      this.#write(block, valueFrom, value);
+      writeText(this.#writable(address), valueFrom, value, long);
       return address;
     }
     const moved = this.#reserve(newBytes);
-    const at = offsetOf(moved);
-    // The block may have grown, and be another object: what lies in the old one is as it was.
-    const target = this.#blocks[this.#open]!;
-    block.copy(target, at, from, valueFrom);
-    this.#write(target, at + valueFrom - from, value);
-    this.#free(address >>> placeBits, bytes);
+    const target = this.#writable(moved);
+    block.copy(target, offsetOf(moved), from, valueFrom);
+    writeText(target, offsetOf(moved) + valueFrom - from, value, long);
+    this.#free(address, bytes);
     return moved;
   }
 
-  /** From now on the records of sparse blocks are to be moved; no others come there. */
+  /** To be called before records are moved, so that none is moved into a sparse block. */
   beginLeaving(): void {
-    for (let number = 0; number < this.#blocks.length; number++) {
-      if (this.#live[number]! * 4 >= this.#blocks[number]!.length * 3) continue;
-      this.#leaving[number] = true;
-      this.#leavingCount += 1;
-    }
-    if (this.#leaving[this.#open]) this.#openAnother();
+    if (this.#isSparseBlock(this.#open)) this.#openAnother();
   }
 
-  /** Whether there are blocks to be emptied. */
-  get areLeaving(): boolean {
-    return this.#leavingCount > 0;
-  }
-
-  /** The record must be moved before all are. */
+  /** Whether the record is in a sparse block, and so is to be moved. */
   isLeaving(address: number): boolean {
-    return this.#leaving[address >>> placeBits]!;
+    return address >>> placeBits !== this.#open && this.#isSparseBlock(address >>> placeBits);
   }
 
-  /** Copies a record to a block that stays; its address there. The old one is good until `leave`. */
+  /** Copies a record to the open block; its address there. The old one is good until `leave`. */
   copyOut(address: number): number {
-    const block = this.#blocks[address >>> placeBits]!;
+    const block = this.#blockOf(address);
     const from = offsetOf(address);
-    let end = endOfText(block, from);
-    if (this.#hasValues) end = endOfText(block, end);
+    const end = this.#endOfRecord(block, from);
     const moved = this.#reserve(end - from);
-    block.copy(this.#blocks[this.#open]!, offsetOf(moved), from, end);
+    block.copy(this.#writable(moved), offsetOf(moved), from, end);
     return moved;
   }
 
   /** To be called when nobody asks for the old address of a record any more. */
   leave(address: number): void {
-    const block = this.#blocks[address >>> placeBits]!;
     const from = offsetOf(address);
-    let end = endOfText(block, from);
-    if (this.#hasValues) end = endOfText(block, end);
-    this.#free(address >>> placeBits, end - from);
+    this.#free(address, this.#endOfRecord(this.#blockOf(address), from) - from);
+  }
+
+  /** See `Forkable.prefetch`: the pages of the record at `address`. */
+  prefetch(address: number, request: PageRequest): void {
+    if (!request(this.#blocks.pageAt(address >>> placeBits)) || !this.#hasValues) return;
+    const block = this.#blockOf(address);
+    const at = endOfText(block, offsetOf(address));
+    if (block[at] === longHead) this.#long!.prefetch(longAt(block, at), request);
+  }
+
+  /** The same for the pages to which texts are added. */
+  prefetchOpen(request: PageRequest): void {
+    request(this.#blocks.pageAt(this.#open));
+    this.#long?.prefetchOpen(request);
   }
 
   /** The same texts at the same addresses. */
-  copy(): TextBlocks {
-    const copy = new TextBlocks(this.#hasValues);
-    copy.#blocks = this.#blocks.map((block) => resized(block, block.length));
-    copy.#live = this.#live.slice();
-    copy.#leaving = this.#leaving.slice();
-    copy.#leavingCount = this.#leavingCount;
-    copy.#freeNumbers = this.#freeNumbers.slice();
-    copy.#open = this.#open;
-    copy.#end = this.#end;
-    copy.#liveBytes = this.#liveBytes;
-    copy.#totalBytes = this.#totalBytes;
-    copy.#contentBytes = this.#contentBytes;
-    copy.#longTexts = this.#longTexts.slice();
-    copy.#freeLongTexts = this.#freeLongTexts.slice();
-    copy.#longBytes = this.#longBytes;
-    return copy;
+  fork(): TextBlocks {
+    const fork = new TextBlocks(this.#hasValues, this.#numbers.fork());
+    fork.#long = this.#long?.fork() ?? null;
+    fork.#open = this.#open;
+    fork.#liveBytes = this.#liveBytes;
+    fork.#usedBytes = this.#usedBytes;
+    fork.#contentBytes = this.#contentBytes;
+    return fork;
+  }
+
+  writeTables(writer: TableWriter): void {
+    this.#numbers.write(writer);
+    for (const number of [this.#open, this.#liveBytes, this.#usedBytes, this.#contentBytes])
+      writer.number(number);
+    writer.number(this.#long === null ? 0 : 1);
+    this.#long?.writeTables(writer);
+  }
+
+  #blockOf(address: number): Buffer {
+    return this.#blocks.read(address >>> placeBits);
+  }
+
+  #writable(address: number): Buffer {
+    return this.#blocks.own(address >>> placeBits).write();
+  }
+
+  #isSparseBlock(number: number): boolean {
+    const { count, length } = this.#blocks.pageAt(number);
+    return count * 4 < length * 3;
   }
 
   /** The address of a new record in the open block. */
   #reserve(bytes: number): number {
-    let shift = shiftOf(this.#open);
-    let room = roomFor(bytes, shift);
-    if (this.#end + room > this.#blocks[this.#open]!.length) {
-      this.#makeRoom(room);
-      shift = shiftOf(this.#open);
-      room = roomFor(bytes, shift);
-    }
-    const address = (this.#open << placeBits) | (this.#end >>> shift);
-    this.#end += room;
-    this.#live[this.#open]! += room;
+    const { length } = this.#blocks.pageAt(this.#open);
+    if (length > 0 && length + roomFor(bytes, shiftOf(this.#open)) > bytesOfBlock(this.#open))
+      this.#openAnother();
+    const shift = shiftOf(this.#open);
+    const room = roomFor(bytes, shift);
+    const page = this.#blocks.own(this.#open);
+    const from = page.length;
+    const block = page.write();
+    page.update(from + room <= block.length ? block : this.#grown(block, from, room), from + room);
+    page.count += room;
     this.#liveBytes += room;
-    return address;
+    this.#usedBytes += room;
+    return (this.#open << placeBits) | (from >>> shift);
   }
 
-  /** The open block grows, or another one is opened. */
-  #makeRoom(room: number): void {
-    if (this.#end + room > bytesOfBlock(this.#open)) this.#openAnother();
-    const block = this.#blocks[this.#open]!;
-    // Twice the room is enough for wider units as well.
-    const growth = Math.max(2 * room, firstBlockBytes, this.#liveBytes >>> growthShift);
-    const length = Math.min(bytesOfBlock(this.#open), this.#end + roomFor(growth, shiftOf(this.#open)));
-    this.#blocks[this.#open] = resized(block, length);
-    this.#totalBytes += length - block.length;
+  /** A copy of the open block, of which `length` bytes are in use, with at least `room` more. */
+  #grown(block: Buffer, length: number, room: number): Buffer {
+    const growth = Math.max(2 * room, firstBlockBytes, Math.floor(this.#liveBytes / (1 << growthShift)));
+    const larger = Buffer.alloc(Math.max(length + room, Math.min(bytesOfBlock(this.#open), length + growth)));
+    block.copy(larger, 0, 0, length);
+    return larger;
   }
 
   #openAnother(): void {
-    const emptied = this.#open;
-    this.#open = this.#freeNumbers.pop() ?? this.#nextNumber();
-    this.#blocks[this.#open] = noBytes;
-    this.#live[this.#open] = 0;
-    this.#leaving[this.#open] = false;
-    this.#end = 0;
-    if (this.#live[emptied] === 0) this.#drop(emptied);
-  }
-
-  #nextNumber(): number {
+    const numbers = this.#numbers;
+    const closed = this.#blocks.pageAt(this.#open);
+    if (closed.length + firstBlockBytes < bytesOfBlock(this.#open)) closed.shrink();
     // Fewer narrow ones leave numbers that are never used.
-    while (this.#blocks.length >= this.#limits.narrowBlocks && this.#blocks.length < firstWide) {
-      this.#blocks.push(noBytes);
-      this.#live.push(0);
-      this.#leaving.push(false);
-    }
-    assert(this.#blocks.length < blocksMax, "a full collection leaves room for what is dead");
-    return this.#blocks.length;
+    if (numbers.fresh >= this.#limits.narrowBlocks) numbers.fresh = Math.max(numbers.fresh, firstWide);
+    this.#open = numbers.add(pageOf(noBytes, 0));
+    assert(this.#open < blocksMax, "a full collection leaves room for what is dead");
   }
 
-  #free(number: number, bytes: number): void {
+  #free(address: number, bytes: number): void {
+    const number = address >>> placeBits;
     const room = roomFor(bytes, shiftOf(number));
+    const { count, length } = this.#blocks.pageAt(number);
     this.#liveBytes -= room;
-    this.#live[number]! -= room;
-    if (this.#live[number]! > 0) return;
-    if (number === this.#open) this.#end = 0;
-    else this.#drop(number);
+    if (count > room) return void (this.#blocks.own(number).count -= room);
+    this.#usedBytes -= length;
+    if (number !== this.#open) return this.#numbers.delete(number);
+    const page = this.#blocks.own(number);
+    page.update(page.write(), 0);
+    page.count = 0;
   }
 
-  /** Lets go of a block without records. */
-  #drop(number: number): void {
-    this.#totalBytes -= this.#blocks[number]!.length;
-    this.#blocks[number] = noBytes;
-    this.#freeNumbers.push(number);
-    if (!this.#leaving[number]) return;
-    this.#leaving[number] = false;
-    this.#leavingCount -= 1;
+  #endOfRecord(block: Buffer, at: number): number {
+    return this.#hasValues ? endOfText(block, endOfText(block, at)) : endOfText(block, at);
   }
 
   #textIn(block: Buffer, at: number): string {
     const head = block[at]!;
     if (head <= shortCharsMax) return block.latin1Slice(at + 1, at + 1 + head);
-    if (head === longHead) return this.#longText(block, at);
+    if (head === longHead) return this.#long!.textOf(longAt(block, at));
     return block.latin1Slice(at + 2, endOfText(block, at));
   }
 
   #writeTo(output: TextOutput, block: Buffer, at: number): void {
-    if (block[at] === longHead) output.bulk(this.#longText(block, at));
+    if (block[at] === longHead) this.#long!.writeText(longAt(block, at), output);
     else output.bulkSlice(block, startOfChars(block, at), endOfText(block, at));
   }
 
-  #write(block: Buffer, at: number, text: ByteString): void {
-    const { length } = text;
-    if (length > charsMax) return this.#writeLong(block, at, asString(text));
-    let to = at;
-    if (length > shortCharsMax) block[to++] = 0x80 | (length >>> 8);
-    block[to++] = length & 0xff;
-    writeBytes(block, to, text);
+  /** The number of `text` if it is a long one; otherwise 0, and nothing is added. */
+  #addLong(text: ByteString): number {
+    return text.length > charsMax ? (this.#long ??= new LongTexts()).add(text) : 0;
   }
 
-  #writeLong(block: Buffer, at: number, text: string): void {
-    const number = this.#freeLongTexts.pop() ?? this.#longTexts.length;
-    this.#longTexts[number] = text;
-    this.#longBytes += longTextBytes + text.length;
+  /** Deletes the text at `at` if it is a long one. */
+  #deleteLong(block: Buffer, at: number): void {
+    if (block[at] === longHead) this.#long!.delete(longAt(block, at));
+  }
+}
+
+/** `long` is the number of the text if it is a long one. */
+function writeText(block: Buffer, at: number, text: ByteString, long: number): void {
+  const { length } = text;
+  if (length > charsMax) {
     block[at] = longHead;
-    block.writeUInt32LE(number, at + 1);
+    block.writeUInt32LE(long, at + 1);
+    return;
   }
+  let to = at;
+  if (length > shortCharsMax) block[to++] = 0x80 | (length >>> 8);
+  block[to++] = length & 0xff;
+  writeBytes(block, to, text);
+}
 
-  #longText(block: Buffer, at: number): string {
-    return this.#longTexts[block.readUInt32LE(at + 1)]!;
-  }
-
-  /** Lets go of the string, if the text at `at` is one. */
-  #releaseLong(block: Buffer, at: number): void {
-    if (block[at] !== longHead) return;
-    const number = block.readUInt32LE(at + 1);
-    this.#longBytes -= longTextBytes + this.#longTexts[number]!.length;
-    this.#longTexts[number] = "";
-    this.#freeLongTexts.push(number);
-  }
+function longAt(block: Buffer, at: number): number {
+  return block.readUInt32LE(at + 1);
 }
 
 function bytesFor({ length }: ByteString): number {
@@ -395,8 +401,9 @@ function shiftOf(block: number): number {
   return block < firstWide ? narrowShift : wideShift;
 }
 
+/** A block with a single record may be longer. */
 function bytesOfBlock(block: number): number {
-  return 1 << (placeBits + shiftOf(block));
+  return pageBytes << (shiftOf(block) - narrowShift);
 }
 
 /** Records begin at a multiple of the unit, which is 2^`shift` bytes. */
@@ -414,10 +421,4 @@ function endOfText(block: Buffer, at: number): number {
   const head = block[at]!;
   if (head <= shortCharsMax) return at + 1 + head;
   return head === longHead ? at + longRecordBytes : at + 2 + (((head & 0x7f) << 8) | block[at + 1]!);
-}
-
-function resized(block: Buffer, length: number): Buffer {
-  const copy = Buffer.allocUnsafeSlow(length);
-  block.copy(copy, 0, 0, block.length);
-  return copy;
 }

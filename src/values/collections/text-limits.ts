@@ -16,7 +16,7 @@ const usualLimits: TextLimits = {
   bytes: 17 * 2 ** 30,
   excessBytes: 0.8 * 2 ** 30,
   texts: 2 ** 31 - 1,
-  narrowBlocks: 2 ** 17,
+  narrowBlocks: 2 ** 20,
 };
 
 let limits = usualLimits;

@@ -6,7 +6,6 @@
 
 import type { ByteString } from "../../base/byte-range.ts";
 import {
-  type FrozenValue,
   more,
   packedForms,
   type PartReader,
@@ -17,7 +16,14 @@ import { fieldExpiriesBytes, fieldExpiryBytes } from "../collections/data-size.t
 import { type TextOutput, textAt, writeTextAt } from "../collections/listpack-entry.ts";
 import type { Packable } from "../collections/packed-collection.ts";
 import { FieldDeadlines } from "./field-deadlines.ts";
-import { FrozenHash } from "./frozen-hash.ts";
+import {
+  anyWrite,
+  noParts,
+  type PageRequest,
+  type SharedPart,
+  type TableReader,
+  type TableWriter,
+} from "../pages/forkable.ts";
 import {
   bytesOfPack,
   copyOfPack,
@@ -45,14 +51,14 @@ const packedTextMax = 64;
 export class HashValue implements Packable {
   readonly type = "hash";
   readonly packedForm = packedForms.hash;
+  holders = 0;
   /** null when there is a table. */
   #pack: Listpack | null;
   #table: StringTable | null = null;
   #deadlines: FieldDeadlines | null = null;
-  #frozen: FrozenHash | null = null;
 
   /** An empty one, or one of the fields and values in `pack`, which is its own from now on. */
-  constructor(pack: Listpack = emptyListpack()) {
+  constructor(pack: Listpack | null = emptyListpack()) {
     this.#pack = pack;
   }
 
@@ -62,10 +68,10 @@ export class HashValue implements Packable {
 
   load(bytes: Buffer, length: number): void {
     this.#pack = length === 0 ? emptied(bytes) : bytes;
-    this.#table = this.#deadlines = this.#frozen = null;
+    this.#table = this.#deadlines = null;
   }
 
-  release(bytes: Buffer): void {
+  unload(bytes: Buffer): void {
     if (this.#pack === bytes) this.#pack = copyOfPack(bytes);
   }
 
@@ -92,6 +98,15 @@ export class HashValue implements Packable {
     return this.#deadlines === null
       ? bytes
       : bytes + fieldExpiriesBytes + this.#deadlines.size * fieldExpiryBytes;
+  }
+
+  get pagedBytes(): number {
+    return this.#table === null ? 0 : this.dataBytes;
+  }
+
+  get sharedParts(): readonly SharedPart[] {
+    const parts = this.#table?.sharedParts ?? noParts;
+    return this.#deadlines === null ? parts : [...parts, ...this.#deadlines.sharedParts];
   }
 
   /** See `StringTable.hasRoomFor`. */
@@ -150,14 +165,12 @@ export class HashValue implements Packable {
 
   /** `field` is there; `deadlineMs` is an integer, milliseconds since 1970. */
   setDeadline(field: string, deadlineMs: number): void {
-    this.#frozen?.saveDeadline(field);
     this.#deadlines ??= new FieldDeadlines();
     this.#deadlines.set(field, deadlineMs);
   }
 
   /** False when the field had none. */
   clearDeadline(field: string): boolean {
-    this.#frozen?.saveDeadline(field);
     return this.#deadlines !== null && this.#deadlines.delete(field);
   }
 
@@ -204,26 +217,32 @@ export class HashValue implements Packable {
     else writeTextAt(this.#pack, nextEntry(this.#pack, position), output);
   }
 
-  copy(): HashValue {
-    const copy = new HashValue();
-    copy.#pack = this.#pack && copyOfPack(this.#pack);
-    copy.#table = this.#table?.copy() ?? null;
-    copy.#deadlines = this.#deadlines?.copy() ?? null;
-    return copy;
+  prefetch(name: string, text: string, request: PageRequest): void {
+    if (name === anyWrite) this.#table?.prefetchEnd(request);
+    if (name !== "field") return;
+    this.#table?.prefetch(text, request);
+    this.#deadlines?.prefetch(text, request);
   }
 
-  freeze(): FrozenValue | null {
-    const rows = this.#table?.freeze() ?? null;
-    if (rows === null) return null;
-    const frozen = new FrozenHash(rows, this.#deadlines);
-    this.#frozen = frozen;
-    return {
-      write: (writer) => frozen.write(writer),
-      release: () => {
-        rows.release();
-        if (this.#frozen === frozen) this.#frozen = null;
-      },
-    };
+  fork(): HashValue {
+    const fork = new HashValue(this.#pack && copyOfPack(this.#pack));
+    fork.#table = this.#table?.fork() ?? null;
+    fork.#deadlines = this.#deadlines?.fork() ?? null;
+    return fork;
+  }
+
+  /** Only for a hash without TTLs, or whose TTLs have all been removed. */
+  writeTables(writer: TableWriter): void {
+    this.#table!.writeTables(writer);
+    writer.number(this.#deadlines === null ? 0 : 1);
+  }
+
+  /** Reads what `writeTables` wrote. */
+  static readTables(reader: TableReader): HashValue {
+    const hash = new HashValue(null);
+    hash.#table = StringTable.readTables(reader, "value");
+    if (reader.double("whether it has had TTLs") === 1) hash.#deadlines = new FieldDeadlines();
+    return hash;
   }
 
   *write(writer: PartWriter): Generator<void, void, void> {
@@ -257,7 +276,7 @@ export class HashValue implements Packable {
     let reader = from;
     if (pack === null) hash.#table = new StringTable("value");
     for (let left = count; left > 0; left--) {
-      reader = yield* more(reader);
+      reader = yield* more(reader, hash);
       const field = reader.text();
       if (!hash.set(field, reader.text())) throw reader.damage("a field is there twice");
     }
@@ -265,7 +284,7 @@ export class HashValue implements Packable {
     const deadlineCount = reader.integer("count of deadlines", -1, hash.size);
     if (deadlineCount >= 0) hash.#deadlines = new FieldDeadlines();
     for (let left = deadlineCount; left > 0; left--) {
-      reader = yield* more(reader);
+      reader = yield* more(reader, hash);
       const field = reader.text();
       if (hash.positionOf(field) < 0) throw reader.damage("a deadline has no field");
       hash.setDeadline(field, reader.integer("deadline of a field", 1, Number.MAX_VALUE));

@@ -25,6 +25,7 @@ export const hashType: CollectionRecord<HashValue> = {
   snapshot: {
     formOf: () => snapshotForm,
     readers: { [snapshotForm]: (reader) => HashValue.read(reader) },
+    readTables: (reader) => HashValue.readTables(reader),
     layouts: {
       *[snapshotForm](value) {
         yield* value.packOr("tt");

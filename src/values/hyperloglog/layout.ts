@@ -15,7 +15,8 @@
 // that come from Redis have a valid one.
 
 import { byteAt } from "../string/string-bytes.ts";
-import { StringBuffer, type StringValue } from "../string/string-value.ts";
+import { StringBuffer } from "../string/string-buffer.ts";
+import { type StringValue } from "../string/string-value.ts";
 
 export const registerCount = 16_384;
 export const headerLength = 16;

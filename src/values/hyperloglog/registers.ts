@@ -1,7 +1,7 @@
 // The registers of a HyperLogLog, sparse or dense: adding elements, merging, reading them all.
 
-import { byteAt, piecesOf } from "../string/string-bytes.ts";
-import type { StringBuffer } from "../string/string-value.ts";
+import { byteAt, headOf } from "../string/string-bytes.ts";
+import type { StringBuffer } from "../string/string-buffer.ts";
 import { indexIn, placeOf, rankIn } from "./element-hash.ts";
 import { denseLength, encodingOffset, encodings, headerLength, isSparse, registerCount } from "./layout.ts";
 import { firstRun, mergeRuns, raiseInRuns, type RunPlace } from "./sparse-runs.ts";
@@ -42,7 +42,7 @@ function raiseRegister(
 /** Turns a sparse HyperLogLog into a dense one; false if it is corrupt, and then stays as it is. */
 export function makeDense(hyperLogLog: StringBuffer): boolean {
   const registers = new Uint8Array(registerCount);
-  if (!mergeRuns(registers, hyperLogLog.bytes)) return false;
+  if (!mergeRuns(registers, hyperLogLog.bytesIn(0, hyperLogLog.length))) return false;
   hyperLogLog.assign(hyperLogLog.slice(0, headerLength), denseLength);
   hyperLogLog.setByte(encodingOffset, encodings.dense);
   for (let index = 0; index < registerCount; index++)
@@ -52,11 +52,9 @@ export function makeDense(hyperLogLog: StringBuffer): boolean {
 
 /** Raises each of `registers` to its rank in `hyperLogLog`, if that is higher; false if that is corrupt. */
 export function mergeRegisters(registers: Uint8Array, hyperLogLog: string | StringBuffer): boolean {
-  // One that is whole fits into a piece: its runs take two bytes a register at most.
-  for (const bytes of piecesOf(hyperLogLog, 0, hyperLogLog.length)) {
-    if (isSparse(hyperLogLog)) return mergeRuns(registers, bytes);
-    mergeDense(registers, bytes);
-  }
+  // One that is whole fits into 64 kB: its runs take two bytes a register at most.
+  if (isSparse(hyperLogLog)) return mergeRuns(registers, headOf(hyperLogLog));
+  mergeDense(registers, headOf(hyperLogLog));
   return true;
 }
 

@@ -1,7 +1,7 @@
 // A test of HyperLogLogs that a running node can make (PFSELFTEST): a hundred thousand elements, the same ones each time, in one
 // that begins sparse and becomes dense.
 
-import { StringBuffer } from "../string/string-value.ts";
+import { StringBuffer } from "../string/string-buffer.ts";
 import { estimateCardinality } from "./cardinality.ts";
 import { indexIn, placeOf, rankIn } from "./element-hash.ts";
 import { emptyHyperLogLog, registerCount } from "./layout.ts";

@@ -1,7 +1,7 @@
 // The registers of a sparse HyperLogLog. A run is split where a register gets another rank, and neighbours that became equal are
 // joined, both as Redis does it: the same commands then leave the same bytes.
 
-import type { StringBuffer } from "../string/string-value.ts";
+import type { StringBuffer } from "../string/string-buffer.ts";
 import { headerLength, registerCount } from "./layout.ts";
 
 /** A sparse HyperLogLog that would get longer becomes dense: Redis' default of hll-sparse-max-bytes. */
@@ -43,7 +43,7 @@ export function raiseInRuns(
   from: RunPlace,
 ): SparseChange {
   if (rank > runRankMax) return "too-long";
-  const { bytes } = hyperLogLog;
+  const bytes = hyperLogLog.bytesIn(0, hyperLogLog.length);
   let { offset: at, register: first } = from;
   let before = at;
   let beforeFirst = first;
@@ -100,7 +100,7 @@ export function describeRuns(bytes: Uint8Array): string {
 function joinRuns(hyperLogLog: StringBuffer, from: number): void {
   let at = from;
   for (let left = joinedRunsMax; left > 0 && at < hyperLogLog.length; left--) {
-    const { bytes } = hyperLogLog;
+    const bytes = hyperLogLog.bytesIn(0, hyperLogLog.length);
     const rank = runRank(bytes, at);
     const next = at + codeLength(bytes, at);
     const length = runLength(bytes, at) + (next < bytes.length ? runLength(bytes, next) : rankedRunMax);

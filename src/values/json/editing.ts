@@ -41,7 +41,7 @@ export class Edit implements Tree {
     this.#document = document;
     this.#budget = budget;
     this.#size = document.rootSize;
-    this.#root = document.root;
+    this.#root = document.ownRoot;
   }
 
   get root(): Json {

@@ -10,6 +10,7 @@ import {
   type PartSteps,
   type PartWriter,
 } from "../collections/collection.ts";
+import { noParts, type SharedPart } from "../pages/forkable.ts";
 import { decodeCbor, encodeCbor } from "./cbor.ts";
 import { formatJson, jsonPieces } from "./format.ts";
 import { copyOf, type Json, JsonError } from "./json.ts";
@@ -24,7 +25,9 @@ const documentBytes = 80;
 
 const cborBuffer = Buffer.allocUnsafeSlow(2 * packedBytesMax);
 
+/** A large document has no pages. Its forks share the tree, and a side that changes it first copies all of it. */
 export class JsonValue implements Collection, Packable {
+  holders = 0;
   /** At least one of the two is there. */
   #packed: string | null = null;
   #root: Json | undefined;
@@ -34,6 +37,8 @@ export class JsonValue implements Collection, Packable {
   #overheadBytes = 0;
   #unpacked: Unpacked | null = null;
   #isHeld = false;
+  /** Counts the documents that have this tree; null if no other has had it. */
+  #sharing: { holders: number } | null = null;
 
   /** `root` belongs to the document from now on. */
   static of(root: Json, size: Size = Size.of(root)): JsonValue {
@@ -88,12 +93,26 @@ export class JsonValue implements Collection, Packable {
     return this.#isSmall ? 0 : this.#overheadBytes;
   }
 
+  get pagedBytes(): number {
+    return 0;
+  }
+
+  get sharedParts(): readonly SharedPart[] {
+    return this.#sharing === null ? noParts : [{ free: () => void this.#leaveSharing() }];
+  }
+
   /** `sizeOf` the root. O(1). */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** The tree. Whoever changes it calls `store` before anything else reads the document. */
+  /** The tree, to be changed. Call `store` before anything else reads the document. */
+  get ownRoot(): Json {
+    if (this.#leaveSharing()) this.#root = copyOf(this.#root!);
+    return this.root;
+  }
+
+  /** The tree, not to be changed. */
   get root(): Json {
     if (this.#root !== undefined) return this.#root;
     const root = this.transientRoot;
@@ -127,6 +146,7 @@ export class JsonValue implements Collection, Packable {
 
   /** The document is `root` now. */
   store(root: Json, size: Size): void {
+    this.#leaveSharing();
     this.#isHeld = false;
     this.#packed = null;
     this.#root = root;
@@ -143,8 +163,13 @@ export class JsonValue implements Collection, Packable {
     this.#root = undefined;
   }
 
-  copy(): JsonValue {
-    if (!this.#isSmall) return JsonValue.of(copyOf(this.#root!), this.rootSize);
+  fork(): JsonValue {
+    if (!this.#isSmall) {
+      const fork = JsonValue.of(this.#root!, this.rootSize);
+      fork.#sharing = this.#sharing ??= { holders: 1 };
+      fork.#sharing.holders++;
+      return fork;
+    }
     const copy = new JsonValue();
     copy.#bytes = this.#bytes;
     copy.#packed = this.#packed;
@@ -169,6 +194,13 @@ export class JsonValue implements Collection, Packable {
 
   get #isSmall(): boolean {
     return this.#bytes <= packedBytesMax;
+  }
+
+  /** True if another document still has the tree. */
+  #leaveSharing(): boolean {
+    const sharing = this.#sharing;
+    this.#sharing = null;
+    return sharing !== null && --sharing.holders > 0;
   }
 
   #keepUnpacked(): void {

@@ -1,209 +1,180 @@
-// The nodes of a list (list-value.ts), and a walk over them that makes no string of what it only passes.
+// The nodes of a list (list-value.ts) by their index. Each is a page: a listpack of elements, or one element that is too long for a
+// listpack. The page's `count` is that of its elements, so a node is read only for the elements themselves.
 
 import { asString, type ByteString } from "../../base/byte-range.ts";
-import {
-  isSought,
-  isSoughtString,
-  type SoughtText,
-  type TextOutput,
-  textAt,
-  writeTextAt,
-} from "../collections/listpack-entry.ts";
 import {
   bytesOfEntry,
   bytesOfPack,
   emptyListpack,
-  endOf,
-  entryAt,
   entryCount,
   firstEntry,
   insertEntry,
-  isEnd,
   joinedPacks,
   type Listpack,
-  nextEntry,
-  previousEntry,
-  removeEntries,
 } from "../collections/listpack.ts";
+import type { SharedPart, TableReader, TableWriter } from "../pages/forkable.ts";
+import { type Page, pageOf, type Pager, readAhead } from "../pages/page.ts";
+import type { Sharing } from "../pages/row.ts";
+import { Sequence } from "../pages/sequence.ts";
 
 /** Redis' list-max-listpack-size -2: the same on all nodes, whatever their configuration. */
 export const nodeBytesMax = 8192;
-
-/** Elements in a pack, or one as it is that is too long for a pack. */
-export type Node = Listpack | string;
-
-/** How many elements it holds. */
-export function lengthOf(node: Node): number {
-  return typeof node === "string" ? 1 : entryCount(node);
-}
-
 /** Where Redis begins and ends the entries of a listpack. */
 export const packFrameBytes = 7;
 
+/** From so many nodes on, the spare room at the ends is a small part of a list's memory. */
+const longListNodesMin = 16;
+
+export type Node = Page<Listpack | string>;
+
+const nodeSharing: Sharing<Node> = { share: (node) => node.share(), release: (node) => node.release() };
+
+/** Access at either end, or next to the previous one, takes O(1). */
+export class ListNodes implements SharedPart {
+  readonly #nodes: Sequence<Node>;
+  #pager: Pager | null = null;
+  /** The row that was used last, and the index of its first node. */
+  #row = 0;
+  #rowFrom = 0;
+
+  constructor(nodes: Sequence<Node> = new Sequence(nodeSharing)) {
+    this.#nodes = nodes;
+  }
+
+  /** Reads what `write` wrote. */
+  static read(reader: TableReader): ListNodes {
+    const nodes = new Sequence(nodeSharing);
+    for (let left = reader.double("count of nodes"); left > 0; left--) nodes.append(reader.page());
+    return new ListNodes(nodes);
+  }
+
+  get length(): number {
+    return this.#nodes.size;
+  }
+
+  /** `index` is in `[0, length)`, here and below. */
+  at(index: number): Node {
+    const place = this.#seek(index);
+    return this.#nodes.itemsOf(this.#row)[place]!;
+  }
+
+  /** The node, which is not shared and so may be changed. */
+  own(index: number): Node {
+    const place = this.#seek(index);
+    const items = this.#nodes.ownItemsOf(this.#row);
+    const node = items[place]!;
+    return node.holders === 1 ? node : (items[place] = node.own());
+  }
+
+  /** `index` is in `[0, length]`. */
+  insert(index: number, node: Node): void {
+    node.attach(this.#pager);
+    if (index === this.length) return this.#nodes.append(node);
+    const place = this.#seek(index);
+    this.#nodes.insert(this.#row, place, node);
+    this.#row = this.#rowFrom = 0;
+  }
+
+  remove(index: number, count: number): void {
+    if (count === 0) return;
+    const place = this.#seek(index);
+    this.#nodes.remove(this.#row, place, count);
+    this.#row = this.#rowFrom = 0;
+  }
+
+  /** Joins a node and the next if they are small enough, and returns whether it has; there may be neither. */
+  joinWithNext(index: number): boolean {
+    if (index < 0 || index + 1 >= this.length) return false;
+    const node = this.at(index);
+    const next = this.at(index + 1);
+    if (node.length + next.length > nodeBytesMax / 2 || !isPack(node) || !isPack(next)) return false;
+    const joined = nodeWith(joinedPacks(node.read(), next.read()));
+    this.remove(index, 2);
+    this.insert(index, joined);
+    return true;
+  }
+
+  /** Starts to load the nodes from `index` on, in the direction of `step`. */
+  readAhead(index: number, step: 1 | -1): void {
+    if (this.#pager !== null) readAhead(this.#from(index, step));
+  }
+
+  fork(): ListNodes {
+    const fork = new ListNodes(this.#nodes.fork());
+    fork.#pager = this.#pager;
+    return fork;
+  }
+
+  free(): void {
+    this.#nodes.free();
+  }
+
+  attach(pager: Pager): void {
+    if (this.#pager !== null) return;
+    this.#pager = pager;
+    for (const node of this.pages()) node.attach(pager);
+  }
+
+  pages(): Iterable<Node> {
+    return this.#nodes.items();
+  }
+
+  write(writer: TableWriter): void {
+    writer.number(this.length);
+    for (const node of this.pages()) writer.page(node);
+  }
+
+  *#from(index: number, step: 1 | -1): Generator<Node, void, void> {
+    for (let at = index; at >= 0 && at < this.length; at += step) yield this.at(at);
+  }
+
+  /** Sets `#row` to the row with the node, and returns its place there. */
+  #seek(index: number): number {
+    const nodes = this.#nodes;
+    if (nodes.rowCount === 1) return index;
+    const distance = Math.abs(index - this.#rowFrom);
+    if (index < distance) this.#row = this.#rowFrom = 0;
+    else if (nodes.size - index < distance) {
+      this.#row = nodes.rowCount - 1;
+      this.#rowFrom = nodes.size - nodes.itemsOf(this.#row).length;
+    }
+    while (index < this.#rowFrom) this.#rowFrom -= nodes.itemsOf(--this.#row).length;
+    while (index >= this.#rowFrom + nodes.itemsOf(this.#row).length)
+      this.#rowFrom += nodes.itemsOf(this.#row++).length;
+    return index - this.#rowFrom;
+  }
+}
+
+/** Whether it is a listpack, and not one long element. */
+export function isPack(node: Node): node is Page<Listpack> {
+  return node.form === "bytes";
+}
+
 /** What its elements take; splitting and joining nodes does not change the sum. */
 export function elementBytesOf(node: Node): number {
-  return typeof node === "string" ? node.length : bytesOfPack(node) - packFrameBytes;
+  return isPack(node) ? node.length - packFrameBytes : node.length;
 }
 
-/** A node of its own for `text`, in the empty `pack` if one is given. */
-export function nodeOf(text: ByteString, pack: Listpack | null = null): Node {
-  return text.length > nodeBytesMax ? asString(text) : insertEntry(pack ?? emptyListpack(), firstEntry, text);
+/** A node for a listpack, or for an element that stands alone. */
+export function nodeWith(data: Listpack | string): Node {
+  return typeof data === "string"
+    ? pageOf(data, data.length, 1)
+    : pageOf(data, bytesOfPack(data), entryCount(data));
 }
 
-/** Whether `text` may go into `pack` too. */
-export function hasRoom(pack: Listpack, text: ByteString): boolean {
-  return bytesOfPack(pack) + bytesOfEntry(text) <= nodeBytesMax;
+/** A node of its own for `text`, with room for `expectedBytes` in all. */
+export function nodeOf(text: ByteString, expectedBytes: number = 0): Node {
+  return nodeWith(
+    text.length > nodeBytesMax ? asString(text) : insertEntry(emptyListpack(expectedBytes), firstEntry, text),
+  );
 }
 
-/** Both in one node; null when they are not small enough. */
-export function joinedNode(node: Node, next: Node): Listpack | null {
-  if (typeof node === "string" || typeof next === "string") return null;
-  return bytesOfPack(node) + bytesOfPack(next) > nodeBytesMax / 2 ? null : joinedPacks(node, next);
+/** A node for `text` at an end of a list with `nodeCount` nodes. In a long list it will probably be filled, so it does not grow in steps. */
+export function endNodeOf(text: ByteString, nodeCount: number): Node {
+  return nodeOf(text, nodeCount < longListNodesMin ? 0 : nodeBytesMax);
 }
 
-/** The same elements without empty nodes, and with small neighbours joined. */
-export function joinedNodes(nodes: readonly Node[]): Node[] {
-  const joined: Node[] = [];
-  for (const node of nodes) {
-    if (lengthOf(node) === 0) continue;
-    const last = joined.at(-1);
-    const both = last === undefined ? null : joinedNode(last, node);
-    if (both === null) joined.push(node);
-    else joined[joined.length - 1] = both;
-  }
-  return joined;
-}
-
-/** Takes out up to `limit` elements that are the text sought, from the front on or from the back; the node may be empty then. */
-export function nodeWithout(node: Node, sought: SoughtText, limit: number, fromBack: boolean): Node {
-  sought.visits += 1;
-  if (typeof node === "string") return isSoughtString(node, sought) ? emptyListpack() : node;
-  let pack = node;
-  let left = limit;
-  let compared = 0;
-  let at = fromBack ? previousEntry(pack, endOf(pack)) : firstEntry;
-  for (; left > 0 && at >= 0 && !isEnd(pack, at); compared++) {
-    const isFound = isSought(pack, at, sought);
-    if (isFound) {
-      pack = removeEntries(pack, at, 1);
-      left -= 1;
-    }
-    if (fromBack) at = previousEntry(pack, at);
-    else if (!isFound) at = nextEntry(pack, at);
-  }
-  sought.visits += compared;
-  return pack;
-}
-
-/** What to look for in a list, and how far. */
-export interface ListSearch {
-  readonly sought: SoughtText;
-  /** From the last element to the first. */
-  readonly fromBack: boolean;
-  /** How many elements to look at. */
-  readonly lookedMax: number;
-  /** How many elements to find. */
-  readonly foundMax: number;
-}
-
-/** How many elements come before each one found, seen from where the search begins. */
-export function distancesTo(nodes: readonly Node[], search: ListSearch): number[] {
-  const { sought, fromBack, lookedMax, foundMax } = search;
-  const found: number[] = [];
-  let distance = 0;
-  for (let step = 0; step < nodes.length && distance < lookedMax; step++) {
-    const node = nodes[fromBack ? nodes.length - 1 - step : step]!;
-    if (typeof node === "string") {
-      if (isSoughtString(node, sought)) found.push(distance);
-      if (found.length === foundMax) return found;
-      distance += 1;
-      continue;
-    }
-    let at = fromBack ? previousEntry(node, endOf(node)) : firstEntry;
-    for (; at >= 0 && !isEnd(node, at) && distance < lookedMax; distance++) {
-      if (isSought(node, at, sought)) {
-        found.push(distance);
-        if (found.length === foundMax) return found;
-      }
-      at = fromBack ? previousEntry(node, at) : nextEntry(node, at);
-    }
-  }
-  return found;
-}
-
-/**
- * Writes `count` elements from the one at `within` in node `nodeIndex` on. Their bytes go straight from the packs to the
- * output: LRANGE takes 2.9 us for 100 elements of 11 chars and 17 us for 600, with a string made of each 4.8 us and 28 us.
- */
-export function writeElements(
-  nodes: readonly Node[],
-  from: { readonly nodeIndex: number; readonly within: number },
-  count: number,
-  output: TextOutput,
-): void {
-  let { nodeIndex, within } = from;
-  for (let left = count; left > 0; nodeIndex++) {
-    const node = nodes[nodeIndex]!;
-    if (typeof node === "string") {
-      output.bulk(node);
-      left -= 1;
-      continue;
-    }
-    for (let at = entryAt(node, within); left > 0 && !isEnd(node, at); left--) {
-      writeTextAt(node, at, output);
-      at = nextEntry(node, at);
-    }
-    within = 0;
-  }
-}
-
-/** Where a walk over a list stands. Good until the list changes. */
-export class ListPlace {
-  readonly #nodes: readonly Node[];
-  #nodeIndex: number;
-  #node: Node;
-  /** Of the element in its pack; 0 for one that stands alone. */
-  #offset: number;
-
-  /** At the element `within` of node `nodeIndex`. */
-  constructor(nodes: readonly Node[], nodeIndex: number, within: number) {
-    const node = nodes[nodeIndex]!;
-    this.#nodes = nodes;
-    this.#nodeIndex = nodeIndex;
-    this.#node = node;
-    this.#offset = typeof node === "string" ? 0 : entryAt(node, within);
-  }
-
-  /** Not to be read past either end. */
-  get text(): string {
-    const node = this.#node;
-    return typeof node === "string" ? node : textAt(node, this.#offset);
-  }
-
-  forward(): void {
-    const node = this.#node;
-    if (typeof node !== "string") {
-      this.#offset = nextEntry(node, this.#offset);
-      if (!isEnd(node, this.#offset)) return;
-    }
-    this.#enter(this.#nodeIndex + 1);
-    this.#offset = typeof this.#node === "string" ? 0 : firstEntry;
-  }
-
-  back(): void {
-    const node = this.#node;
-    if (typeof node !== "string") {
-      this.#offset = previousEntry(node, this.#offset);
-      if (this.#offset >= 0) return;
-    }
-    this.#enter(this.#nodeIndex - 1);
-    const previous = this.#node;
-    this.#offset = typeof previous === "string" ? 0 : previousEntry(previous, endOf(previous));
-  }
-
-  /** Past either end there is an empty text, from which the walk may turn back. */
-  #enter(nodeIndex: number): void {
-    this.#nodeIndex = nodeIndex;
-    this.#node = this.#nodes[nodeIndex] ?? "";
-  }
+/** Whether `text` may go into `node` too. */
+export function hasRoom(node: Node, text: ByteString): boolean {
+  return isPack(node) && node.length + bytesOfEntry(text) <= nodeBytesMax;
 }

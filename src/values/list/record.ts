@@ -19,6 +19,7 @@ export const listType: CollectionRecord<ListValue> = {
   snapshot: {
     formOf: () => snapshotForm,
     readers: { [snapshotForm]: (reader) => ListValue.read(reader) },
+    readTables: (reader) => ListValue.readTables(reader),
     layouts: {
       *[snapshotForm](value) {
         const count = yield* value.count();

@@ -18,6 +18,7 @@ export const setType: CollectionRecord<SetValue> = {
   snapshot: {
     formOf: () => snapshotForm,
     readers: { [snapshotForm]: (reader) => SetValue.read(reader) },
+    readTables: (reader) => SetValue.readTables(reader),
     layouts: {
       *[snapshotForm](value) {
         yield* value.take("n");

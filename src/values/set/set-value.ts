@@ -7,7 +7,6 @@
 import type { ByteString } from "../../base/byte-range.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import {
-  type FrozenValue,
   more,
   type PackedForm,
   packedForms,
@@ -16,6 +15,14 @@ import {
   type PartWriter,
 } from "../collections/collection.ts";
 import type { Packable } from "../collections/packed-collection.ts";
+import {
+  anyWrite,
+  noParts,
+  type PageRequest,
+  type SharedPart,
+  type TableReader,
+  type TableWriter,
+} from "../pages/forkable.ts";
 import { IntegerRow } from "./integer-row.ts";
 import { textAt, type TextOutput, writeDigits, writeTextAt } from "../collections/listpack-entry.ts";
 import {
@@ -45,6 +52,7 @@ const packedTextMax = 64;
 
 export class SetValue implements Packable {
   readonly type = "set";
+  holders = 0;
   /** One of the three is not null. */
   #integers: IntegerRow | null = new IntegerRow();
   #pack: Listpack | null = null;
@@ -78,7 +86,7 @@ export class SetValue implements Packable {
     this.#table = null;
   }
 
-  release(bytes: Buffer): void {
+  unload(bytes: Buffer): void {
     if (this.#pack === bytes) this.#pack = copyOfPack(bytes);
     if (this.#integers?.bytes === bytes) this.#integers = this.#integers.copy();
     this.#spareRow = null;
@@ -101,6 +109,14 @@ export class SetValue implements Packable {
   get dataBytes(): number {
     if (this.#integers !== null) return this.#integers.usedBytes;
     return this.#pack === null ? this.#table!.dataBytes : bytesOfPack(this.#pack);
+  }
+
+  get pagedBytes(): number {
+    return this.#table?.dataBytes ?? 0;
+  }
+
+  get sharedParts(): readonly SharedPart[] {
+    return this.#table?.sharedParts ?? noParts;
   }
 
   /** See `StringTable.hasRoomFor`. */
@@ -127,6 +143,7 @@ export class SetValue implements Packable {
       if (parseInteger(member) === null) return;
       set.add(member);
     }
+    for (const part of this.sharedParts) part.free();
     this.#integers = set.#integers;
     this.#pack = null;
     this.#table = null;
@@ -193,24 +210,29 @@ export class SetValue implements Packable {
     else writeDigits(this.#integers.at(position), output);
   }
 
-  copy(): SetValue {
-    const copy = new SetValue();
-    copy.#integers = this.#integers?.copy() ?? null;
-    copy.#pack = this.#pack && copyOfPack(this.#pack);
-    copy.#table = this.#table?.copy() ?? null;
-    return copy;
+  prefetch(name: string, text: string, request: PageRequest): void {
+    if (name === anyWrite) this.#table?.prefetchEnd(request);
+    if (name === "member") this.#table?.prefetch(text, request);
   }
 
-  freeze(): FrozenValue | null {
-    const rows = this.encoding === "hashtable" ? (this.#table?.freeze() ?? null) : null;
-    if (rows === null) return null;
-    return {
-      write(writer) {
-        writer.number(0);
-        return rows.write(writer);
-      },
-      release: () => rows.release(),
-    };
+  fork(): SetValue {
+    const fork = new SetValue();
+    fork.#integers = this.#integers?.copy() ?? null;
+    fork.#pack = this.#pack && copyOfPack(this.#pack);
+    fork.#table = this.#table?.fork() ?? null;
+    return fork;
+  }
+
+  writeTables(writer: TableWriter): void {
+    this.#table!.writeTables(writer);
+  }
+
+  /** Reads what `writeTables` wrote. */
+  static readTables(reader: TableReader): SetValue {
+    const set = new SetValue();
+    set.#integers = null;
+    set.#table = StringTable.readTables(reader, "nothing");
+    return set;
   }
 
   *write(writer: PartWriter): Generator<void, void, void> {
@@ -235,7 +257,7 @@ export class SetValue implements Packable {
     if (!isIntegers) set.#table = new StringTable();
     let reader = from;
     for (let left = count; left > 0; left--) {
-      reader = yield* more(reader);
+      reader = yield* more(reader, set);
       if (!set.add(reader.text())) throw reader.damage("a member is there twice");
     }
     if (isIntegers && set.#integers === null) throw reader.damage("a set of integers has another member");

@@ -21,6 +21,7 @@ export const sortedSetType: CollectionRecord<SortedSetValue> = {
   snapshot: {
     formOf: () => snapshotForm,
     readers: { [snapshotForm]: (reader) => SortedSetValue.read(reader) },
+    readTables: (reader) => SortedSetValue.readTables(reader),
     layouts: { [snapshotForm]: (value) => value.packOr("tn") },
   },
   rdb: {

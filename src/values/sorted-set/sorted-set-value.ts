@@ -9,7 +9,6 @@
 import type { ByteString } from "../../base/byte-range.ts";
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import {
-  type FrozenValue,
   more,
   packedForms,
   type PartReader,
@@ -43,6 +42,14 @@ import {
 } from "../collections/listpack.ts";
 import { readPack, writePack } from "../collections/pack-parts.ts";
 import type { Packable } from "../collections/packed-collection.ts";
+import {
+  anyWrite,
+  noParts,
+  type PageRequest,
+  type SharedPart,
+  type TableReader,
+  type TableWriter,
+} from "../pages/forkable.ts";
 import { type ScoredPlace, ScoreTree } from "./score-tree.ts";
 import { StringTable } from "../collections/string-table.ts";
 
@@ -58,12 +65,13 @@ interface MemberTable {
 export class SortedSetValue implements Packable {
   readonly type = "zset";
   readonly packedForm = packedForms.zset;
+  holders = 0;
   /** null when there is a table. */
   #pack: Listpack | null;
   #table: MemberTable | null = null;
 
   /** An empty one, or one of the members and scores in `pack`, which is its own from now on. */
-  constructor(pack: Listpack = emptyListpack()) {
+  constructor(pack: Listpack | null = emptyListpack()) {
     this.#pack = pack;
   }
 
@@ -76,7 +84,7 @@ export class SortedSetValue implements Packable {
     this.#table = null;
   }
 
-  release(bytes: Buffer): void {
+  unload(bytes: Buffer): void {
     if (this.#pack === bytes) this.#pack = copyOfPack(bytes);
   }
 
@@ -96,6 +104,14 @@ export class SortedSetValue implements Packable {
     if (this.#pack !== null) return bytesOfPack(this.#pack);
     const { members } = this.#table!;
     return members.dataBytes + treeBytes + members.size * treeElementBytes;
+  }
+
+  get pagedBytes(): number {
+    return this.#table === null ? 0 : this.dataBytes;
+  }
+
+  get sharedParts(): readonly SharedPart[] {
+    return this.#table === null ? noParts : [...this.#table.members.sharedParts, this.#table.order];
   }
 
   /** See `StringTable.hasRoomFor`. */
@@ -236,18 +252,37 @@ export class SortedSetValue implements Packable {
     return numberAt(this.#pack, nextEntry(this.#pack, position));
   }
 
-  copy(): SortedSetValue {
-    const copy = new SortedSetValue();
-    copy.#pack = this.#pack && copyOfPack(this.#pack);
-    if (this.#table !== null) {
-      const members = this.#table.members.copy();
-      copy.#table = tableWith(members, this.#table.order.copy(members.texts));
-    }
-    return copy;
+  /** A member with its place in the order, and the places of scores. */
+  prefetch(name: string, text: string, request: PageRequest): void {
+    if (this.#table === null) return;
+    const { members, order } = this.#table;
+    if (name === anyWrite) members.prefetchEnd(request);
+    const position = name === "member" ? members.prefetch(text, request) : -1;
+    if (position >= 0) order.prefetch(members.scoreAt(position), text, request);
+    const score = name === "score" || name === "min" || name === "max" ? Number(text) : NaN;
+    if (!Number.isNaN(score)) order.prefetch(score, null, request);
   }
 
-  freeze(): FrozenValue | null {
-    return this.#pack === null ? (this.#table?.members.freeze() ?? null) : null;
+  fork(): SortedSetValue {
+    const fork = new SortedSetValue(this.#pack && copyOfPack(this.#pack));
+    if (this.#table !== null) {
+      const members = this.#table.members.fork();
+      fork.#table = tableWith(members, this.#table.order.fork(members.texts));
+    }
+    return fork;
+  }
+
+  writeTables(writer: TableWriter): void {
+    this.#table!.members.writeTables(writer);
+    this.#table!.order.writeTables(writer);
+  }
+
+  /** Reads what `writeTables` wrote. */
+  static readTables(reader: TableReader): SortedSetValue {
+    const set = new SortedSetValue(null);
+    const members = StringTable.readTables(reader, "score");
+    set.#table = tableWith(members, ScoreTree.readTables(reader, members.texts));
+    return set;
   }
 
   *write(writer: PartWriter): Generator<void, void, void> {
@@ -263,18 +298,16 @@ export class SortedSetValue implements Packable {
   /** What {@link write} has written. */
   static *read(from: PartReader): PartSteps<SortedSetValue> {
     const { pack, count } = readPack(from, 2);
-    const set = new SortedSetValue();
-    set.#pack = pack;
+    const set = new SortedSetValue(pack);
     if (pack !== null) return set;
-    const table = emptyTable();
+    const table = (set.#table = emptyTable());
     let reader = from;
     for (let left = count; left > 0; left--) {
-      reader = yield* more(reader);
+      reader = yield* more(reader, set);
       const member = reader.text();
       if (table.members.positionOf(member) >= 0) throw reader.damage("a member is there twice");
       addToTable(table, member, reader.double("score"));
     }
-    set.#table = table;
     return set;
   }
 

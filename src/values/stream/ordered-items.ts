@@ -1,124 +1,144 @@
 // Items in the order of a key that they have as fields, found by binary search: the nodes, groups, consumers and pending
-// entries of a stream. Redis keeps each of them in a radix tree.
-//
-// The items stand in rows of up to `rowLengthMax`. A row comes or goes only once in hundreds of changes, which moves 8 bytes
-// for each row behind it; so a change at any place costs O(log n), and one at either end little more than a comparison.
+// entries of a stream. Redis keeps each of them in a radix tree. A change at any place costs O(log n), and one at either end little more
+// than a comparison.
 
 import { assert } from "../../base/assert.ts";
-
-const rowLengthMax = 512;
+import type { SharedPart } from "../pages/forkable.ts";
+import { plainSharing, type Sharing } from "../pages/row.ts";
+import { Sequence } from "../pages/sequence.ts";
 
 /** Items that only their owner adds and deletes. */
-export type ReadonlyItems<Key, Item extends Key> = Omit<OrderedItems<Key, Item>, "add" | "append" | "delete">;
+export type ReadonlyItems<Key, Item extends Key> = Pick<
+  OrderedItems<Key, Item>,
+  "atOrAfter" | "before" | "find" | "first" | "from" | "last" | "size"
+>;
+
+/** How items are ordered, and shared with forks. */
+export interface ItemKind<Key, Item extends Key> extends Sharing<Item> {
+  /** Below, at or above 0 as the first key is before, at or behind the second. */
+  compare(a: Key, b: Key): number;
+  /** Whoever gets an item may change it. So `share` must fork the item, and a shared row is copied before an item of it is handed out. */
+  readonly isMutable?: true;
+}
+
+/** The kind of items that never change, and hold no page. */
+export function plainItems<Key, Item extends Key>(compare: (a: Key, b: Key) => number): ItemKind<Key, Item> {
+  return { ...plainSharing, compare };
+}
 
 /** `Key` is the fields that `compare` looks at; no two items have the same, but for nodes of a stream written below feature level 9. */
-export class OrderedItems<Key, Item extends Key> {
-  /** Below, at or above 0 as the first key is before, at or behind the second. */
-  readonly #compare: (a: Key, b: Key) => number;
-  /** None is empty. */
-  readonly #rows: Item[][] = [];
-  #size = 0;
+export class OrderedItems<Key, Item extends Key> implements SharedPart {
+  readonly #kind: ItemKind<Key, Item>;
+  readonly #items: Sequence<Item>;
 
-  constructor(compare: (a: Key, b: Key) => number) {
-    this.#compare = compare;
+  constructor(kind: ItemKind<Key, Item>, items: Sequence<Item> = new Sequence(kind)) {
+    this.#kind = kind;
+    this.#items = items;
   }
 
   get size(): number {
-    return this.#size;
+    return this.#items.size;
   }
 
   get first(): Item | undefined {
-    return this.#rows[0]?.[0];
+    return this.#handedOut(0)[0];
   }
 
   get last(): Item | undefined {
-    return this.#rows.at(-1)?.at(-1);
+    return this.#handedOut(this.#items.rowCount - 1).at(-1);
   }
 
   find(key: Key): Item | undefined {
     const item = this.atOrAfter(key);
-    return item !== undefined && this.#compare(item, key) === 0 ? item : undefined;
+    return item !== undefined && this.#kind.compare(item, key) === 0 ? item : undefined;
   }
 
   /** The first item at `key` or behind it. */
   atOrAfter(key: Key): Item | undefined {
     const rowIndex = this.#rowFor(key);
-    const row = this.#rows[rowIndex];
-    return row?.[this.#placeIn(row, key)] ?? this.#rows[rowIndex + 1]?.[0];
+    const row = this.#handedOut(rowIndex);
+    const place = this.#placeIn(row, key);
+    if (place < row.length) return row[place];
+    return rowIndex + 1 < this.#items.rowCount ? this.#handedOut(rowIndex + 1)[0] : undefined;
   }
 
   /** The last item before `key`. */
   before(key: Key): Item | undefined {
     const rowIndex = this.#rowFor(key);
-    const row = this.#rows[rowIndex];
-    return row?.[this.#placeIn(row, key) - 1] ?? this.#rows[rowIndex - 1]?.at(-1);
+    const row = this.#handedOut(rowIndex);
+    const place = this.#placeIn(row, key);
+    if (place > 0) return row[place - 1];
+    return rowIndex > 0 ? this.#handedOut(rowIndex - 1).at(-1) : undefined;
   }
 
   /** Adds an item whose key is not inside. */
   add(item: Item): void {
-    this.#size += 1;
     const rowIndex = this.#rowFor(item);
-    const row = this.#rows[rowIndex];
-    if (row === undefined) {
-      this.#rows.push([item]);
-      return;
-    }
-    const place = this.#placeIn(row, item);
-    if (row.length < rowLengthMax) {
-      if (place === row.length) row.push(item);
-      else row.splice(place, 0, item);
-      return;
-    }
-    // Items that come in ascending order leave full rows behind.
-    const isLast = place === row.length && rowIndex === this.#rows.length - 1;
-    const next = isLast ? [] : row.splice(rowLengthMax / 2);
-    this.#rows.splice(rowIndex + 1, 0, next);
-    if (isLast || place > row.length) next.splice(place - row.length, 0, item);
-    else row.splice(place, 0, item);
+    this.#items.insert(rowIndex, this.#placeIn(this.#items.itemsOf(rowIndex), item), item);
   }
 
   /** Adds an item behind all others, none of which has a higher key. */
   append(item: Item): void {
-    this.#size += 1;
-    const row = this.#rows.at(-1);
-    if (row !== undefined && row.length < rowLengthMax) row.push(item);
-    else this.#rows.push([item]);
+    this.#items.append(item);
   }
 
-  /** Takes out the item of this key, which is inside, and returns it. */
-  delete(key: Key): Item {
-    this.#size -= 1;
+  /** Takes out the item of this key, which is inside, and releases it. */
+  delete(key: Key): void {
     const rowIndex = this.#rowFor(key);
-    const row = this.#rows[rowIndex] ?? [];
+    const row = this.#items.itemsOf(rowIndex);
     const place = this.#placeIn(row, key);
-    assert(place < row.length && this.#compare(row[place]!, key) === 0, "an item in its place");
-    const item = row[place]!;
-    if (place === row.length - 1) row.pop();
-    else if (place === 0) row.shift();
-    else row.splice(place, 1);
-    if (row.length === 0) this.#rows.splice(rowIndex, 1);
-    else if (row.length < rowLengthMax / 4) this.#joinWithNext(rowIndex);
-    return item;
+    assert(place < row.length && this.#kind.compare(row[place]!, key) === 0, "an item in its place");
+    this.#items.remove(rowIndex, place, 1);
+  }
+
+  /** Puts the result of `change` in the place of `item`, which is inside and not mutable, and returns that. `change` sees it in a row that is not shared. */
+  replace(item: Item, change: (item: Item) => Item): Item {
+    let rowIndex = this.#rowFor(item);
+    let place = this.#placeIn(this.#items.itemsOf(rowIndex), item);
+    // Items with the same key may be before it and behind it.
+    while (this.#items.itemsOf(rowIndex)[place] !== item) {
+      place = this.#items.itemsOf(rowIndex).indexOf(item);
+      if (place < 0) rowIndex--;
+    }
+    return (this.#items.ownItemsOf(rowIndex)[place] = change(item));
+  }
+
+  /** As `replace`, for the last item. */
+  replaceLast(change: (item: Item) => Item): Item {
+    const row = this.#items.ownItemsOf(this.#items.rowCount - 1);
+    return (row[row.length - 1] = change(row[row.length - 1]!));
   }
 
   /** The items from `key` on, or all; none may come or go meanwhile. */
   *from(key?: Key): Generator<Item, void, void> {
     let rowIndex = key === undefined ? 0 : this.#rowFor(key);
-    let row = this.#rows[rowIndex];
-    let place = key === undefined || row === undefined ? 0 : this.#placeIn(row, key);
-    for (; row !== undefined; row = this.#rows[++rowIndex], place = 0)
-      for (; place < row.length; place++) yield row[place]!;
+    let place = key === undefined ? 0 : this.#placeIn(this.#items.itemsOf(rowIndex), key);
+    for (; rowIndex < this.#items.rowCount; rowIndex++, place = 0)
+      for (const row = this.#handedOut(rowIndex); place < row.length; place++) yield row[place]!;
+  }
+
+  /** O(rows). */
+  fork(): OrderedItems<Key, Item> {
+    return new OrderedItems(this.#kind, this.#items.fork());
+  }
+
+  free(): void {
+    this.#items.free();
+  }
+
+  #handedOut(rowIndex: number): readonly Item[] {
+    return this.#kind.isMutable === true ? this.#items.ownItemsOf(rowIndex) : this.#items.itemsOf(rowIndex);
   }
 
   /** The row where `key` belongs: the last one that begins at or before it, or the first. */
   #rowFor(key: Key): number {
-    const rows = this.#rows;
-    let high = rows.length;
-    if (high <= 1 || this.#compare(rows[high - 1]![0]!, key) <= 0) return Math.max(0, high - 1);
+    const items = this.#items;
+    let high = items.rowCount;
+    if (high === 1 || this.#kind.compare(items.itemsOf(high - 1)[0]!, key) <= 0) return high - 1;
     let low = 1;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#compare(rows[middle]![0]!, key) <= 0) low = middle + 1;
+      if (this.#kind.compare(items.itemsOf(middle)[0]!, key) <= 0) low = middle + 1;
       else high = middle;
     }
     return low - 1;
@@ -126,22 +146,15 @@ export class OrderedItems<Key, Item extends Key> {
 
   /** How many items of the row are before `key`. */
   #placeIn(row: readonly Item[], key: Key): number {
+    const kind = this.#kind;
     let low = 0;
     let high = row.length;
-    if (high > 0 && this.#compare(row[high - 1]!, key) < 0) return high;
+    if (high > 0 && kind.compare(row[high - 1]!, key) < 0) return high;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#compare(row[middle]!, key) < 0) low = middle + 1;
+      if (kind.compare(row[middle]!, key) < 0) low = middle + 1;
       else high = middle;
     }
     return low;
-  }
-
-  #joinWithNext(rowIndex: number): void {
-    const row = this.#rows[rowIndex]!;
-    const next = this.#rows[rowIndex + 1];
-    if (next === undefined || row.length + next.length > rowLengthMax / 2) return;
-    row.push(...next);
-    this.#rows.splice(rowIndex + 1, 1);
   }
 }

@@ -64,10 +64,10 @@ function* writeIdempotency(output: RdbOutput, state: StreamIdempotency): Chunks 
   yield* output.length(state.seconds);
   yield* output.length(state.recordsMax);
   yield* output.length(state.producers.size);
-  for (const { name, records } of state.producers.from()) {
+  for (const { name, count } of state.producers.from()) {
     yield* output.string(name);
-    yield* output.length(records.size);
-    for (const record of records.values()) {
+    yield* output.length(count);
+    for (const record of state.recordsOf(name)) {
       yield* output.string(record.messageId);
       yield* writeId(output, record);
     }

@@ -4,6 +4,7 @@ import { int64Max } from "../../base/numbers/parse-integer.ts";
 import { differenceOf } from "../../base/numbers/uint64.ts";
 import { type Args, int64Text } from "../command-text.ts";
 import type { Dump } from "../value-type.ts";
+import { freeValue } from "../pages/forkable.ts";
 import { StreamConsumer } from "./stream-group.ts";
 import { idText } from "./stream-id.ts";
 import { StreamValue } from "./stream-value.ts";
@@ -21,17 +22,18 @@ export function* streamCommands(
   const groupsOnly = new StreamValue();
   groupsOnly.entriesAdded = differenceOf(stream.entriesAdded, stream.size);
   for (const original of stream.groups.from()) {
-    const group = original.copy();
-    groupsOnly.addGroup(group);
+    const group = original.fork();
+    groupsOnly.groups.add(group);
     if (group.releasedCount === 0) continue;
-    const known = group.consumers.find({ name: releasedConsumerName });
-    const consumer = known ?? new StreamConsumer(releasedConsumerName, 0);
-    if (known === undefined) group.addConsumer(consumer);
+    const consumer = releasedConsumerName;
+    if (group.consumers.find({ name: consumer }) === undefined)
+      group.addConsumer(new StreamConsumer(consumer, 0));
     for (const released of group.byDelivery.from().take(group.releasedCount).toArray())
-      group.assign(released, consumer, 0, level);
+      group.assign(released, { ...released, consumer }, level);
   }
   // Only some 15 million pending entries are too many for a payload. The groups are left out then.
   const payload = dumpOf(groupsOnly, level) ?? dumpOf(new StreamValue(), level)!;
+  freeValue(groupsOnly);
   yield ["RESTORE", key, "0", payload];
   for (const entry of stream.entries()) yield ["XADD", key, idText(entry), ...entry.fields];
   yield streamCountersCommand(key, stream);

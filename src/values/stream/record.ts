@@ -6,7 +6,7 @@ import type { RedisDigest } from "../redis-digest.ts";
 import type { CollectionRecord, RdbSource } from "../value-type.ts";
 import { redisStreamFormats, streamFileFormats, streamFormats } from "./rdb-reader.ts";
 import { streamFormOf, versionOfStreamForm, writeStream } from "./rdb-writer.ts";
-import { collectStream, readStream } from "./stream-builder.ts";
+import { collectStream, readStream, readStreamTables } from "./stream-builder.ts";
 import type { StreamValue } from "./stream-value.ts";
 import { scannedByte } from "../../base/step-costs.ts";
 import { stepsPerObject } from "../collections/costs.ts";
@@ -24,6 +24,7 @@ export const streamType: CollectionRecord<StreamValue> = {
   snapshot: {
     formOf: (stream) => (stream.isExtended ? extendedSnapshotForm : snapshotForm),
     readers: { [snapshotForm]: readStream, [extendedSnapshotForm]: (reader) => readStream(reader, true) },
+    readTables: readStreamTables,
     layouts: {
       [snapshotForm]: (value) => collectStream(value, false),
       [extendedSnapshotForm]: (value) => collectStream(value, true),

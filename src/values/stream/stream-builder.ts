@@ -13,14 +13,16 @@
 //   stream.idempotency                                  seconds, recordsMax, counters, and the records of each producer
 
 import { bytesOf } from "../../base/byte-strings.ts";
-import { type Uint64, uint64FromHalves } from "../../base/numbers/uint64.ts";
+import type { Uint64 } from "../../base/numbers/uint64.ts";
 import { redis8Level } from "../../base/version.ts";
 import { more, type PartReader, type PartSteps } from "../collections/collection.ts";
-import { OrderedItems } from "./ordered-items.ts";
-import { PendingEntry, StreamConsumer, StreamGroup } from "./stream-group.ts";
+import type { TableReader } from "../pages/forkable.ts";
+import { OrderedItems, plainItems } from "./ordered-items.ts";
+import { pendingEntry, StreamConsumer, StreamGroup } from "./stream-group.ts";
 import { compareIds, minStreamId, type StreamId } from "./stream-id.ts";
 import { StreamIdempotency } from "./stream-idempotency.ts";
 import { StreamNode } from "./stream-node.ts";
+import { readId, readUint64 } from "./stream-parts.ts";
 import { isIdempotencyWindow } from "./stream-settings.ts";
 import { StreamValue } from "./stream-value.ts";
 import type { RawValue } from "../collections/raw-value.ts";
@@ -34,22 +36,24 @@ export interface StreamCounters {
 
 /** Takes the parts in the order of its methods; those of a group come before the next group. */
 export class StreamBuilder {
-  readonly #stream = new StreamValue();
+  /** Not complete before `finish`. */
+  readonly stream: StreamValue;
   readonly #damage: (finding: string) => Error;
   #lastNodeId = minStreamId;
   #group: StreamGroup | null = null;
   #consumer: StreamConsumer | null = null;
   /** What is pending in the group and was not given to a consumer yet. */
-  #unassigned = new OrderedItems<StreamId, Delivery>(compareIds);
+  readonly #unassigned = new OrderedItems(plainItems<StreamId, Delivery>(compareIds));
 
   /** `damage` makes the error that is thrown when a part is not sound. */
-  constructor(damage: (finding: string) => Error) {
+  constructor(damage: (finding: string) => Error, stream: StreamValue = new StreamValue()) {
+    this.stream = stream;
     this.#damage = damage;
   }
 
   /** Count of entries so far. */
   get size(): number {
-    return this.#stream.size;
+    return this.stream.size;
   }
 
   /** A node for {@link addNode}. `bytes` is a listpack; it is copied. */
@@ -62,11 +66,11 @@ export class StreamBuilder {
   addNode(node: StreamNode): void {
     if (compareIds(node, this.#lastNodeId) < 0) throw this.#damage("the nodes of a stream are not in order");
     this.#lastNodeId = node;
-    this.#stream.appendNode(node);
+    this.stream.appendNode(node);
   }
 
   setCounters({ lastId, maxDeletedId, entriesAdded }: StreamCounters): void {
-    const stream = this.#stream;
+    const stream = this.stream;
     stream.lastId = lastId;
     stream.maxDeletedId = maxDeletedId ?? minStreamId;
     stream.entriesAdded = entriesAdded ?? stream.size;
@@ -76,9 +80,9 @@ export class StreamBuilder {
   addGroup(name: string, lastId: StreamId, entriesRead: Uint64 | null): void {
     this.#endGroup();
     this.#group = new StreamGroup(name, lastId, entriesRead);
-    if (this.#stream.groups.find(this.#group) !== undefined)
+    if (this.stream.groups.find(this.#group) !== undefined)
       throw this.#damage("a group of a stream is there twice");
-    this.#stream.addGroup(this.#group);
+    this.stream.groups.add(this.#group);
   }
 
   /** An entry that is pending in the last group. */
@@ -104,40 +108,37 @@ export class StreamBuilder {
   assignPending(id: StreamId): void {
     if (this.#consumer === null) throw this.#damage("a pending entry is assigned without a consumer");
     const { group, delivery } = this.#takeUnassigned(id);
-    const entry = new PendingEntry(id, this.#consumer, delivery.deliveredMs, delivery.deliveryCount);
-    entry.rank = delivery.rank;
-    group.addPending(entry);
+    const { deliveredMs, deliveryCount, rank } = delivery;
+    group.addPending(pendingEntry(id, { consumer: this.#consumer.name, deliveredMs, deliveryCount }, rank));
   }
 
   /** The entry `id`, which is pending in the last group, has no consumer. Without a `rank` it is the one released last. */
   releasePending(id: StreamId, rank?: number): void {
     const { group, delivery } = this.#takeUnassigned(id);
-    if (rank === undefined) {
-      group.assign(id, null, 0, redis8Level).deliveryCount = delivery.deliveryCount;
-      return;
-    }
-    const entry = new PendingEntry(id, null, 0, delivery.deliveryCount);
-    entry.rank = rank;
-    group.addPending(entry);
+    const released = { consumer: null, deliveredMs: 0, deliveryCount: delivery.deliveryCount };
+    if (rank === undefined) group.assign(id, released, redis8Level);
+    else group.addPending(pendingEntry(id, released, rank));
   }
 
   /** Gives the stream idempotency state, to which the caller adds records and counters. */
   addIdempotency(seconds: number, recordsMax: number): StreamIdempotency {
     if (!isIdempotencyWindow(seconds, recordsMax))
       throw this.#damage("the duration or size for idempotency records is out of range");
-    this.#stream.idempotency = new StreamIdempotency(seconds, recordsMax);
-    return this.#stream.idempotency;
+    this.stream.idempotency = new StreamIdempotency(seconds, recordsMax);
+    return this.stream.idempotency;
   }
 
   finish(): StreamValue {
     this.#endGroup();
-    return this.#stream;
+    return this.stream;
   }
 
   #takeUnassigned(id: StreamId): { readonly group: StreamGroup; readonly delivery: Delivery } {
-    if (this.#unassigned.find(id) === undefined || this.#group === null)
+    const delivery = this.#unassigned.find(id);
+    if (delivery === undefined || this.#group === null)
       throw this.#damage("a consumer has an entry that is not pending, or another's");
-    return { group: this.#group, delivery: this.#unassigned.delete(id) };
+    this.#unassigned.delete(id);
+    return { group: this.#group, delivery };
   }
 
   /** A file of Redis may say anything; no command makes other times than these, and no snapshot could hold them. */
@@ -164,13 +165,26 @@ export function* readStream(from: PartReader, isExtended = false): PartSteps<Str
   let reader = from;
   const builder = new StreamBuilder((finding) => reader.damage(finding));
   for (let left = countFrom(reader); left > 0; left--) {
-    reader = yield* more(reader);
+    reader = yield* more(reader, builder.stream);
     const id = readId(reader);
     builder.addNode(builder.nodeOf(id, bytesOf(reader.text()), true));
   }
   reader = yield* more(reader);
   // The count of entries follows from the nodes.
   countFrom(reader);
+  return yield* readRest(reader, builder, isExtended);
+}
+
+/** What `StreamValue.writeTables` has written. */
+export function readStreamTables(reader: TableReader): StreamValue {
+  const builder = new StreamBuilder((finding) => reader.damage(finding), StreamValue.readNodes(reader));
+  readRest(reader, builder, true).next();
+  return builder.stream;
+}
+
+/** What follows the entries. */
+function* readRest(from: PartReader, builder: StreamBuilder, isExtended: boolean): PartSteps<StreamValue> {
+  let reader = from;
   builder.setCounters({
     lastId: readId(reader),
     maxDeletedId: readId(reader),
@@ -261,14 +275,4 @@ function countFrom(reader: PartReader): number {
 
 function timeFrom(reader: PartReader): number {
   return reader.integer("a time", -MAX_SAFE_INTEGER, MAX_SAFE_INTEGER);
-}
-
-function readId(reader: PartReader): StreamId {
-  const ms = readUint64(reader);
-  return { ms, seq: readUint64(reader) };
-}
-
-function readUint64(reader: PartReader): Uint64 {
-  const upper = reader.integer("half of an integer", 0, 0xffff_ffff);
-  return uint64FromHalves(upper, reader.integer("half of an integer", 0, 0xffff_ffff));
 }

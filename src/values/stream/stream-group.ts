@@ -3,7 +3,7 @@
 import { rulesAt } from "../../base/level-rules.ts";
 import type { Uint64 } from "../../base/numbers/uint64.ts";
 import { pendingEntryBytes, streamReaderBytes } from "../collections/data-size.ts";
-import { OrderedItems, type ReadonlyItems } from "./ordered-items.ts";
+import { type ItemKind, OrderedItems, plainItems, type ReadonlyItems } from "./ordered-items.ts";
 import { compareIds, maxStreamId, type StreamId } from "./stream-id.ts";
 
 export interface Named {
@@ -16,39 +16,42 @@ export function compareNames(a: Named, b: Named): number {
   return a.name < b.name ? -1 : 1;
 }
 
-/** An entry that was delivered and not acknowledged. It is in the lists of its group and of its consumer. */
-export class PendingEntry implements StreamId {
-  readonly ms: Uint64;
-  readonly seq: Uint64;
-  /** Null after XNACK has released it. Only its group changes this, `deliveredMs` and `rank`. */
-  consumer: StreamConsumer | null;
-  /** Milliseconds since 1970; 0 while it is released. */
-  deliveredMs: number;
-  deliveryCount: Uint64;
+/** An entry that was delivered and not acknowledged. It is in the lists of its group and of its consumer, and forks share it. */
+export interface PendingEntry extends StreamId, Assignment {
   /** Orders the entries that were delivered in the same millisecond, and the released ones, where their IDs do not. */
-  rank = 0;
-
-  constructor(id: StreamId, consumer: StreamConsumer | null, deliveredMs: number, deliveryCount: Uint64) {
-    this.ms = id.ms;
-    this.seq = id.seq;
-    this.consumer = consumer;
-    this.deliveredMs = deliveredMs;
-    this.deliveryCount = deliveryCount;
-  }
+  readonly rank: number;
 }
 
-type Delivery = Pick<PendingEntry, "ms" | "seq" | "consumer" | "deliveredMs" | "rank">;
+/** What can change about a pending entry. */
+export interface Assignment {
+  /** The name of its consumer; null after XNACK has released it. */
+  readonly consumer: string | null;
+  /** Milliseconds since 1970; 0 while it is released. */
+  readonly deliveredMs: number;
+  readonly deliveryCount: Uint64;
+}
+
+/** All pending entries are made here, so that they have one shape. */
+export function pendingEntry({ ms, seq }: StreamId, assignment: Assignment, rank: number): PendingEntry {
+  const { consumer, deliveredMs, deliveryCount } = assignment;
+  return { ms, seq, consumer, deliveredMs, deliveryCount, rank };
+}
+
+type Delivery = Omit<PendingEntry, "deliveryCount">;
 
 /** Released entries come first, then those that have been idle longest. */
 function compareDeliveries(a: Delivery, b: Delivery): number {
   return compareTimes(a, b) || a.rank - b.rank || compareIds(a, b);
 }
 
-function compareTimes(a: Delivery, b: Delivery): number {
+function compareTimes(a: Delivery, b: Omit<Assignment, "deliveryCount">): number {
   if (a.consumer === null || b.consumer === null)
     return Number(a.consumer !== null) - Number(b.consumer !== null);
   return a.deliveredMs - b.deliveredMs;
 }
+
+const byId = plainItems<StreamId, PendingEntry>(compareIds);
+const byDelivery = plainItems<Delivery, PendingEntry>(compareDeliveries);
 
 /** A named reader of a group. */
 export class StreamConsumer implements Named {
@@ -57,13 +60,26 @@ export class StreamConsumer implements Named {
   seenMs: number;
   /** When it last got something; -1 = never. */
   activeMs = -1;
-  readonly pending = new OrderedItems<StreamId, PendingEntry>(compareIds);
+  /** Only its group changes them. */
+  readonly pending: OrderedItems<StreamId, PendingEntry>;
 
-  constructor(name: string, seenMs: number) {
+  constructor(name: string, seenMs: number, pending = new OrderedItems(byId)) {
     this.name = name;
     this.seenMs = seenMs;
+    this.pending = pending;
   }
 }
+
+const consumerKind: ItemKind<Named, StreamConsumer> = {
+  compare: compareNames,
+  isMutable: true,
+  share({ activeMs, name, pending, seenMs }) {
+    const fork = new StreamConsumer(name, seenMs, pending.fork());
+    fork.activeMs = activeMs;
+    return fork;
+  },
+  release: ({ pending }) => pending.free(),
+};
 
 /** The sum of `dataBytes` of a stream's groups, which each of them keeps up to date. */
 export interface GroupsSize {
@@ -77,19 +93,23 @@ export class StreamGroup implements Named {
   lastId: StreamId;
   /** How many entries were ever added up to `lastId`; null when that is unknown. */
   entriesRead: Uint64 | null;
-  readonly #pending = new OrderedItems<StreamId, PendingEntry>(compareIds);
-  readonly #byDelivery = new OrderedItems<Delivery, PendingEntry>(compareDeliveries);
+  readonly #pending: OrderedItems<StreamId, PendingEntry>;
+  readonly #byDelivery: OrderedItems<Delivery, PendingEntry>;
+  readonly #consumers: OrderedItems<Named, StreamConsumer>;
   #releasedCount = 0;
   #rankedCount = 0;
-  readonly #consumers = new OrderedItems<Named, StreamConsumer>(compareNames);
   #dataBytes: number;
   /** The size of all groups of its stream; null until it is in one. */
   #total: GroupsSize | null = null;
 
-  constructor(name: string, lastId: StreamId, entriesRead: Uint64 | null) {
+  /** `origin` is the group of which this is a fork. */
+  constructor(name: string, lastId: StreamId, entriesRead: Uint64 | null, origin?: StreamGroup) {
     this.name = name;
     this.lastId = lastId;
     this.entriesRead = entriesRead;
+    this.#pending = origin === undefined ? new OrderedItems(byId) : origin.#pending.fork();
+    this.#byDelivery = origin === undefined ? new OrderedItems(byDelivery) : origin.#byDelivery.fork();
+    this.#consumers = origin === undefined ? new OrderedItems(consumerKind) : origin.#consumers.fork();
     this.#dataBytes = streamReaderBytes + name.length;
   }
 
@@ -121,10 +141,10 @@ export class StreamGroup implements Named {
     return this.#dataBytes;
   }
 
-  /** Adds its size to `total`, and every later change of it. */
-  countIn(total: GroupsSize): void {
+  /** Every later change of its size is added to `total`. */
+  countIn(total: GroupsSize): this {
     this.#total = total;
-    total.bytes += this.#dataBytes;
+    return this;
   }
 
   /** Adds a consumer that has a new name and no pending entries. */
@@ -133,11 +153,11 @@ export class StreamGroup implements Named {
     this.#grow(streamReaderBytes + consumer.name.length);
   }
 
-  /** Adds an entry that is not pending to those of `consumer`. */
+  /** Adds an entry that is not pending. Its consumer exists. */
   addPending(entry: PendingEntry): void {
     this.#pending.add(entry);
     this.#grow(pendingEntryBytes);
-    entry.consumer?.pending.add(entry);
+    this.#pendingOf(entry)?.add(entry);
     this.#link(entry);
   }
 
@@ -145,66 +165,59 @@ export class StreamGroup implements Named {
   deletePending(entry: PendingEntry): void {
     this.#pending.delete(entry);
     this.#grow(-pendingEntryBytes);
-    entry.consumer?.pending.delete(entry);
+    this.#pendingOf(entry)?.delete(entry);
     this.#unlink(entry);
   }
 
-  /**
-   * Makes the entry `id` pending with `consumer`, or with nobody, whether it was pending or not. One that was not has a delivery count
-   * of 0. Below feature `level` 10, entries of the same time stay in the order of their IDs.
-   */
-  assign(id: StreamId, consumer: StreamConsumer | null, deliveredMs: number, level: number): PendingEntry {
+  /** Makes the entry `id` pending, whether it was or not. Below feature `level` 10, entries of the same time stay in the order of their IDs. */
+  assign(id: StreamId, assignment: Assignment, level: number): PendingEntry {
     const found = this.#pending.find(id);
-    const entry = found ?? new PendingEntry(id, null, 0, 0);
-    if (found !== undefined) this.#unlink(found);
-    else {
-      this.#pending.add(entry);
-      this.#grow(pendingEntryBytes);
-    }
-    if (entry.consumer !== consumer) {
-      entry.consumer?.pending.delete(entry);
-      consumer?.pending.add(entry);
-      entry.consumer = consumer;
-    }
-    entry.deliveredMs = deliveredMs;
-    entry.rank = rulesAt(level).ranksPendingEntries ? this.#lastRank(entry) : 0;
-    this.#link(entry);
+    if (found !== undefined) this.deletePending(found);
+    const entry = pendingEntry(
+      id,
+      assignment,
+      rulesAt(level).ranksPendingEntries ? this.#lastRank(id, assignment) : 0,
+    );
+    this.addPending(entry);
     return entry;
   }
 
-  /** Removes a consumer of this group and its pending entries. */
+  /** Removes a consumer of this group and its pending entries. The consumer's `pending` can only be asked for its size afterwards. */
   deleteConsumer(consumer: StreamConsumer): void {
     for (const entry of consumer.pending.from()) {
       this.#pending.delete(entry);
       this.#unlink(entry);
     }
-    this.#consumers.delete(consumer);
     this.#grow(-(streamReaderBytes + consumer.name.length + consumer.pending.size * pendingEntryBytes));
+    this.#consumers.delete(consumer);
   }
 
-  copy(): StreamGroup {
-    const copy = new StreamGroup(this.name, this.lastId, this.entriesRead);
-    for (const { name, seenMs, activeMs } of this.consumers.from()) {
-      const consumer = new StreamConsumer(name, seenMs);
-      consumer.activeMs = activeMs;
-      copy.addConsumer(consumer);
-    }
-    for (const entry of this.pending.from()) {
-      const consumer = entry.consumer && copy.consumers.find(entry.consumer)!;
-      const copied = new PendingEntry(entry, consumer, entry.deliveredMs, entry.deliveryCount);
-      copied.rank = entry.rank;
-      copy.addPending(copied);
-    }
-    return copy;
+  /** An equal group that is in no stream. */
+  fork(): StreamGroup {
+    const fork = new StreamGroup(this.name, this.lastId, this.entriesRead, this);
+    fork.#releasedCount = this.#releasedCount;
+    fork.#rankedCount = this.#rankedCount;
+    fork.#dataBytes = this.#dataBytes;
+    return fork;
   }
 
-  /** The lowest rank that puts `entry`, which is not linked, after all entries of the same time. */
-  #lastRank(entry: PendingEntry): number {
-    const { consumer, deliveredMs } = entry;
+  /** See `SharedPart.free`. */
+  free(): void {
+    for (const part of [this.#pending, this.#byDelivery, this.#consumers]) part.free();
+  }
+
+  /** Those of the entry's consumer; undefined if it has none. */
+  #pendingOf({ consumer }: PendingEntry): OrderedItems<StreamId, PendingEntry> | undefined {
+    return consumer === null ? undefined : this.#consumers.find({ name: consumer })!.pending;
+  }
+
+  /** The lowest rank that puts the entry `id`, which is not pending, after all entries of the same time. */
+  #lastRank(id: StreamId, assignment: Assignment): number {
+    const { consumer, deliveredMs } = assignment;
     const { ms, seq } = maxStreamId;
     const last = this.#byDelivery.before({ ms, seq, consumer, deliveredMs, rank: Infinity });
-    if (last === undefined || compareTimes(last, entry) !== 0) return 0;
-    return compareIds(entry, last) > 0 ? last.rank : last.rank + 1;
+    if (last === undefined || compareTimes(last, assignment) !== 0) return 0;
+    return compareIds(id, last) > 0 ? last.rank : last.rank + 1;
   }
 
   #link(entry: PendingEntry): void {

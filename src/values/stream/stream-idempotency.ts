@@ -5,7 +5,8 @@
 
 import { addToUint64, type Uint64 } from "../../base/numbers/uint64.ts";
 import { idempotencyBytes, idempotencyRecordBytes, streamProducerBytes } from "../collections/data-size.ts";
-import { OrderedItems, type ReadonlyItems } from "./ordered-items.ts";
+import type { SharedPart } from "../pages/forkable.ts";
+import { OrderedItems, plainItems, type ReadonlyItems } from "./ordered-items.ts";
 import { compareNames, type Named } from "./stream-group.ts";
 import { compareIds, type StreamId } from "./stream-id.ts";
 import { defaultStreamSettings } from "./stream-settings.ts";
@@ -13,17 +14,35 @@ import { defaultStreamSettings } from "./stream-settings.ts";
 const freedPerCallMax = 100;
 
 export interface StreamProducer extends Named {
-  /** By message ID, oldest first; never empty. */
-  readonly records: Map<string, IdempotencyRecord>;
+  /** Of its records; never 0. */
+  readonly count: number;
 }
 
-/** Has the ID of the entry. */
-export interface IdempotencyRecord extends StreamId {
-  readonly producer: StreamProducer;
+interface Message {
+  readonly producer: string;
   readonly messageId: string;
 }
 
-export class StreamIdempotency {
+interface Arrival {
+  readonly producer: string;
+  /** Counts up with each record of the stream. */
+  readonly serial: number;
+}
+
+/** Has the ID of the entry. */
+export type IdempotencyRecord = Arrival & Message & StreamId;
+
+const producerKind = plainItems<Named, StreamProducer>(compareNames);
+const byMessage = plainItems<Message, IdempotencyRecord>(compareMessages);
+const byArrival = plainItems<Arrival, IdempotencyRecord>(
+  (a, b) => compareTexts(a.producer, b.producer) || a.serial - b.serial,
+);
+const byExpiry = plainItems<IdempotencyRecord, IdempotencyRecord>(
+  (a, b) => compareIds(a, b) || compareMessages(a, b),
+);
+
+/** See the file's header. */
+export class StreamIdempotency implements SharedPart {
   /** For how long a record lasts. */
   readonly seconds: number;
   /** Of one producer. */
@@ -31,9 +50,12 @@ export class StreamIdempotency {
   /** How many records were ever added, and how many calls of XADD found one. */
   addedCount: Uint64 = 0;
   duplicateCount: Uint64 = 0;
-  readonly #producers = new OrderedItems<Named, StreamProducer>(compareNames);
+  #producers = new OrderedItems(producerKind);
+  #byMessage = new OrderedItems(byMessage);
+  #byArrival = new OrderedItems(byArrival);
   /** In the order in which they expire. */
-  readonly #records = new OrderedItems<IdempotencyRecord, IdempotencyRecord>(compareRecords);
+  #records = new OrderedItems(byExpiry);
+  #serial = 0;
   #dataBytes = idempotencyBytes;
 
   constructor(
@@ -69,23 +91,33 @@ export class StreamIdempotency {
     );
   }
 
+  /** Those of one producer, oldest first; none may come or go meanwhile. */
+  *recordsOf(producer: string): Generator<IdempotencyRecord, void, void> {
+    for (const record of this.#byArrival.from({ producer, serial: 0 })) {
+      if (record.producer !== producer) return;
+      yield record;
+    }
+  }
+
   /** The entry that a message became; undefined without a record, or when that has expired. */
-  find(producerName: string, messageId: string, nowMs: number): StreamId | undefined {
-    const record = this.#producers.find({ name: producerName })?.records.get(messageId);
+  find(producer: string, messageId: string, nowMs: number): StreamId | undefined {
+    const record = this.#byMessage.find({ producer, messageId });
     return record === undefined || this.#isExpired(record, nowMs) ? undefined : record;
   }
 
   /** Adds a record, in the place of one for the same message. The producer's oldest record is removed when it has too many. */
-  add(producerName: string, messageId: string, { ms, seq }: StreamId): void {
-    const replaced = this.#producers.find({ name: producerName })?.records.get(messageId);
+  add(name: string, messageId: string, { ms, seq }: StreamId): void {
+    const replaced = this.#byMessage.find({ producer: name, messageId });
     if (replaced !== undefined) this.#delete(replaced);
-    const producer = this.#producers.find({ name: producerName }) ?? this.#addProducer(producerName);
-    const record: IdempotencyRecord = { ms, seq, producer, messageId };
-    producer.records.set(messageId, record);
+    // All records share the producer's string.
+    const { count, name: producer } = this.#countRecord(name, 1);
+    const record: IdempotencyRecord = { ms, seq, producer, messageId, serial: ++this.#serial };
+    this.#byMessage.add(record);
+    this.#byArrival.add(record);
     this.#records.add(record);
     this.#dataBytes += idempotencyRecordBytes + messageId.length;
     this.addedCount = addToUint64(this.addedCount, 1);
-    if (producer.records.size > this.recordsMax) this.#delete(producer.records.values().next().value!);
+    if (count > this.recordsMax) this.#delete(this.#byArrival.atOrAfter({ producer, serial: 0 })!);
   }
 
   /** Frees a bounded number of expired records, and returns how many. */
@@ -103,13 +135,13 @@ export class StreamIdempotency {
   liveCounts(nowMs: number): { readonly producers: number; readonly records: number } {
     let producers = this.#producers.size;
     let records = this.#records.size;
-    const expiredCounts = new Map<StreamProducer, number>();
+    const expiredCounts = new Map<string, number>();
     for (const record of this.#records.from()) {
       if (!this.#isExpired(record, nowMs)) break;
       records--;
       const { producer } = record;
       const count = (expiredCounts.get(producer) ?? 0) + 1;
-      if (count < producer.records.size) expiredCounts.set(producer, count);
+      if (count < this.#producers.find({ name: producer })!.count) expiredCounts.set(producer, count);
       else {
         expiredCounts.delete(producer);
         producers--;
@@ -126,38 +158,50 @@ export class StreamIdempotency {
     return emptied;
   }
 
-  copy(): StreamIdempotency {
-    const copy = this.emptied(this.seconds, this.recordsMax);
-    for (const { name, records } of this.#producers.from())
-      for (const record of records.values()) copy.add(name, record.messageId, record);
-    copy.addedCount = this.addedCount;
-    return copy;
+  fork(): StreamIdempotency {
+    const fork = this.emptied(this.seconds, this.recordsMax);
+    fork.#producers = this.#producers.fork();
+    fork.#byMessage = this.#byMessage.fork();
+    fork.#byArrival = this.#byArrival.fork();
+    fork.#records = this.#records.fork();
+    fork.#serial = this.#serial;
+    fork.#dataBytes = this.#dataBytes;
+    return fork;
+  }
+
+  free(): void {
+    for (const part of [this.#producers, this.#byMessage, this.#byArrival, this.#records]) part.free();
   }
 
   #isExpired({ ms }: IdempotencyRecord, nowMs: number): boolean {
     return ms <= nowMs - this.seconds * 1000;
   }
 
-  #addProducer(name: string): StreamProducer {
-    const producer: StreamProducer = { name, records: new Map() };
-    this.#producers.add(producer);
-    this.#dataBytes += streamProducerBytes + name.length;
+  /** Adds the producer with its first record, and removes it with its last. */
+  #countRecord(name: string, sign: 1 | -1): StreamProducer {
+    const old = this.#producers.find({ name });
+    const producer = { name: old?.name ?? name, count: (old?.count ?? 0) + sign };
+    if (old !== undefined && producer.count > 0) return this.#producers.replace(old, () => producer);
+    if (old === undefined) this.#producers.add(producer);
+    else this.#producers.delete(old);
+    this.#dataBytes += sign * (streamProducerBytes + name.length);
     return producer;
   }
 
   #delete(record: IdempotencyRecord): void {
-    const { producer, messageId } = record;
+    this.#byMessage.delete(record);
+    this.#byArrival.delete(record);
     this.#records.delete(record);
-    producer.records.delete(messageId);
-    this.#dataBytes -= idempotencyRecordBytes + messageId.length;
-    if (producer.records.size > 0) return;
-    this.#producers.delete(producer);
-    this.#dataBytes -= streamProducerBytes + producer.name.length;
+    this.#dataBytes -= idempotencyRecordBytes + record.messageId.length;
+    this.#countRecord(record.producer, -1);
   }
 }
 
-function compareRecords(a: IdempotencyRecord, b: IdempotencyRecord): number {
-  const order = compareIds(a, b) || compareNames(a.producer, b.producer);
-  if (order !== 0 || a.messageId === b.messageId) return order;
-  return a.messageId < b.messageId ? -1 : 1;
+function compareMessages(a: Message, b: Message): number {
+  return compareTexts(a.producer, b.producer) || compareTexts(a.messageId, b.messageId);
+}
+
+function compareTexts(a: string, b: string): number {
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
 }

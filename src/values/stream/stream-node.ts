@@ -17,7 +17,6 @@ import {
   bytesOfPack,
   checkedListpack,
   countedEntriesMax,
-  copyOfPack,
   emptyListpack,
   endOf,
   entryCount,
@@ -28,6 +27,7 @@ import {
   previousEntry,
   replaceEntry,
 } from "../collections/listpack.ts";
+import { type Page, pageOf } from "../pages/page.ts";
 import { compareIds, type StreamId } from "./stream-id.ts";
 import type { StreamSettings } from "./stream-settings.ts";
 import type { Visits } from "../collections/visits.ts";
@@ -49,11 +49,12 @@ export interface EntryPlace extends StreamId {
   readonly isDeleted: boolean;
 }
 
-/** Made by {@link StreamNode.for} and {@link StreamNode.checked}. */
+/** Forks of a stream share its nodes, so only one from `StreamNodes.own`, or one that is in no stream, may be changed. */
 export class StreamNode implements StreamId {
   readonly ms: Uint64;
   readonly seq: Uint64;
-  #pack: Listpack;
+  /** Its `count` is `size`. */
+  readonly page: Page<Listpack>;
   /** Caches `highestId`. */
   #highestId: StreamId | null = null;
   /**
@@ -62,41 +63,40 @@ export class StreamNode implements StreamId {
    */
   #index: Uint32Array | null = null;
 
-  private constructor({ ms, seq }: StreamId, pack: Listpack) {
+  constructor({ ms, seq }: StreamId, page: Page<Listpack>) {
     this.ms = ms;
     this.seq = seq;
-    this.#pack = pack;
+    this.page = page;
   }
 
   /** A node for a first entry, which is yet to be added; see `append` for `texts` and `from`. It expects to grow as large as `previous`. */
   static for(id: StreamId, texts: readonly ByteString[], from = 0, previous?: StreamNode): StreamNode {
-    const expectedBytes =
-      previous === undefined ? 0 : Math.min(bytesOfPack(previous.#pack), expectedBytesMax);
+    const expectedBytes = previous === undefined ? 0 : Math.min(previous.page.length, expectedBytesMax);
     let pack = appendEntry(appendEntry(emptyListpack(expectedBytes), 0), 0);
     pack = appendEntry(pack, (texts.length - from) / 2);
     for (let at = from; at < texts.length; at += 2) pack = appendEntry(pack, texts[at]!);
-    return new StreamNode(id, appendEntry(pack, 0));
+    return nodeWith(id, appendEntry(pack, 0));
   }
 
   /** The node whose listpack is `bytes`; null when that has not the parts of a node. Its entries may be in any order. */
   static checked(id: StreamId, bytes: Uint8Array, isFromSnapshot = false): StreamNode | null {
     const pack = checkedListpack(bytes, Infinity, isFromSnapshot);
-    return pack !== null && isSoundNode(pack) ? new StreamNode(id, pack) : null;
+    return pack !== null && isSoundNode(pack) ? nodeWith(id, pack) : null;
   }
 
   /** All of its bytes; not to be changed, and good until the node changes. */
-  get bytes(): Uint8Array {
-    return this.#pack.subarray(0, bytesOfPack(this.#pack));
+  get bytes(): Buffer {
+    return this.#pack.subarray(0, this.page.length);
   }
 
   /** See `Collection.dataBytes`. */
   get dataBytes(): number {
-    return nodeBytes + bytesOfPack(this.#pack);
+    return nodeBytes + this.page.length;
   }
 
   /** How many entries are there and not deleted. */
   get size(): number {
-    return countAt(this.#pack, firstEntry);
+    return this.page.count;
   }
 
   get deletedCount(): number {
@@ -106,7 +106,7 @@ export class StreamNode implements StreamId {
   /** How many elements its listpack has; an upper bound where the header does not count them. */
   get elementCount(): number {
     const count = entryCount(this.#pack);
-    return count > countedEntriesMax ? bytesOfPack(this.#pack) >>> 1 : count;
+    return count > countedEntriesMax ? this.page.length >>> 1 : count;
   }
 
   /** The highest of its own ID and those of its entries, deleted ones included. O(1) while entries are appended. */
@@ -120,21 +120,21 @@ export class StreamNode implements StreamId {
 
   /** Whether another entry, whose texts have `textBytes`, belongs here and not into a new node. */
   hasRoom(textBytes: number, { nodeBytesMax, nodeEntriesMax }: StreamSettings): boolean {
-    if (bytesOfPack(this.#pack) + textBytes >= nodeBytesMax) return false;
+    if (this.page.length + textBytes >= nodeBytesMax) return false;
     return nodeEntriesMax === 0 || this.size + this.deletedCount < nodeEntriesMax;
   }
 
   /** Gives the room to grow back. */
   close(): void {
     this.#highestId = null;
-    if (bytesOfPack(this.#pack) < this.#pack.length) this.#pack = copyOfPack(this.#pack);
+    this.page.shrink();
   }
 
   /** Adds an entry behind all others. Its fields, each followed by its value, are `texts` from the index `from` on. */
   append(id: StreamId, texts: readonly ByteString[], from = 0): void {
     const hasSameFields = this.#hasSameFields(texts, from);
     const fieldCount = (texts.length - from) / 2;
-    let pack = appendEntry(this.#pack, hasSameFields ? hasSameFieldsFlag : 0);
+    let pack = appendEntry(this.page.write(), hasSameFields ? hasSameFieldsFlag : 0);
     pack = appendEntry(pack, differenceOf(id.ms, this.ms));
     pack = appendEntry(pack, differenceOf(id.seq, this.seq));
     if (!hasSameFields) pack = appendEntry(pack, fieldCount);
@@ -142,12 +142,14 @@ export class StreamNode implements StreamId {
       if (!hasSameFields) pack = appendEntry(pack, texts[at]!);
       pack = appendEntry(pack, texts[at + 1]!);
     }
-    this.#pack = appendEntry(pack, hasSameFields ? 3 + fieldCount : 4 + 2 * fieldCount);
+    pack = appendEntry(pack, hasSameFields ? 3 + fieldCount : 4 + 2 * fieldCount);
     this.#index = null;
     if (this.#highestId !== null && compareIds(id, this.#highestId) > 0) this.#highestId = id;
     // An integer below 128 is its own byte.
-    if (this.#pack[firstEntry]! < 127) this.#pack[firstEntry]!++;
-    else this.#pack = replaceEntry(this.#pack, firstEntry, String(this.size + 1));
+    if (pack[firstEntry]! < 127) pack[firstEntry]!++;
+    else pack = replaceEntry(pack, firstEntry, String(this.size + 1));
+    this.page.count++;
+    this.page.update(pack, bytesOfPack(pack));
   }
 
   /** The first entry, deleted or not, whose ID is at least `id`. Counts the visits of a walk, also where it needs none. */
@@ -171,20 +173,21 @@ export class StreamNode implements StreamId {
 
   /** The entries, deleted ones as well, from the first on. */
   *entries(visits: Visits = { count: 0 }): Generator<EntryPlace, void, void> {
-    const pack = this.#pack;
+    let pack = this.#pack;
     const fieldCount = countAt(pack, fieldCountAt(pack));
     let offset = skip(pack, fieldCountAt(pack), fieldCount + 2);
     visits.count += visitsPerWalk + fieldCount;
     while (!isEnd(pack, offset)) {
       const entry = this.#entryAt(offset);
       yield entry;
+      pack = this.#pack;
       offset = endOfEntry(pack, offset, fieldCount, visits);
     }
   }
 
   /** The same from the last on. */
   *entriesBackwards(visits: Visits): Generator<EntryPlace, void, void> {
-    const pack = this.#pack;
+    let pack = this.#pack;
     visits.count += visitsPerWalk;
     for (let lengthAt = previousEntry(pack, endOf(pack)); ;) {
       let offset = lengthAt;
@@ -193,6 +196,7 @@ export class StreamNode implements StreamId {
       visits.count += visitsPerEntry + length;
       for (let left = length; left > 0; left--) offset = previousEntry(pack, offset);
       yield this.#entryAt(offset);
+      pack = this.#pack;
       lengthAt = previousEntry(pack, offset);
     }
   }
@@ -221,11 +225,13 @@ export class StreamNode implements StreamId {
   /** Deletes entries that are not deleted yet. */
   delete(entries: readonly EntryPlace[]): void {
     const { size, deletedCount } = this;
+    let pack = this.page.write();
     // A flag is an integer below 128, which is its own byte.
-    for (const { offset } of entries) this.#pack[offset]! |= isDeletedFlag;
-    this.#pack = replaceEntry(this.#pack, firstEntry, String(size - entries.length));
-    const deletedAt = nextEntry(this.#pack, firstEntry);
-    this.#pack = replaceEntry(this.#pack, deletedAt, String(deletedCount + entries.length));
+    for (const { offset } of entries) pack[offset]! |= isDeletedFlag;
+    pack = replaceEntry(pack, firstEntry, String(size - entries.length));
+    pack = replaceEntry(pack, nextEntry(pack, firstEntry), String(deletedCount + entries.length));
+    this.page.count -= entries.length;
+    this.page.update(pack, bytesOfPack(pack));
   }
 
   /** A node of the entries that are not deleted, with the ID of the first; null when there are none. O(bytes). */
@@ -244,11 +250,20 @@ export class StreamNode implements StreamId {
       elements.push(pack[offset]!, differenceOf(ms, first.ms), differenceOf(seq, first.seq));
       copy(skip(pack, offset, 3), endOfEntry(pack, offset, fieldCount));
     }
-    return new StreamNode(first, elements.reduce<Listpack>(appendEntry, emptyListpack()));
+    return nodeWith(first, elements.reduce<Listpack>(appendEntry, emptyListpack()));
   }
 
-  copy(): StreamNode {
-    return new StreamNode(this, copyOfPack(this.#pack));
+  /** As `Page.own`. */
+  own(): StreamNode {
+    if (this.page.holders === 1) return this;
+    const copy = new StreamNode(this, this.page.own());
+    copy.#highestId = this.#highestId;
+    copy.#index = this.#index;
+    return copy;
+  }
+
+  get #pack(): Listpack {
+    return this.page.read();
   }
 
   #newIndex(): Uint32Array {
@@ -288,6 +303,10 @@ export class StreamNode implements StreamId {
     }
     return true;
   }
+}
+
+function nodeWith(id: StreamId, pack: Listpack): StreamNode {
+  return new StreamNode(id, pageOf(pack, bytesOfPack(pack), countAt(pack, firstEntry)));
 }
 
 function fieldCountAt(pack: Listpack): number {

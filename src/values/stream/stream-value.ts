@@ -3,14 +3,20 @@
 
 import { assert } from "../../base/assert.ts";
 import type { ByteString } from "../../base/byte-range.ts";
-import { byteStringOf } from "../../base/byte-strings.ts";
-import { addToUint64, lowerHalfOf, type Uint64, upperHalfOf } from "../../base/numbers/uint64.ts";
+import { addToUint64, type Uint64 } from "../../base/numbers/uint64.ts";
 import type { Collection, PartWriter } from "../collections/collection.ts";
 import { streamBytes } from "../collections/data-size.ts";
-import { OrderedItems, type ReadonlyItems } from "./ordered-items.ts";
-import { emptyRadixTreeSize, radixNodesFor } from "./radix-tree-size.ts";
-import { compareNames, type GroupsSize, type Named, type StreamGroup } from "./stream-group.ts";
-import { compareIds, maxStreamId, minStreamId, type StreamId } from "./stream-id.ts";
+import {
+  anyCommand,
+  type PageRequest,
+  type SharedPart,
+  type TableReader,
+  type TableWriter,
+} from "../pages/forkable.ts";
+import { StreamGroups } from "./stream-groups.ts";
+import { StreamNodes } from "./stream-nodes.ts";
+import { readId, writeGroup, writeId, writeIdempotency, writeUint64 } from "./stream-parts.ts";
+import { compareIds, idAfter, maxStreamId, minStreamId, type StreamId } from "./stream-id.ts";
 import type { StreamIdempotency } from "./stream-idempotency.ts";
 import { type EntryPlace, StreamNode } from "./stream-node.ts";
 import { type ReferencePolicy, ReferenceWalk, type StreamRemovals } from "./stream-references.ts";
@@ -54,15 +60,25 @@ export class StreamValue implements Collection {
   entriesAdded: Uint64 = 0;
   /** Null until idempotent adding is used or configured. */
   idempotency: StreamIdempotency | null = null;
-  readonly #groups = new OrderedItems<Named, StreamGroup>(compareNames);
-  readonly #groupsSize: GroupsSize = { bytes: 0 };
-  readonly #nodes = new OrderedItems<StreamId, StreamNode>(compareIds);
-  /** The sum of `dataBytes` of the nodes. */
-  #nodesBytes = 0;
-  #radixTreeSize = emptyRadixTreeSize;
+  holders = 0;
+  readonly groups: StreamGroups;
+  readonly #nodes: StreamNodes;
   #size = 0;
   #firstId = minStreamId;
   readonly #visits: Visits = { count: 0 };
+
+  constructor(nodes: StreamNodes = new StreamNodes(), groups: StreamGroups = new StreamGroups()) {
+    this.#nodes = nodes;
+    this.groups = groups;
+  }
+
+  /** Reads the first part of what `writeTables` wrote: the entries. */
+  static readNodes(reader: TableReader): StreamValue {
+    const stream = new StreamValue(StreamNodes.read(reader));
+    stream.#firstId = readId(reader);
+    stream.#size = reader.double("size");
+    return stream;
+  }
 
   get size(): number {
     return this.#size;
@@ -73,12 +89,22 @@ export class StreamValue implements Collection {
   }
 
   get dataBytes(): number {
-    return streamBytes + this.#nodesBytes + this.#groupsSize.bytes + (this.idempotency?.dataBytes ?? 0);
+    return streamBytes + this.#nodes.dataBytes + this.groups.bytes + (this.idempotency?.dataBytes ?? 0);
   }
 
   /** The part of `dataBytes` that trimming can free. */
   get entryBytes(): number {
-    return this.#nodesBytes;
+    return this.#nodes.dataBytes;
+  }
+
+  get pagedBytes(): number {
+    return this.#nodes.dataBytes;
+  }
+
+  get sharedParts(): readonly SharedPart[] {
+    return this.idempotency === null
+      ? [this.#nodes, this.groups]
+      : [this.#nodes, this.groups, this.idempotency];
   }
 
   /** See visits.ts. */
@@ -93,16 +119,12 @@ export class StreamValue implements Collection {
 
   /** Whether it has state that builds below feature level 10 do not know. O(groups). */
   get isExtended(): boolean {
-    return this.idempotency !== null || this.#groups.from().some((group) => group.isExtended);
+    return this.idempotency !== null || this.groups.from().some((group) => group.isExtended);
   }
 
   /** Whether a group has pending entries without a consumer. O(groups). */
   get hasReleasedEntries(): boolean {
-    return this.#groups.from().some((group) => group.releasedCount > 0);
-  }
-
-  get groups(): ReadonlyItems<Named, StreamGroup> {
-    return this.#groups;
+    return this.groups.from().some((group) => group.releasedCount > 0);
   }
 
   /** Of the first entry; 0-0 when there is none. */
@@ -111,17 +133,17 @@ export class StreamValue implements Collection {
   }
 
   get nodeCount(): number {
-    return this.#nodes.size;
+    return this.#nodes.all.size;
   }
 
   /** How many nodes Redis' radix tree would have. */
   get radixTreeSize(): number {
-    return this.#radixTreeSize;
+    return this.#nodes.radixTreeSize;
   }
 
   /** From the first to the last; the stream must not change meanwhile. */
   nodes(): Generator<StreamNode, void, void> {
-    return this.#nodes.from();
+    return this.#nodes.all.from();
   }
 
   /**
@@ -135,17 +157,17 @@ export class StreamValue implements Collection {
     settings: StreamSettings = defaultStreamSettings,
   ): void {
     assert(compareIds(id, this.lastId) > 0, "a higher ID than all before");
-    let node = this.#nodes.last;
+    let node = this.#nodes.all.last;
     if (node === undefined || !node.hasRoom(textBytesOf(texts, from), settings)) {
       node?.close();
       // For `highestId`, which has to walk the node if it becomes the last one again.
       this.#visits.count += visitsPerClosedElement * (node?.elementCount ?? 0);
       node = StreamNode.for(id, texts, from, node);
       this.#insertNode(node);
-    }
+    } else node = this.#nodes.ownLast();
     const oldBytes = node.dataBytes;
     node.append(id, texts, from);
-    this.#nodesBytes += node.dataBytes - oldBytes;
+    this.#nodes.dataBytes += node.dataBytes - oldBytes;
     this.#size += 1;
     if (this.#size === 1) this.#firstId = id;
     this.lastId = id;
@@ -157,39 +179,29 @@ export class StreamValue implements Collection {
    * the last nodes; they are removed, because searches rely on ascending IDs.
    */
   dropDeletedFrom(id: StreamId): void {
-    for (let node = this.#nodes.last; node !== undefined; node = this.#nodes.last) {
+    for (let node = this.#nodes.all.last; node !== undefined; node = this.#nodes.all.last) {
       if (compareIds(node.highestId, id) < 0) return;
       this.#visits.count += visitsPerCopiedElement * node.elementCount;
-      const rest = this.#removeNode(node).withoutDeleted();
+      const rest = this.#nodes.all.find(node)!.withoutDeleted();
+      this.#removeNode(node);
       if (rest !== null) return this.#insertNode(rest);
     }
   }
 
   /** Adds a node with its entries at the end. No other node may have a higher ID. The counters are left to the caller. */
   appendNode(node: StreamNode): void {
-    this.#countNode(node, 1);
-    this.#nodes.append(node);
+    this.#insertNode(node, true);
     this.#size += node.size;
     if (node.size > 0 && this.#size === node.size) this.#findFirst();
-  }
-
-  /** Adds a group with a new name. */
-  addGroup(group: StreamGroup): void {
-    this.#groups.add(group);
-    group.countIn(this.#groupsSize);
-  }
-
-  /** Removes a group of this stream. The group must not be changed afterwards. */
-  deleteGroup(group: StreamGroup): void {
-    this.#groups.delete(group);
-    this.#groupsSize.bytes -= group.dataBytes;
   }
 
   /** The entries in `[from, to]`, in order. The stream must not change meanwhile. O(log n) to begin. */
   *entries(from = minStreamId, to = maxStreamId): Generator<StreamEntry, void, void> {
     // A client that polls usually finds nothing new, and would otherwise scan the whole last node.
     if (compareIds(from, this.lastId) > 0) return;
-    for (const node of this.#nodes.from(this.#nodeFor(from))) {
+    const first = this.#nodes.nodeFor(from);
+    for (const node of this.#nodes.all.from(first)) {
+      if (node !== first) this.#nodes.readAhead(node);
       for (const entry of node.entries(this.#visits)) {
         if (entry.isDeleted || compareIds(entry, from) < 0) continue;
         if (compareIds(entry, to) > 0) return;
@@ -200,7 +212,7 @@ export class StreamValue implements Collection {
 
   /** The same from the last on. */
   *entriesBackwards(from = minStreamId, to = maxStreamId): Generator<StreamEntry, void, void> {
-    for (let node = this.#nodeFor(to); node !== undefined; node = this.#nodes.before(node)) {
+    for (let node = this.#nodes.nodeFor(to); node !== undefined; node = this.#nodes.all.before(node)) {
       for (const entry of node.entriesBackwards(this.#visits)) {
         if (entry.isDeleted || compareIds(entry, to) > 0) continue;
         if (compareIds(entry, from) < 0) return;
@@ -210,20 +222,20 @@ export class StreamValue implements Collection {
   }
 
   find(id: StreamId): StreamEntry | undefined {
-    const node = this.#nodeFor(id);
+    const node = this.#nodes.nodeFor(id);
     const place = node && placeOf(node, id, this.#visits);
     if (node === undefined || place === undefined) return undefined;
     return { ms: place.ms, seq: place.seq, fields: node.fieldsOf(place) };
   }
 
   has(id: StreamId): boolean {
-    const node = this.#nodeFor(id);
+    const node = this.#nodes.nodeFor(id);
     return node !== undefined && placeOf(node, id, this.#visits) !== undefined;
   }
 
   /** False when there is no such entry. */
   delete(id: StreamId): boolean {
-    const node = this.#nodeFor(id);
+    const node = this.#nodes.nodeFor(id);
     const place = node && placeOf(node, id, this.#visits);
     if (node === undefined || place === undefined) return false;
     if (node.size === 1) this.#removeNode(node);
@@ -238,9 +250,9 @@ export class StreamValue implements Collection {
   trim(trim: StreamTrim, removals: StreamRemovals | null = null): number {
     const { threshold, isApproximate, limit, policy = "keepref" } = trim;
     if (policy !== "keepref") return this.#trimEach(trim, policy, removals);
-    const sizeBefore = this.#size;
+    const { nodeCount, size: sizeBefore } = this;
     const isByLength = typeof threshold !== "object";
-    for (let node = this.#nodes.first; node !== undefined; node = this.#nodes.first) {
+    for (let node = this.#nodes.all.first; node !== undefined; node = this.#nodes.all.first) {
       if (isByLength && this.#size <= threshold) break;
       if (limit !== 0 && sizeBefore - this.#size + node.size > limit) break;
       const goesWhole = isByLength
@@ -254,31 +266,53 @@ export class StreamValue implements Collection {
       this.#removeNode(node);
     }
     if (this.#size < sizeBefore) this.#findFirst();
+    if (this.nodeCount < nodeCount) this.#nodes.readAhead(minStreamId);
     return sizeBefore - this.#size;
   }
 
-  copy(): StreamValue {
-    const copy = new StreamValue();
-    for (const node of this.#nodes.from()) copy.appendNode(node.copy());
-    for (const group of this.groups.from()) copy.addGroup(group.copy());
-    copy.lastId = this.lastId;
-    copy.maxDeletedId = this.maxDeletedId;
-    copy.entriesAdded = this.entriesAdded;
-    copy.idempotency = this.idempotency?.copy() ?? null;
-    return copy;
+  /** The last node, those of IDs, and the two from which a group reads on. */
+  prefetch(name: string, text: string, request: PageRequest): void {
+    const nodes = this.#nodes;
+    const id = name === "group" ? this.groups.find({ name: text })?.lastId : idOfArgument(name, text);
+    const node = name === anyCommand ? nodes.all.last : id && nodes.nodeFor(id);
+    if (node !== undefined) request(node.page);
+    const after = name === "group" ? idAfter(id ?? maxStreamId) : null;
+    const next = after === null ? undefined : nodes.all.atOrAfter(after);
+    if (next !== undefined) request(next.page);
+  }
+
+  fork(): StreamValue {
+    const fork = new StreamValue(this.#nodes.fork(), this.groups.fork());
+    fork.#size = this.#size;
+    fork.#firstId = this.#firstId;
+    fork.lastId = this.lastId;
+    fork.maxDeletedId = this.maxDeletedId;
+    fork.entriesAdded = this.entriesAdded;
+    fork.idempotency = this.idempotency?.fork() ?? null;
+    return fork;
   }
 
   /** In the order that `StreamBuilder` asks for. */
   *write(writer: PartWriter): Generator<void, void, void> {
-    const { isExtended } = this;
-    writer.number(this.#nodes.size);
-    for (const node of this.#nodes.from()) {
+    writer.number(this.nodeCount);
+    for (const node of this.nodes()) {
       yield;
       writeId(writer, node);
-      writer.text(byteStringOf(node.bytes));
+      writer.bulkSlice(node.page.read(), 0, node.page.length);
     }
     yield;
     writer.number(this.#size);
+    yield* this.#writeRest(writer, this.isExtended);
+  }
+
+  writeTables(writer: TableWriter): void {
+    this.#nodes.write(writer);
+    writeId(writer, this.#firstId);
+    writer.number(this.#size);
+    for (const _ of this.#writeRest(writer, true));
+  }
+
+  *#writeRest(writer: PartWriter, isExtended: boolean): Generator<void, void, void> {
     writeId(writer, this.lastId);
     writeId(writer, this.maxDeletedId);
     writeUint64(writer, this.entriesAdded);
@@ -290,37 +324,27 @@ export class StreamValue implements Collection {
     if (isExtended) yield* writeIdempotency(writer, this.idempotency);
   }
 
-  /** The node where `id` is, if it is anywhere: the last that begins at or before it, or the first. */
-  #nodeFor(id: StreamId): StreamNode | undefined {
-    return this.#nodes.find(id) ?? this.#nodes.before(id) ?? this.#nodes.first;
+  #insertNode(node: StreamNode, isLast = false): void {
+    this.#visits.count += visitsPerCountedNode;
+    this.#nodes.add(node, isLast);
   }
 
-  #insertNode(node: StreamNode): void {
-    this.#countNode(node, 1);
-    this.#nodes.add(node);
+  #removeNode(id: StreamId): void {
+    this.#visits.count += visitsPerCountedNode;
+    this.#nodes.delete(id);
   }
 
-  #removeNode(id: StreamId): StreamNode {
-    const node = this.#nodes.delete(id);
-    this.#countNode(node, -1);
+  /** Returns the node as it is afterwards. */
+  #deleteFrom(shared: StreamNode, entries: readonly EntryPlace[]): StreamNode {
+    const node = this.#nodes.own(shared);
+    const oldBytes = node.dataBytes;
+    node.delete(entries);
+    this.#nodes.dataBytes += node.dataBytes - oldBytes;
     return node;
   }
 
-  /** `node` is not among the nodes: it is about to be added, or was just removed. */
-  #countNode(node: StreamNode, sign: 1 | -1): void {
-    this.#visits.count += visitsPerCountedNode;
-    this.#radixTreeSize += sign * radixNodesFor(this.#nodes, node);
-    this.#nodesBytes += sign * node.dataBytes;
-  }
-
-  #deleteFrom(node: StreamNode, entries: readonly EntryPlace[]): void {
-    const oldBytes = node.dataBytes;
-    node.delete(entries);
-    this.#nodesBytes += node.dataBytes - oldBytes;
-  }
-
-  /** Deletes from the beginning of a node what is not to stay, and what `references` do not keep. */
-  #trimWithin(node: StreamNode, threshold: StreamTrim["threshold"], references?: ReferenceWalk): void {
+  /** Deletes from the beginning of a node what is not to stay, and what `references` do not keep. Returns the node as it is afterwards. */
+  #trimWithin(node: StreamNode, threshold: StreamTrim["threshold"], references?: ReferenceWalk): StreamNode {
     const deleted: EntryPlace[] = [];
     for (const entry of node.entries(this.#visits)) {
       const stays =
@@ -330,8 +354,8 @@ export class StreamValue implements Collection {
       if (stays) break;
       if (!entry.isDeleted && references?.release(entry) !== false) deleted.push(entry);
     }
-    this.#deleteFrom(node, deleted);
     this.#size -= deleted.length;
+    return this.#deleteFrom(node, deleted);
   }
 
   /** Trims entry by entry, as the references of groups allow. */
@@ -343,18 +367,18 @@ export class StreamValue implements Collection {
     const sizeBefore = this.#size;
     const isByLength = typeof threshold !== "object";
     if (isByLength && this.#size <= threshold) return 0;
-    const references = new ReferenceWalk(this.#groups.from(), policy, this.#firstId, this.#visits);
+    const references = new ReferenceWalk(this.groups.from(), policy, this.#firstId, this.#visits);
     references.removals = removals;
     const emptied: StreamNode[] = [];
-    for (const node of this.#nodes.from()) {
+    for (const node of this.#nodes.all.from()) {
       if ((isByLength && this.#size <= threshold) || references.keepsAllFrom(node)) break;
       if (limit !== 0 && sizeBefore - this.#size + node.size > limit) break;
       const mayGoWhole = isByLength
         ? this.#size - node.size >= threshold
         : compareIds(lastPlaceOf(node, this.#visits), threshold) < 0;
-      this.#trimWithin(node, threshold, references);
+      const { size } = this.#trimWithin(node, threshold, references);
       if (!mayGoWhole) break;
-      if (node.size === 0) emptied.push(node);
+      if (size === 0) emptied.push(node);
     }
     for (const node of emptied) this.#removeNode(node);
     if (this.#size < sizeBefore) this.#findFirst();
@@ -363,7 +387,7 @@ export class StreamValue implements Collection {
 
   #findFirst(): void {
     this.#firstId = minStreamId;
-    for (const node of this.#nodes.from()) {
+    for (const node of this.#nodes.all.from()) {
       for (const { ms, seq, isDeleted } of node.entries(this.#visits)) {
         if (isDeleted) continue;
         this.#firstId = { ms, seq };
@@ -391,66 +415,10 @@ function lastPlaceOf(node: StreamNode, visits: Visits): StreamId {
   return node;
 }
 
-function* writeGroup(
-  writer: PartWriter,
-  group: StreamGroup,
-  isExtended: boolean,
-): Generator<void, void, void> {
-  writer.text(group.name);
-  writeId(writer, group.lastId);
-  writer.number(group.entriesRead === null ? 0 : 1);
-  writeUint64(writer, group.entriesRead ?? 0);
-  writer.number(group.pending.size);
-  for (const entry of group.pending.from()) {
-    yield;
-    writeId(writer, entry);
-    writer.number(entry.deliveredMs);
-    writeUint64(writer, entry.deliveryCount);
-    if (!isExtended) continue;
-    writer.number(entry.rank);
-    writer.number(entry.consumer === null ? 1 : 0);
-  }
-  yield;
-  writer.number(group.consumers.size);
-  for (const consumer of group.consumers.from()) {
-    yield;
-    writer.text(consumer.name);
-    writer.number(consumer.seenMs);
-    writer.number(consumer.activeMs);
-    writer.number(consumer.pending.size);
-    for (const entry of consumer.pending.from()) {
-      yield;
-      writeId(writer, entry);
-    }
-  }
-}
-
-function* writeIdempotency(writer: PartWriter, state: StreamIdempotency | null): Generator<void, void, void> {
-  yield;
-  writer.number(state?.seconds ?? 0);
-  if (state === null) return;
-  writer.number(state.recordsMax);
-  writeUint64(writer, state.addedCount);
-  writeUint64(writer, state.duplicateCount);
-  writer.number(state.producers.size);
-  for (const { name, records } of state.producers.from()) {
-    yield;
-    writer.text(name);
-    writer.number(records.size);
-    for (const record of records.values()) {
-      yield;
-      writer.text(record.messageId);
-      writeId(writer, record);
-    }
-  }
-}
-
-function writeId(writer: PartWriter, { ms, seq }: StreamId): void {
-  writeUint64(writer, ms);
-  writeUint64(writer, seq);
-}
-
-function writeUint64(writer: PartWriter, value: Uint64): void {
-  writer.number(upperHalfOf(value));
-  writer.number(lowerHalfOf(value));
+/** About the ID that an argument of a command stands for, if it is one; only for prefetching. */
+function idOfArgument(name: string, text: string): StreamId | undefined {
+  if (name !== "id" && name !== "start" && name !== "end") return undefined;
+  if (text === "-") return minStreamId;
+  const [ms = NaN, seq = 0] = text.replace("(", "").split("-", 2).map(Number);
+  return ms >= 0 && seq >= 0 ? { ms, seq } : undefined;
 }

@@ -2,7 +2,7 @@
 // They are numbers as far as those are exact, and bigints beyond.
 
 import { byteAt } from "./string-bytes.ts";
-import type { StringBuffer } from "./string-value.ts";
+import type { StringBuffer } from "./string-buffer.ts";
 
 export interface FieldType {
   readonly isSigned: boolean;

@@ -1,5 +1,6 @@
 // The string type's record in the table of value types. Strings have no class: the keyspace stores them as text, numbers or buffers.
 
+import { StringBuffer } from "./string-buffer.ts";
 import { type StringValue, stringOf } from "./string-value.ts";
 import { readStoredString } from "../rdb/strings.ts";
 import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
@@ -14,6 +15,7 @@ export const stringType: TypeRecord<StringValue> = {
   snapshot: {
     formOf: (value) => (typeof value === "number" ? stringForms.integer : stringForms.text),
     readers: {},
+    readTables: (reader) => StringBuffer.readTables(reader),
     layouts: {},
   },
   rdb: {

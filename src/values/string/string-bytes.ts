@@ -3,7 +3,8 @@
 // Measured: a million APPENDs of a byte or of 20 take 0.2 us each and no more memory than the bytes and a quarter; a SETRANGE in a
 // string of 20 MB takes 0.2 us, where a new string took 6 ms.
 
-import { StringBuffer, type StringValue, stringOf } from "./string-value.ts";
+import { StringBuffer } from "./string-buffer.ts";
+import { type StringValue, stringOf } from "./string-value.ts";
 
 /**
  * A string that is changed becomes a buffer from this length on. Shorter ones stay text, which takes some 150 bytes less than
@@ -12,7 +13,7 @@ import { StringBuffer, type StringValue, stringOf } from "./string-value.ts";
 export const bufferLengthMin = 4096;
 
 /** Where short strings are changed. */
-const workbench = new StringBuffer("", bufferLengthMin);
+const workbench = new StringBuffer("", bufferLengthMin, false);
 
 /**
  * The bytes of `value`, to be changed, with zero bytes behind them up to `length`. They may be the value itself or a copy:
@@ -46,20 +47,26 @@ const pieceBytes = 64 * 1024;
 const copiedPiece = Buffer.allocUnsafeSlow(pieceBytes);
 
 /**
- * The bytes `[from, to)` of a string in pieces of 64 kB and a rest, each good until the next one of any string is taken. They
- * begin at a multiple of four in their buffer, to be read as words.
+ * The bytes `[from, to)` of a string in pieces of up to 64 kB, each good until the next one of any string is taken. They begin at a
+ * multiple of four in their buffer, to be read as words. If `from` is such a multiple, so is the length of each but the last.
  */
 export function* piecesOf(value: StringValue, from: number, to: number): Generator<Buffer, void, void> {
-  const source = typeof value === "number" ? String(value) : value;
-  const bytes = typeof source === "string" ? null : source.bytes;
-  for (let at = from; at < to; at += pieceBytes) {
-    const end = Math.min(to, at + pieceBytes);
-    if (bytes !== null && at % 4 === 0) {
-      yield bytes.subarray(at, end);
-      continue;
-    }
-    if (bytes !== null) bytes.copy(copiedPiece, 0, at, end);
-    else if (typeof source === "string") copiedPiece.latin1Write(source.slice(at, end), 0, end - at);
-    yield copiedPiece.subarray(0, end - at);
+  if (typeof value === "object") {
+    for (const piece of value.pieces(from, to))
+      if (piece.byteOffset % 4 === 0) yield piece;
+      else
+        for (let at = 0; at < piece.length; at += pieceBytes)
+          yield copiedPiece.subarray(0, piece.copy(copiedPiece, 0, at));
+    return;
   }
+  const text = String(value);
+  for (let at = from; at < to; at += pieceBytes)
+    yield copiedPiece.subarray(0, copiedPiece.latin1Write(text.slice(at, Math.min(to, at + pieceBytes))));
+}
+
+/** The first 64 kB of a string, or all of a shorter one; good until the next piece of any string is taken. */
+export function headOf(value: string | StringBuffer): Buffer {
+  const length = Math.min(value.length, pieceBytes);
+  if (typeof value === "object") return value.bytesIn(0, length);
+  return copiedPiece.subarray(0, copiedPiece.latin1Write(value, 0, length));
 }

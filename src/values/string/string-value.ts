@@ -4,6 +4,7 @@
 
 import { asString, type ByteRange, type ByteString } from "../../base/byte-range.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import type { StringBuffer } from "./string-buffer.ts";
 
 /** A byte string (one char per byte), or a safe integer that stands for its decimal digits. */
 export type StoredString = string | number;
@@ -38,97 +39,4 @@ export function lengthOf(value: StringValue): number {
 /** The bytes `[from, to)` of a string value, as far as it has them. */
 export function sliceOf(value: StringValue, from: number, to: number): string {
   return typeof value === "object" ? value.slice(from, to) : stringOf(value).slice(from, to);
-}
-
-/**
- * A string that changes in place. Redis has it as `raw` from the first change on, so the entry that holds one is `rawEncoded`:
- * it stays so when a snapshot brings the string back as text.
- */
-export class StringBuffer {
-  /** Those behind the string are zero, so it grows without being written to. */
-  #bytes: Buffer;
-  #length: number;
-
-  /** Holds `text` and zero bytes behind it, `length` in all. */
-  constructor(text: string, length: number = text.length) {
-    const isGrowing = text.length > 0 && length > text.length;
-    this.#bytes = Buffer.alloc(isGrowing ? roomFor(length) : length);
-    this.#bytes.latin1Write(text, 0, text.length);
-    this.#length = length;
-  }
-
-  get length(): number {
-    return this.#length;
-  }
-
-  /** An empty string is a value like any other, where an empty collection takes its key along. */
-  get isSpent(): false {
-    return false;
-  }
-
-  get text(): string {
-    return this.#bytes.latin1Slice(0, this.#length);
-  }
-
-  /** The bytes themselves, to be read and changed; good until the string grows. */
-  get bytes(): Buffer {
-    return this.#bytes.subarray(0, this.#length);
-  }
-
-  /** 0 behind the end. */
-  byteAt(offset: number): number {
-    return this.#bytes[offset] ?? 0;
-  }
-
-  /** `offset` is below the length. */
-  setByte(offset: number, value: number): void {
-    this.#bytes[offset] = value;
-  }
-
-  /** Makes the string at least `length` bytes long, with zero bytes behind what there was. */
-  extend(length: number): void {
-    if (length <= this.#length) return;
-    if (length > this.#bytes.length) {
-      const larger = Buffer.alloc(roomFor(length));
-      this.#bytes.copy(larger, 0, 0, this.#length);
-      this.#bytes = larger;
-    }
-    this.#length = length;
-  }
-
-  /** Overwrites the bytes from `offset` on, extending the string if need be. */
-  write(offset: number, text: string): void {
-    this.extend(offset + text.length);
-    this.#bytes.latin1Write(text, offset, text.length);
-  }
-
-  /** The bytes `[from, to)`, as far as there are any. */
-  slice(from: number, to: number): string {
-    const end = Math.min(to, this.#length);
-    return from < end ? this.#bytes.latin1Slice(from, end) : "";
-  }
-
-  /** Puts `bytes` in the place of those in `[from, to)`; what is behind them moves. */
-  replace(from: number, to: number, bytes: ArrayLike<number>): void {
-    const oldLength = this.#length;
-    const length = oldLength + bytes.length - (to - from);
-    this.extend(length);
-    this.#bytes.copyWithin(from + bytes.length, to, oldLength);
-    this.#bytes.set(bytes, from);
-    if (length < oldLength) this.#bytes.fill(0, length, oldLength);
-    this.#length = length;
-  }
-
-  /** Holds `text` and zero bytes behind it, `length` in all, and nothing of what it held. */
-  assign(text: string, length: number): void {
-    this.#bytes.fill(0, 0, this.#length);
-    this.#length = 0;
-    this.extend(length);
-    this.#bytes.latin1Write(text, 0, text.length);
-  }
-}
-
-/** Bytes for a string that grows to `length`: grown byte by byte, each of its bytes is copied a few times only. */
-function roomFor(length: number): number {
-  return length + (length >>> 2);
 }

@@ -10,6 +10,7 @@ import {
   type PartSteps,
   type PartWriter,
 } from "../collections/collection.ts";
+import { noParts, type SharedPart } from "../pages/forkable.ts";
 import { codePointsOf } from "./case-folding.ts";
 import {
   find,
@@ -42,6 +43,7 @@ export function storedText(argument: string): string | null {
 export class SuggestionDictionary implements Collection {
   /** See collections/visits.ts. */
   visits = 0;
+  holders = 0;
   #root: TrieNode | null = null;
   #size = 0;
   #dataBytes = dictionaryBytes;
@@ -115,7 +117,16 @@ export class SuggestionDictionary implements Collection {
   }
 
   /** O(1). */
-  copy(): SuggestionDictionary {
+  get pagedBytes(): number {
+    return 0;
+  }
+
+  /** The trie never changes in place. */
+  get sharedParts(): readonly SharedPart[] {
+    return noParts;
+  }
+
+  fork(): SuggestionDictionary {
     const copy = new SuggestionDictionary();
     copy.#root = this.#root;
     copy.#size = this.#size;

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
-import { StringBuffer } from "../../../src/values/string/string-value.ts";
+import { StringBuffer } from "../../../src/values/string/string-buffer.ts";
 import { stringBytesMax } from "../../../src/values/value.ts";
 import { CommandHarness } from "../harness.ts";
 import { expectTimeBelow } from "../../support/time-limits.ts";

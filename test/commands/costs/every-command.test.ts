@@ -57,7 +57,7 @@ test("a replica that was loaded from a snapshot, has served reads and is writing
         });
     }
     other.keyspace.defragment();
-    other.keyspace.freeze();
+    for (const database of other.keyspace.databases) database.fork();
     const [expected, charged] = [replica, other].map((each) => chargesOf(each, [...commands, ...commands]));
     expect({ text, charges: charged }).toEqual({ text, charges: expected });
     expect(expected.every((steps) => steps > 0 && steps < Infinity)).toBe(true);

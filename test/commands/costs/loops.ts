@@ -8,8 +8,8 @@ import { CommandTable } from "../../../src/engine/table.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader } from "../../../src/keyspace/snapshots/snapshot.ts";
-import { StringBuffer } from "../../../src/values/string/string-value.ts";
-import { copyOf } from "../../../src/values/value.ts";
+import { StringBuffer } from "../../../src/values/string/string-buffer.ts";
+import { forkOf } from "../../../src/values/value.ts";
 import { wideLimits } from "../../../src/script/limits.ts";
 import { sha1Hex } from "../../../src/script/script-engine.ts";
 import { ValueWriter } from "../../../src/script/value-writer.ts";
@@ -135,7 +135,7 @@ function fill({ keyspace }, make) {
   for (const { key, value, expireAtMs, rawEncoded } of template.db(0).listing.entries()) {
     const copy = keyspace
       .db(0)
-      .set(key, value instanceof StringBuffer ? new StringBuffer(value.text) : copyOf(value));
+      .set(key, value instanceof StringBuffer ? new StringBuffer(value.text) : forkOf(value));
     copy.rawEncoded = rawEncoded;
     if (expireAtMs !== 0) keyspace.db(0).setExpiry(copy, expireAtMs);
   }

@@ -2,7 +2,7 @@
 // router, the log, the handler and the reply encoder.
 
 import { indexesOf } from "../../../src/search/indexes.ts";
-import { copyOf } from "../../../src/values/value.ts";
+import { forkOf } from "../../../src/values/value.ts";
 import { ReplyParser } from "../../../src/resp/reply-parser.ts";
 import { encodeRequest } from "../../../src/resp/request-encoder.ts";
 import { plain } from "../../server/test-client.ts";
@@ -79,7 +79,7 @@ export class ProbedNode {
     if (!isServing) return false;
     if (values[kind] !== undefined) {
       const [large, small] = [size, 1].map((each) => this.#template(kind, dimension, each));
-      for (const [at, key] of keys.entries()) keyspace.db(0).set(key, copyOf(at === 0 ? large : small));
+      for (const [at, key] of keys.entries()) keyspace.db(0).set(key, forkOf(at === 0 ? large : small));
     }
     if (this.#derives) {
       if (!this.#runAll(derivationsOf("definitions"))) return false;
@@ -181,7 +181,7 @@ export class ProbedNode {
     const name = `${kind} ${dimension} ${size}`;
     if (!templates.has(name)) {
       if (!this.#runAll(values[kind][dimension](name, size))) throw new Error(`${name} was not stored`);
-      templates.set(name, copyOf(this.#process.node.keyspace.db(0).peek(name).value));
+      templates.set(name, forkOf(this.#process.node.keyspace.db(0).peek(name).value));
       this.#runAll([["DEL", name]]);
     }
     return templates.get(name);

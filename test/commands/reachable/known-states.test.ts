@@ -88,8 +88,9 @@ test("RESTORE refuses a stream with an entry above its last ID, and stores nothi
 test("idle times of restored consumers and pending entries may be beyond 2^53", () => {
   const h = harnessAfter(9, ["XADD s 1-0 a 1", "XGROUP CREATE s g 0", "XREADGROUP GROUP g c STREAMS s >"]);
   const { value } = h.keyspace.db(0).peek("s");
-  value.groups.first.pending.first.deliveredMs = -(2 ** 53 - 2);
-  value.groups.first.consumers.first.seenMs = -(2 ** 53 - 2);
+  const group = value.groups.find({ name: "g" });
+  group.pending.first.deliveredMs = -(2 ** 53 - 2);
+  group.consumers.first.seenMs = -(2 ** 53 - 2);
   expect(h.runArgs(["RESTORE", "t", "0", dumpOf(value)])).toBe("OK");
   const idle = `(integer) ${2n ** 53n - 2n + BigInt(startMs)}`;
   expect(h.run("XPENDING t g - + 1")).toContain(idle);

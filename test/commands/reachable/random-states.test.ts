@@ -168,7 +168,7 @@ function contentOf(value) {
     Array.from(pending.from(), (each) => [
       each.ms,
       each.seq,
-      each.consumer?.name,
+      each.consumer,
       each.deliveredMs,
       each.deliveryCount,
     ]),
@@ -183,14 +183,13 @@ function contentOf(value) {
   return [digest, counters, groupsOf, idempotencyOf(value)];
 }
 
-const recordsOf = ({ name, records }) => [
-  name,
-  Array.from(records, ([message, id]) => [message, idText(id)]),
-];
-
 function idempotencyOf({ idempotency }) {
   if (idempotency === null || idempotency.isDefault) return null;
   const { seconds, recordsMax, addedCount, duplicateCount, producers } = idempotency;
+  const recordsOf = ({ name }) => [
+    name,
+    Array.from(idempotency.recordsOf(name), (each) => [each.messageId, idText(each)]),
+  ];
   return [seconds, recordsMax, addedCount, duplicateCount, Array.from(producers.from(), recordsOf)];
 }
 

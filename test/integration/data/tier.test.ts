@@ -2,10 +2,12 @@
 
 import { expect } from "bun:test";
 import { appendFileSync, readdirSync, rmSync, truncateSync } from "node:fs";
+import { backlogJourney } from "../../support/backlog-journey.ts";
+import { Backlog } from "../../support/backlogs.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { vlotExecutable } from "../../support/executable.ts";
 import { foundedNode } from "../../support/founded-node.ts";
-import { long } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { checkMixed, inBatches, tierFigure, writeMixed } from "../../support/mixed-values.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -25,7 +27,7 @@ async function stateOf(node) {
   return [await node.ask("DEBUG", "DIGEST"), /^used_memory:\d+/m.exec(await node.ask("INFO", "memory"))[0]];
 }
 
-scenario(
+long(scenario)(
   "nodes with and without a tier have equal data after kills, and after a fourth has joined",
   120,
   async (place) => {
@@ -110,3 +112,19 @@ long(scenario)("an import of 600 MB with a small budget takes less than 400 MB",
   expect(await child.exited).toBe(0);
   expect(child.resourceUsage().maxRSS).toBeWithin(50e6, 400e6);
 });
+
+scenario(
+  "backlogs are drained in order through a snapshot, a restart, a failover and a migration",
+  120,
+  async (place) => {
+    const node = await backlogJourney(place, {
+      backlogs: ["list", "stream", "hash"].map((type) => new Backlog(type, 1024)),
+      count: sized({ quick: 2000, long: 50_000 }),
+      options: { flags: [...tier, "--follower-mode", "standalone"] },
+      patienceMs: 100_000,
+      phase: (_name, _nodes, work) => work(),
+    });
+    const client = await node.connect();
+    await until("an empty tier", async () => (await tierFigure(client, "cold_bytes")) === 0);
+  },
+);

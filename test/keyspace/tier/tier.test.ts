@@ -110,6 +110,7 @@ test("values that change during a snapshot are kept for it in the tier", () => {
 test("a flush frees the files, and without a budget all values return to memory", () => {
   const { disk, files, keyspace, run, tier } = filled();
   tier.budgetBytes = Infinity;
+  while (tier.step());
   for (const _ of [1, 2, 3]) {
     files.poll();
     disk.completeAllSyncs();
@@ -155,13 +156,13 @@ test("on a full disk values stay in memory, and leave when there is space again"
 });
 
 test("any changed byte of a frame is either harmless or ends the process", () => {
-  for (const offset of [0, 3, 4, 7, 8, 10, 500, 1009]) {
+  for (const offset of [0, 3, 4, 7, 8, 10, 500, 1007]) {
     const { disk, failures, run } = filled();
     disk.damage(`${tierPath}/1`, offset, 0x10);
-    // The name is only for compaction.
-    if (offset === 8) expect(run("GET", "k0")).toBe(`"${valueOf(0)}"`);
+    // The head is only for compaction.
+    if (offset < 8) expect(run("GET", "k0")).toBe(`"${valueOf(0)}"`);
     else expect(() => run("GET", "k0")).toThrow("cannot verify a value in /tier/1");
-    expect(failures.length).toBe(offset === 8 ? 0 : 1);
+    expect(failures.length).toBe(offset < 8 ? 0 : 1);
   }
 });
 

@@ -110,11 +110,9 @@ describe("while the keys that it holds change, a snapshot", () => {
   const fillers = Array.from({ length: 40 }, (_, at) => (at % 2 === 0 ? `filler${at}` : "x".repeat(60_000)));
 
   /** Saves the state of a node of its own, and changes it before the second piece is written. */
-  function savedWhile(...changes: string[][]): { readonly world: VirtualWorld; readonly madeBeside: number } {
+  function savedWhile(...changes: string[][]): { readonly world: VirtualWorld } {
     const world = formed(12, 1, { "log-max-file-size": "0" });
     const only = world.machine("n1");
-    const { snapshotWorker } = only.process!;
-    snapshotWorker.isPreferred = false;
     for (const args of [
       ["MSET", ...fillers, "text", "old"],
       ["SADD", "few", "1"],
@@ -130,7 +128,7 @@ describe("while the keys that it holds change, a snapshot", () => {
     world.runUntil("all is answered", () => replies.length === changes.length + 1);
     expect(only.process?.node.snapshots.isSaving).toBe(true);
     world.runUntil("the snapshot is done", () => only.process?.node.snapshots.isSaving === false);
-    return { world, madeBeside: snapshotWorker.tasks };
+    return { world };
   }
 
   function restarted({ world }: { readonly world: VirtualWorld }): void {
@@ -139,35 +137,18 @@ describe("while the keys that it holds change, a snapshot", () => {
     world.settle();
   }
 
-  test("is written by the node itself", () => {
+  test("has them as they were", () => {
     const saved = savedWhile(["SET", "text", "new"], ["SADD", "few", "2"], ["DEL", "many"]);
-    expect(saved.madeBeside).toBe(0);
     restarted(saved);
     expect(textOf(saved.world.call("n1", ["MGET", "text", "many"]))).toBe("[new, (nil)]");
     expect(textOf(saved.world.call("n1", ["SCARD", "few"]))).toBe("2");
   });
 
-  test("is made beside it when they are large collections, of which nobody can wait for a copy", () => {
+  test("has large collections as they were", () => {
     const saved = savedWhile(["SADD", "many", "one more"], ["SET", "text", "new"]);
-    expect(saved.madeBeside).toBe(1);
     restarted(saved);
     expect(textOf(saved.world.call("n1", ["SCARD", "many"]))).toBe("160001");
   });
-});
-
-test("what is made without haste is made anew at once when the log has grown too long meanwhile", () => {
-  const world = formed(11, 1);
-  const { node, snapshotWorker } = world.machine("n1").process!;
-  snapshotWorker.isPreferred = true;
-  snapshotWorker.patience = 1e6;
-  write(world, 100, 5);
-  world.run(100);
-  expect([node.snapshots.isSaving, node.raftStatus().snapshot.created]).toEqual([true, 0]);
-  write(world, 100, 5);
-  world.runUntil("the snapshot is done", () => !node.snapshots.isSaving);
-  expect(node.raftStatus().snapshot.created).toBe(1);
-  expect(snapshotsOf(world.machine("n1")).length).toBe(1);
-  expect(node.member?.compactor.holdsWrites).toBe(false);
 });
 
 test("writes wait, and are not refused, while the log is far too long and the snapshot is not done", () => {
@@ -250,30 +231,6 @@ describe("a snapshot that is damaged under a running node is written anew", () =
     expect(only.start()).toBe(true);
     world.settle();
     expect(textOf(world.call("n1", ["MGET", "k0", "k4"]))).toBe(`[${value}, ${value}]`);
-  });
-
-  test("at the newest entry, of which INFO tells while the log is shortened beyond the one it was begun at", () => {
-    const world = formed(13, 1, { "log-max-file-size": "0", "log-segment-size": "4kb" });
-    const only = world.machine("n1");
-    const { node, snapshotWorker } = only.process!;
-    write(world, 20, 5);
-    world.expectCall("n1", ["SAVE"], /^OK$/);
-    damageSnapshot(only);
-    write(world, 1, 1);
-    snapshotWorker.isPreferred = true;
-    snapshotWorker.patience = 100;
-    world.expectCall("n1", ["BGSAVE"], /started/);
-    const begunAt = node.raftStatus().snapshot.inProgress?.lastIndex ?? Infinity;
-    write(world, 20, 5);
-    const told = new Set();
-    world.runUntil("the snapshot is done", () => {
-      const { inProgress } = node.raftStatus().snapshot;
-      if (inProgress !== null) told.add(`${inProgress.lastIndex}@${inProgress.lastTerm}`);
-      return inProgress === null;
-    });
-    const { lastIndex, lastTerm } = node.raftStatus().snapshot;
-    expect(node.member?.replica.log.firstIndex).toBeGreaterThan(begunAt + 1);
-    expect([...told]).toEqual([`${begunAt}@${lastTerm}`, `${lastIndex}@${lastTerm}`]);
   });
 
   test("when a follower that needs it cannot use it, though nobody writes", () => {

@@ -4,6 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { KeyspaceImport } from "../../../src/rdb/keyspace-import.ts";
 import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
+import { dataPath } from "../../sim/world/virtual-process.ts";
 import { textOf } from "../../sim/world/virtual-client.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
 
@@ -43,8 +44,7 @@ function readAll(world: VirtualWorld, lent: Lent): Buffer {
 }
 
 function snapshotFiles(world: VirtualWorld): string[] {
-  const path = world.machine("n1").process?.node.member?.snapshots.newest?.path ?? "";
-  return world.machine("n1").disk.list(path.slice(0, path.lastIndexOf("/")));
+  return world.machine("n1").disk.list(`${dataPath}/node/snapshots`);
 }
 
 describe("RAFT.SNAPSHOT", () => {
@@ -66,7 +66,7 @@ describe("RAFT.SNAPSHOT", () => {
     const world = formed(2);
     world.call("n1", ["SET", "k", "v", "PX", "100000000"]);
     const lent = create(world, "RDB");
-    expect(snapshotFiles(world).length).toBe(1);
+    expect(snapshotFiles(world)).toEqual([]);
     const bytes = readAll(world, lent);
     expect(Bun.hash.crc32(bytes)).toBe(lent.checksum);
     const keyspace = new Keyspace(16);
@@ -76,16 +76,23 @@ describe("RAFT.SNAPSHOT", () => {
     expect(keyspace.db(0).peek("k")?.value).toBe("v");
   });
 
-  test("leaves no file behind either when its process dies", () => {
+  test("holds the data as they were when it was asked for", () => {
     const world = formed(5);
-    world.call("n1", ["SET", "k", "v"]);
-    // Then there is a snapshot to convert, and only that can fail.
-    create(world);
-    world.machine("n1").process?.snapshotWorker.dieAfter(4);
-    const reply = world.call("n1", ["RAFT.SNAPSHOT", "CREATE", "RDB"]);
-    expect(textOf(reply)).toBe("-ERR the snapshot failed, please check log");
-    expect(snapshotFiles(world).length).toBe(1);
-    expect(create(world, "RDB").sizeBytes).toBeGreaterThan(0);
+    const fields = Array.from({ length: 4000 }, (_, at) => [`field${at}`, "old".repeat(30)]).flat();
+    world.call("n1", ["HSET", "hash", ...fields]);
+    const client = world.connect("n1");
+    let reply = null;
+    client.send(["RAFT.SNAPSHOT", "CREATE", "RDB"], (each) => (reply = each));
+    world.runUntil("the file is begun", () => snapshotFiles(world).length > 0);
+    world.call("n1", ["HSET", "hash", "field3999", "new"]);
+    expect(reply).toBeNull();
+    world.runUntil("the file is made", () => reply !== null);
+    const [id, , sizeBytes] = reply.items.map(textOf);
+    const keyspace = new Keyspace(16);
+    const running = new KeyspaceImport(keyspace);
+    running.push(readAll(world, { id, sizeBytes: Number(sizeBytes) }));
+    running.finish();
+    expect(keyspace.db(0).peek("hash").value.get("field3999")).toBe("old".repeat(30));
   });
 
   test("is for the leader, and for one that leads still", () => {

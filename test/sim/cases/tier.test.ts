@@ -149,3 +149,66 @@ test("small and large keys migrate between tiers, and the target stays within it
   const replies = shards.talk(1).ask("GET {b}s2", "TYPE {b}l3", "LINDEX {b}l3 1", "LINDEX {b}l4 0");
   expect([...replies.slice(0, 3), replies[3] === large]).toEqual([valueOf(2), "list", "3", true]);
 });
+
+const numbers = (count, from = 0) => Array.from({ length: count }, (_, at) => from + at);
+
+test("the pages that commands name are prefetched, and those of a consumer are read ahead", () => {
+  const world = newWorld({ settingsOf: () => ({ "tier-memory": "2mb" }) });
+  const talk = new Talk(world, "n1");
+  talk.ask("XGROUP CREATE stream g 0 MKSTREAM");
+  for (const from of numbers(20).map((at) => 200 * at)) {
+    const texts = numbers(200, from).map(valueOf);
+    talk.ask(`RPUSH list ${texts.join(" ")}`, `HSET hash ${texts.flatMap((text) => [text, text]).join(" ")}`);
+    talk.ask(
+      `ZADD zset ${texts.flatMap((text, at) => [from + at, text]).join(" ")}`,
+      `XADD stream ${from + 1}-1 f ${texts.join("")}`,
+    );
+  }
+  world.run(100);
+  for (const name of ["n1", "n2"]) nodeOf(world, name).member.tiering.resetCounters();
+  expect(talk.ask(`HGET hash ${valueOf(777)}`, `ZSCORE zset ${valueOf(999)}`, "LINDEX list 1555")).toEqual([
+    valueOf(777),
+    "999",
+    valueOf(1555),
+  ]);
+  expect(talk.ask(`HSET hash ${valueOf(1777)} new`, `ZADD zset GT CH 2999 ${valueOf(1999)}`)).toEqual([
+    "0",
+    "1",
+  ]);
+  for (const at of numbers(20)) {
+    expect(talk.ask("LPOP list 100")[0]).toEndWith(`${valueOf(100 * at + 99)}]`);
+    expect(talk.ask("XREADGROUP GROUP g c COUNT 1 STREAMS stream >")[0]).toContain(`${200 * at + 1}-1`);
+    world.run(10);
+  }
+  for (const name of ["n1", "n2"]) {
+    // The first LPOP reaches into three nodes before anything is read ahead.
+    expect(statusOf(world, name).blockingReads).toBeLessThan(6);
+    expect(statusOf(world, name).reads).toBeGreaterThan(80);
+  }
+});
+
+test("above tier-max-resident, writes that need memory are refused, and INFO names the largest key", () => {
+  const world = newWorld();
+  const talk = new Talk(world, "n1");
+  const fields = numbers(300).join(" ");
+  talk.ask(
+    "RPUSH queue job",
+    `HSET "a,b=\\xff" ${numbers(600)
+      .map((at) => at >> 1)
+      .join(" ")}`,
+    `HEXPIRE "a,b=\\xff" 999 FIELDS 300 ${fields}`,
+  );
+  world.run(300);
+  talk.ask("CONFIG SET tier-max-resident 100kb");
+  const script = `EVAL "redis.call('SET', KEYS[1], 1)" 1 k`;
+  expect(talk.ask("SET k v", script, "LPOP queue", "GET s1").map((reply) => reply.slice(0, 4))).toEqual([
+    "-OOM",
+    "-OOM",
+    "job",
+    "1xxx",
+  ]);
+  expect(talk.ask("INFO tier")[0]).toMatch(/^tier_resident_key_0:bytes=7\d{4},key=a\\x2cb\\x3d\\xff\r$/m);
+  talk.ask(`DEL "a,b=\\xff"`);
+  world.run(300);
+  expect(talk.ask("SET k v")).toEqual(["OK"]);
+});

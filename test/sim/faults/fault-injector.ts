@@ -86,7 +86,6 @@ export class FaultInjector {
       machine.diskSpeed = swarm.diskSpeed;
       machine.clocks.rate = 1;
       machine.process?.goOn();
-      machine.process?.snapshotWorker.dieAfter(Infinity);
     }
   }
 }

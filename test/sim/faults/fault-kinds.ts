@@ -53,7 +53,6 @@ export const diskFaultKinds = [
 export type DiskFaultKind = (typeof diskFaultKinds)[number];
 
 export const snapshotFaultKinds = [
-  "snapshot-dies",
   "slow-snapshots",
   "end-in-compaction",
   "end-in-installation",

@@ -7,9 +7,7 @@ import { ask, found, leftBehind } from "./left-behind.ts";
 import { type Procedure, runProcedure } from "../procedure.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 
-/** A snapshot takes about so many steps. */
-const stepsMax = 8;
-/** While one is made and put in force, or comes in, there are about so many operations of the disk. */
+/** While a snapshot is made and put in force, or comes in, there are about so many operations of the disk. */
 const operationsMax = 40;
 /** And about so many once all of it is there. */
 const installationOperations = 14;
@@ -21,11 +19,6 @@ export function snapshotFaults(context: FaultContext): Readonly<Record<SnapshotF
     return false;
   };
   return {
-    "snapshot-dies": () => {
-      const victim = context.victim();
-      victim?.process?.snapshotWorker.dieAfter(context.random.below(stepsMax));
-      return victim !== undefined;
-    },
     "slow-snapshots": () => slowDown(context),
     "end-in-compaction": () => begin(endInCompaction(context)),
     "end-in-installation": () => begin(endInInstallation(context)),

@@ -455,19 +455,14 @@ const snapshots: readonly Mutant[] = [
     summary: "a snapshot has keys as they are when it comes to them",
     edits: [
       {
-        file: "keyspace/snapshots/frozen-keys.ts",
-        find: "if (!isRead && version <= revision)",
-        replace: "if (!isRead)",
+        file: "keyspace/snapshots/keys-fork.ts",
+        find: "sequence > this.#reached && rows.versionOf(row) <= this.#revision",
+        replace: "sequence > this.#reached",
       },
       {
-        file: "keyspace/snapshots/frozen-keys.ts",
-        find: "    if (!this.#isOwed(entry)) return;\n",
-        replace: "    if (entry.sequence > 0) return;\n",
-      },
-      {
-        file: "keyspace/snapshots/frozen-keys.ts",
-        find: "    if (this.#isOwed(entry)) this.#moment.lose(",
-        replace: "    if (entry.sequence < 0) this.#moment.lose(",
+        file: "keyspace/snapshots/keys-fork.ts",
+        find: "entry.version <= this.#revision && entry.sequence > this.#reached",
+        replace: "entry.sequence < 0",
       },
     ],
   },
@@ -514,9 +509,9 @@ const snapshots: readonly Mutant[] = [
     summary: "a snapshot has the configuration of the one before it",
     edits: [
       {
-        file: "node/snapshots/snapshot-maker.ts",
-        find: "    if (entry.membership !== null) membership = { index: entry.index, membership: entry.membership };\n",
-        replace: nothing,
+        file: "node/snapshots/compactor.ts",
+        find: "membership: this.#membershipAt(index)",
+        replace: "membership: files.snapshots.newest?.membership ?? this.#membershipAt(index)",
       },
     ],
   },

@@ -1,4 +1,4 @@
-// Planted bugs of the tier.
+// Planted bugs of the tier, and of pages.
 
 import type { Mutant } from "./mutant.ts";
 
@@ -6,13 +6,23 @@ export const tiers: readonly Mutant[] = [
   {
     name: "tier-without-checksum",
     summary: "a value from the tier is used although its checksum is wrong",
-    edits: [{ file: "storage/tier/frames.ts", find: " && checksumOf(value) === checksum", replace: "" }],
+    edits: [
+      {
+        file: "storage/tier/tier-files.ts",
+        find: "if (checksumOf(bytes) === place.checksum) ",
+        replace: "if (bytes.length >= 0) ",
+      },
+    ],
   },
   {
     name: "tier-moves-dead-value",
-    summary: "compaction of the tier gives a key a value that it no longer has",
+    summary: "compaction of the tier takes a dead page for the one that has its number now",
     edits: [
-      { file: "keyspace/tier/tiered-keys.ts", find: "cold?.address !== address", replace: "cold === null" },
+      {
+        file: "storage/tier/tier-files.ts",
+        find: "place?.address !== address || frameHeadBytes + place.length !== frame.length",
+        replace: "place === null",
+      },
     ],
   },
   {
@@ -21,14 +31,41 @@ export const tiers: readonly Mutant[] = [
     edits: [
       {
         file: "keyspace/tier/replacement.ts",
-        find: "value.version === rows.versionOf(row)",
-        replace: "value.version > 0",
+        find: "value.version !== rows.versionOf(value.row)",
+        replace: "value.version < 0",
       },
       {
         file: "storage/tier/tier-files.ts",
-        find: "length === frameHeadBytes + name.length + value.length && checksum === checksumOf(value)",
+        find: "length === bytes.length && checksum === checksumOf(bytes)",
         replace: "true",
       },
     ],
+  },
+  {
+    name: "shared-page-changed",
+    summary: "a page that a fork shares is changed in place",
+    edits: [
+      {
+        file: "values/pages/page-table.ts",
+        find: "return page.holders === 1 ? page : ",
+        replace: "return page.holders >= 1 ? page : ",
+      },
+    ],
+  },
+  {
+    name: "changed-page-not-written",
+    summary: "a page that was loaded from the tier and changed in place is dropped without being written",
+    edits: [
+      {
+        file: "values/pages/page.ts",
+        find: "    if (this.stored !== 0) this.pager!.forgetStored(this);\n    return data;",
+        replace: "    return data;",
+      },
+    ],
+  },
+  {
+    name: "fork-not-freed",
+    summary: "a snapshot does not free its fork of a large value",
+    edits: [{ file: "keyspace/snapshots/snapshot-writer.ts", find: "    freeValue(fork);\n", replace: "" }],
   },
 ];

@@ -36,7 +36,7 @@ export interface MachineOptions {
   readonly tearsSectors?: boolean;
 }
 
-/** How long the disk takes, and whoever works beside the node. */
+/** How long the disk takes. */
 export interface DiskSpeed {
   /** The fastest sync; 0 without it. */
   readonly syncMsMin?: number;
@@ -44,7 +44,7 @@ export interface DiskSpeed {
   readonly backgroundMsMax: number;
   /** The slowest one for which the process stands still. */
   readonly loopMsMax: number;
-  /** The longest step of a snapshot in the making. */
+  /** What a sync of a snapshot takes in addition, at most. */
   readonly snapshotStepMsMax: number;
 }
 
@@ -189,7 +189,6 @@ export class VirtualMachine {
       settings,
       logger: loggerOf(this.name),
       isForPeersOnly: this.#options.isForPeersOnly ?? false,
-      snapshotStepMs: () => random.below(this.diskSpeed.snapshotStepMsMax * 1000) / 1000,
       featureLevel: this.featureLevel,
       firstRequestId: this.firstRequestId,
       ...(commands === undefined ? {} : { commands }),
@@ -217,8 +216,9 @@ export class VirtualMachine {
       const { syncMsMin = 0 } = this.diskSpeed;
       return syncMsMin + random.below(Math.ceil((msMax - syncMsMin) * 1000)) / 1000;
     };
-    const disk = new MemoryDisk((complete) => {
-      const takesMs = drawMs(this.diskSpeed.backgroundMsMax);
+    const disk = new MemoryDisk((complete, syncedPath = "") => {
+      const { backgroundMsMax, snapshotStepMsMax } = this.diskSpeed;
+      const takesMs = drawMs(backgroundMsMax + (syncedPath.includes("/snapshots/") ? snapshotStepMsMax : 0));
       this.diskBusyUntilMs = Math.max(this.diskBusyUntilMs, time.nowMs + takesMs);
       time.after(takesMs, () => this.#process?.run(complete));
     });

@@ -19,7 +19,6 @@ import type { ApplyMarkerStore } from "../../../src/storage/notes/apply-marker.t
 import { ServingNode } from "../../../src/serving-node.ts";
 import { DiskError } from "../../../src/storage/disk/disk.ts";
 import { StorageError } from "../../../src/storage/errors.ts";
-import { StepwiseWorker } from "../../node/snapshots/stepwise-worker.ts";
 import { type MemoryDisk, PowerCut } from "../../storage/memory-disk.ts";
 import { PlantedFailure } from "./planted-command.ts";
 import { virtualMemory } from "./virtual-memory.ts";
@@ -59,7 +58,6 @@ export interface ProcessOptions {
   /** Only other machines reach it, no client does. */
   readonly isForPeersOnly: boolean;
   /** How long the next step takes of a snapshot in the making. */
-  readonly snapshotStepMs: () => number;
   readonly events: ProcessEvents;
 }
 
@@ -93,7 +91,6 @@ export class VirtualProcess implements Station {
   readonly clock: VirtualClock;
   readonly node: ClusterNode;
   readonly server: Server;
-  readonly snapshotWorker: StepwiseWorker;
   /** Of its machine. */
   readonly name: string;
   /** How long the step under way has kept the process so far. */
@@ -104,7 +101,6 @@ export class VirtualProcess implements Station {
   readonly #options: ProcessOptions;
   #alive = true;
   #inStep = false;
-  #isBeside = false;
   #isTerminating = false;
   /** What happens while the process stands still. */
   #delayed: (() => void)[] | null = null;
@@ -113,17 +109,11 @@ export class VirtualProcess implements Station {
   #busyUntilMs = 0;
 
   constructor(options: ProcessOptions) {
-    const { name, time, clocks, network, disk, events, snapshotStepMs: stepMs } = options;
+    const { name, time, clocks, network, disk, events } = options;
     const { commands = commandTable } = options;
     this.#options = options;
     this.name = name;
     this.clock = new VirtualClock(time, this, clocks);
-    const workerClock = {
-      after: (ms: number, step: () => void) => this.clock.after(ms, () => this.#runBeside(step)),
-    };
-    this.snapshotWorker = new StepwiseWorker({ clock: workerClock, disk, commands, stepMs });
-    // Both ways of making a snapshot, whatever the data are.
-    this.snapshotWorker.isPreferred = options.seed % 2 === 0;
     const store = options.isForPeersOnly ? null : network.objectStore;
     for (const [option, text] of Object.entries({ ...store?.settings, ...options.settings }))
       load(this.config, option, text);
@@ -144,7 +134,6 @@ export class VirtualProcess implements Station {
       indexFilePace,
       siblings: options.siblings && siblingsAt(options.siblings),
       archive: store?.archiveFor(this),
-      snapshotWorker: this.snapshotWorker,
       clientsPossible: Number.POSITIVE_INFINITY,
       memory: virtualMemory,
       machine: () => ({
@@ -223,17 +212,7 @@ export class VirtualProcess implements Station {
 
   /** The step under way takes `forMs` longer. */
   delay(forMs: number): void {
-    if (this.#inStep && !this.#isBeside) this.busyMs += forMs;
-  }
-
-  /** Runs a step of the snapshot worker, which stands for a child process: its syncs do not stop this one. */
-  #runBeside(step: () => void): void {
-    this.#isBeside = true;
-    try {
-      step();
-    } finally {
-      this.#isBeside = false;
-    }
+    if (this.#inStep) this.busyMs += forMs;
   }
 
   /** Whether it has got SIGTERM. A former leader goes on answering for a while before it ends. */

@@ -29,7 +29,7 @@ function run(seed: number, steps: number, choice: number): string[] {
   }
   const strings = model.map((_, position) => table.at(position));
   expect(strings).toEqual(model);
-  const copy = table.copy();
+  const copy = table.fork();
   expect(model.map((text) => copy.positionOf(text))).toEqual(model.map((_, position) => position));
   return strings;
 }

@@ -50,7 +50,7 @@ test("texts are ordered by their bytes", () => {
   }
 });
 
-test.each([2 ** 17, 3])("what is dead is given back, whatever is replaced and removed", (narrowBlocks) => {
+test.each([2 ** 20, 3])("what is dead is given back, whatever is replaced and removed", (narrowBlocks) => {
   limitTexts({ bytes: 2 ** 30, excessBytes: 0, texts: 2 ** 31, narrowBlocks });
   const random = new SeededRandom(Number(process.env["SEED"] ?? 4));
   const texts = new TextBlocks(true);
@@ -66,7 +66,7 @@ test.each([2 ** 17, 3])("what is dead is given back, whatever is replaced and re
       each.address = texts.copyOut(address);
       texts.leave(address);
     }
-    expect([texts.isSparse, texts.areLeaving]).toEqual([false, false]);
+    expect(texts.isSparse).toBe(false);
   };
   for (let step = 0; step < 60_000; step++) {
     const at = random.below(model.length + 1);
@@ -90,6 +90,6 @@ test.each([2 ** 17, 3])("what is dead is given back, whatever is replaced and re
   }
   for (const { address } of model.splice(0)) texts.release(address);
   settle();
-  // Numbers that were left out count as empty blocks.
-  expect(texts.memoryBytes).toBeLessThan(50_000 + (narrowBlocks === 3 ? 2 ** 17 * 120 : 0));
+  const pages = texts.sharedParts.flatMap((part) => Array.from(part.pages()));
+  expect(pages.map(({ length }) => length)).toEqual([0]);
 });

@@ -23,7 +23,7 @@ function readBack<Value extends Collection>(
   const parts = partsOf(value);
   const copies = [1, 7, 1_000_000].map((size) => fromParts(parts, read, size));
   const expected = [value.encoding, recountValue(value)];
-  for (const each of [value, value.copy(), ...copies])
+  for (const each of [value, value.fork(), ...copies])
     expect([each.encoding, each.dataBytes]).toEqual(expected);
   return copies;
 }
@@ -66,7 +66,7 @@ test.each([20, 700])("a hash of %i fields is a map", (size) => {
     }
     expect(hash.get(text)).toBe(model.get(text));
     if (!check || model.size === 0) continue;
-    for (const each of [hash, hash.copy(), ...readBack(hash, HashValue.read)]) {
+    for (const each of [hash, hash.fork(), ...readBack(hash, HashValue.read)]) {
       const fields = elementsOf(
         each,
         (position) => [each.fieldAt(position), each.valueAt(position)] as const,
@@ -93,7 +93,7 @@ test.each([20, 200, 900])("a set of %i members is a set", (size) => {
     if (grows) model.add(text);
     expect(set.has(text)).toBe(grows);
     if (!check || model.size === 0) continue;
-    for (const each of [set, set.copy(), ...readBack(set, SetValue.read)]) {
+    for (const each of [set, set.fork(), ...readBack(set, SetValue.read)]) {
       const members = elementsOf(each, (position) => each.memberAt(position));
       expect([each.size, new Set(members)]).toEqual([model.size, model]);
       expect(members.map((_, index) => each.memberAt(each.positionAt(index)))).toEqual(members);
@@ -128,7 +128,7 @@ test.each([20, 600])("a sorted set of %i members keeps them by score", (size) =>
     expect((set.scoreOf(text) ?? NaN) + 0).toBe((model.get(text) ?? NaN) + 0);
     if (!check || model.size === 0) continue;
     const expected = [...model].sort(([x, a], [y, b]) => (a === b ? (x < y ? -1 : 1) : a - b));
-    for (const each of [set, set.copy(), ...readBack(set, SortedSetValue.read)]) {
+    for (const each of [set, set.fork(), ...readBack(set, SortedSetValue.read)]) {
       const place = each.placeAt(0);
       for (const [rank, [member, score]] of expected.entries()) {
         expect([place.member, place.score + 0]).toEqual([member, score + 0]);
@@ -177,7 +177,7 @@ test.each([30, 6000])("a list of %i elements is an array", (size) => {
     }
     expect(list.size).toBe(model.length);
     if (!check || model.length === 0) continue;
-    for (const each of [list, list.copy(), ...readBack(list, ListValue.read)]) {
+    for (const each of [list, list.fork(), ...readBack(list, ListValue.read)]) {
       const place = each.placeAt(0);
       for (const element of model) {
         if (place.text !== element) expect(place.text).toBe(element);
@@ -261,7 +261,7 @@ test("a list takes the forms of Redis 7.2", () => {
   push("x".repeat(100), 1);
   expect(list.encoding).toBe("quicklist");
   list.remove(0, 40);
-  expect([list.encoding, list.copy().encoding]).toEqual(["quicklist", "quicklist"]);
+  expect([list.encoding, list.fork().encoding]).toEqual(["quicklist", "quicklist"]);
   list.remove(0, 1);
   expect(list.encoding).toBe("listpack");
   list.expect(8193);
@@ -309,7 +309,7 @@ test("a copy of a large collection and the original go their own ways", () => {
   }
   for (const value of [set, hash, sorted]) {
     const before = textOfParts(value);
-    const copy = value.copy();
+    const copy = value.fork();
     expect(textOfParts(copy)).toBe(before);
     changed(value, names.slice(0, 9000));
     expect(textOfParts(copy)).toBe(before);
@@ -317,7 +317,7 @@ test("a copy of a large collection and the original go their own ways", () => {
     changed(copy, names);
     expect(textOfParts(value)).toBe(after);
     // What was changed is whole: an equal one can be made of it.
-    for (const each of [value, copy]) expect(textOfParts(each.copy())).toBe(textOfParts(each));
+    for (const each of [value, copy]) expect(textOfParts(each.fork())).toBe(textOfParts(each));
   }
 });
 

@@ -1,6 +1,5 @@
-// Makes a snapshot out of files: loads the one before, applies the entries that followed, writes the next. It runs beside
-// the node, in a process of its own (snapshot-process.ts), so the node never stops for it; the code that applies is the
-// node's own, so a snapshot holds what every replica has at that entry. The same state can be written as an RDB file.
+// The state in a node's files, for the subcommands that work on a stopped node or on an archive: loads the snapshot, and applies the entries
+// that follow it with the node's own code. And writes such a state as a snapshot.
 
 import type { CommandTable } from "../../engine/table.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -14,11 +13,9 @@ import { type ChainPoint, chainStart } from "../../storage/log/record.ts";
 import { SnapshotReader, type SnapshotSize, SnapshotWriter } from "../../storage/snapshots/snapshot-file.ts";
 import { storedEntries } from "../../storage/log/stored-entries.ts";
 import { bodyOf } from "../../storage/log/record.ts";
-import { writeRdbFile } from "./rdb-file.ts";
 import { dropsValuesOf, planForSkips, type Skip, skipsIn } from "../replica/skipped-commands.ts";
 import { StateLoader } from "../replica/state-loader.ts";
 import { StateMachine } from "../replica/state-machine.ts";
-import type { TemporaryTier } from "../tier/temporary-tier.ts";
 
 /** Where a state stands in a node's files. */
 export interface StoredState {
@@ -32,20 +29,6 @@ export interface StoredState {
   readonly skips: readonly Skip[];
   /** The last entry to cover; durable, and what the snapshot in force covers at least. */
   readonly toIndex: LogIndex;
-}
-
-/** `snapshot` is what a node goes on from, `rdb` a file that Redis loads. */
-export type SnapshotFormat = "snapshot" | "rdb";
-
-/** What to make, in terms that travel between processes. */
-export interface SnapshotTask extends StoredState {
-  readonly format: SnapshotFormat;
-  /** Where to write. */
-  readonly path: string;
-  /** The log grows faster than it should, or a client waits: the node's own work may have to wait. */
-  readonly isUrgent: boolean;
-  /** For the process that makes it, if the node has a tier. */
-  readonly tier?: TemporaryTier | null;
 }
 
 /** The state in a node's files after the entry at `toIndex`. */
@@ -74,25 +57,10 @@ export interface ReplayedState {
 /** Entries applied between two pauses. */
 const entriesPerStep = 256;
 
-/**
- * Makes the snapshot, which is whole and durable at `task.path` at the end. Pauses now and then, so that whoever runs it can
- * do something else or give it up. The node's files are read from `source`. Throws StorageError or DiskError.
- */
-export function* makeSnapshot(
-  disk: Disk,
-  commands: CommandTable,
-  task: SnapshotTask,
-  source: Disk = disk,
-): Generator<void, SnapshotSize, undefined> {
-  const state = yield* replayedState(source, commands, task);
-  if (task.format === "rdb") return yield* writeRdbFile(disk, task.path, state.keyspace);
-  return yield* writeState(disk, task, state);
-}
-
 /** Writes `state`, which must not change meanwhile, as a snapshot; durable at the end. */
 export function* writeState(
   disk: Disk,
-  { path, owner }: Pick<SnapshotTask, "path" | "owner">,
+  { path, owner }: { readonly path: string; readonly owner: Owner },
   { keyspace, point, membership }: ReplayedState,
 ): Generator<void, SnapshotSize, undefined> {
   const writer = new SnapshotWriter(disk, path, { point, membership, owner });
@@ -103,7 +71,7 @@ export function* writeState(
   return writer.finish();
 }
 
-/** Reads the state back from a node's files; pauses and throws as `makeSnapshot` does. */
+/** Reads the state back from a node's files; pauses now and then. Throws StorageError or DiskError. */
 export function* replayedState(
   disk: Disk,
   commands: CommandTable,

@@ -1,7 +1,6 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { SetValue } from "../../src/values/set/set-value.ts";
-import { MomentLostError } from "../../src/keyspace/snapshots/frozen-keys.ts";
 import { KeyRows } from "../../src/keyspace/records/key-rows.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
@@ -50,7 +49,7 @@ describe("keys that are read while they change", () => {
     const keyspace = new Keyspace(1);
     const db = keyspace.db(0);
     for (let at = 0; at < 5000; at++) db.set(`key${at}`, "old");
-    const [frozen] = keyspace.freeze().databases;
+    const frozen = db.fork();
     for (let at = 0; at < 5000; at++) db.set(`key${at}`, "new");
     const looks = spyOn(KeyRows.prototype, "versionOf");
     try {
@@ -65,18 +64,26 @@ describe("keys that are read while they change", () => {
     }
   });
 
-  test("are lost when a collection changes whose copy takes too long, or of which nobody said so before", () => {
+  test("stay what they were when a large collection changes, before it is read and meanwhile", () => {
     const keyspace = filled();
+    const db = keyspace.db(0);
     const members = new SetValue();
     for (let at = 0; at < 160_000; at++) members.add(`member${at}`);
-    keyspace.db(0).set("many", members);
-    expect(() => digestRead(keyspace, () => keyspace.db(0).find("many"))).toThrow(MomentLostError);
-    const entry = keyspace.db(0).peek("many")!;
-    expect(() => digestRead(keyspace, () => keyspace.db(0).changed(entry))).toThrow(
-      "many was changed without copy-on-write",
-    );
-    // Once it was read, nobody minds.
-    expect(digestRead(keyspace, () => undefined)).toBe(stateDigest(keyspace));
+    db.set("many", members);
+    const before = stateDigest(keyspace);
+    const digest = digestRead(keyspace, (step) => {
+      const entry = db.find("many")!;
+      members.delete(`member${step * 1000}`);
+      members.add(`new${step}`);
+      db.changed(entry);
+    });
+    expect(digest).toBe(before);
+  });
+
+  test("cannot be changed by somebody who has not said so before", () => {
+    const keyspace = filled();
+    const entry = keyspace.db(0).peek("key39")!;
+    expect(() => digestRead(keyspace, () => keyspace.db(0).changed(entry))).toThrow("was kept before");
   });
 });
 
@@ -109,6 +116,7 @@ test("keys that were found and left as they are, or changed in any order, are re
 
 test("the memory of a database that was emptied while it was read is given back afterwards", () => {
   const keyspace = filled();
+  for (let at = 0; at < 100; at++) keyspace.db(1).set(`more${at}`, "x");
   digestRead(keyspace, (step) => {
     if (step === 0) keyspace.db(1).clear();
     expect(keyspace.defragment()).toBeFalse();

@@ -1,0 +1,123 @@
+// Pages by number, for values that address them. A slot without a page holds a number, which is 0 unless the value has set another.
+
+import type { SharedPart, TableReader, TableWriter } from "./forkable.ts";
+import { Page, type PageData, type Pager } from "./page.ts";
+import { rowLength, rowShift } from "./page-sizes.ts";
+import { Row, type Sharing } from "./row.ts";
+
+export type Slot<Data extends PageData> = Page<Data> | number;
+
+const slotSharing = {
+  share: <Data extends PageData>(slot: Slot<Data>): Slot<Data> =>
+    typeof slot === "number" ? slot : slot.share(),
+  release: (slot: Slot<PageData>): void => (typeof slot === "number" ? undefined : slot.release()),
+} satisfies Sharing<Slot<PageData>>;
+
+/** Access takes O(1). Slots that were never set take no memory in rows that have no other. */
+export class PageTable<Data extends PageData> implements SharedPart {
+  /** Slot 0. Most tables have no other, and then need no rows. */
+  #first: Slot<Data> = 0;
+  #rows: (Row<Slot<Data>> | null)[] | null = null;
+  #pager: Pager | null = null;
+
+  /** Reads what `write` wrote. */
+  static read<Data extends PageData>(reader: TableReader): PageTable<Data> {
+    const table = new PageTable<Data>();
+    for (let number = reader.double("slot"); number >= 0; number = reader.double("slot")) {
+      const content = reader.double("content of a slot");
+      table.set(number, content === 0 ? reader.page<Data>() : content);
+    }
+    return table;
+  }
+
+  slotAt(number: number): Slot<Data> {
+    if (number === 0) return this.#first;
+    return this.#rows?.[number >>> rowShift]?.items[number & (rowLength - 1)] ?? 0;
+  }
+
+  /** The slot has a page, here and in the next two methods. */
+  pageAt(number: number): Page<Data> {
+    const slot =
+      number === 0 ? this.#first : this.#rows![number >>> rowShift]!.items[number & (rowLength - 1)];
+    return slot as Page<Data>;
+  }
+
+  read(number: number): Data {
+    return this.pageAt(number).read();
+  }
+
+  /** The page, which is not shared and so may be changed. */
+  own(number: number): Page<Data> {
+    if (number === 0) return (this.#first = (this.#first as Page<Data>).own());
+    const { items } = this.#ownRow(number >>> rowShift);
+    const page = items[number & (rowLength - 1)] as Page<Data>;
+    return page.holders === 1 ? page : (items[number & (rowLength - 1)] = page.own());
+  }
+
+  /** Releases the page that the slot had. A new page is the table's from now on. */
+  set(number: number, slot: Slot<Data>): void {
+    if (slot instanceof Page) slot.attach(this.#pager);
+    if (number === 0) {
+      slotSharing.release(this.#first);
+      this.#first = slot;
+      return;
+    }
+    const { items } = this.#ownRow(number >>> rowShift);
+    const place = number & (rowLength - 1);
+    while (items.length <= place) items.push(0);
+    slotSharing.release(items[place]!);
+    items[place] = slot;
+    if (slot === 0 && items.every((each) => each === 0)) this.#rows![number >>> rowShift] = null;
+  }
+
+  /** O(rows). */
+  fork(): PageTable<Data> {
+    const fork = new PageTable<Data>();
+    fork.#first = slotSharing.share(this.#first);
+    fork.#rows = this.#rows?.map((row) => row?.share() ?? null) ?? null;
+    fork.#pager = this.#pager;
+    return fork;
+  }
+
+  free(): void {
+    slotSharing.release(this.#first);
+    for (const row of this.#rows ?? []) row?.release(slotSharing);
+    this.#first = 0;
+    this.#rows = null;
+  }
+
+  attach(pager: Pager): void {
+    if (this.#pager !== null) return;
+    this.#pager = pager;
+    for (const page of this.pages()) page.attach(pager);
+  }
+
+  *pages(): Generator<Page<Data>, void, void> {
+    if (this.#first instanceof Page) yield this.#first;
+    for (const row of this.#rows ?? [])
+      for (const slot of row?.items ?? []) if (slot instanceof Page) yield slot;
+  }
+
+  write(writer: TableWriter): void {
+    writeSlot(writer, 0, this.#first);
+    for (const [rowIndex, row] of (this.#rows ?? []).entries())
+      for (const [place, slot] of (row?.items ?? []).entries())
+        writeSlot(writer, (rowIndex << rowShift) + place, slot);
+    writer.number(-1);
+  }
+
+  #ownRow(rowIndex: number): Row<Slot<Data>> {
+    const rows = (this.#rows ??= []);
+    while (rows.length <= rowIndex) rows.push(null);
+    const row = rows[rowIndex];
+    if (row?.holders === 1) return row;
+    return (rows[rowIndex] = row?.own(slotSharing) ?? new Row([]));
+  }
+}
+
+function writeSlot(writer: TableWriter, number: number, slot: Slot<PageData>): void {
+  if (slot === 0) return;
+  writer.number(number);
+  writer.number(typeof slot === "number" ? slot : 0);
+  if (typeof slot !== "number") writer.page(slot);
+}

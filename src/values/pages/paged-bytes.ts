@@ -1,0 +1,109 @@
+// A row of bytes in pages: the bits of a Bloom filter, or a long string that changes in place. All bytes are 0 at first, and a page is
+// allocated when it is first changed.
+
+import type { PageRequest, TableReader, TableWriter } from "./forkable.ts";
+import { pageOf } from "./page.ts";
+import { pageBytes, pageShift } from "./page-sizes.ts";
+import { PageTable } from "./page-table.ts";
+
+/** As long as the largest page. */
+const zeros = Buffer.alloc(8192);
+
+/** Up to 512 MB. */
+export class PagedBytes {
+  /** It may be raised if the row was made with `canGrow`. */
+  length: number;
+  readonly table: PageTable<Buffer>;
+  readonly #canGrow: boolean;
+
+  constructor(length: number, canGrow: boolean = false, table: PageTable<Buffer> = new PageTable()) {
+    this.length = length;
+    this.#canGrow = canGrow;
+    this.table = table;
+  }
+
+  /** Reads what `writeTables` wrote. */
+  static readTables(reader: TableReader, canGrow: boolean = false): PagedBytes {
+    return new PagedBytes(reader.double("length"), canGrow, PageTable.read(reader));
+  }
+
+  /** `offset` is below the length, here and below. */
+  byteAt(offset: number): number {
+    return this.#readable(offset >>> pageShift)[offset & (pageBytes - 1)]!;
+  }
+
+  setByte(offset: number, value: number): void {
+    this.#writable(offset >>> pageShift)[offset & (pageBytes - 1)] = value;
+  }
+
+  /** The bytes in `[from, to)`, cut at the ends of pages. Each piece is valid until the next, and is not to be changed. */
+  *pieces(from: number, to: number): Generator<Buffer, void, void> {
+    for (let at = from; at < to;) {
+      const offset = at & (pageBytes - 1);
+      const count = Math.min(to - at, pageBytes - offset);
+      yield this.#readable(at >>> pageShift).subarray(offset, offset + count);
+      at += count;
+    }
+  }
+
+  /** A copy of the bytes in `[from, to)`. */
+  bytesIn(from: number, to: number): Buffer {
+    const bytes = Buffer.allocUnsafeSlow(to - from);
+    this.copyTo(bytes, from, to);
+    return bytes;
+  }
+
+  /** Copies the bytes in `[from, to)` to the start of `target`, and returns their count. */
+  copyTo(target: Buffer, from: number, to: number): number {
+    for (let at = from; at < to;) {
+      const offset = at & (pageBytes - 1);
+      at += this.#readable(at >>> pageShift).copy(
+        target,
+        at - from,
+        offset,
+        Math.min(pageBytes, offset + to - at),
+      );
+    }
+    return to - from;
+  }
+
+  /** Overwrites `count` bytes from `from` on, which it has. A page that stays as it is remains shared, or is not allocated. */
+  write(from: number, bytes: Buffer, count: number = bytes.length): void {
+    for (let done = 0; done < count;) {
+      const number = (from + done) >>> pageShift;
+      const offset = (from + done) & (pageBytes - 1);
+      const end = Math.min(count, done + pageBytes - offset);
+      if (bytes.compare(this.#readable(number), offset, offset + end - done, done, end) !== 0)
+        bytes.copy(this.#writable(number), offset, done, end);
+      done = end;
+    }
+  }
+
+  /** See `Forkable.prefetch`. */
+  prefetch(offset: number, request: PageRequest): void {
+    const slot = offset >= 0 && offset < this.length ? this.table.slotAt(offset >>> pageShift) : 0;
+    if (typeof slot !== "number") request(slot);
+  }
+
+  fork(): PagedBytes {
+    return new PagedBytes(this.length, this.#canGrow, this.table.fork());
+  }
+
+  writeTables(writer: TableWriter): void {
+    writer.number(this.length);
+    this.table.write(writer);
+  }
+
+  #readable(number: number): Buffer {
+    const slot = this.table.slotAt(number);
+    return typeof slot === "number" ? zeros : slot.read();
+  }
+
+  #writable(number: number): Buffer {
+    if (typeof this.table.slotAt(number) === "number") {
+      const length = this.#canGrow ? pageBytes : Math.min(pageBytes, this.length - number * pageBytes);
+      this.table.set(number, pageOf(Buffer.alloc(length), length));
+    }
+    return this.table.own(number).write();
+  }
+}

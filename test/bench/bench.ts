@@ -25,6 +25,9 @@ import { redisReplica } from "./parts/redis-replica.ts";
 import { replicated } from "./parts/replicated.ts";
 import { shardPipelines } from "./parts/shard-pipelines.ts";
 import { help, type Options, optionsFrom, type Report, type Section } from "./parts/options.ts";
+import { backlogCapacity } from "./parts/backlog-capacity.ts";
+import { backlogSpeed } from "./parts/backlog-speed.ts";
+import { snapshotCost } from "./parts/snapshot-cost.ts";
 import { tierCapacity } from "./parts/tier-capacity.ts";
 import { tierSpeed } from "./parts/tier-speed.ts";
 
@@ -54,6 +57,9 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   vectors: vectorSearch,
   tier: tierSpeed,
   "tier-capacity": tierCapacity,
+  snapshots: snapshotCost,
+  backlog: backlogSpeed,
+  "backlog-capacity": backlogCapacity,
   nodes,
   failover,
   restart,

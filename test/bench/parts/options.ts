@@ -47,6 +47,12 @@ export const sections = {
   tier: "data ten times tier-memory beside no tier, and beside bare reads; status 1 when a limit is missed",
   "tier-capacity":
     "4 GB of all types with tier-memory 256mb, through a snapshot and a restart; status 1 above 600 MB of memory, or for a wrong byte",
+  snapshots:
+    "the memory of a snapshot beside a busy collection of five million elements, and its longest stall with many keys",
+  backlog:
+    "a queue with a cold backlog of 1 GB beside an empty one, and what a small change writes to the tier; status 1 when a limit is missed",
+  "backlog-capacity":
+    "a list and a stream of 2 GB each, and a hash of 1 GB, with tier-memory 64mb; status 1 above 450 MB of memory, or for a wrong element",
   nodes: "throughput as the cluster grows from one node to seven",
   failover: "how long writes wait when the leader is killed",
   restart: "how long a server that was killed takes to serve its data again",
@@ -102,7 +108,7 @@ ${Object.entries(sections)
   --svg FILE          draws the result of the section applications, or else grid, there
   --redis PATH        the redis-server or valkey-server of the section replicated.
                       ${howToGetRedis}
-  --keys N            the most keys of the sections millions, moves, large-moves and restoring; 20000000
+  --keys N            the most keys of the sections millions, snapshots, moves, large-moves and restoring; 20000000
   --lock FILE         measures only while it has this lock (flock), for a machine on which others measure too
   --help
 

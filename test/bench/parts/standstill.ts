@@ -35,6 +35,19 @@ export interface LargeWork {
   undo?(client: RespClient): Promise<void>;
 }
 
+export const snapshotting: LargeWork = {
+  name: "a snapshot (BGSAVE) while a tenth of the keys is written",
+  prepare: async (client, { port, keys }) => {
+    await saved(client);
+    await asked(client, "SET", keyName(0), value);
+    return async () => {
+      await asked(client, "BGSAVE");
+      await runLoad(port, { test: "set", clients: 10, pipeline: 16, valueBytes, keys }, Math.ceil(keys / 10));
+      await saved(client);
+    };
+  },
+};
+
 /** Those that leave the same keys as there were. */
 export const largeWorks: readonly LargeWork[] = [
   scriptsOf(5000),
@@ -47,22 +60,7 @@ export const largeWorks: readonly LargeWork[] = [
       return async () => void (await asked(client, "UNLINK", "large"));
     },
   },
-  {
-    name: "a snapshot (BGSAVE) while a tenth of the keys is written",
-    prepare: async (client, { port, keys }) => {
-      await saved(client);
-      await asked(client, "SET", keyName(0), value);
-      return async () => {
-        await asked(client, "BGSAVE");
-        await runLoad(
-          port,
-          { test: "set", clients: 10, pipeline: 16, valueBytes, keys },
-          Math.ceil(keys / 10),
-        );
-        await saved(client);
-      };
-    },
-  },
+  snapshotting,
 ];
 
 export const thinningOut: LargeWork = {

@@ -4,13 +4,12 @@
 import { closeSync, fdatasyncSync, fstatSync, openSync, read, readdirSync } from "node:fs";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { Cluster } from "../../support/cluster.ts";
-import { freePorts } from "../../support/free-ports.ts";
 import { inBatches, tierFigure } from "../../support/mixed-values.ts";
 import { RespClient } from "../../support/resp-client.ts";
-import type { Place } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { type Call, closedLoop, startKvrocks } from "./tier-loads.ts";
 import type { Options, Report } from "./options.ts";
-import { answering, newPlace, remove } from "./servers.ts";
+import { newPlace, remove } from "./servers.ts";
 import { digits, table } from "./table.ts";
 
 const keyCount = 100_000;
@@ -18,9 +17,6 @@ const value = "x".repeat(4096);
 const budgetBytes = (keyCount * value.length) / 10;
 const clientCount = 50;
 const random = new SeededRandom(1);
-
-/** A request, and the length of its reply. */
-type Call = readonly [request: string, replyBytes: number];
 
 const keyOf = (at: number): string => `key:${String(at).padStart(12, "0")}`;
 const get = (at: number): Call => [`*2\r\n$3\r\nGET\r\n$16\r\n${keyOf(at)}\r\n`, value.length + 9];
@@ -90,7 +86,7 @@ export async function tierSpeed({ builds, rounds, seconds }: Options): Promise<R
   };
   for (const measure of measures) await addRow(...measure);
   if (Bun.which("kvrocks") !== null) {
-    const kvrocks = await startKvrocks(place);
+    const kvrocks = await startKvrocks(place, budgetBytes, async (port) => (await filled(port)).close());
     await addRow(
       "Zipf, a fifth writes: throughput beside Kvrocks",
       0,
@@ -120,57 +116,6 @@ async function filled(port: number): Promise<RespClient> {
   const client = await RespClient.connect(port, { timeoutMs: 600_000 });
   for (const keys of inBatches(keyCount)) await client.pipeline(keys.map((at) => ["SET", keyOf(at), value]));
   return client;
-}
-
-/** Without compression, which would reduce these values to nothing. It syncs only after it has been filled. */
-async function startKvrocks(place: Place): Promise<{ port: number }> {
-  const [port = 0] = freePorts(1);
-  const settings = {
-    bind: "127.0.0.1",
-    port,
-    dir: `${place.folder}/kvrocks`,
-    "rocksdb.block_cache_size": Math.round(budgetBytes / 2 ** 20),
-    "rocksdb.compression": "no",
-  };
-  const flags = Object.entries(settings).flatMap(([name, setting]) => [`--${name}`, String(setting)]);
-  const start = async (syncs: string): Promise<Bun.Subprocess> => {
-    const command = ["kvrocks", ...flags, "--rocksdb.write_options.sync", syncs];
-    const child = place.adopt(Bun.spawn(command, { stdout: "ignore" }));
-    await answering(port);
-    return child;
-  };
-  const first = await start("no");
-  (await filled(port)).close();
-  first.kill();
-  await first.exited;
-  await start("yes");
-  return { port };
-}
-
-/** Each client sends one request at a time for `ms`. Returns how long each has taken. */
-async function closedLoop(port: number, clients: number, ms: number, next: () => Call): Promise<number[]> {
-  const waits: number[] = [];
-  const untilMs = performance.now() + ms;
-  const runOne = async (): Promise<void> => {
-    const { promise, reject, resolve } = Promise.withResolvers<void>();
-    let [sentMs, leftBytes] = [0, 0];
-    const send = (socket: Bun.Socket): void => {
-      const [request, replyBytes] = next();
-      [sentMs, leftBytes] = [performance.now(), replyBytes];
-      socket.write(request);
-    };
-    const data = (socket: Bun.Socket, bytes: Buffer): void => {
-      if (bytes[0] === 0x2d) return reject(new Error(bytes.toString()));
-      if ((leftBytes -= bytes.length) > 0) return;
-      waits.push(performance.now() - sentMs);
-      if (sentMs < untilMs) send(socket);
-      else resolve();
-    };
-    const socket = await Bun.connect({ hostname: "127.0.0.1", port, socket: { open: send, data } });
-    await promise.finally(() => socket.end());
-  };
-  await Promise.all(Array.from({ length: clients }, runOne));
-  return waits;
 }
 
 /** Runs `work` while the tier's files are dropped from the page cache ten times a second. */

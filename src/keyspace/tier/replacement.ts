@@ -91,6 +91,7 @@ export class Replacement {
     value.version = rows.versionOf(row);
     value.stored = loadedFrom === null || loadedFrom.hasPages ? 0 : loadedFrom.stored;
     if (value.stored !== 0) this.#store.retain(value.stored);
+    if (tiered.mustStay(row)) return void this.#keepStaying(value);
     const isRecent = loadedFrom !== null && tiered.tier.isRecent(loadedFrom.stamp);
     (isRecent ? this.#main : this.#probation).push(value);
   }
@@ -124,9 +125,10 @@ export class Replacement {
   refresh(countMax: number, releasesStored: boolean): void {
     for (const queue of [this.#probation, this.#main, this.#staying])
       for (let left = Math.min(countMax, queue.count); left > 0; left--) {
-        if (this.#take(queue) === null) continue;
+        const tiered = this.#take(queue);
+        if (tiered === null) continue;
         if (releasesStored) this.#releaseStored();
-        if (queue === this.#staying) this.#keepStaying();
+        if (queue === this.#staying || tiered.mustStay(this.#value.row)) this.#keepStaying();
         else queue.push(this.#value);
       }
   }
@@ -167,13 +169,14 @@ export class Replacement {
     return null;
   }
 
-  #keepStaying(): 0 {
-    const { bytes, keysId, sequence } = this.#value;
+  #keepStaying(value: QueuedValue = this.#value): 0 {
+    const { bytes, keysId, sequence } = value;
     if (bytes > (this.#largest[largestCount - 1]?.bytes ?? 0))
       this.#largest = [...this.#largest, { keysId, sequence, bytes }]
         .sort((a, b) => b.bytes - a.bytes)
         .slice(0, largestCount);
-    return this.#keepIn(this.#staying);
+    this.#staying.push(value);
+    return 0;
   }
 
   #keepIn(queue: ValueQueue): 0 {

@@ -138,3 +138,16 @@ test("the journal of a migrating key stays within the budget, and gives its comm
   journal.free();
   expect(tier.pages.pageCount).toBe(pageCount);
 });
+
+test("the tables of a value that cannot leave count as resident, also after a copy of it has changed", () => {
+  const { run, tier } = filled(() => ["RPUSH", "k", ...range(50).map(() => "x".repeat(1000))], 1_000_000);
+  for (const args of [
+    ["COPY", "k", "copy"],
+    ["LSET", "copy", 5, "new"],
+    ["DEL", "k"],
+  ]) {
+    run(...args);
+    tier.step();
+    expect(tier.residentBytes).toBeGreaterThan(0.9 * tier.pages.tableBytes);
+  }
+});

@@ -3,6 +3,7 @@
 // another leader continues from the target's progress, and copies again the large keys that change after that.
 
 import { byteStringOf } from "../../base/byte-strings.ts";
+import { recordGarbage } from "../../base/command-garbage.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import { MigrationWatcher } from "../../engine/slots/migration-watcher.ts";
 import { copyOfKey, type KeyCopy, pieceKeysMax, pieceOf } from "../entries/key-copies.ts";
@@ -10,6 +11,7 @@ import { SlotWalk } from "../../engine/slots/slot-keys.ts";
 import type { SectionKind } from "../entries/staged-pieces.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { leaveBytes } from "../../keyspace/left-behind.ts";
 import type { Change } from "../state/change-record.ts";
 import type { IncomingStatus, OutgoingMigration } from "../state/migration.ts";
 import type { Work } from "../state/next-step.ts";
@@ -36,8 +38,13 @@ export const defaultMigrationLimits: MigrationLimits = {
 
 /** A key whose journal has broken so often is copied after FENCE, or the migration might never end. */
 const copiesMax = 3;
-/** When the changes left to send have not shrunk for so many pieces, clients write faster than they are sent, and FENCE does not wait. */
-const stalledPiecesMax = 50;
+/**
+ * When the changes left to send have not shrunk in so many periods in a row, clients write faster than they are sent, and FENCE does not wait.
+ * One period would not do: the target may only have paused, as for a snapshot.
+ */
+const stalledPeriodsMax = 2;
+const piecesPerPeriod = 25;
+const copiesOfPiece = 3;
 /** The target takes about so many times longer for a byte of a chunk than for one of a journal. */
 const chunkCost = 4;
 
@@ -87,9 +94,9 @@ export class StepwiseCopy {
   #targetStatus: Omit<IncomingStatus, "stage"> = { pieceCount: -1, progress: "" };
   /** The piece after that, with its progress first. It is sent unchanged until the target has it, or has another. */
   #pending: readonly string[] | null = null;
-  /** The fewest bytes that were left to send since the last copy of a large key, and how many pieces ago. */
-  #leastBytes = Infinity;
-  #stalledPieces = 0;
+  /** The bytes that were left to send when the current period began, and its pieces so far. */
+  #period = { bytes: Infinity, pieceCount: 0 };
+  #stalledPeriods = 0;
   /** Of the piece that is being made. */
   #texts: string[] = [];
   #bytes = 0;
@@ -141,7 +148,7 @@ export class StepwiseCopy {
     if (this.#progress.kind === "walk" || this.#watcher.digest === null) return paced;
     if (changes.length === 0) return "nothing";
     const bytes = this.#bytesOf(changes);
-    const isStalled = this.#stalledPieces >= stalledPiecesMax && bytes < Infinity;
+    const isStalled = this.#stalledPeriods >= stalledPeriodsMax && bytes < Infinity;
     return bytes <= this.#limits.pieceBytes || isStalled ? "little" : "much";
   }
 
@@ -158,6 +165,10 @@ export class StepwiseCopy {
     if (this.#transfer === null) this.#addNextItems();
     if (this.#transfer !== null) this.#addChunks(this.#transfer);
     if (this.#texts.length === 0) return null;
+    // It is kept until the target has it, so it may outlive a young collection. Sending it makes further copies.
+    const bytes = this.#texts.reduce((sum, { length }) => sum + length, 0);
+    leaveBytes(bytes);
+    recordGarbage(copiesOfPiece * bytes);
     const checksum = this.#texts.reduce((sum, text) => Bun.hash.xxHash32(text, sum), 0);
     return [formatStepwise(checksum, this.#progress)].concat(this.#texts);
   }
@@ -262,9 +273,10 @@ export class StepwiseCopy {
   }
 
   #recordBacklog(bytes: number): void {
-    const isProgress = bytes < this.#leastBytes || bytes === Infinity;
-    this.#stalledPieces = isProgress ? 0 : this.#stalledPieces + 1;
-    if (isProgress) this.#leastBytes = bytes;
+    const period = this.#period;
+    if (bytes < Infinity && period.bytes < Infinity && ++period.pieceCount < piecesPerPeriod) return;
+    this.#stalledPeriods = bytes < period.bytes || bytes === Infinity ? 0 : this.#stalledPeriods + 1;
+    this.#period = { bytes, pieceCount: 0 };
   }
 
   #bytesOf(changes: readonly Change[]): number {

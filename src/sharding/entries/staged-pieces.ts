@@ -13,6 +13,7 @@ import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { IncomingKey } from "../../keyspace/incoming-key.ts";
+import { leaveBytes } from "../../keyspace/left-behind.ts";
 import type { Staging } from "../../keyspace/staging.ts";
 import { isString } from "../../values/value.ts";
 import { noReply } from "../../resp/no-reply.ts";
@@ -49,6 +50,7 @@ export function applyPiece(context: DataContext, staging: Staging, piece: readon
     }
   }
   staging.store.packCollections();
+  leaveBytes(piece.reduce((sum, { length }) => sum + length, 0));
   return true;
 }
 

@@ -102,7 +102,11 @@ export class ChunkWriter implements PartWriter {
   /** Makes no string: a hash of 100,000 fields is written in 31 ms, with strings in 50 ms. */
   bulkSlice(bytes: Buffer, from: number, to: number): void {
     const length = to - from;
-    if (length > shortTextBytesMax) return this.text(bytes.latin1Slice(from, to));
+    if (length > shortTextBytesMax) {
+      // One such copy at a time.
+      this.#longBytes = longBytesMax;
+      return this.text(bytes.latin1Slice(from, to));
+    }
     assert(this.#length + length <= this.#bytes.length, "a chunk that was asked whether it is full");
     this.#numbers.push(length);
     bytes.copy(this.#bytes, this.#length, from, to);

@@ -31,6 +31,8 @@ const freedBytesMin = 2048;
 const retiredBytesMax = 16 * 1024 * 1024;
 /** For each byte of such data, about so much of the arguments and replies outlives a young collection. */
 const oldGarbageShare = 0.25;
+/** Even data that are freed have left about so many copies: the arguments that they were made of, or the replies that were made of them. */
+const youngGarbageFactor = 3;
 
 /** One for each tier. */
 export class PageCache implements Pager {
@@ -183,8 +185,7 @@ export class PageCache implements Pager {
       this.#retiredBytes += bytes;
       leaveBytes(bytes * oldGarbageShare);
     } else leaveBytes(bytes);
-    // Even data that are freed have left as much garbage: the arguments that they were made of, or the replies that were made of them.
-    recordGarbage(bytes);
+    recordGarbage(bytes * youngGarbageFactor);
     return bytes;
   }
 

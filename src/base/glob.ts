@@ -155,3 +155,8 @@ function signed(code: number): number {
 function lowerCase(code: number): number {
   return code >= 0x41 && code <= 0x5a ? code + 0x20 : code;
 }
+
+/** What every key that matches the glob `pattern` begins with. */
+export function literalPrefixOf(pattern: string): string {
+  return pattern.split(/[*?[\\]/, 1)[0]!;
+}

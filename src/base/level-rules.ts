@@ -188,6 +188,10 @@ export const ruleLevels = {
   findsEqualNumbers: 16,
   /** The coordinator of a query also tells the shards `strict-redis-modules` and `search-min-stem-len`. */
   passesStrictness: 16,
+  /** A script or transaction that reaches a key which it cannot use is rolled back, and a transaction keeps its locks between its rounds. */
+  rollsBackScripts: 16,
+  /** A command that blocks on several shards has a place among the blocked clients of each key. */
+  reservesElements: 16,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -35,7 +35,8 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *        a budget for each command, the overhead of JSON trees in the size of the data, pinned prefixes, scripts that run again
  *        with an undeclared key, subscriber counts of other shards, Bloom filters, suggestion dictionaries, the script flag allow-key-locking
  *   16   permissions that are checked again when a command is applied, followers that report that they are loading, more temporary memory
- *        for JSON, the options of search that restore the results of level 14
+ *        for JSON, the options of search that restore the results of level 14, scripts that are rolled back and run in rounds,
+ *        transactions that commit together, reservations for commands that block on several shards
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
  * entries, their results or frames gets a rule in level-rules.ts.
@@ -86,6 +87,9 @@ export const documentsLevel = 14;
 
 /** The first level at which WATCH notices a key that was created and removed, and results that broke a documented guarantee are corrected. */
 export const guaranteesLevel = 15;
+
+/** The first level at which a command that blocks on several shards has a place among the blocked clients of each key. */
+export const reservationsLevel = 16;
 
 /** The lowest level at which this build bootstraps a cluster: builds of that level read all that a restore or an import can write. */
 export const bootstrapLevelMin = 10;

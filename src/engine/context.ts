@@ -5,6 +5,7 @@
 import type { GivenArguments } from "../base/argument-views.ts";
 import type { ClientPort } from "./ports/client-port.ts";
 import type { ServerPort } from "./ports/server-port.ts";
+import type { AttemptRunner } from "./slots/attempt-runner.ts";
 import type { MissingKey } from "./slots/missing-keys.ts";
 import type { FoundCall } from "./slots/named-keys.ts";
 import type { PartScope } from "./slots/part-scope.ts";
@@ -66,6 +67,9 @@ export interface DataContext {
    * after it. A message that it publishes is not relayed, because every shard has that command. It must not wait.
    */
   executeSeparately(call: FoundCall & { readonly caller: Caller }, reply: Reply): void;
+  readonly attempts: AttemptRunner;
+  /** The command is in an attempt for a client that sees one server, so it may need any key. */
+  readonly spansShards: boolean;
   /** What `run` executes has the time and the caller of `scope`. */
   within<Result>(scope: PartScope, run: () => Result): Result;
   /** That scope while `within` runs; else null. */

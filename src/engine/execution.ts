@@ -14,6 +14,7 @@ import type { Keyspace } from "../keyspace/keyspace.ts";
 import { isOutOfMemory } from "../keyspace/memory-limit.ts";
 import { RemovedKeys } from "../keyspace/removed-keys.ts";
 import { type Caller, type Claim, type Wait, Waiter } from "../keyspace/waiters.ts";
+import { crossShardErrors } from "../resp/cross-shard-errors.ts";
 import { errors } from "../resp/errors.ts";
 import { noReply } from "../resp/no-reply.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -30,8 +31,8 @@ import { fitsSizeLimit } from "./limits/collection-size.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
 import { CommandBudgets, refusalFor } from "./limits/command-budget.ts";
-import { refuseForKey, type MissingKey } from "./slots/missing-keys.ts";
-import { keysTouched } from "./slots/ownership.ts";
+import { AttemptRunner } from "./slots/attempt-runner.ts";
+import type { MissingKey } from "./slots/missing-keys.ts";
 import type { PartScope } from "./slots/part-scope.ts";
 import { EffectRecorder } from "./effects/recorder.ts";
 import { type ExecutionEvents, noEvents, type ScriptStops } from "./execution-events.ts";
@@ -42,7 +43,7 @@ import { MemoryGuard, needsMemory } from "./limits/memory-guard.ts";
 import { CallPermissions } from "./permissions/call-permissions.ts";
 import { defaultUserName } from "./permissions/user.ts";
 import { runWatched } from "./slots/migration-watcher.ts";
-import { innerRefusalOf, lockRefusalOf, slotRefusalOf } from "./slots/refusals.ts";
+import { lockRefusalOf, slotRefusalOf } from "./slots/refusals.ts";
 import { BlockedCommands } from "./waiting/blocked-commands.ts";
 import { commandsPerEntryMax } from "./waiting/waiter-ids.ts";
 import type { CommandTable } from "./table.ts";
@@ -57,6 +58,7 @@ export class Execution implements DataContext {
   readonly commands: CommandTable;
   readonly effects: EffectRecorder;
   readonly feedWriter: FeedWriter;
+  readonly attempts: AttemptRunner = new AttemptRunner(this);
   reply: Reply = noReply;
   db: Database;
   dbIndex = 0;
@@ -286,6 +288,7 @@ export class Execution implements DataContext {
   }
 
   execute(command: DataCommand, args: GivenArguments, dbIndex: number, reply: Reply): MissingKey | null {
+    if (this.attempts.isStopped) return (reply.error(crossShardErrors.scriptNeedsShards), null);
     const outerReply = this.reply;
     const outerDbIndex = this.dbIndex;
     const outerIsScript = this.#isScript;
@@ -306,19 +309,10 @@ export class Execution implements DataContext {
       const refusal =
         this.keyspace.shard === null
           ? null
-          : innerRefusalOf(this, { command, args: stringsOf(args) }, this.#isOfScript);
+          : this.attempts.obstacleTo({ command, args: stringsOf(args) }, this.#isOfScript);
       if (this.#conflictsWithImport(command)) reply.error(errors.following);
-      else if (typeof refusal === "string") reply.error(refusal);
-      else if (refusal !== null) {
-        missing = refusal;
-        reply.error(
-          refuseForKey(
-            this.keyspace,
-            missing,
-            keysTouched(this.commands, this.#call!.command, this.#call!.args),
-          ),
-        );
-      } else if (this.#isOfScript && this.#mayOverfill(command)) reply.error(errors.outOfMemory);
+      else if (refusal !== null) missing = this.attempts.refuse(refusal, this.#call!);
+      else if (this.#isOfScript && this.#mayOverfill(command)) reply.error(errors.outOfMemory);
       else if (this.#isLimited && this.#memory.isAllowanceUsed) this.#performUnlessGrowing(command, args);
       else this.#perform(command, args);
     } finally {
@@ -329,6 +323,10 @@ export class Execution implements DataContext {
     }
     this.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
     return missing;
+  }
+
+  get spansShards(): boolean {
+    return this.keyspace.savepoint !== null && this.caller.seesOneServer === true;
   }
 
   executeSeparately(call: Call, reply: Reply): void {
@@ -352,6 +350,8 @@ export class Execution implements DataContext {
     this.nowMs = atMs;
     this.caller = caller;
     this.part = scope;
+    if (scope.seed !== undefined) this.#random.reseed(...scope.seed);
+    this.#seeded ||= scope.seed !== undefined;
     const result = this.keyspace.atTime(atMs, run);
     this.part = null;
     ({ nowMs: this.nowMs, caller: this.caller } = outer);
@@ -371,7 +371,8 @@ export class Execution implements DataContext {
   }
 
   publish(channel: string, message: string, isSharded: boolean, isRelayed = false): number {
-    const { level, shard } = this.keyspace;
+    const { level, savepoint, shard } = this.keyspace;
+    if (savepoint !== null) return (savepoint.defer(() => this.publish(channel, message, isSharded)), 0);
     const staysHere = isRelayed || this.#isSeparate;
     if (shard === null || isSharded || staysHere || !rulesAt(level).numbersMessages)
       return this.#events.published(channel, message, isSharded, staysHere);
@@ -386,7 +387,8 @@ export class Execution implements DataContext {
   }
 
   log(level: LogLevel, text: string): void {
-    if (this.#isHeard && this.reply !== noReply) this.#events.logged(level, text);
+    if (this.#isHeard && this.reply !== noReply)
+      this.keyspace.whenFinal(() => this.#events.logged(level, text));
   }
 
   end(waiterId: number, write: ((reply: Reply) => void) | null): boolean {
@@ -492,7 +494,8 @@ export class Execution implements DataContext {
   #performForFeed(args: readonly string[]): void {
     const found = this.commands.lookup(args);
     assert(found.kind === "command" && found.command.scope === "data", "a data command");
-    const { dbIndex, nowMs, reply } = this;
+    const { dbIndex, keyspace, nowMs, reply } = this;
+    if (keyspace.savepoint !== null) keyspace.savepoint.onlyReads = false;
     this.#isRead = false;
     this.nowMs = this.keyspace.clockMs;
     this.#select(0, noReply);

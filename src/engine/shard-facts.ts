@@ -59,6 +59,8 @@ export interface ShardFacts {
     args: readonly string[],
     coversSlot: (slot: number) => boolean,
   ): readonly string[];
+  /** For the same commands: the pattern of the names that the call may find; undefined if its arguments are wrong. */
+  namePattern?(args: readonly string[]): string | undefined;
   /** It pops from the first of its keys that exists. */
   readonly pop?: PopForm;
   /** It moves an element between two lists: the words for the end of the source and of the destination. */
@@ -97,4 +99,6 @@ export function usesAllShards({ changesAllShards, group }: DataCommand): boolean
 export interface UsedKeys {
   readonly keys: readonly NamedKey[];
   readonly isWhole: boolean;
+  /** For a request that locks them. */
+  readonly transactionId?: string | undefined;
 }

@@ -57,7 +57,7 @@ export function prefixesOfAll(nodes: readonly ReportingNode[]): readonly PrefixV
 /** What scripts do with the prefix while one shard has all slots, and what becomes of that with more. */
 export function forecastOf({ prefix, undeclared }: PrefixView): string {
   return undeclared > 0
-    ? `Scripts use undeclared keys with the prefix ${quoted(prefix)}. They can fail once those keys are on several shards.`
+    ? `Scripts use undeclared keys with the prefix ${quoted(prefix)}. Once those keys are on several shards, the scripts run more than once, and their values travel, which is slow and has a size limit.`
     : `Scripts use several keys with the prefix ${quoted(prefix)} at once. Their values will travel between shards, which is slow and has a size limit.`;
 }
 
@@ -68,7 +68,7 @@ export function unpinnedPrefixes(nodes: readonly ReportingNode[], ownerCount: nu
     if (ownerCount > 1 && (undeclared + travelled < countMin || secondsAgo > secondsAgoMax)) return [];
     const happened =
       undeclared > 0
-        ? `Scripts keep reaching undeclared keys with the prefix ${quoted(prefix)} on other shards. They fail, or have to run again.`
+        ? `Scripts keep reaching undeclared keys with the prefix ${quoted(prefix)} on other shards. They have to run again, and their values travel, which is slow and has a size limit.`
         : `The values of keys with the prefix ${quoted(prefix)} keep travelling between shards, which is slow and has a size limit.`;
     const node = nodes.find(({ prefixes }) => prefixes.some((each) => each.prefix === prefix))!;
     return [

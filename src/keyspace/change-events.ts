@@ -48,6 +48,10 @@ export class ChangeEvent {
   get key(): string {
     return (this.name = asString(this.name));
   }
+
+  copy(): ChangeEvent {
+    return Object.assign(new ChangeEvent(), this, { name: this.key });
+  }
 }
 
 export interface ChangeSubscriber {

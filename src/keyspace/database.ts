@@ -15,6 +15,7 @@ import { KeysFork } from "./snapshots/keys-fork.ts";
 import { KeyEntry, type StoredKey } from "./key-entry.ts";
 import { KeyListing } from "./table/key-listing.ts";
 import { KeyStore } from "./table/key-store.ts";
+import { restoreKeys } from "./table/restore-keys.ts";
 import type { KeyspaceCounters } from "./keyspace-counters.ts";
 import { SlotIndex } from "./table/slot-index.ts";
 import type { ChangeDetails, Timeline } from "./timeline.ts";
@@ -30,6 +31,8 @@ const lookAheadSizeMin = 5000;
 
 export class Database {
   readonly index: number;
+  /** How often `clear` was called in this process. */
+  flushCount = 0;
   readonly #timeline: Timeline;
   readonly #counters: KeyspaceCounters;
   #keys: KeyStore;
@@ -101,9 +104,9 @@ export class Database {
   read(key: ByteString): KeyEntry | undefined {
     const entry = this.inspect(key);
     if (entry === undefined) return undefined;
-    const { isRead, accessMs } = this.#timeline;
+    const { isRead, accessMs, savepoint } = this.#timeline;
     // Some commands change what they have read.
-    if (this.#isReadLater && !isRead) this.#keep(entry);
+    if (this.#isReadLater && !isRead && savepoint?.onlyReads !== true) this.#keep(entry);
     this.#noteAccess(entry, accessMs);
     return entry;
   }
@@ -202,8 +205,7 @@ export class Database {
     timeline.revision += 1;
     this.#lastSequence += 1;
     this.#markUsed();
-    const accessedMs = timeline.frequency?.ofNew(timeline.accessMs) ?? timeline.accessMs;
-    const row = this.#keys.rows.add(timeline.revision, this.#lastSequence, accessedMs);
+    const row = this.#keys.rows.add(timeline.revision, this.#lastSequence, timeline.newAccessMs);
     this.#keys.place(row, key, value);
     return row;
   }
@@ -303,9 +305,16 @@ export class Database {
     return this.#keys.averageTtl(nowMs);
   }
 
-  /** The stored keys as they are now, to be read while they change. O(1). */
-  fork(): KeysFork {
-    return new KeysFork(this, this.#keys, this.#timeline);
+  /** The stored keys as they are now, to be read while they change. `isBrief`: it ends with the running command. O(1). */
+  fork(isBrief: boolean = false): KeysFork {
+    return new KeysFork(this, this.#keys, this.#timeline, isBrief);
+  }
+
+  /** Restores the keys of `fork` and releases it; null removes all keys. Announces nothing. */
+  rollBackTo(fork: KeysFork | null): void {
+    if (fork === null) return restoreKeys(this.#keys, 0, null, 0);
+    fork.restore();
+    fork.release();
   }
 
   /** For the tier of this keyspace, or of the one that stages these keys. */
@@ -337,13 +346,29 @@ export class Database {
 
   /** Removes all keys; the order of creation counts on. */
   clear(): void {
-    this.#timeline.openCollections.close();
-    this.#timeline.removedKeys?.addFlushed(this.index, this.#keys);
-    this.discard();
-    this.#keys = new KeyStore(this.#timeline.openCollections);
+    const timeline = this.#timeline;
+    const { savepoint } = timeline;
+    const old = this.#keys;
+    const drop = (): void => {
+      timeline.removedKeys?.addFlushed(this.index, old);
+      timeline.discarded.add(old);
+    };
+    timeline.openCollections.close();
+    if (savepoint === null || savepoint.flushed.includes(this)) drop();
+    else {
+      savepoint.flushed = [...savepoint.flushed, this];
+      savepoint.defer(drop);
+      savepoint.onRollback(() => {
+        timeline.openCollections.close();
+        this.discard();
+        this.#keys = old;
+      });
+    }
+    this.#keys = new KeyStore(timeline.openCollections);
+    this.flushCount++;
     this.adoptPrefixes();
-    this.#timeline.revision += 1;
-    this.#timeline.announceDatabase(this.index);
+    timeline.revision += 1;
+    timeline.announceDatabase(this.index);
   }
 
   /**
@@ -491,7 +516,7 @@ export class Database {
     if (this.#isReadLater) this.#keep(entry);
     this.release(entry);
     this.#dropDeadline(entry);
-    this.#timeline.removedKeys?.add(this.index, entry.name, entry.version);
+    this.#timeline.recordRemoval(this.index, entry.name, entry.version);
     this.#timeline.nextRevision(this.#keys.rows, entry.row);
     this.#keys.delete(entry.row, entry.name);
     this.#timeline.announce(isExpired ? "expired" : change, this.index, entry.name, event);

@@ -4,6 +4,7 @@
 
 import { documentsLevel, effectsLevel, guaranteesLevel, oldestLevel } from "../base/version.ts";
 import { definitionBytes } from "../values/collections/data-size.ts";
+import type { Savepoint } from "./savepoint.ts";
 
 /** `script`: by SHA-1, the body; `library`: by name, the source; `user`: by name, the rules; `feed`: see feeds/feed.ts. */
 export type DefinitionKind = "script" | "library" | "user" | "feed" | SearchKind;
@@ -37,9 +38,9 @@ export function isSearchKind(kind: DefinitionKind): kind is SearchKind {
 export const basicDefinitionKinds: readonly DefinitionKind[] = ["script", "library", "user"];
 export const definitionKinds: readonly DefinitionKind[] = [...basicDefinitionKinds, "feed", ...searchKinds];
 
-/** All operations are O(1) but `clear` and `entries`. */
+/** All operations are O(1) but `clear`, `entries`, and the first change of a kind in a savepoint. */
 export class Definitions {
-  readonly #texts: Readonly<Record<DefinitionKind, Map<string, string>>> = {
+  readonly #texts: Record<DefinitionKind, Map<string, string>> = {
     script: new Map(),
     library: new Map(),
     user: new Map(),
@@ -60,13 +61,19 @@ export class Definitions {
     dictionary: 0,
   };
   #dataBytes = 0;
+  readonly #savedIn: Partial<Record<DefinitionKind, Savepoint>> = {};
   /** How often `clear` was called; of this node alone. */
   clearCount = 0;
   /** Hears of every change. */
   readonly #changed: (kind: DefinitionKind, name: string) => void;
+  readonly #savepoint: () => Savepoint | null;
 
-  constructor(changed: (kind: DefinitionKind, name: string) => void = () => undefined) {
+  constructor(
+    changed: (kind: DefinitionKind, name: string) => void = () => undefined,
+    savepoint: () => Savepoint | null = () => null,
+  ) {
     this.#changed = changed;
+    this.#savepoint = savepoint;
   }
 
   /** Their share of `Keyspace.dataBytes`. */
@@ -80,6 +87,7 @@ export class Definitions {
 
   /** Defines `name`, or gives it another text; its place in the order of definition stays. */
   set(kind: DefinitionKind, name: string, text: string): void {
+    this.#save(kind);
     this.#dataBytes += bytesOf(name, text) - bytesOf(name, this.get(kind, name));
     this.#texts[kind].set(name, text);
     this.#revisions[kind]++;
@@ -88,6 +96,7 @@ export class Definitions {
 
   /** False when there was none. */
   delete(kind: DefinitionKind, name: string): boolean {
+    this.#save(kind);
     this.#dataBytes -= bytesOf(name, this.get(kind, name));
     const isGone = this.#texts[kind].delete(name);
     if (isGone) {
@@ -99,6 +108,7 @@ export class Definitions {
 
   clear(kind: DefinitionKind): void {
     const names = [...this.#texts[kind].keys()];
+    this.#save(kind);
     for (const name of names) this.#dataBytes -= bytesOf(name, this.get(kind, name));
     this.#texts[kind].clear();
     this.clearCount++;
@@ -126,6 +136,19 @@ export class Definitions {
   /** There is none of the basic kinds. */
   get isEmpty(): boolean {
     return basicDefinitionKinds.every((kind) => this.#texts[kind].size === 0);
+  }
+
+  /** To be called before a change. */
+  #save(kind: DefinitionKind): void {
+    const savepoint = this.#savepoint();
+    if (savepoint === null || this.#savedIn[kind] === savepoint) return;
+    this.#savedIn[kind] = savepoint;
+    const [texts, dataBytes] = [new Map(this.#texts[kind]), this.#dataBytes];
+    savepoint.onRollback(() => {
+      this.#texts[kind] = texts;
+      this.#dataBytes = dataBytes;
+      this.#revisions[kind]++;
+    });
   }
 }
 

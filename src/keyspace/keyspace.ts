@@ -19,6 +19,7 @@ import { MigrationChanges } from "./migration-changes.ts";
 import { someBlocksAreScarce } from "./records/blocks.ts";
 import { defaultStreamSettings, type StreamSettings } from "../values/stream/stream-settings.ts";
 import { Database } from "./database.ts";
+import { DeferredObserver } from "./deferred-observer.ts";
 import { Definitions } from "./definitions.ts";
 import { type DefinitionVersions, isShared } from "./definition-versions.ts";
 import { Feeds } from "./feeds/feeds.ts";
@@ -30,6 +31,7 @@ import { defaultLimits, type Limits } from "./limits.ts";
 import type { RemovedKeys } from "./removed-keys.ts";
 import type { ReplicationStream } from "./replication/replication-stream.ts";
 import type { OpenCollections } from "./records/open-collections.ts";
+import { Savepoint } from "./savepoint.ts";
 import type { Shard } from "../sharding/state/shard.ts";
 import type { Staging } from "./staging.ts";
 import { purgeStagings } from "./staging-upkeep.ts";
@@ -58,14 +60,15 @@ export function setTierOfNewKeyspaces(make: ((keyspace: Keyspace) => Tier) | nul
 export class Keyspace {
   readonly databases: readonly Database[];
   readonly counters = new KeyspaceCounters();
-  readonly definitions = new Definitions((kind, name) => {
-    const { clockMs, editions, shard } = this;
-    if (editions !== null && shard !== null && isShared(kind))
-      editions.changed(kind, name, clockMs, shard.id);
-    if (kind !== "feed") return;
-    this.feeds.redefined();
-    this.changes.subscribe("feeds", this.feeds.all.length > 0 ? this.feeds : null);
-  });
+  readonly definitions = new Definitions(
+    (kind, name) => {
+      const { clockMs, editions, shard } = this;
+      if (editions !== null && shard !== null && isShared(kind))
+        this.whenFinal(() => editions.changed(kind, name, clockMs, shard.id));
+      if (kind === "feed") this.feeds.redefined();
+    },
+    () => this.savepoint,
+  );
   /** Replicated. */
   readonly feeds: Feeds = new Feeds(this);
   /** Of the definitions that shards have in common; null where nobody has to know, or not all nodes would note the same. */
@@ -274,6 +277,31 @@ export class Keyspace {
     const database = this.databases[index];
     assert(database !== undefined, "a database index within range");
     return database;
+  }
+
+  /** Null unless the running command may be rolled back. */
+  get savepoint(): Savepoint | null {
+    return this.#timeline.savepoint;
+  }
+
+  /** To be called before the calls of a command; savepoints do not nest. O(databases in use). */
+  beginSavepoint(): Savepoint {
+    const { observer, waiters } = this;
+    const timeline = this.#timeline;
+    const savepoint = new Savepoint(this.databases, timeline.usedDatabases, () => {
+      timeline.savepoint = null;
+      if (observer !== null) this.observer = observer;
+    });
+    timeline.savepoint = savepoint;
+    if (observer !== null) this.observer = new DeferredObserver(observer, savepoint);
+    if (waiters.count > 0) savepoint.onRollback(waiters.saved());
+    if (this.feeds.all.length > 0) savepoint.onRollback(this.feeds.saved());
+    return savepoint;
+  }
+
+  /** Runs `action` once the changes so far can no longer be rolled back. */
+  whenFinal(action: () => void): void {
+    this.#timeline.whenFinal(action);
   }
 
   /** To be called before the commands of an entry are applied: moves the clock to its stamp, never back, and expires. */

@@ -18,13 +18,16 @@ export class MigrationChanges implements ChangeSubscriber {
 
   keyChanged(event: ChangeEvent): void {
     const { pins, revision, shard } = this.#timeline;
-    const outgoing = shard?.keyChanged(event.dbIndex, event.name, revision, pins);
-    if (outgoing !== undefined) this.watchers.get(outgoing.id)?.keyChanged(event);
+    const outgoing = shard?.migrationSending(event.dbIndex, event.name, pins);
+    if (outgoing === undefined) return;
+    const { dbIndex, key } = event;
+    this.#timeline.whenFinal(() => outgoing.changes.record(dbIndex, key, revision));
+    this.watchers.get(outgoing.id)?.keyChanged(event);
   }
 
   databaseChanged(dbIndex: number): void {
     const { revision, shard } = this.#timeline;
-    shard?.databaseEmptied(dbIndex, revision);
+    this.#timeline.whenFinal(() => shard?.databaseEmptied(dbIndex, revision));
     for (const watcher of this.watchers.values()) watcher.databaseChanged(dbIndex);
   }
 }

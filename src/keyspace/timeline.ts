@@ -1,6 +1,6 @@
 // Where a keyspace stands in its history: one object shared by the keyspace and all its databases.
 
-import type { ByteString } from "../base/byte-range.ts";
+import { asString, type ByteString } from "../base/byte-range.ts";
 import { noPins, type Pins } from "../sharding/state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import { type ChangeEvent, ChangeEvents, isAutomatic, type KeyChange } from "./change-events.ts";
@@ -12,6 +12,8 @@ import { OpenCollections } from "./records/open-collections.ts";
 import { DiscardedKeys } from "./table/discarded-keys.ts";
 import type { KeyStore } from "./table/key-store.ts";
 import type { RemovedKeys } from "./removed-keys.ts";
+import type { Savepoint } from "./savepoint.ts";
+import type { KeptKeys } from "./snapshots/kept-keys.ts";
 import type { Staging } from "./staging.ts";
 import { restartStagings } from "./staging-upkeep.ts";
 import { Waiters } from "./waiters.ts";
@@ -63,6 +65,32 @@ export class Timeline {
   frequency: AccessFrequency | null = null;
   /** Of the incoming stepwise slot migrations, by their ids. */
   readonly stagings = new Map<string, Staging>();
+  /** Null unless the running command may be rolled back. */
+  savepoint: Savepoint | null = null;
+  /** Empty; for the next savepoint. */
+  spareKept: KeptKeys | null = null;
+
+  /** The time of access of a key that is created now. */
+  get newAccessMs(): number {
+    return this.frequency?.ofNew(this.accessMs) ?? this.accessMs;
+  }
+
+  /** Runs `action` once the changes so far can no longer be rolled back. */
+  whenFinal(action: () => void): void {
+    if (this.savepoint === null) action();
+    else this.savepoint.defer(action);
+  }
+
+  /** A key is about to be removed. */
+  recordRemoval(dbIndex: number, key: ByteString, version: number): void {
+    if (this.savepoint === null) this.removedKeys?.add(dbIndex, key, version);
+    else this.#deferRemoval(dbIndex, asString(key), version);
+  }
+
+  /** Apart, because a function with a closure allocates on every call. */
+  #deferRemoval(dbIndex: number, key: string, version: number): void {
+    this.whenFinal(() => this.recordRemoval(dbIndex, key, version));
+  }
 
   /** Takes the revision for a change or removal of the key in `row`, which is announced next. */
   nextRevision(rows: KeyRows, row: number): number {
@@ -127,7 +155,7 @@ export class Timeline {
 
   /** All keys of a database were removed or replaced. */
   announceDatabase(dbIndex: number): void {
-    restartStagings(this, dbIndex);
+    this.whenFinal(() => restartStagings(this, dbIndex));
     this.changes.announceDatabase(dbIndex);
   }
 }

@@ -231,13 +231,25 @@ export class Waiters implements ChangeSubscriber {
         });
   }
 
+  /** The key's reservation has ended, so those who wait for it are tried again. */
+  keyReleased(dbIndex: number, key: string): void {
+    if (this.#byKey.has(`${dbIndex}:${key}`))
+      this.#ready.push({ dbIndex, key, newestId: this.#newestId, createdAs: "any" });
+  }
+
+  /** Returns what forgets the keys that become ready from now on. */
+  saved(): () => void {
+    const { length } = this.#ready;
+    return () => void this.#ready.splice(length);
+  }
+
   /** The key that changed first of those not taken yet. */
   takeReady(): ReadyKey | undefined {
     return this.#ready.shift();
   }
 
   /** Who waits for the key, longest first, as it is while one looks. */
-  waitingFor({ dbIndex, key }: ReadyKey): Iterable<Waiter> {
+  waitingFor({ dbIndex, key }: Pick<ReadyKey, "dbIndex" | "key">): Iterable<Waiter> {
     return this.#byKey.get(`${dbIndex}:${key}`) ?? [];
   }
 

@@ -10,8 +10,6 @@ export const scriptNeedsKeyMark =
 
 export const crossShardErrors = {
   keysLocked: "TRYAGAIN The command was not executed: its keys are locked by a cross-shard transaction",
-  tooManyWaiting:
-    "TRYAGAIN The command was not executed: too many cross-shard transactions wait for its keys",
   notExecuted: "TRYAGAIN The command was not executed: a shard with some of its keys did not answer in time",
   sortedKeyChanges:
     "TRYAGAIN The command was not executed: the key kept changing while the keys of its patterns were looked up",
@@ -42,8 +40,8 @@ export const crossShardErrors = {
     "ERR a live import into several shards needs a cluster without pinned databases and prefixes: see CLUSTER UNPINDB and UNPINPREFIX",
   pinOfUsedDatabase: (dbIndex: number): string =>
     `ERR database ${dbIndex} has keys: with several shards only an empty database can be pinned or unpinned`,
-  tooManyKeys: (countMax: number): string =>
-    `ERR a command on several shards may have ${countMax} keys at most`,
+  tooManyKeys: (countMax: number, prefix: string | null = null): string =>
+    `ERR a command on several shards may have ${countMax} keys at most${prefix === null ? "" : `: ${waysOut(prefix)}`}`,
   argumentsTooLarge: (megabytes: number): string =>
     `ERR a command on several shards may have ${megabytes} MB of arguments at most`,
   /** `prefix`, here and below, is one that the keys have in common and that can be pinned; null if there is none. */
@@ -57,6 +55,12 @@ export const crossShardErrors = {
   /** The node of a client that sees one server runs the script again with that key. It reads the key and the database from this text. */
   scriptNeedsKey: (key: string, dbIndex: number, prefix: string | null): string =>
     `${scriptNeedsKeyMark}${quoted(key)} in database ${dbIndex} is not declared. ${waysToDeclare(prefix)}`,
+  /** As `scriptNeedsKey`, where no one key can be named. */
+  scriptNeedsShards: `${scriptNeedsKeyMark}it needs the keys of other shards. Send it again`,
+  tooManyNames: (countMax: number, megabytes: number, prefix: string | null): string =>
+    `ERR a script or transaction can list ${countMax} keys of other shards at most, with ${megabytes} MB of names: ${waysOut(prefix)}`,
+  tooManyRounds: (countMax: number, prefix: string | null): string =>
+    `ERR the script has found further keys of other shards in each of ${countMax} attempts: ${waysOut(prefix)}`,
   keyLocked: (key: string): string =>
     `ERR Script attempted to access a locked key: '${key.slice(0, shownKeyBytesMax)}' is used by a cross-shard transaction. Declare it as a key of the script`,
   scriptUsesAllKeys: (name: string, canBePinned: boolean): string =>

@@ -121,10 +121,12 @@ export class Indexes implements ChangeSubscriber {
 
   databaseChanged(dbIndex: number): void {
     if (dbIndex !== 0) return;
-    for (const index of this.all) {
-      index.rebuild();
-      this.working.add(index);
-    }
+    this.#keyspace.whenFinal(() => {
+      for (const index of this.all) {
+        index.rebuild();
+        this.working.add(index);
+      }
+    });
   }
 
   readonly #record = (index: SearchIndex, key: string): boolean => {

@@ -28,6 +28,7 @@ import { VlotProcess } from "../support/vlot-process.ts";
 import { prefixHistory } from "./prefix-history.ts";
 import { isRecorded, writeRecording } from "./recording.ts";
 import { replay } from "./replay.ts";
+import { roundsHistory } from "./rounds-history.ts";
 import { workload } from "./workload.ts";
 
 /** By feature level. The other levels are recorded from the source, with the level held down. */
@@ -47,6 +48,7 @@ await record("shards-15", () => logsOfHistory((ended) => runShardedSeed(1, { end
 await record("cross-shard-15", () => logsOfHistory((ended) => runCrossShardSeed(1, { ended })));
 await record("takeover-15", () => logsOfHistory((ended) => runTakeoverSeed(1, ended)));
 await record("prefixes-15", () => logsOfHistory(prefixHistory));
+await record("rounds-16", () => logsOfHistory(roundsHistory));
 
 /** `logs` gives the entries of one or more shards. */
 async function record(name, logs) {

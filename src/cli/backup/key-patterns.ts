@@ -1,9 +1,6 @@
 // Whether a pattern of `vlot restore --keys` concerns an index or a change feed.
 
-/** What every key that matches the glob `pattern` begins with. */
-export function literalPrefixOf(pattern: string): string {
-  return pattern.split(/[*?[\\]/, 1)[0]!;
-}
+import { literalPrefixOf } from "../../base/glob.ts";
 
 /** False only if no key both matches `pattern` and begins with `prefix`. */
 export function mayOverlap(pattern: string, prefix: string): boolean {

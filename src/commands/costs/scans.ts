@@ -30,8 +30,11 @@ const noPattern: GlobCost = { perName: 0, perByte: 0 };
 /** KEYS. */
 export const matchesKeys = plainWith({
   before(call) {
-    const { db } = call;
-    return keySteps(db.size, globCost(call.args[1]!), () => db.listing.entries());
+    const { context, db } = call;
+    const cost = globCost(call.args[1]!);
+    const others = context.part?.allShards?.otherNamesIn(db) ?? [];
+    const otherSteps = keySteps(others.length, cost, () => others.map((key) => ({ key })));
+    return otherSteps + keySteps(db.size, cost, () => db.listing.entries());
   },
   multiplies: true,
 });
@@ -91,7 +94,11 @@ function slotScanSteps({ args, db, context }: WorkMeter): number {
 }
 
 /** For `count` keys. Their names are looked at only if the cost depends on their lengths. */
-export function keySteps(count: number, cost: GlobCost, entries: () => Iterable<KeyEntry>): number {
+export function keySteps(
+  count: number,
+  cost: GlobCost,
+  entries: () => Iterable<Pick<KeyEntry, "key">>,
+): number {
   const steps = count * (stepsPerName + cost.perName);
   if (cost.perByte === 0) return steps;
   let bytes = 0;

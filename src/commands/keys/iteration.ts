@@ -10,12 +10,14 @@ import { errors } from "../../resp/errors.ts";
 import { type Command, type DataCommand, unlessSpanning } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { arrayReply, elementsIn, isErrorReply, isNilReply } from "../../engine/slots/encoded-replies.ts";
-import { mergeScans, scanArgs } from "./shard-scan.ts";
+import { attemptScanOf, attemptScanSteps, runAttemptScan } from "./attempt-scan.ts";
+import { mergeScans, readScan, scanArgs } from "./shard-scan.ts";
+import { countInSlots } from "../../engine/slots/slot-keys.ts";
 import { onEveryShard, sumOfReplies } from "../../engine/slots/splits.ts";
 import { parseCursor, readScanOptions } from "../scan-arguments.ts";
 import { drawsKey, matchesKeys, scansKeys } from "../costs/scans.ts";
 import { plain } from "../../engine/limits/work.ts";
-import { countInSlots, matchingNamesInSlots, randomNameInSlots, slotsOfPart } from "./shard-counts.ts";
+import { drawFromAllShards, matchingNamesInSlots, randomNameInSlots, slotsOfPart } from "./shard-counts.ts";
 import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
 
 const keys = {
@@ -39,10 +41,16 @@ const keys = {
   ),
   coversOneShard: unlessSpanning,
   namesInSlots: matchingNamesInSlots,
+  namePattern: (args) => args[1],
   run(context, args) {
+    const pattern = args[1] ?? "";
+    const all = context.part?.allShards?.namesIn(context.db);
+    if (all !== undefined)
+      return answerTexts(context.reply, [
+        ...all.filter((key) => matchesGlob(pattern, key, false, context.budget)),
+      ]);
     const covers = slotsOfPart(context);
     if (covers !== null) return answerTexts(context.reply, matchingNamesInSlots(context, args, covers));
-    const pattern = args[1] ?? "";
     const names: string[] = [];
     for (const entry of context.db.listing.entries()) {
       if (pattern === "*" || matchesGlob(pattern, entry.key, false, context.budget)) names.push(entry.key);
@@ -64,7 +72,13 @@ const scan = {
   complexity: "O(log N + COUNT) a step with N keys in the database",
   arity: -2,
   flags: ["readonly"],
-  work: scansKeys,
+  work: {
+    ...scansKeys,
+    before(call) {
+      const request = attemptScanOf(call.context, call.db, call.args);
+      return request === null ? scansKeys.before!(call) : attemptScanSteps(call, request);
+    },
+  },
   keySpecs: [],
   arguments: [
     { name: "cursor", type: "integer" },
@@ -76,7 +90,13 @@ const scan = {
   splitOverShards: (call, layout) => onEveryShard(mergeScans)({ ...call, args: scanArgs(call) }, layout),
   readsEachSlot: "cursor",
   coversOneShard: unlessSpanning,
+  namePattern(args) {
+    const request = readScan(args);
+    return typeof request === "string" ? undefined : (request.pattern ?? "*");
+  },
   run(context, args) {
+    const request = attemptScanOf(context, context.db, args);
+    if (request !== null) return runAttemptScan(context, request);
     const cursor = parseCursor(args[1] ?? "");
     if (cursor === null) return context.reply.error(errors.invalidCursor);
     const options = readScanOptions(args, 2, "keys", context.keyspace.level);
@@ -115,13 +135,13 @@ const randomkey = {
   readsEachSlot: "draw",
   coversOneShard: unlessSpanning,
   namesInSlots: randomNameInSlots,
+  namePattern: () => "*",
   run(context, args) {
-    const { db, keyspace } = context;
+    const { db, keyspace, part } = context;
     const covers = slotsOfPart(context);
-    if (covers !== null) {
-      const [name] = randomNameInSlots(context, args, covers);
-      return name === undefined ? context.reply.nil() : context.reply.bulk(name);
-    }
+    const drawn = part?.allShards === undefined ? null : drawFromAllShards(context, part.allShards);
+    const [name] = drawn ?? (covers === null ? [null] : randomNameInSlots(context, args, covers));
+    if (name !== null) return name === undefined ? context.reply.nil() : context.reply.bulk(name);
     const isAllStaged = db.size > 0 && stagedCount(keyspace, db) === db.size;
     const entry = isAllStaged ? undefined : db.listing.randomEntry(context.random);
     if (entry === undefined) context.reply.nil();
@@ -149,7 +169,8 @@ const dbsize = {
   readsEachSlot: "count",
   coversOneShard: unlessSpanning,
   run(context) {
-    const { db, keyspace, reply } = context;
+    const { db, keyspace, part, reply } = context;
+    if (part?.allShards !== undefined) return reply.integer(part.allShards.sizeOf(db));
     const covers = slotsOfPart(context);
     reply.integer(covers === null ? db.size - stagedCount(keyspace, db) : countInSlots(db, covers));
   },

@@ -43,6 +43,11 @@ export function positionIn(cursor: number): number {
   return Number.isSafeInteger(cursor) ? Math.min(cursor % positionsPerVersion, endPosition) : endPosition;
 }
 
+/** Where a scan finds the key. */
+export function positionOfName(pins: Pins, name: string): number {
+  return slotOfName(pins, name) * positionsPerSlot + Bun.hash.xxHash32(name);
+}
+
 /** The slot of the keys at a position. */
 export function slotAt(position: number): number {
   return Math.floor(position / positionsPerSlot);
@@ -87,7 +92,7 @@ export function* entriesOfStep(
 ): Generator<KeyEntry, void, undefined> {
   if (to === from) return;
   for (const entry of db.bySlot(noPins).entriesIn({ first: slotAt(from), last: slotAt(to - 1) })) {
-    const position = slotOfName(pins, entry.key) * positionsPerSlot + Bun.hash.xxHash32(entry.key);
+    const position = positionOfName(pins, entry.key);
     if (position >= from && position < to) yield entry;
   }
 }

@@ -4,13 +4,14 @@
 import { matchesGlob } from "../../base/glob.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
-import type { Database } from "../../keyspace/database.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
 import { formatSlots, parseSlots, rangesOf, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
+import type { AllShardsView } from "../../engine/slots/all-shards-view.ts";
+import { countInSlots } from "../../engine/slots/slot-keys.ts";
 import { textsIn } from "../../engine/slots/encoded-replies.ts";
 import {
   type WantedSlots,
@@ -28,7 +29,6 @@ export interface KeysResult {
 }
 
 const drawsMax = 100;
-const counts = new Float64Array(slotCount);
 
 /** The request for a shard that stands for a client's command `args` on the `wanted` slots. */
 export function keysArgs(wanted: WantedSlots, args: InnerCall["args"]): readonly string[] {
@@ -84,16 +84,6 @@ export function slotsOfPart({ keyspace, part }: DataContext): ((slot: number) =>
   return (slot) => shard.table.isOwn(slot);
 }
 
-/** Takes time by the number of keys that are not covered, which is 0 unless slots migrate. */
-export function countInSlots(db: Database, covers: (slot: number) => boolean): number {
-  let count = db.size;
-  for (const range of count === 0 ? [] : rangesOf((slot) => !covers(slot))) {
-    db.bySlot().countEachIn(range, counts.fill(0, range.first, range.last + 1));
-    for (let slot = range.first; slot <= range.last; slot++) count -= counts[slot]!;
-  }
-  return count;
-}
-
 /** What KEYS finds in the slots. */
 export function matchingNamesInSlots(
   { budget, db, dbIndex, keyspace }: DataContext,
@@ -122,4 +112,16 @@ export function randomNameInSlots(
   }
   for (const { key } of db.listing.entries()) if (covers(key)) return [key];
   return [];
+}
+
+/** What RANDOMKEY finds on all shards: one name, or none. */
+export function drawFromAllShards({ db, random }: DataContext, view: AllShardsView): readonly string[] {
+  const others = view.otherNamesIn(db);
+  for (let draws = 0; draws < drawsMax && db.size + others.length > 0; draws++) {
+    const other = others[random.below(db.size + others.length)];
+    if (other !== undefined) return [other];
+    const key = db.listing.randomEntry(random)?.key;
+    if (key !== undefined && view.includes(db, key)) return [key];
+  }
+  return [...view.namesIn(db).take(1)];
 }

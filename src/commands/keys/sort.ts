@@ -93,7 +93,7 @@ const sort = {
   needsOneShard,
   stores: "copy",
   run(context, args) {
-    runSort(context, args, readSortOptions(args, true, slotPinsOf(context)), context.db);
+    runSort(context, args, readSortOptions(args, true, slotPinsOf(context)), patternKeysOf(context, false));
   },
 } as const satisfies DataCommand;
 
@@ -112,16 +112,20 @@ const sortRo = {
   arguments: sortArguments,
   needsOneShard,
   run(context, args) {
-    const keys = context.isTracked ? trackedKeys(context) : context.db;
-    runSort(context, args, readSortOptions(args, false, slotPinsOf(context)), keys);
+    runSort(
+      context,
+      args,
+      readSortOptions(args, false, slotPinsOf(context)),
+      patternKeysOf(context, context.isTracked),
+    );
   },
 } as const satisfies DataCommand;
 
 export const sortCommands: readonly Command[] = [sort, sortRo];
 
 /** Null if patterns may name any keys. Below feature level 10 a logged SORT looks for the keys of all patterns in its own shard. */
-function slotPinsOf({ dbIndex, keyspace, isLogged, part }: DataContext): Pins | null {
-  if (isPinned(keyspace.pins, dbIndex) || part?.hasPatternKeys === true) return null;
+function slotPinsOf({ dbIndex, keyspace, isLogged, part, spansShards }: DataContext): Pins | null {
+  if (spansShards || isPinned(keyspace.pins, dbIndex) || part?.hasPatternKeys === true) return null;
   return hasOtherShards(keyspace) && (!isLogged || keyspace.rules.checksSortPatterns) ? keyspace.pins : null;
 }
 
@@ -130,10 +134,12 @@ function needsOneShard(args: readonly string[], pins: Pins = noPins): boolean {
   return options === shardErrors.sortByOtherSlots || options === shardErrors.sortGetOtherSlots;
 }
 
-function trackedKeys(context: DataContext): PatternKeys {
+function patternKeysOf(context: DataContext, isTracked: boolean): PatternKeys {
+  if (!isTracked && !context.spansShards) return context.db;
   return {
     read(key: string) {
-      context.tracked(key);
+      context.attempts.reach(key);
+      if (isTracked) context.tracked(key);
       return context.db.read(key);
     },
   };
@@ -152,7 +158,7 @@ function runSort(
   const elements = value === undefined ? [] : sortedElements(keys, value, options, context.isForScript);
   if (elements === null) return reply.error(errors.sortScoreInvalid);
   if (options.destination === null) answerSorted(reply, keys, elements, options);
-  else storeSorted(context, elements, options, options.destination);
+  else storeCollection(context, options.destination, listOfSorted(keys, elements, options));
 }
 
 function isSortable(value: Value): value is Sortable {
@@ -176,16 +182,11 @@ function answerSorted(
   }
 }
 
-function storeSorted(
-  context: DataContext,
-  elements: readonly string[],
-  { get }: SortOptions,
-  destination: string,
-): void {
+function listOfSorted(keys: PatternKeys, elements: readonly string[], { get }: SortOptions): ListValue {
   const list = new ListValue();
   for (const element of elements) {
     if (get.length === 0) list.pushBack(element);
-    for (const pattern of get) list.pushBack(valueFor(context.db, pattern, element) ?? "");
+    for (const pattern of get) list.pushBack(valueFor(keys, pattern, element) ?? "");
   }
-  storeCollection(context, destination, list);
+  return list;
 }

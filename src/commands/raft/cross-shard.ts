@@ -2,6 +2,7 @@
 
 import type { Command } from "../../engine/command.ts";
 import { awaitCommand, lastIdCommand } from "../waiting/await.ts";
+import { reservationCommands } from "../waiting/reservations.ts";
 import { changesCommand } from "./changes.ts";
 import { decisionCommands } from "../../sharding/entries/cross-shard/decisions.ts";
 import { keysCommand } from "../keys/shard-counts.ts";
@@ -17,6 +18,7 @@ export const crossShardCommands: readonly Command[] = [
   ...crossShardReadCommands,
   awaitCommand,
   lastIdCommand,
+  ...reservationCommands,
   changesCommand,
   figuresCommand,
   keysCommand,

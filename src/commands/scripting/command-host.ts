@@ -82,12 +82,13 @@ export class CommandHost implements ScriptHost {
   end(): void {
     this.#context = null;
     this.#args = noArguments;
+    this.#sampler?.end();
     this.#sampler = null;
     this.#meter.end();
   }
 
   get isAbandoned(): boolean {
-    return this.unexecutedError !== null;
+    return this.unexecutedError !== null || this.#context?.attempts.isStopped === true;
   }
 
   call(args: GivenArguments, reply: ValueWriter, budget: Budget): void {
@@ -95,7 +96,7 @@ export class CommandHost implements ScriptHost {
     this.garbageBytes = 0;
     const context = this.#context;
     if (context === null) return reply.error(errors.scriptCallOutside);
-    if (this.unexecutedError !== null) return reply.error(this.unexecutedError);
+    if (this.isAbandoned) return reply.error(this.unexecutedError ?? crossShardErrors.scriptNeedsShards);
     if (argumentsOf(args).length === 0) return reply.error(errors.scriptCallEmpty);
     const found = context.commands.lookupAt(this.#commandLevel, args);
     if (this.#restricted !== null && found.kind === "command") {
@@ -119,7 +120,7 @@ export class CommandHost implements ScriptHost {
       context.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
       return this.#chargePlainly(args, reply);
     }
-    if (this.#sampler?.called(command, stringsOf(args)) === false) this.#sampler = null;
+    this.#sampler?.called(command, args);
     if (this.#chargesWork) this.#executeMetered(command, args, reply, budget);
     else {
       if (takesEffort(found)) {
@@ -133,7 +134,7 @@ export class CommandHost implements ScriptHost {
     if (this.isAbandoned) this.steps = budget.stepsLeft + 1;
   }
 
-  /** A script that is all of its command and has changed nothing can end as if it had not been executed. */
+  /** Below feature level 16, only a script that is all of its command and has changed nothing can end as if it had not been executed. */
   #abandonAt(missing: MissingKey): void {
     const { caller, keyspace, mayWait, part } = this.#context!;
     if (this.#hasWritten || !(mayWait || part?.isOneCommand === true) || !keyspace.rules.restartsScripts)
@@ -195,7 +196,8 @@ export class CommandHost implements ScriptHost {
     const isForwardable = keyspace.rules.guardsScriptErrors && (keyspace.shard?.remoteShards.size ?? 0) > 0;
     const asksForKey =
       keyspace.rules.restartsScripts && keyspace.shard !== null && error.startsWith(scriptNeedsKeyMark);
-    return asksForKey || (isForwardable && asksForResend(error))
+    const asksForLocks = keyspace.rules.rollsBackScripts && error.startsWith(crossShardErrors.keysLocked);
+    return asksForKey || (isForwardable && (asksForLocks || asksForResend(error)))
       ? crossShardErrors.reservedScriptError(error)
       : error;
   }

@@ -1,6 +1,7 @@
 // While one shard has all slots, looks at some runs of each script for keys that a second shard would separate, so that an operator can be
 // warned before adding one (keyspace/prefix-use.ts). It changes no result.
 
+import { type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { keysOf } from "../../engine/keys-of.ts";
@@ -15,14 +16,16 @@ const runsPerSample = 32;
 /** Bounds the time of a sample, which no step limit counts. */
 const callsPerSampleMax = 64;
 const declaredKeysMax = 64;
+const keysMax = 256;
 
 const runCounts = new WeakMap<Program, { count: number }>();
 
-/** For one run. */
+/** For one run, until `end`. */
 export class KeySampler {
   readonly #keyspace: Keyspace;
-  readonly #declared: readonly string[];
-  readonly #slots: ReadonlySet<number>;
+  /** The declared keys, and then those that the calls have named. */
+  readonly #keys: string[];
+  readonly #declaredCount: number;
   #callsLeft = callsPerSampleMax;
 
   /** Null for a run that is not sampled. `args` are those of EVAL or FCALL. */
@@ -41,23 +44,26 @@ export class KeySampler {
 
   private constructor(keyspace: Keyspace, declared: readonly string[]) {
     this.#keyspace = keyspace;
-    this.#declared = declared;
-    this.#slots = new Set(declared.map((key) => slotOfKey(keyspace.pins, 0, key)));
-    if (this.#slots.size > 1) this.#record(declared, "travelled");
+    this.#keys = [...declared];
+    this.#declaredCount = declared.length;
   }
 
-  /** False once it has seen enough. */
-  called(command: DataCommand, args: readonly string[]): boolean {
-    const { pins } = this.#keyspace;
-    const key = Array.from(keysOf(command, args), (at) => args[at] ?? "").find(
-      (each) => !this.#slots.has(slotOfKey(pins, 0, each)),
-    );
-    if (key !== undefined) this.#record([key, ...this.#declared], "undeclared");
-    return key === undefined && --this.#callsLeft > 0;
+  called(command: DataCommand, args: GivenArguments): void {
+    if (this.#callsLeft-- <= 0) return;
+    const texts = stringsOf(args);
+    for (const at of keysOf(command, texts))
+      if (this.#keys.length < keysMax) this.#keys.push(texts[at] ?? "");
   }
 
-  #record(keys: readonly string[], kind: "undeclared" | "travelled"): void {
-    const { clockMs, counters } = this.#keyspace;
-    counters.prefixes.record(prefixToPin(this.#keyspace, keys), kind, clockMs);
+  /** Records a prefix that covers all keys that it has seen. */
+  end(): void {
+    const { clockMs, counters, pins } = this.#keyspace;
+    const slots = this.#keys.map((key) => slotOfKey(pins, 0, key));
+    const declaredSlots = new Set(slots.slice(0, this.#declaredCount));
+    const hasUndeclared = slots.some((slot) => !declaredSlots.has(slot));
+    if (!hasUndeclared && declaredSlots.size <= 1) return;
+    const prefix = prefixToPin(this.#keyspace, this.#keys);
+    if (declaredSlots.size > 1) counters.prefixes.record(prefix, "travelled", clockMs);
+    if (hasUndeclared) counters.prefixes.record(prefix, "undeclared", clockMs);
   }
 }

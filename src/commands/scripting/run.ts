@@ -1,19 +1,21 @@
 // Running a script or a function for a client: whether it may run at all, and what the client is told when it does not come to its
-// end. What it had changed until then stays changed, on every replica alike.
+// end. What it had changed until then stays changed, on every replica alike, unless it lacks a key of another shard.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { configuredLimits, type ScriptLimits, tightLimits, wideLimits } from "../../script/limits.ts";
 import type { Program, ScriptArguments } from "../../script/script-engine.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { scriptErrorFor, scriptErrors } from "../../resp/script-errors.ts";
 import type { DataContext } from "../../engine/context.ts";
+import { errorOfObstacle, needsAttempt } from "../../engine/slots/attempts.ts";
 import { CommandHost } from "./command-host.ts";
 import type { ScriptFlag } from "../../engine/scripts/flags.ts";
 import { engines } from "../../engine/scripts/programs.ts";
 import { KeySampler } from "./key-sampler.ts";
 import { scriptId } from "./script-id.ts";
-import { firstKeyAt, keyCountAt } from "./script-keys.ts";
+import { declaredKeysOf, firstKeyAt, keyCountAt } from "./script-keys.ts";
 
 /** For so long a script that has run into its step limit is refused. Part of feature level 9. */
 export const refusedAfterStopMs = 60_000;
@@ -38,12 +40,22 @@ export function keyCountOf(args: readonly string[], notANumber: string): number 
   return count < 0 ? errors.keyCountNegative : Number(count);
 }
 
-/** Runs `runnable` with the keys and arguments of the command. With `isReadOnly` it may change nothing. */
-export function runScript(
-  context: DataContext,
-  runnable: Runnable,
-  call: { readonly args: readonly string[]; readonly keyCount: number; readonly isReadOnly: boolean },
-): void {
+/** The command that runs a script. With `isReadOnly` that may change nothing. */
+interface ScriptCall {
+  readonly args: readonly string[];
+  readonly keyCount: number;
+  readonly isReadOnly: boolean;
+}
+
+/** Runs `runnable` with the keys and arguments of the command. */
+export function runScript(context: DataContext, runnable: Runnable, call: ScriptCall): void {
+  if (!needsAttempt(context)) return runOnce(context, runnable, call);
+  const obstacle = context.attempts.run(() => runOnce(context, runnable, call));
+  if (obstacle !== null)
+    context.reply.error(errorOfObstacle(context.keyspace, obstacle, declaredKeysOf(call.args)));
+}
+
+function runOnce(context: DataContext, runnable: Runnable, call: ScriptCall): void {
   const { reply } = context;
   const { program, flags, functionName } = runnable;
   const refusal = flags === null ? null : refusalFor(context, flags, call.isReadOnly);
@@ -68,10 +80,13 @@ export function runScript(
   const outcome = engines[program.variant].run(program, args, host, reply === noReply ? null : reply);
   host.end();
   if (host.unexecutedError !== null) return reply.error(host.unexecutedError);
+  // Within another command, the reply counts only if the attempt is kept.
+  if (context.attempts.isStopped)
+    return context.mayWait ? undefined : reply.error(crossShardErrors.scriptNeedsShards);
   if (outcome === "overflowed") reply.error(errors.scriptOverflowed);
   if (outcome !== "stopped") return;
   reply.error(stoppedError(args.limits));
-  noteStop(context, scriptId(runnable.sha, functionName));
+  context.keyspace.whenFinal(() => noteStop(context, scriptId(runnable.sha, functionName)));
 }
 
 function wasStopped(

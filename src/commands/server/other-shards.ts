@@ -9,7 +9,7 @@ import { errors } from "../../resp/errors.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { textsIn } from "../../engine/slots/encoded-replies.ts";
-import { countInSlots } from "../keys/shard-counts.ts";
+import { countInSlots } from "../../engine/slots/slot-keys.ts";
 import { answerTexts, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
 
 /** INFO must work while a shard is down. */

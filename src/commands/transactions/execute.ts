@@ -5,7 +5,7 @@
 // Only nodes send it; clients send EXEC.
 
 import { type Arguments, ArgumentViews, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
-import { equalsString } from "../../base/byte-range.ts";
+import { asString, equalsString } from "../../base/byte-range.ts";
 import {
   callCountIn,
   CallCursor,
@@ -14,9 +14,15 @@ import {
   firstCallAt,
   watchedKeysIn,
 } from "../../engine/transactions/codec.ts";
+import { errorOfObstacle, mayReachOtherKeys, needsAttempt } from "../../engine/slots/attempts.ts";
+import { DeferredReply } from "../../engine/slots/deferred-reply.ts";
+import { foundCalls } from "../../engine/slots/named-keys.ts";
+import { keysTouched } from "../../engine/slots/ownership.ts";
 import { hasChanged, isPinGuard } from "../../engine/transactions/watch-tokens.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { noReply } from "../../resp/no-reply.ts";
+import type { Reply } from "../../resp/reply.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
 import { restrictedCaller } from "../../engine/permissions/users.ts";
 import { type Command, type DataCommand, onBytes } from "../../engine/command.ts";
@@ -66,10 +72,42 @@ function execute(context: DataContext, args: Arguments): void {
   const changed = watched.find((key) => hasChanged(keyspace, key));
   if (changed !== undefined)
     return isPinGuard(changed) ? reply.error(crossShardErrors.pinsChanged) : reply.nilArray();
+  const from = firstCallAt(watched.length);
+  if (!needsAttempt(context) || !someCallMayReachOtherKeys(context, args, from))
+    return runCalls(context, args, { from, count }, reply);
+  const obstacle = context.attempts.run(() =>
+    runCalls(
+      context,
+      args,
+      { from, count },
+      reply === noReply ? reply : new DeferredReply(reply, keyspace.savepoint!),
+    ),
+  );
+  if (obstacle === null) return;
+  const declared = keysTouched(context.commands, executeCommand, Array.from(args, asString));
+  reply.error(errorOfObstacle(keyspace, obstacle, declared));
+}
+
+function someCallMayReachOtherKeys({ commands }: DataContext, args: Arguments, from: number): boolean {
+  for (const calls = new CallCursor(args, from); calls.next();) {
+    if (commands.isSingleKeyCall(args[calls.from]!, calls.to - calls.from)) continue;
+    const inner = { dbIndex: calls.dbIndex, args: Array.from(args.slice(calls.from, calls.to), asString) };
+    if (foundCalls(commands, [inner]).some(mayReachOtherKeys)) return true;
+  }
+  return false;
+}
+
+/** The `count` calls begin at `from`. */
+function runCalls(
+  context: DataContext,
+  args: Arguments,
+  { from, count }: { readonly from: number; readonly count: number },
+  reply: Reply,
+): void {
   reply.array(count);
   const mayWrite = equalsString(args[0]!, executeName);
   const budget = new TransactionBudget(context);
-  for (const calls = new CallCursor(args, firstCallAt(watched.length)); calls.next();) {
+  for (const calls = new CallCursor(args, from); calls.next();) {
     const inner = innerViews.partOf(args, calls.from, calls.to - calls.from);
     const command = permittedCommand(context, inner, mayWrite);
     if (typeof command === "string") reply.error(command);

@@ -1,8 +1,9 @@
 // What the coordinator of a blocking command on several shards asks of each shard.
 
 import type { DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
 import { oneKey } from "../../engine/key-specs.ts";
-import { type NamedKey, TextReader } from "../../engine/slots/text-lists.ts";
+import { type NamedKey, TextReader, type TextWriter } from "../../engine/slots/text-lists.ts";
 import { errors } from "../../resp/errors.ts";
 import { readUsedKeys, requestWriter } from "../../sharding/entries/cross-shard/messages.ts";
 import { readFacts, usedKeysIn } from "../../sharding/entries/cross-shard/parts.ts";
@@ -21,9 +22,32 @@ export interface Awaited {
 }
 
 /** The RAFT.AWAIT for one shard. */
-export function awaitArgs({ keys, type, group, ids }: Awaited): readonly string[] {
-  const writer = requestWriter(awaitCommand.name, 0, { keys, isWhole: false }).text(type);
-  return writer.textList(group === null ? [] : [group]).textList(ids).texts;
+export function awaitArgs(awaited: Awaited): readonly string[] {
+  return awaitedWriter(awaitCommand.name, awaited).texts;
+}
+
+/** Begins a request of that name. */
+export function awaitedWriter(name: string, { keys, type, group, ids }: Awaited): TextWriter {
+  const writer = requestWriter(name, 0, { keys, isWhole: false }).text(type);
+  return writer.textList(group === null ? [] : [group]).textList(ids);
+}
+
+/** Reads what `awaitedWriter` wrote after the clock; null if it is malformed. */
+export function readAwaited(reader: TextReader): Awaited | null {
+  const { keys } = readUsedKeys(reader);
+  const type = reader.text();
+  const [group = null] = reader.textList();
+  const ids = reader.textList();
+  const isValid =
+    reader.isValid && keys.length > 0 && (type === "list" || type === "zset" || type === "stream");
+  return isValid ? { keys, type, group, ids } : null;
+}
+
+/** Whether the blocked command would find something in the key at that place, if only an error. */
+export function isReady({ db }: DataContext, { keys, type, group, ids }: Awaited, at: number): boolean {
+  const entry = db.peek(keys[at]!.key, true);
+  if (entry?.type !== "stream" || type !== "stream") return entry !== undefined || group !== null;
+  return hasNewEntries(entry.value as StreamValue, group, ids[at] ?? "");
 }
 
 export const awaitCommand: DataCommand = {
@@ -34,19 +58,11 @@ export const awaitCommand: DataCommand = {
   usedKeys: usedKeysIn,
   waits: always,
   run(context, args) {
-    const reader = new TextReader(args, 2);
-    const keys = readUsedKeys(reader).keys.map(({ key }) => key);
-    const type = reader.text();
-    const [group = null] = reader.textList();
-    const ids = reader.textList();
-    if (!reader.isValid || keys.length === 0 || (type !== "list" && type !== "zset" && type !== "stream"))
-      return context.reply.error(errors.syntax);
-    const isReady = keys.some((key, at) => {
-      const entry = context.db.peek(key, true);
-      if (entry?.type !== "stream" || type !== "stream") return entry !== undefined || group !== null;
-      return hasNewEntries(entry.value as StreamValue, group, ids[at] ?? "");
-    });
-    if (isReady || !context.mayWait) context.reply.integer(1);
+    const awaited = readAwaited(new TextReader(args, 2));
+    if (awaited === null) return context.reply.error(errors.syntax);
+    const { group, type } = awaited;
+    const keys = awaited.keys.map(({ key }) => key);
+    if (!context.mayWait || keys.some((_, at) => isReady(context, awaited, at))) context.reply.integer(1);
     else context.waitFor({ type, keys, deadlineMs: Infinity, args, group });
   },
 };

@@ -107,6 +107,12 @@ export class EffectRecorder implements ChangeSubscriber {
     this.#stepBytes = 0;
   }
 
+  /** All changes of the step so far have been rolled back. May be called unless `isOn`. */
+  dropStep(): void {
+    this.#step = [];
+    this.#stepBytes = 0;
+  }
+
   /** What an outer command has added so far precedes the effects of this one. */
   beginCommand(): void {
     this.#deliverOwn();

@@ -59,7 +59,7 @@ export class WorkMeter {
     return stringsOf(this.#given);
   }
 
-  get context(): Pick<DataContext, "budget" | "keyspace" | "nowMs" | "random"> {
+  get context(): Pick<DataContext, "budget" | "keyspace" | "nowMs" | "part" | "random" | "spansShards"> {
     return this.#context!;
   }
 

@@ -31,8 +31,10 @@ export function usesAnyKey(call: Invocation): boolean {
 
 /** The keys that must not be locked when a call begins. */
 export interface CallFootprint extends Footprint {
-  /** The locks whose keys its scripts may use without declaring them; null if it has no script. Such a use of a locked key fails. */
+  /** The locks whose keys its scripts may use without declaring them; null if it has no script. */
   readonly reach: Footprint | null;
+  /** The id of the transaction whose own locks do not count. */
+  readonly transactionId?: string | undefined;
 }
 
 /** What decides the footprint of a call. */
@@ -46,8 +48,8 @@ export function footprintOf(
 ): CallFootprint {
   const { command, args } = call;
   if (command.usedKeys !== undefined) {
-    const { keys, isWhole } = command.usedKeys(args);
-    return { keys: keys.map(({ key }) => key), isWhole, reach: null };
+    const { keys, isWhole, transactionId } = command.usedKeys(args);
+    return { keys: keys.map(({ key }) => key), isWhole, reach: null, transactionId };
   }
   if (command.footprint !== undefined) return { ...command.footprint(args, rules), reach: null };
   const calls = isTransaction(call) ? foundCalls(commands, transactionOf(args)?.calls ?? []) : [call];
@@ -78,16 +80,22 @@ export function lockedNamesOf(pins: Pins, keys: readonly NamedKey[]): string[] {
 /** Whether a prepared transaction has locked a key that the call needs in order to begin. The same on all replicas. */
 export function isLocked(keyspace: Keyspace, commands: CommandTable, call: FoundCall): boolean {
   const transactions = keyspace.shard?.transactions;
-  if (transactions === undefined || transactions.prepared.size === 0) return false;
+  if (transactions === undefined || transactions.locks.isEmpty) return false;
   const footprint = footprintOf(keyspace, commands, call);
-  return transactions.locks.overlaps(footprint) || (footprint.reach !== null && transactions.locks.isWhole);
+  return meetsLocks(transactions, footprint);
 }
 
-/** Whether a call should wait for locks: also for those within the reach of its scripts, unless they are old. */
-export function awaitsLocks({ locks, oldLocks }: Transactions, footprint: CallFootprint): boolean {
+function meetsLocks(transactions: Transactions, footprint: CallFootprint): boolean {
+  const { reach, transactionId = "" } = footprint;
+  return transactions.isLockedFor(transactionId, footprint) || (reach !== null && transactions.locks.isWhole);
+}
+
+/** Whether a call should wait for locks: also for those within the reach of its scripts, unless they are abandoned. */
+export function awaitsLocks(transactions: Transactions, footprint: CallFootprint): boolean {
+  const { abandonedLocks, locks } = transactions;
   const { reach } = footprint;
   return (
-    locks.overlaps(footprint) || (reach !== null && (locks.isWhole || locks.overlapsExcept(oldLocks, reach)))
+    meetsLocks(transactions, footprint) || (reach !== null && locks.overlapsExcept(abandonedLocks, reach))
   );
 }
 

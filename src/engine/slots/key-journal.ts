@@ -67,6 +67,13 @@ export class KeyJournal {
     for (const arg of args) texts.pushBack(arg);
     this.bytes += bytesOfEntry(args);
     if (keyspace.tier !== null) attachValue(texts, keyspace.tier.pages);
+    keyspace.savepoint?.onRollback(() => this.#removeNewest(args));
+  }
+
+  #removeNewest(args: readonly string[]): void {
+    if (this.isBroken) return;
+    for (let left = 2 + args.length; left > 0; left--) this.#texts.popBack();
+    this.bytes -= bytesOfEntry(args);
   }
 
   /** The oldest entries, of about `bytesMax`, as the texts of a `replay` section; null when there are none. */

@@ -114,6 +114,7 @@ export class MigrationWatcher implements ChangeSubscriber {
   }
 
   keyChanged({ change, dbIndex, event, key, oldVersion, sequence }: ChangeEvent): void {
+    this.#saveDigest();
     if (change !== "created" && (oldVersion > this.#revision || this.#hasPassed(dbIndex, sequence)))
       this.#digest.remove(dbIndex, key, oldVersion);
     const isDeadline = change === "deadlineSet" || change === "deadlineCleared";
@@ -131,11 +132,21 @@ export class MigrationWatcher implements ChangeSubscriber {
   }
 
   databaseChanged(): void {
+    this.#saveDigest();
     for (const journal of this.#journals.values()) journal.record(null);
     this.#digest = new KeyDigest();
     this.#revision = this.#keyspace.revision;
     this.#walk = new SlotWalk(this.#slots);
     this.#place = walkStart;
+  }
+
+  /** To be called before the digest or its walk changes. */
+  #saveDigest(): void {
+    const { savepoint } = this.#keyspace;
+    if (savepoint === null) return;
+    const digest = new KeyDigest(this.#digest.count, this.#digest.sum);
+    const saved = [digest, this.#revision, this.#walk, this.#place] as const;
+    savepoint.onRollback(() => ([this.#digest, this.#revision, this.#walk, this.#place] = saved));
   }
 
   #hasPassed(dbIndex: number, sequence: number): boolean {

@@ -43,12 +43,14 @@ export function errorOfUnexecutedScript(
   return crossShardErrors.scriptNeedsKey(key, dbIndex, prefixToPin(keyspace, [key, ...declared]));
 }
 
-/** The key that an encoded reply asks for with `scriptNeedsKey`; null for any other reply. */
-export function neededKeyIn(reply: string): NamedKey | null {
-  if (!reply.startsWith(scriptNeedsKeyMark, 1) || !reply.startsWith("-")) return null;
+/** If an encoded reply says that a script or transaction has lacked keys and has done nothing: those that it names. Else null. */
+export function keysLackedBy(reply: string): readonly NamedKey[] | null {
+  if (!reply.startsWith("-")) return null;
+  if (reply.startsWith(crossShardErrors.keysLocked, 1)) return [];
+  if (!reply.startsWith(scriptNeedsKeyMark, 1)) return null;
   const [, key, dbIndex] =
     /^("(?:\\.|[^"\\])*") in database (\d+) /.exec(reply.slice(1 + scriptNeedsKeyMark.length)) ?? [];
-  return key === undefined ? null : { dbIndex: Number(dbIndex), key: splitArguments(key)![0]! };
+  return key === undefined ? [] : [{ dbIndex: Number(dbIndex), key: splitArguments(key)![0]! }];
 }
 
 /** The prefix that all the keys have, up to its first colon, if it can be pinned; else null. One key alone needs a colon. */

@@ -1,14 +1,16 @@
 // Why a shard refuses a command at its index in the log, or at its read index. Slot ownership is decided at that point, not when
 // the command arrives. Each function returns the error reply, or null.
 
+import { literalPrefixOf } from "../../base/glob.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
-import { isPinned, pinnedSlot } from "../../sharding/state/pins.ts";
+import { isPinned, type PinnedPrefix, pinnedSlot, prefixOf } from "../../sharding/state/pins.ts";
+import { keyInSlot } from "../../sharding/state/slot-tags.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { Call } from "../call.ts";
 import type { DataContext } from "../context.ts";
+import { needsOtherShards, type Obstacle } from "./attempts.ts";
 import { isLocked, lockedKeyOf } from "./footprint.ts";
-import type { MissingKey } from "./missing-keys.ts";
 import type { FoundCall } from "./named-keys.ts";
 import { foreignKeyOf, refusalByShard } from "./ownership.ts";
 
@@ -37,7 +39,7 @@ export function innerRefusalOf(
   context: DataContext,
   { command, args }: Invocation,
   isOfScript: boolean,
-): MissingKey | string | null {
+): Obstacle | null {
   const { caller, dbIndex, keyspace, part } = context;
   const asLogged = keyspace.rules.checksLoggedForm ? command.beforeLogging?.(args) : undefined;
   const call = { command, args: asLogged ?? args, dbIndex };
@@ -45,13 +47,34 @@ export function innerRefusalOf(
   if (refusalOf !== null) return refusalOf(call);
   const needsAll = isOfScript && caller.seesOneServer === true;
   const refusal = needsAll ? refusalOfAllKeys(keyspace, call) : null;
-  if (refusal !== null) return refusal;
+  if (refusal !== null)
+    return context.spansShards && command.splitOverShards !== undefined
+      ? obstacleToAllKeys(context, call)
+      : refusal;
   const foreign = foreignKeyOf(keyspace, call);
   if (foreign !== undefined) return { ...foreign, reason: "other-shard" };
   // A part with a script has locked its whole shard.
   const mayMeetLocks = isOfScript && part === null && keyspace.rules.checksLocksInScripts;
   const locked = mayMeetLocks ? lockedKeyOf(keyspace, call) : null;
   return locked === null ? null : { dbIndex, key: locked, reason: "locked" };
+}
+
+/** The pinned prefix with which all names begin that match the pattern, if there is one and it counts in the database. */
+export function pinOfPattern({ pins }: Keyspace, dbIndex: number, pattern: string): PinnedPrefix | null {
+  return (isPinned(pins, dbIndex) ? undefined : prefixOf(pins.prefixes, literalPrefixOf(pattern))) ?? null;
+}
+
+/** A command whose pattern is inside a pinned prefix needs only the shard of that prefix. */
+function obstacleToAllKeys(
+  { keyspace, part }: DataContext,
+  { command, args, dbIndex }: FoundCall,
+): Obstacle | null {
+  const pin = pinOfPattern(keyspace, dbIndex, command.namePattern?.(args) ?? "*");
+  const shard = keyspace.shard!;
+  if (pin === null) return needsOtherShards;
+  if (shard.standingOf(pin.slot) !== "served") return { dbIndex, key: pin.prefix, reason: "other-shard" };
+  const isPinLocked = part === null && shard.transactions.locks.has(keyInSlot(pin.slot));
+  return isPinLocked ? { dbIndex, key: pin.prefix, reason: "locked" } : null;
 }
 
 /**

@@ -7,7 +7,7 @@ import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { KeyHandle } from "../../keyspace/table/slot-index.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
-import { hasSlot, type SlotRange } from "../../sharding/state/slots.ts";
+import { hasSlot, rangesOf, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
 
 /** The position at which a walk continues. */
 export interface WalkPlace {
@@ -125,4 +125,16 @@ function firstAtMost(keys: readonly KeyHandle[], sequence: number): number {
     else high = middle;
   }
   return low;
+}
+
+const counts = new Float64Array(slotCount);
+
+/** Takes time by the number of keys that are not covered, which is 0 unless slots migrate. */
+export function countInSlots(db: Database, covers: (slot: number) => boolean): number {
+  let count = db.size;
+  for (const range of count === 0 ? [] : rangesOf((slot) => !covers(slot))) {
+    db.bySlot().countEachIn(range, counts.fill(0, range.first, range.last + 1));
+    for (let slot = range.first; slot <= range.last; slot++) count -= counts[slot]!;
+  }
+  return count;
 }

@@ -34,6 +34,10 @@ export class TextWriter {
     return this;
   }
 
+  optional<Item>(item: Item | null | undefined, write: (item: Item) => unknown): this {
+    return this.list(item == null ? [] : [item], write);
+  }
+
   textList(texts: readonly string[]): this {
     return this.list(texts, (text) => this.text(text));
   }
@@ -85,6 +89,11 @@ export class TextReader {
     return items;
   }
 
+  /** Also null if the texts end here. */
+  optional<Item>(read: () => Item): Item | null {
+    return !this.isAtEnd && this.flag() ? read() : null;
+  }
+
   textList(): string[] {
     return this.list(() => this.text());
   }
@@ -97,11 +106,13 @@ export class TextReader {
     return this.list(() => this.key());
   }
 
+  get isAtEnd(): boolean {
+    return this.#at >= this.#texts.length;
+  }
+
   /** None if the texts end here. */
   keyEvents(): KeyEvents[] {
-    return this.#at >= this.#texts.length
-      ? []
-      : this.list(() => ({ ...this.key(), events: this.textList() }));
+    return this.isAtEnd ? [] : this.list(() => ({ ...this.key(), events: this.textList() }));
   }
 
   calls(): InnerCall[] {

@@ -56,11 +56,12 @@ export class BlockedCommands {
 
   /** Retries the commands whose keys have changed, until no further key becomes ready. */
   serve(): void {
-    const { waiters } = this.keyspace;
+    const { shard, waiters } = this.keyspace;
     for (let ready = waiters.takeReady(); ready !== undefined; ready = waiters.takeReady()) {
       const { dbIndex, key, newestId, createdAs } = ready;
       // A command that is served leaves the set meanwhile; none is added to it.
       for (const waiter of waiters.waitingFor(ready)) {
+        if (shard?.transactions.reserved.has(key) === true) break;
         const entry = this.keyspace.db(dbIndex).peek(key);
         if (entry === undefined && !waiters.someNeedKey) break;
         if (waiter.id > newestId || !isWokenBy(waiter.wait, createdAs, this.keyspace.level)) continue;
@@ -93,7 +94,7 @@ export class BlockedCommands {
     const { wait, dbIndex, caller } = waiter;
     const found = this.commands.lookup(wait.args);
     if (found.kind === "error" || found.command.scope !== "data") return;
-    const denial = denialOfWaiter(this.keyspace, this.commands, waiter, found);
+    const denial = found.isForNodes ? null : denialOfWaiter(this.keyspace, this.commands, waiter, found);
     if (denial !== null) {
       this.#events.denied(waiter.id, { context: "toplevel", denial, found, args: wait.args });
       if (this.end(waiter.id, (reply) => reply.error(denial.text))) return;
@@ -101,7 +102,7 @@ export class BlockedCommands {
     const call: Call = { command: found.command, args: wait.args, dbIndex, caller };
     // The destination of a command such as BLMOVE may have been locked, or have migrated, while the command waited for its source.
     const hasMigrated = this.keyspace.rules.spansSlots && slotRefusalOf(this, call) !== null;
-    if (hasMigrated || lockRefusalOf(this, call) !== null) return this.#drop(waiter);
+    if (hasMigrated || (!found.isForNodes && lockRefusalOf(this, call) !== null)) return this.#drop(waiter);
     const reply = this.#events.replyTo(waiter.id);
     this.retried = waiter;
     const isWaiting = this.#rerun(call, reply, waiter.isShared);

@@ -57,6 +57,7 @@ export class Feeds implements ChangeSubscriber {
 
   /** To be called when a definition of kind `feed` has changed. */
   redefined(): void {
+    this.#keyspace.savepoint?.onRollback(this.saved());
     this.all = [...this.#keyspace.definitions.entries("feed")].flatMap(([name, text]) => {
       const definition = parseDefinition(name, text);
       const cursor = this.get(name)?.cursor ?? { key: null, sequence: 0, idMs: 0, idCount: 0 };
@@ -64,10 +65,32 @@ export class Feeds implements ChangeSubscriber {
     });
     for (const name of this.#streamKeys.keys())
       if (this.get(name) === undefined) this.#streamKeys.delete(name);
+    this.#subscribe();
     if (this.all.length > 0) return;
     this.held.clear();
     this.recorded = [];
     this.named = [];
+  }
+
+  /** Between two commands: returns what restores the feeds as they are now, without their streams. */
+  saved(): () => void {
+    const { all } = this;
+    const cursors = all.map(({ cursor }) => ({ ...cursor }));
+    const held = Array.from(this.held, ([id, each]): [string, KeyEvents] => [
+      id,
+      { ...each, events: [...each.events] },
+    ]);
+    return () => {
+      this.all = all;
+      for (const [at, { cursor }] of all.entries()) Object.assign(cursor, cursors[at]);
+      this.held.clear();
+      for (const [id, each] of held) this.held.set(id, each);
+      this.#subscribe();
+    };
+  }
+
+  #subscribe(): void {
+    this.#keyspace.changes.subscribe("feeds", this.all.length > 0 ? this : null);
   }
 
   /** To be called when keys have entered database 0 without a change event. */
@@ -160,6 +183,11 @@ export class Feeds implements ChangeSubscriber {
   /** What has been set aside for these keys. */
   foreignEventsOf(keys: readonly Omit<KeyEvents, "events">[]): KeyEvents[] {
     return keys.flatMap(({ dbIndex, key }) => this.#foreign.get(`${dbIndex}:${key}`) ?? []);
+  }
+
+  /** A flush of the database has made what was set aside for its keys pointless. */
+  dropForeignEvents(dbIndex: number): void {
+    for (const [id, events] of this.#foreign) if (events.dbIndex === dbIndex) this.#foreign.delete(id);
   }
 
   endGathering(): void {

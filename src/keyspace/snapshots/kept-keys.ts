@@ -19,12 +19,15 @@ export class KeptKeys {
   readonly store: KeyStore;
   /** The row of the key that was taken last, whose long text may still be read; 0 before the first. */
   #takenRow = 0;
-  readonly #tier: Tier | null;
+  readonly tier: Tier | null;
+  /** So many bytes stay in memory whatever the tier's budget is. */
+  readonly #hotBytesMin: number;
 
-  /** Both are those of the live keys. */
-  constructor(open: OpenCollections, tier: Tier | null = null) {
+  /** The first two are those of the live keys. */
+  constructor(open: OpenCollections, tier: Tier | null = null, hotBytesMin: number = 0) {
     this.store = new KeyStore(open);
-    this.#tier = tier;
+    this.tier = tier;
+    this.#hotBytesMin = hotBytesMin;
   }
 
   /** The sequence of the oldest key; Infinity if there is none. */
@@ -45,8 +48,10 @@ export class KeptKeys {
   /** Keeps `entry` as it is, with a `value` of its own. That goes to the tier if live values do; pages move by themselves. */
   add(entry: KeyEntry, value: NewValue): void {
     const row = this.#place(entry, value);
-    if (this.#tier === null || this.#tier.hasRoomFor(this.store.records.hotBytes)) return;
-    const tiered = this.#tier.keysOf(this.store);
+    if (this.tier === null) return;
+    const { hotBytes } = this.store.records;
+    if (hotBytes < this.#hotBytesMin || this.tier.hasRoomFor(hotBytes)) return;
+    const tiered = this.tier.keysOf(this.store);
     const hasPages = pagedBytesOf(this.store.records.seenObjectOf(row) ?? 0) > 0;
     const bytes = hasPages ? 0 : tiered.movableBytesOf(row);
     if (bytes > 0 && bytes <= coldBytesMax && !tiered.mustStay(row)) tiered.spill(row, 0);
@@ -65,6 +70,24 @@ export class KeptKeys {
     table.add(entry.key, row);
     deadlines.push(row, entry.sequence);
     return row;
+  }
+
+  /** In no particular order. */
+  *entries(): Generator<KeyEntry, void, void> {
+    const { deadlines } = this.store;
+    for (let place = 0; place < deadlines.size; place++) yield this.store.entryOf(deadlines.rowAt(place));
+  }
+
+  /** Removes all keys. */
+  clear(): void {
+    const { deadlines, records, rows, table } = this.store;
+    while (deadlines.size > 0) {
+      const row = deadlines.rowAt(deadlines.size - 1);
+      deadlines.delete(row);
+      table.delete(records.nameOf(row), row);
+      records.delete(row);
+      rows.delete(row);
+    }
   }
 
   /** Removes and returns the oldest key, which must exist. The result is valid until the next call. */

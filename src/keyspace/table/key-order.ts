@@ -55,7 +55,7 @@ export class KeyOrder {
     return this.#blocks.totalBytes;
   }
 
-  /** How many rows were taken out or numbered anew so far: after another one a walk has to begin anew. */
+  /** How many rows were taken out, inserted or numbered anew so far: after another one a walk has to begin anew. */
   get removals(): number {
     return this.#removals;
   }
@@ -74,6 +74,25 @@ export class KeyOrder {
     const words = this.#wordsOf(chunk);
     words[startOf(chunk) + rowsAt + length] = row;
     words[startOf(chunk) + lengthAt] = length + 1;
+  }
+
+  /** Adds `row`, whose sequence no other has. O(log n). */
+  insert(row: number): void {
+    if (this.#size === 0) return this.append(row);
+    const sequence = this.#sequences.sequenceOf(row);
+    this.#froms[0] = Math.min(this.#froms[0]!, sequence);
+    if (this.#lengthOf(this.#chunkOf(sequence)) === chunkLengthMax) this.#split(this.#chunkOf(sequence));
+    const index = this.#chunkOf(sequence);
+    const chunk = this.#chunks[index]!;
+    const words = this.#wordsOf(chunk);
+    const length = this.#lengthOf(index);
+    const at = startOf(chunk) + rowsAt + this.#placeIn(index, sequence) + 1;
+    words.copyWithin(at + 1, at, startOf(chunk) + rowsAt + length);
+    words[at] = row;
+    words[startOf(chunk) + lengthAt] = length + 1;
+    this.#size += 1;
+    this.#removals += 1;
+    if (this.#ranks.length > index) this.#ranks.length = index;
   }
 
   /** Takes out `row`, which is inside. O(log n). */
@@ -208,6 +227,21 @@ export class KeyOrder {
     const ranks = this.#ranks;
     for (let index = ranks.length; index < this.#chunks.length; index++)
       ranks.push(index === 0 ? 0 : ranks[index - 1]! + this.#lengthOf(index - 1));
+  }
+
+  /** Moves the second half of a full chunk to a new one. */
+  #split(index: number): void {
+    const half = chunkLengthMax / 2;
+    const added = this.#blocks.allocate(chunkBytes);
+    const words = this.#wordsOf(added);
+    for (let place = 0; place < half; place++)
+      words[startOf(added) + rowsAt + place] = this.#rowAt(index, half + place);
+    words[startOf(added) + lengthAt] = half;
+    const chunk = this.#chunks[index]!;
+    this.#wordsOf(chunk)[startOf(chunk) + lengthAt] = half;
+    this.#chunks.splice(index + 1, 0, added);
+    this.#froms.splice(index + 1, 0, this.#sequences.sequenceOf(this.#rowAt(index + 1, 0)));
+    if (this.#ranks.length > index) this.#ranks.length = index;
   }
 
   /** Joins a chunk and the next when they are small enough; there may be neither. */

@@ -50,6 +50,8 @@ export class OrderedSender {
   #isInTransaction = false;
   /** The newest command under way is a PUBLISH. */
   #isPublishing = false;
+  /** The newest command under way has a script that runs for the first time, and may have to be sent again with more keys. */
+  #isFirstRun = false;
   #pausedUntilMs = 0;
   /** Grows by an eighth with each transaction that succeeds. */
   #callsMax = batchCallsMax;
@@ -65,7 +67,7 @@ export class OrderedSender {
 
   /** Sends what may go now. Returns the oldest command if it cannot go although nothing is under way; it stays in `unsent`. */
   advance(): Place | null {
-    const { isBusy, send } = this.#options;
+    const { isBusy, node, send } = this.#options;
     if (this.#isInTransaction) return null;
     if (!isBusy() && this.unsent.length > 0) {
       this.usesTransactions = this.#beginTransaction();
@@ -74,13 +76,14 @@ export class OrderedSender {
     for (let place = this.unsent[0]; place !== undefined; place = this.unsent[0]) {
       const isPublish = place.call.command === publishCommand;
       // A message reaches the other shards after its commit, and the next command must not overtake it.
-      if (isBusy() && this.#isPublishing && !isPublish) return null;
+      if (isBusy() && (this.#isFirstRun || (this.#isPublishing && !isPublish))) return null;
       this.unsent.shift();
       if (!send(place)) {
         this.unsent.unshift(place);
         return isBusy() ? null : place;
       }
       this.#isPublishing = isPublish;
+      this.#isFirstRun = node.crossShard?.hasFirstRun(place.call) === true;
     }
     return null;
   }
@@ -133,9 +136,8 @@ export class OrderedSender {
     const { client, node } = this.#options;
     const calls: PipelinedCall[] = [];
     let [roundCount, sizeBytes] = [0, 0];
-    for (const { asker, call, request } of this.unsent) {
+    for (const { asker, call, request, sizeBytes: bytes } of this.unsent) {
       const { command, args, dbIndex } = call;
-      const bytes = args.reduce((sum, { length }) => sum + length, 0);
       if (calls.length === this.#callsMax || sizeBytes + bytes > batchBytesMax) break;
       // A report of the keys that were read comes only with a reply of its own.
       const keys =

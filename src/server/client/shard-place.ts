@@ -11,6 +11,8 @@ export type Asker = Client | ForwardedCall;
 export interface Place {
   readonly asker: Asker;
   readonly request: Request;
+  /** Of its arguments. */
+  readonly sizeBytes: number;
   /** What the shard is asked, which may be the same in other words. */
   call: SlottedCall;
   /** As its shard has it; null while it has yet to be sent, or to be sent again. */
@@ -38,6 +40,7 @@ export function placeOf(asker: Asker, request: Request): Place {
   return {
     asker,
     request,
+    sizeBytes: args.reduce((sum, { length }) => sum + length, 0),
     call: { command, args, dbIndex, slot, slotPins },
     sent: null,
     answer: null,

@@ -24,7 +24,7 @@ import { Request, type Requester } from "../../node/requests/request.ts";
 import { isNoScript } from "../../sharding/coordination/remote-shard-proxy.ts";
 import { CallReport } from "../../engine/call-report.ts";
 import { slotsOfCall, type SlottedCall } from "../../engine/slots/ownership.ts";
-import { crossShardErrors, scriptNeedsKeyMark } from "../../resp/cross-shard-errors.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -72,6 +72,8 @@ const detoursMax = 5;
 const placesMax = 256;
 /** Unsent commands have no replies yet, and the replies of a transaction are limited. */
 const orderedPlacesMax = 2048;
+/** While commands wait, the connection is not read beyond this. */
+const placeBytesMax = 4 * 1024 * 1024;
 const migratingMark = `-${shardErrors.slotMigrating(0).split("0")[0]}`;
 const notForwarded = Buffer.from(`-${standaloneErrors.notForwarded}\r\n`);
 const notServed = Buffer.from(`-${shardErrors.slotNotServed}\r\n`);
@@ -88,6 +90,7 @@ export class ShardQueues {
   readonly #queues = new Map<string, ShardQueue>();
   /** In the order of the commands. */
   readonly #places: Place[] = [];
+  #placeBytes = 0;
   /** The commands in flight. */
   readonly #placeOf = new Map<Request, Place>();
   /** How many commands have to be resent. */
@@ -147,10 +150,12 @@ export class ShardQueues {
     }
     if (this.isStalled || this.#places.length >= (this.#isOrdered ? orderedPlacesMax : placesMax))
       return false;
+    if (this.#sender.unsent.length > 0 && this.#placeBytes >= placeBytesMax) return false;
     const place = placeOf(asker, request);
     if (this.#isOrdered) this.#sender.unsent.push(place);
     else if (this.#revision !== revision || !this.#send(place)) return false;
     this.#places.push(place);
+    this.#placeBytes += place.sizeBytes;
     proxiedBegan(this.client);
     asker.began(request);
     if (!this.#isOrdered) this.#deliver();
@@ -206,8 +211,13 @@ export class ShardQueues {
     return refusal === null ? notServed : Buffer.from(`-${refusal}\r\n`, "latin1");
   }
 
-  #hasWaitedTooLong({ returnedMs }: Place): boolean {
-    return this.#options.clock.monotonicMs() - returnedMs >= this.#options.timeoutMs();
+  /** The time in which the shard holds a command back for a reason that will pass does not count. */
+  #hasWaitedTooLong(place: Place): boolean {
+    const { clock, node, timeoutMs } = this.#options;
+    if (!this.#isHeldHere || node.holdRefusal() !== null)
+      return clock.monotonicMs() - place.returnedMs >= timeoutMs();
+    place.returnedMs = clock.monotonicMs();
+    return false;
   }
 
   /** Nothing is sent after a returned command, an undelivered reply, or messages that have yet to be relayed. */
@@ -350,11 +360,12 @@ export class ShardQueues {
   /** The call to send after a script was not found or has needed an undeclared key; null if the reply is final. */
   #insteadOf(place: Place, sent: Request, encoded: Uint8Array): SlottedCall | null {
     const { crossShard, remoteShards } = this.#options.node;
-    if (textOf(encoded).startsWith(scriptNeedsKeyMark, 1) && sent.requester !== this.#queues.get(allShards)) {
-      // Sent again, the command goes to the coordinator.
-      crossShard?.scripts.recordUndeclared(sent.args);
+    // Sent again, the command goes to the coordinator.
+    if (
+      sent.requester !== this.#queues.get(allShards) &&
+      crossShard?.recordLack(sent, textOf(encoded)) === true
+    )
       return this.#options.isCoordinated(place.call) ? place.call : null;
-    }
     if (!isNoScript(encoded)) return null;
     if (!this.#options.spansShards()) return remoteShards?.insteadOf(place.call, encoded) ?? null;
     if (shaOf(sent.args) === null || sent.requester === this.#queues.get(allShards)) return null;
@@ -478,7 +489,8 @@ export class ShardQueues {
     const { connection } = this.client;
     while (this.#places[0]?.answer != null && !this.#waitsForMessages(this.#places[0])) {
       const failureCount = this.#isOrdered ? connection.failureCount : 0;
-      const { asker, request, sent, answer, isFromHere } = this.#places.shift() as Place;
+      const { asker, request, sent, answer, isFromHere, sizeBytes } = this.#places.shift() as Place;
+      this.#placeBytes -= sizeBytes;
       const isHidden =
         answer![0] === errorMark && this.#options.hidesRedirects() && movedTo(answer!) !== null;
       const encoded = isHidden ? notForwarded : answer!;

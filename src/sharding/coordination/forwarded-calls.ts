@@ -41,7 +41,16 @@ export class ForwardedCalls {
   /** As `ShardCalls.ask`. */
   ask(call: ShardCall, done: (reply: ShardReply) => void): () => void {
     const client = this.#idle.get(call.shardId)?.pop() ?? new CallClient();
-    const open: OpenCall = { call, done, client, isClosed: false, lostReply: null, skipped: 0, timer: null };
+    const open: OpenCall = {
+      call,
+      done,
+      client,
+      isClosed: false,
+      isHeld: false,
+      lostReply: null,
+      skipped: 0,
+      timer: null,
+    };
     client.user = call.user ?? "";
     client.noTouch = call.noTouch ?? false;
     client.reported = call.reported ?? null;
@@ -83,19 +92,22 @@ export class ForwardedCalls {
     if (!hasMoved && this.#submit(open, request)) return;
     // In the search for a new leader, the current node may be the dead one.
     if (open.skipped > 0) open.skipped++;
-    if (hasMoved || clock.monotonicMs() >= untilMs) this.#end(open, open.lostReply);
+    const isLate = clock.monotonicMs() >= untilMs && !(open.isHeld && member.sharding.holdRefusal === null);
+    if (hasMoved || isLate) this.#end(open, open.lostReply);
     else this.#wait(open);
   }
 
   #submit(open: OpenCall, request: Request): boolean {
     const { member } = this.#options;
     const { disposition, replica, sharding } = member;
+    open.isHeld = false;
     if (open.call.shardId !== replica.stateMachine.keyspace.shard?.id) {
       const route = sharding.proxy.routeToShard(open.call.shardId, open.skipped);
       return route !== null && sharding.proxy.submit(request, route);
     }
     if (disposition !== "serve") return disposition !== "wait" && member.followerReads.submit(request);
-    if (sharding.holds(request)) return false;
+    open.isHeld = sharding.holds(request);
+    if (open.isHeld) return false;
     const refusal = request.isWrite ? member.writeRefusal(request) : null;
     if (refusal !== null) this.#replied(open, null, `-${refusal}\r\n`);
     else if (request.isWrite) return replica.submitWrite(request);
@@ -176,6 +188,8 @@ interface OpenCall {
   readonly done: (reply: ShardReply) => void;
   readonly client: CallClient;
   isClosed: boolean;
+  /** This node leads the shard, and holds the call back. */
+  isHeld: boolean;
   /** The error of an earlier attempt whose outcome is unknown. */
   lostReply: string | null;
   /** How many nodes in a row have returned the call unexecuted. A follower names its leader only for a command with keys. */

@@ -220,6 +220,7 @@ export class Sharding {
   /** The error reply to a command that `holds` has held for too long; null if it should keep waiting. */
   get holdRefusal(): string | null {
     if (this.#options.member.indexing.isHolding) return null;
+    if (this.locks.isAdvancing && !this.#migrations.holdsSlots && !this.lostShards.isHolding) return null;
     return this.locks.hasLocks ? crossShardErrors.keysLocked : shardErrors.slotWaits;
   }
 

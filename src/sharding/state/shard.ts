@@ -6,7 +6,7 @@
 
 import type { LevelRules } from "../../base/level-rules.ts";
 import { assert } from "../../base/assert.ts";
-import { asString, type ByteString } from "../../base/byte-range.ts";
+import type { ByteString } from "../../base/byte-range.ts";
 import { keySlot } from "../../base/key-slot.ts";
 import { ChangeRecord } from "./change-record.ts";
 import type { IncomingMigration, IncomingStatus, OutgoingMigration, PastMigration } from "./migration.ts";
@@ -341,13 +341,11 @@ export class Shard {
 
   // ── Keys ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** A key has changed, with `revision`. Returns the migration that has to send it. */
-  keyChanged(dbIndex: number, key: ByteString, revision: number, pins: Pins): OutgoingMigration | undefined {
+  /** The migration that has to send the changes of a key. */
+  migrationSending(dbIndex: number, key: ByteString, pins: Pins): OutgoingMigration | undefined {
     if (this.#outgoingBySlot.size === 0) return undefined;
     const outgoing = this.#outgoingBySlot.get(slotOfKey(pins, dbIndex, key));
-    if (outgoing === undefined || !isSending(outgoing)) return undefined;
-    outgoing.changes.record(dbIndex, asString(key), revision);
-    return outgoing;
+    return outgoing !== undefined && isSending(outgoing) ? outgoing : undefined;
   }
 
   /** All keys of a database were removed. */

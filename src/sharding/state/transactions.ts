@@ -1,11 +1,12 @@
 // One shard's replicated state of cross-shard transactions (docs/safety.md has the protocol).
 //
-//   prepared    parts whose keys are locked. Only the decision of the transaction's home ends one.
+//   prepared    parts whose keys are locked, and reservations. Only the decision of the transaction's home ends one, or its next round.
 //   decisions   at the home: commits that some participant may not have finished
 //   ended       ids that must not be prepared again, until they are too old for that anyway
 
 import { type Footprint, LockSet } from "./lock-set.ts";
 import type { ShardId } from "./slot-table.ts";
+import { isReservation, roundOf, startMsOf } from "./transaction-ids.ts";
 
 /** A PREPARE is void if its transaction began more than this before or after the shard's clock. Changing it needs a feature level. */
 export const transactionAgeMsMax = 10_000;
@@ -21,11 +22,6 @@ export interface PreparedPart extends Footprint {
 /** For each participant except the home, the texts with which it is to finish. */
 export type Decision = ReadonlyMap<ShardId, readonly string[]>;
 
-/** An id begins with the time at which its transaction began, in milliseconds since 1970. */
-export function startMsOf(id: string): number {
-  return Number.parseInt(id, 10) || 0;
-}
-
 /** Replicated state, except where a member says otherwise. */
 export class Transactions {
   readonly prepared = new Map<string, PreparedPart>();
@@ -36,15 +32,14 @@ export class Transactions {
   preparedCount = 0;
   /** The locks of all prepared parts. */
   readonly locks = new LockSet();
-  /** Those of `locks` that this node has seen for longer than `election-timeout`. Not replicated. */
-  readonly oldLocks = new LockSet();
-  readonly #oldIds = new Set<string>();
+  /** The keys of all reservations (commands/waiting/reservations.ts). */
+  readonly reserved = new LockSet();
   /** Those of `locks` that this node, as the leader, has found not to be renewed any more. Not replicated. */
   readonly abandonedLocks = new LockSet();
   readonly #abandonedIds = new Set<string>();
   /** The prepared parts that were renewed since this node last asked. Not replicated. */
   readonly #renewedIds = new Set<string>();
-  /** Rises whenever locks are taken, released, or found old or abandoned. Not replicated. */
+  /** Rises whenever locks are taken, released, or found abandoned. Not replicated. */
   revision = 0;
   /** The replies of ended parts, for a coordinator that asks again. Not replicated. */
   readonly #replies = new Map<string, readonly string[]>();
@@ -58,8 +53,8 @@ export class Transactions {
   /** Requires that the id is neither prepared nor ended, and that the keys are not locked. */
   prepare(id: string, part: PreparedPart): void {
     this.prepared.set(id, part);
-    this.preparedCount++;
-    this.locks.add(part);
+    if (!isReservation(id)) this.preparedCount++;
+    (isReservation(id) ? this.reserved : this.locks).add(part);
     this.revision++;
   }
 
@@ -70,29 +65,44 @@ export class Transactions {
     if (!this.ended.has(id) && !isTooNew) this.ended.set(id, isCommitted);
     if (part === undefined) return undefined;
     this.prepared.delete(id);
-    this.locks.delete(part);
-    if (this.#oldIds.delete(id)) this.oldLocks.delete(part);
+    (isReservation(id) ? this.reserved : this.locks).delete(part);
     if (this.#abandonedIds.delete(id)) this.abandonedLocks.delete(part);
     this.#renewedIds.delete(id);
     this.revision++;
     return part;
   }
 
-  /** Adds the locks of a prepared part to `oldLocks`. */
-  markOld(id: string): void {
-    this.#mark(id, this.#oldIds, this.oldLocks);
+  /** At the home: aborts a prepared part, and keeps its locks for the transaction's next round. */
+  abortRound(id: string): void {
+    this.ended.set(id, false);
+  }
+
+  /** The prepared part of an earlier round of the same transaction; undefined if there is none. O(prepared parts). */
+  earlierRoundOf(id: string): string | undefined {
+    const round = roundOf(id);
+    if (round === null || round.number === 0) return undefined;
+    return this.prepared.keys().find((other) => {
+      const earlier = other.includes(round.series) ? roundOf(other) : null;
+      return earlier?.series === round.series && earlier.number < round.number;
+    });
+  }
+
+  /** Whether a PREPARE with this id and footprint meets the locks of another transaction. */
+  isLockedFor(id: string, footprint: Footprint): boolean {
+    const own = this.prepared.get(this.earlierRoundOf(id) ?? "");
+    if (own === undefined) return this.locks.overlaps(footprint);
+    this.locks.delete(own);
+    const isLocked = this.locks.overlaps(footprint);
+    this.locks.add(own);
+    return isLocked;
   }
 
   /** Adds the locks of a prepared part to `abandonedLocks`. */
   markAbandoned(id: string): void {
-    this.#mark(id, this.#abandonedIds, this.abandonedLocks);
-  }
-
-  #mark(id: string, ids: Set<string>, locks: LockSet): void {
     const part = this.prepared.get(id);
-    if (part === undefined || ids.has(id)) return;
-    ids.add(id);
-    locks.add(part);
+    if (part === undefined || isReservation(id) || this.#abandonedIds.has(id)) return;
+    this.#abandonedIds.add(id);
+    this.abandonedLocks.add(part);
     this.revision++;
   }
 
@@ -111,6 +121,7 @@ export class Transactions {
     let left = prunedAtOnceMax;
     for (const id of this.ended.keys()) {
       if (left-- === 0 || startMsOf(id) >= clockMs - transactionAgeMsMax) return;
+      if (this.prepared.has(id)) continue;
       this.ended.delete(id);
       this.#dropReplies(id);
     }

@@ -51,19 +51,19 @@ async function blockingPopsOnce({ shards, client, other }) {
   expect((await Promise.all(pops)).map(([, element]) => element).sort()).toEqual(["one", "two"]);
 }
 
-async function scriptsUseDeclaredKeys({ shards, client }) {
+async function scriptsUseAnyKeys({ shards, client }) {
   const [a, b, c] = keysOf(shards, "script");
   const library =
     "#!lua name=bank\nredis.register_function('pay', function(keys) redis.call('DECR', keys[1]) return redis.call('INCR', keys[2]) end)";
   expect(await client.ask("FUNCTION", "LOAD", library)).toBe("bank");
   expect(await client.ask("FCALL", "pay", "2", a, c)).toBe(1);
   const read = `return redis.call('GET', '${b}')`;
-  const readLate = `redis.call('SET', KEYS[1], -1) ${read}`;
+  const readLate = `redis.call('DECR', KEYS[1]) ${read}`;
   expect(await client.ask("EVAL", read, "2", a, c)).toBeNull();
   expect(await client.ask("EVAL", read, "1", a)).toBeNull();
-  expect(await client.ask("EVAL", readLate, "2", a, c)).toContain(`'${b}' is not declared`);
-  expect(await client.ask("EVAL", readLate, "1", a)).toContain(`'${b}' is on another shard`);
-  expect(await client.ask("MGET", a, b, c)).toEqual(["-1", null, "1"]);
+  expect(await client.ask("EVAL", readLate, "2", a, c)).toBeNull();
+  expect(await client.ask("EVAL", readLate, "1", a)).toBeNull();
+  expect(await client.ask("MGET", a, b, c)).toEqual(["-3", null, "1"]);
 }
 
 async function sortReadsOtherShards({ client }) {
@@ -84,7 +84,8 @@ async function mergeWithoutSourceFindsItsShard({ shards, client }) {
   expect(await client.ask("EVAL", merge, "1", keys[0])).toBe("OK");
   expect(await client.ask("EXISTS", ...keys)).toBe(3);
   const afterWrite = `redis.call('PFADD', KEYS[1], 'x') ${merge}`;
-  expect(await client.ask("EVAL", afterWrite, "1", keys[0])).toContain("non local key");
+  expect(await client.ask("EVAL", afterWrite, "1", keys[0])).toBe("OK");
+  expect(await client.ask("PFCOUNT", keys[0])).toBe(1);
 }
 
 async function limitsRefuseBeforeAnyChange({ shards, client }) {
@@ -97,10 +98,11 @@ async function limitsRefuseBeforeAnyChange({ shards, client }) {
   ])
     expect(await client.ask(...args)).toStartWith("-ERR the command would send more than 16 MB");
   const small = keysOf(shards, "small");
-  // The home's own key may grow.
+  // Not even pcall lets a part of the script take effect.
   const growing =
     "local n = 0 for _, k in ipairs(KEYS) do if type(redis.pcall('SETRANGE', k, 17e6, 'x')) == 'number' then n = n + 1 end end return n";
-  expect(await client.ask("EVAL", growing, "3", ...small)).toBe(1);
+  expect(await client.ask("EVAL", growing, "3", ...small)).toContain('run CLUSTER PINPREFIX "small:"');
+  expect(await client.ask("EXISTS", ...small)).toBe(0);
   const many = Array.from({ length: 100_001 }, (_, at) => `k${at}`);
   expect(await client.ask("DEL", a, ...many)).toContain("100000 keys at most");
   expect(
@@ -139,7 +141,7 @@ scenario("commands on three shards, through a follower", 60, async (place) => {
   await readsWriteNoEntry(given);
   await watchSeesOtherShards(given);
   await blockingPopsOnce(given);
-  await scriptsUseDeclaredKeys(given);
+  await scriptsUseAnyKeys(given);
   await sortReadsOtherShards(given);
   await mergeWithoutSourceFindsItsShard(given);
   await limitsRefuseBeforeAnyChange(given);

@@ -74,6 +74,13 @@ scenario(
 scenario("a node in redirect mode serves all shards by HTTP", 60, async (place) => {
   const ports = new HttpPorts();
   const shards = await StandaloneShards.form(place, [2, 1], { envOf: ports.envOf });
+  for (const limit of Object.values(
+    limitsOn(new Redis({ url: ports.urlOf(shards.nodes[1]), token: "any" }), 2),
+  )) {
+    for (let left = 3; left > 0; left--) await limit.limit("someone");
+    await limit.resetUsedTokens("someone");
+    expect((await limit.limit("someone")).remaining).toBe(1);
+  }
   for (const node of shards.nodes) await node.ask("CONFIG", "SET", "follower-mode", "redirect");
   const [a, b] = [shards.keyOn(0, "a"), shards.keyOn(1, "b")];
   for (const [at, node] of shards.nodes.entries()) {

@@ -13,7 +13,7 @@ test("planOf() refuses more than 256 MB of arguments", () => {
   const planWith = (count) => {
     const pairs = Array.from({ length: count }, (_, at) => [at % 2 === 0 ? "a" : "b", megabyte]);
     const calls = foundCalls(commands, [{ dbIndex: 0, args: ["MSET", ...pairs.flat()] }]);
-    return planOf(commands, { watched: [], calls }, layout, null);
+    return planOf(commands, { watched: [], calls }, layout, { home: null, hasRounds: true });
   };
   expect(planWith(255).shares.size).toBe(2);
   expect(planWith(256) === crossShardErrors.argumentsTooLarge(256)).toBe(true);

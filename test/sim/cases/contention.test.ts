@@ -1,7 +1,6 @@
 // Many cross-shard transactions that need one key.
 
 import { expect, test } from "bun:test";
-import { crossShardErrors } from "../../../src/resp/cross-shard-errors.ts";
 import { ContendingClients } from "../shards/contending-clients.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
 
@@ -42,29 +41,62 @@ function contend({ whole }, { hot, own, count, forMs }) {
 }
 
 for (const [hot, own] of ["ab", "ba"])
-  test(`60 clients with the hot key on shard ${hot} commit at least half as often as one, and each gets its turn`, () => {
+  test(`60 clients with the hot key on shard ${hot} commit together, and none is refused`, () => {
     const world = worldWithSyncs(6);
     const alone = contend(world, { hot, own, count: 1, forMs: 500 });
-    const { crowd, rate } = contend(world, { hot, own, count: 60, forMs: 4000 });
-    expect(rate).toBeGreaterThan(alone.rate / 2);
-    expect(crowd.leastCommits).toBeGreaterThan(0);
+    const { crowd, rate } = contend(world, { hot, own, count: 60, forMs: 1000 });
+    expect(rate).toBeGreaterThan(5 * alone.rate);
+    expect([crowd.refusals, crowd.leastCommits > 1]).toEqual([[], true]);
     expect(world.connect("an1").ask(`GET {${hot}}hot`)).toEqual([
       String(alone.crowd.commitCount + crowd.commitCount),
     ]);
-    // Within a quarter of leader-wait-timeout.
-    const early = crowd.refusals.filter(
-      ({ text, tookMs }) => text === `-${crossShardErrors.tooManyWaiting}` && tookMs < 250,
-    );
-    expect(early.length).toBeGreaterThan(0.95 * crowd.refusals.length);
   });
 
-test("a client's first refusal is immediate, and its further ones are delayed", () => {
+test("commands that cannot commit together wait for many times leader-wait-timeout", () => {
+  const world = worldWithSyncs(25);
+  const count = 60;
+  world.connect("an1", `RPUSH {a}from ${Array.from({ length: count }, (_, at) => at).join(" ")}`);
+  const talks = Array.from({ length: count }, (_, at) => world.connect(at % 2 === 0 ? "an1" : "bn1"));
+  const startMs = world.whole.time.nowMs;
+  for (const talk of talks) talk.send("LMOVE {a}from {b}to LEFT LEFT");
+  world.whole.run(4000);
+  expect(new Set(talks.map((talk) => Number(talk.ask()[0]))).size).toBe(count);
+  expect(world.whole.time.nowMs - startMs).toBeGreaterThan(4100);
+});
+
+test("each transaction of a batch has its own reply, and one that is refused does not fail the others", () => {
   const world = worldWithSyncs(6);
-  contend(world, { hot: "a", own: "b", count: 1, forMs: 200 });
-  const { refusals } = contend(world, { hot: "a", own: "b", count: 100, forMs: 1000 }).crowd;
-  expect(refusals[0].tookMs).toBeLessThan(20);
-  // Without the delay, each client would be refused every 50 ms.
-  expect(refusals.length).toBeLessThan(100 * 6);
+  world.connect("an1", "ACL SETUSER app on nopass ~* +@all", "SET {b}text x");
+  const talks = Array.from({ length: 8 }, () => world.connect("an1", "AUTH app x"));
+  const commitsBefore = world.commitsOf("an1");
+  const sendAll = (ownOf) => {
+    for (const [at, talk] of talks.entries())
+      talk.send("MULTI", "INCR {a}hot", `INCR {b}${ownOf(at)}`, "EXEC");
+  };
+  const sorted = () => talks.map((talk) => talk.ask().at(-1)).sort();
+  sendAll((at) => (at === 5 ? "text" : at));
+  const replies = sorted();
+  expect(replies.map((reply) => reply[1]).join("")).toBe("12345678");
+  expect(replies.filter((reply) => reply.includes("-ERR value is not an integer"))).toHaveLength(1);
+  expect(world.commitsOf("an1") - commitsBefore).toBeLessThan(4);
+  const body = "redis.call('INCR', KEYS[1]) return redis.call('SETRANGE', KEYS[2], ARGV[1], 'x')";
+  // It makes its shard the home, so the other keys travel.
+  world.connect("an1", "SETRANGE {a}large 300000 x");
+  for (const [at, talk] of talks.entries())
+    talk.send(`EVAL "${body}" 3 {a}hot {b}big${at} {a}large ${at === 5 ? 20_000_000 : 0}`);
+  expect(sorted()).toEqual([expect.stringContaining("more than 16 MB"), ..."1111111"]);
+  expect(talks[0].ask("GET {a}hot")).toEqual(["15"]);
+});
+
+test("a connection whose commands wait is not read beyond a few megabytes", () => {
+  const world = new StandaloneWorld([1, 1], { settings: longTimeout });
+  slowDown(world, "b", 60_000);
+  const client = world.whole.connect("an1");
+  for (let at = 0; at < 40; at++)
+    client.send(["MSET", "{a}k", "x".repeat(500_000), "{b}k", "1"], () => undefined);
+  world.whole.run(1000);
+  const [info] = world.connect("an1").ask("INFO clients memory");
+  expect(Number(/mem_clients_normal:(\d+)/.exec(info)[1])).toBeLessThan(8_000_000);
 });
 
 for (const [hot, own] of ["ab", "ba"])

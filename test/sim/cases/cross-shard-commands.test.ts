@@ -13,6 +13,7 @@ import { Talk } from "./talk.ts";
 
 /** For the tests that cause no fault. Forming the shards takes longer than any of them. */
 const shared = lazily(() => new StandaloneWorld([1, 1]));
+const atLevel15 = lazily(() => new StandaloneWorld([1, 1], { levels: [15, 15] }));
 const fill = (tag, count) =>
   `EVAL "for i = 1, ${count} do redis.call('SET', KEYS[1] .. i, 1) end" 1 {${tag}}`;
 
@@ -26,8 +27,8 @@ test("keys of several slots on one shard take one log entry", () => {
   expect(lastIndex() - before).toBe(1);
 });
 
-test("where values travel, commands on all keys are refused, and after a write also undeclared keys", () => {
-  const talk = shared().connect("an1", "SET {a}k v");
+test("at feature level 15, where values travel, commands on all keys are refused, and after a write also undeclared keys", () => {
+  const talk = atLevel15().connect("an1", "SET {a}k v");
   const script = (body) => talk.ask(`EVAL "${body}" 2 {a}k {b}k`)[0];
   expect(talk.ask("MULTI", "RENAME {a}k {b}k", "DBSIZE", "EXEC").at(-1)).toBe(
     `-${crossShardErrors.needsAllKeys}`,
@@ -39,8 +40,8 @@ test("where values travel, commands on all keys are refused, and after a write a
   expect(talk.ask("MGET {a}k {b}k")).toEqual(["[v, (nil)]"]);
 });
 
-test("SORT inside MULTI or a script refuses patterns without the hash tag of its key", () => {
-  const talk = shared().connect("an1", "RPUSH {a}ids 1", "MSET {a}1 near {b}1 far");
+test("at feature level 15, SORT inside MULTI or a script refuses patterns without the hash tag of its key", () => {
+  const talk = atLevel15().connect("an1", "RPUSH {a}ids 1", "MSET {a}1 near {b}1 far");
   const inMulti = (pattern) => talk.ask("MULTI", `SORT {a}ids GET ${pattern}`, "EXEC").at(-1);
   expect([inMulti("{a}*"), inMulti("{b}*")]).toEqual([
     "[[near]]",

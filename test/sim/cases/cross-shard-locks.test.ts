@@ -65,7 +65,7 @@ test("while the home is down, the keys stay locked, also after a restart from a 
   expect(talk.ask(`GET ${participant.key}`)).toEqual(["old"]);
 });
 
-test("while the home is down, a script waits for election-timeout, and then fails only at a locked key", () => {
+test("while the home is down, a script waits for election-timeout, and then fails only at a locked key, with nothing changed", () => {
   const { world, home, participant, coordinator } = lockedWorld();
   for (const { machine } of [coordinator, home]) machine.kill();
   const { key, name } = participant;
@@ -73,17 +73,13 @@ test("while the home is down, a script waits for election-timeout, and then fail
   const run = (body, command = "EVAL") => talk.ask(`${command} "${body}" 1 ${key}2 ${key}`)[0];
   const startMs = world.whole.time.nowMs;
   expect(run("return redis.call('INCR', KEYS[1])")).toBe("1");
-  expect(world.whole.time.nowMs - startMs).toBeWithin(250, 400);
   expect(run("return redis.call('GET', KEYS[1])", "EVAL_RO")).toBe("1");
-  const locked = `-${crossShardErrors.keysLocked}`;
-  expect(run("return redis.call('GET', ARGV[1])", "EVAL_RO")).toBe(locked);
-  expect(run("redis.pcall('GET', ARGV[1]) return redis.call('INCR', KEYS[1])")).toBe(locked);
-  expect(run("redis.pcall('GET', ARGV[1]) while true do end")).toBe(locked);
-  expect(run("redis.call('INCR', KEYS[1]) return redis.call('SET', ARGV[1], 'x')")).toStartWith(
-    `-${crossShardErrors.keyLocked(key)}`,
-  );
-  expect(talk.ask(`GET ${key}2`)).toEqual(["2"]);
-  expect(world.whole.time.nowMs - startMs).toBeLessThan(500);
+  expect(world.whole.time.nowMs - startMs).toBeWithin(250, 400);
+  const refused = `-${crossShardErrors.notExecuted}`;
+  expect(run("return redis.call('GET', ARGV[1])", "EVAL_RO")).toBe(refused);
+  expect(run("redis.pcall('GET', ARGV[1]) return redis.call('INCR', KEYS[1])")).toBe(refused);
+  expect(run("redis.call('INCR', KEYS[1]) return redis.call('SET', ARGV[1], 'x')")).toBe(refused);
+  expect(talk.ask(`GET ${key}2`)).toEqual(["1"]);
 });
 
 test("a script in a pinned database or prefix waits only for locks there", () => {

@@ -36,8 +36,8 @@ test("a changed user counts on every shard, or the reply says that it does not",
   ]);
 });
 
-test("a script cannot use all keys, unless they are on its shard or its client is a cluster client", () => {
-  const world = new StandaloneWorld([3, 1]);
+test("at feature level 15, a script cannot use all keys, unless they are on its shard or its client is a cluster client", () => {
+  const world = new StandaloneWorld([3, 1], { levels: [15, 15] });
   const follower = world.shards[0].machines.find((machine) => machine !== world.shards[0].leader).name;
   const talk = world.connect(follower, "CLUSTER PINDB 3", "MSET {a}k 1 {b}k 2");
   const refused = expect.stringMatching(/^-ERR Script attempted to use all keys with/);

@@ -1,7 +1,7 @@
 // Scripts that reach keys of other shards without declaring them.
 
 import { expect, test } from "bun:test";
-import { scriptNeedsKeyMark } from "../../../src/resp/cross-shard-errors.ts";
+import { crossShardErrors, scriptNeedsKeyMark } from "../../../src/resp/cross-shard-errors.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
 
 const release =
@@ -47,8 +47,8 @@ test("in a pipeline, such scripts keep their order", () => {
   expect(talk.ask("GET {b}text")).toEqual(["1234"]);
 });
 
-test("after a write, or beyond 16 keys, the error names the key and the prefix to pin", () => {
-  const world = newWorld();
+test("at feature level 15, after a write or beyond 16 keys, the error names the key and the prefix to pin", () => {
+  const world = new StandaloneWorld([1, 1, 1], { levels: [15, 15, 15] });
   const talk = world.connect("an1");
   const [late] = talk.ask(`EVAL "redis.call('INCR', KEYS[1]) return redis.call('GET', 'q:{b}')" 1 q:{a}`);
   expect(late).toMatch(/'q:{b}' is on another shard.* CLUSTER PINPREFIX "q:" to/);
@@ -62,14 +62,16 @@ test("after a write, or beyond 16 keys, the error names the key and the prefix t
   );
 });
 
-test("a script cannot have itself run again by returning that error", () => {
-  const talk = newWorld().connect("an1");
-  const error = `${scriptNeedsKeyMark}\\"{b}k\\" in database 0 is not declared`;
-  expect(
-    talk.ask(`EVAL "redis.call('INCR', KEYS[1]) return redis.error_reply(ARGV[1])" 1 {a}n "${error}"`)[0],
-  ).toStartWith("-ERR Script was executed and returned");
-  expect(talk.ask("GET {a}n")).toEqual(["1"]);
-});
+test.each([`${scriptNeedsKeyMark}\\"{b}k\\" in database 0 is not declared`, crossShardErrors.keysLocked])(
+  "a script cannot have itself run again by returning %s",
+  (error) => {
+    const talk = newWorld().connect("an1");
+    expect(
+      talk.ask(`EVAL "redis.call('INCR', KEYS[1]) return redis.error_reply(ARGV[1])" 1 {a}n "${error}"`)[0],
+    ).toStartWith("-ERR Script was executed and returned");
+    expect(talk.ask("GET {a}n")).toEqual(["1"]);
+  },
+);
 
 test("an undeclared key needs the same permission as on one shard", () => {
   const world = newWorld();

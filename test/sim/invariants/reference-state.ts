@@ -15,6 +15,7 @@ import type { Log } from "../../../src/storage/log/log.ts";
 import { LogDamagedError } from "../../../src/storage/errors.ts";
 import { Violation } from "./violation.ts";
 import { readPrepare } from "../../../src/sharding/entries/cross-shard/messages.ts";
+import { foundCalls, isScript } from "../../../src/engine/slots/named-keys.ts";
 import { TextReader } from "../../../src/engine/slots/text-lists.ts";
 
 /** Keys for which every place is compared; with twice as many, every second one. */
@@ -176,15 +177,18 @@ export class ReferenceState {
     });
   }
 
-  /** The clients' commands that a COMMIT or FINISH runs, as the part of a pipeline. */
+  /** The clients' commands that a COMMIT or FINISH runs: those of a pipeline, and scripts, which may have needed locks. */
   #pipelinedCallsIn(args: readonly string[]): readonly (readonly string[])[] {
     const [name, , id = "", isCommitted] = args;
     if (name === "raft.prepare") {
-      const prepare = readPrepare(new TextReader(args, 2));
-      if (prepare.isPipeline)
+      const prepare = readPrepare(new TextReader(args, 2), args.at(-1)!);
+      const calls = prepare.isPipeline
+        ? prepare.calls
+        : foundCalls(this.#commands, prepare.calls).filter(isScript);
+      if (calls.length > 0)
         this.#pipelined.set(
           prepare.id,
-          prepare.calls.map((call) => call.args),
+          calls.map((call) => call.args),
         );
     }
     if (name !== "raft.commit" && (name !== "raft.finish" || isCommitted !== "1")) return [];

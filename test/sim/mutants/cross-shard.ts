@@ -18,7 +18,7 @@ export const crossShard: readonly Mutant[] = [
     "a read does not wait for the locks on its keys",
     {
       file: "sharding/coordination/cross-shard/lock-queue.ts",
-      find: "if (!isLocked) return false;",
+      find: "if (!isLocked && !mayTakeReserved(transactions, request, footprint)) return false;",
       replace: "if (!isLocked || !request.isWrite) return false;",
     },
     {
@@ -32,9 +32,9 @@ export const crossShard: readonly Mutant[] = [
     "a home that has answered with an abort keeps its part, which a late COMMIT commits",
     {
       file: "sharding/entries/cross-shard/decisions.ts",
-      find: "if (decision === undefined) transactions.end(id, false, keyspace.clockMs);",
+      find: "if (decision === undefined) endPart(keyspace, id, false);",
       replace:
-        "if (decision === undefined && participant === transactions.prepared.get(id)?.home) transactions.end(id, false, keyspace.clockMs);",
+        "if (decision === undefined && participant === transactions.prepared.get(id)?.home) endPart(keyspace, id, false);",
     },
   ),
   mutant("decision-forgotten-early", "a commit is forgotten before all participants have finished", {
@@ -51,5 +51,21 @@ export const crossShard: readonly Mutant[] = [
     file: "server/client/shard-queues.ts",
     find: "this.#isOrdered = this.#options.keepsOrder();",
     replace: "this.#isOrdered = false;",
+  }),
+  mutant("rollback-leaves-write", "a key that a script has created stays when the script is rolled back", {
+    file: "keyspace/table/restore-keys.ts",
+    find: "for (const row of [...keys.order.ascendingAfter(lastSequence)]) remove(keys, row);",
+    replace: "",
+  }),
+  mutant("rollback-leaves-notification", "subscribers hear of a change that is rolled back", {
+    file: "keyspace/keyspace.ts",
+    find: "if (observer !== null) this.observer = new DeferredObserver(observer, savepoint);",
+    replace: "",
+  }),
+  mutant("rollback-leaves-version", "a key that is rolled back keeps the version of its change", {
+    file: "keyspace/table/restore-keys.ts",
+    find: "const { key, sequence, version } = old;",
+    replace:
+      "const { key, sequence } = old; const version = keys.table.rowOf(key) === 0 ? old.version : keys.rows.versionOf(keys.table.rowOf(key));",
   }),
 ];

@@ -38,6 +38,7 @@ import { MoveMaker } from "./move-maker.ts";
 import { OwnershipWatch } from "./ownership-watch.ts";
 import { PinTrial } from "./pin-trial.ts";
 import { PrefixTrial } from "./prefix-trial.ts";
+import { RollbackTrial } from "./rollback-trial.ts";
 import { SearchTrial } from "./search-trial.ts";
 import { TransactionWatch } from "./transaction-watch.ts";
 import { TierTrial } from "../workload/tier-trial.ts";
@@ -104,7 +105,9 @@ class ShardedHistory {
   readonly #archive: ArchiveTrial | null;
   readonly #streamReaders: StreamReaders | null;
   /** The features that this seed uses beside the load. */
-  readonly #trials: readonly (ContentionTrial | FeedTrial | PinTrial | PrefixTrial | SearchTrial)[];
+  readonly #trials: readonly (
+    ContentionTrial | FeedTrial | PinTrial | PrefixTrial | RollbackTrial | SearchTrial
+  )[];
   readonly #tiers: TierTrial | null;
   #load: CheckedLoad | null = null;
 
@@ -120,7 +123,8 @@ class ShardedHistory {
     const others = [FeedTrial.of(seed, this.#whole, isOneServer), SearchTrial.of(seed, this.#whole, tags)];
     const prefixes = PrefixTrial.of(seed, this.#whole, tags);
     const contention = isOneServer ? ContentionTrial.of(seed, this.#whole, tags) : null;
-    this.#trials = [pins, prefixes, ...others, contention].filter((trial) => trial !== null);
+    const rollback = isOneServer ? RollbackTrial.of(seed, this.#whole, tags) : null;
+    this.#trials = [pins, prefixes, ...others, contention, rollback].filter((trial) => trial !== null);
     const moving = [...slots, ...(pins?.slots ?? []), ...(prefixes?.slots ?? [])].sort(
       (one, other) => one - other,
     );

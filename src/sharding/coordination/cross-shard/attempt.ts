@@ -21,8 +21,16 @@ export interface Attempt {
   readonly abortAtMs?: number;
 }
 
-/** The reply of EXEC; or nothing has happened, and another attempt can follow at once or after a pause. */
-export type AttemptResult = { readonly reply: string } | "again" | "later";
+/**
+ * The reply of EXEC; or nothing has happened, and another attempt is to follow:
+ *
+ *   again       at once
+ *   later       after a pause, because a shard is unavailable
+ *   next        as the next round, which takes over the locks (rounds.ts)
+ *   contended   at once, because a later round did not get its locks
+ *   alone       at once, because the batch that it was in has failed
+ */
+export type AttemptResult = { readonly reply: string } | "again" | "later" | "next" | "contended" | "alone";
 
 /** The steps of one shard, in their order. */
 export function stepsOf(steps: readonly Step[], shardId: ShardId): readonly Step[] {

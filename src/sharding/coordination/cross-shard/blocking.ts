@@ -1,14 +1,14 @@
 // Pops and stream reads on several shards, with or without a timeout. The command runs as a transaction, in which it cannot block. While it
-// finds nothing, the coordinator waits for a signal from any of the shards, and tries again.
+// finds nothing, the coordinator waits for a signal from any of the shards (blocked-places.ts), and tries again.
 
-import { callback, type Task } from "../../../archive/task.ts";
-import type { Timer } from "../../../base/clock.ts";
+import type { Task } from "../../../archive/task.ts";
 import { featureLevel } from "../../../base/version.ts";
-import { awaitArgs, type Awaited, lastIdCommand } from "../../../commands/waiting/await.ts";
+import { type Awaited, lastIdCommand } from "../../../commands/waiting/await.ts";
+import { readiness, readyCommand } from "../../../commands/waiting/reservations.ts";
 import {
   elementsIn,
   errorReply,
-  integerReply,
+  integerIn,
   isErrorReply,
   isNilReply,
   nilArrayReply,
@@ -16,21 +16,15 @@ import {
 } from "../../../engine/slots/encoded-replies.ts";
 import { type FoundCall, foundCalls } from "../../../engine/slots/footprint.ts";
 import { isWellFormedPop, popArgsWith } from "../../../engine/slots/pops.ts";
+import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import { keysOf } from "../../../engine/keys-of.ts";
 import { parseEnd } from "../../../commands/lists/ends.ts";
 import { readReadOptions } from "../../../commands/streams/read-arguments.ts";
 import { deadlineAfter, readDeadline } from "../../../commands/waiting/timeout.ts";
 import { errors } from "../../../resp/errors.ts";
-import { pause, type Session } from "./session.ts";
+import { BlockedPlaces, type Blocking } from "./blocked-places.ts";
+import { pause, rulesOfAllShards, type Session } from "./session.ts";
 import { runCommand, runTransaction } from "./transaction.ts";
-
-/** How the client's side sees a command that waits. */
-export interface Blocking {
-  /** The command has found nothing for the first time. */
-  began(): void;
-  /** Set while the command waits; ends it with a timeout or an error. */
-  interrupt: ((how: "timeout" | "error") => void) | null;
-}
 
 /** One command that may have to wait. */
 interface Taker {
@@ -39,7 +33,7 @@ interface Taker {
   /** It is tried again after this long even without a signal. */
   readonly pollMs: number;
   /** Its reply, which is nil if it has found nothing. */
-  attempt(): Task<string>;
+  attempt(places: BlockedPlaces): Task<string>;
   /** With the keys of all shards. */
   awaited(): Awaited;
 }
@@ -48,16 +42,31 @@ interface Taker {
 const pollMsMax = 5000;
 const claimPollMs = { min: 10, max: 1000 } as const;
 const afterFailureMs = 20;
+/** A key that is reserved for another client is left to that one for so long. The other may be waiting in the same way for this one. */
+const reservedWaitMsMax = 100;
+const reservedPollMs = 2;
 
 /** Returns the encoded reply of a command, which need not be one that waits. */
 export function* runBlocking(session: Session, call: FoundCall, blocking: Blocking): Task<string> {
   const taker = yield* takerOf(session, call);
   if (taker === null) return yield* runCommand(session, call);
   if (typeof taker === "string") return taker;
+  const places = new BlockedPlaces(session);
+  const reply = yield* takeOrWait(session, taker, places, blocking);
+  places.leave();
+  return reply;
+}
+
+function* takeOrWait(
+  session: Session,
+  taker: Taker,
+  places: BlockedPlaces,
+  blocking: Blocking,
+): Task<string> {
   const { clock, requester } = session;
   const timeout = nilArrayReply(requester.reply.protocol);
   for (let isFirst = true; ; isFirst = false) {
-    const reply = yield* taker.attempt();
+    const reply = yield* taker.attempt(places);
     const { deadlineMs } = taker;
     // A blocked command stays blocked during a failover.
     const isPassing = !isFirst && reply.startsWith("-TRYAGAIN ");
@@ -65,7 +74,7 @@ export function* runBlocking(session: Session, call: FoundCall, blocking: Blocki
     if (requester.isClosed) return timeout;
     if (isFirst) blocking.began();
     const leftMs = deadlineMs - clock.monotonicMs();
-    const signal = yield* signalFor(session, taker.awaited(), Math.min(leftMs, taker.pollMs), blocking);
+    const signal = yield* places.wait(taker.awaited(), Math.min(leftMs, taker.pollMs), blocking);
     if (signal === "error") return errorReply(errors.unblocked);
     if (signal === "timeout" || (signal === "time" && leftMs <= taker.pollMs)) return timeout;
     if (signal === "failed") yield* pause(session, afterFailureMs);
@@ -89,7 +98,7 @@ function* takerOf(session: Session, call: FoundCall): Task<Taker | string | null
   return {
     deadlineMs,
     pollMs: pollMsMax,
-    attempt: () => popFirst(session, call, keys),
+    attempt: (places) => popFirst(session, call, named, places),
     awaited: () => ({ keys: named, type: form?.type ?? "list", group: null, ids: [] }),
   };
 }
@@ -102,18 +111,33 @@ function isBlockingMove({ command, args }: FoundCall): boolean {
 }
 
 /** Locks only the keys up to the first one that exists, and none if all are missing. */
-function* popFirst(session: Session, call: FoundCall, keys: readonly string[]): Task<string> {
-  const { dbIndex } = call;
+function* popFirst(
+  session: Session,
+  call: FoundCall,
+  keys: readonly NamedKey[],
+  places: BlockedPlaces,
+): Task<string> {
+  const { clock, commands, requester } = session;
+  const knowsReservations = rulesOfAllShards(session).reservesElements;
   const calls = foundCalls(
-    session.commands,
-    keys.map((key) => ({ dbIndex, args: ["exists", key] })),
+    commands,
+    keys.map((named) => ({
+      dbIndex: named.dbIndex,
+      args: knowsReservations ? [readyCommand.name, named.key, places.idOf(named)] : ["exists", named.key],
+    })),
   );
-  for (;;) {
-    const existing = yield* runTransaction(session, { watched: [], calls }, [call]);
-    if (isErrorReply(existing)) return existing;
-    const first = elementsIn(existing).indexOf(integerReply(1));
-    if (first < 0) return nilArrayReply(session.requester.reply.protocol);
-    const reply = yield* runCommand(session, { ...call, args: popArgsWith(call, keys.slice(0, first + 1)) });
+  for (const patientUntilMs = clock.monotonicMs() + reservedWaitMsMax; ;) {
+    const found = yield* runTransaction(session, { watched: [], calls }, [call]);
+    if (isErrorReply(found)) return found;
+    const states = elementsIn(found).map(integerIn);
+    const first = states.findIndex((state) => state !== readiness.nothing);
+    if (first < 0) return nilArrayReply(requester.reply.protocol);
+    if (states[first] === readiness.reserved && clock.monotonicMs() < patientUntilMs) {
+      yield* pause(session, reservedPollMs);
+      continue;
+    }
+    const names = keys.slice(0, first + 1).map(({ key }) => key);
+    const reply = yield* runCommand(session, { ...call, args: popArgsWith(call, names) });
     if (!isNilReply(reply)) return reply;
   }
 }
@@ -150,30 +174,4 @@ function* streamTaker(session: Session, call: FoundCall): Task<Taker | string | 
       ids,
     }),
   };
-}
-
-type Signal = "ready" | "failed" | "time" | "timeout" | "error";
-
-function signalFor(session: Session, awaited: Awaited, waitMs: number, blocking: Blocking): Task<Signal> {
-  const { calls, clock } = session;
-  const layout = session.layout();
-  const byShard = Map.groupBy(awaited.keys.keys(), (at) => layout.shardOf(awaited.keys[at]!));
-  return callback((done) => {
-    const cancels: (() => void)[] = [];
-    const end = (signal: Signal): void => {
-      if (blocking.interrupt !== end) return;
-      blocking.interrupt = null;
-      timer.cancel();
-      for (const cancel of cancels) cancel();
-      done(signal);
-    };
-    const timer: Timer = clock.after(Math.max(0, waitMs), () => end("time"));
-    blocking.interrupt = end;
-    for (const [shardId, positions] of byShard) {
-      const keys = positions.map((at) => awaited.keys[at]!);
-      const args = awaitArgs({ ...awaited, keys, ids: positions.flatMap((at) => awaited.ids[at] ?? []) });
-      const call = { shardId, args, dbIndex: keys[0]!.dbIndex, untilMs: Infinity };
-      cancels.push(calls.ask(call, (reply) => end(reply === integerReply(1) ? "ready" : "failed")));
-    }
-  });
 }

@@ -1,11 +1,13 @@
 // Orders one node's transactions that need the same locks, before they ask any shard. A transaction waits here without holding a lock, so a
-// leader's queue for a hot key has at most one transaction of each node, however many clients there are.
+// leader's queue for a hot key has at most one attempt of each node, however many clients there are. The waiting has no time limit: an
+// attempt that needs a shard which does not answer leaves the queue, and waits outside of it.
 
 import { callback, type Task } from "../../../archive/task.ts";
-import type { Clock, Timer } from "../../../base/clock.ts";
-import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
+import type { Clock } from "../../../base/clock.ts";
 import type { Plan } from "../../entries/cross-shard/plan.ts";
 import type { ShardId } from "../../state/slot-table.ts";
+import type { AttemptResult } from "./attempt.ts";
+import type { BatchMember } from "./transaction-batches.ts";
 
 /** One attempt of a transaction, from its arrival until it has ended. */
 export interface Queued {
@@ -16,44 +18,27 @@ export interface Queued {
   readonly shardIds: readonly ShardId[];
   /** The shards that it locks as a whole. */
   readonly wholeShardIds: readonly ShardId[];
-  /** Lets it begin; null once it has begun. */
-  start: (() => void) | null;
-  /** On the monotonic clock. */
-  startedMs: number;
+  /** Null unless it may commit together with others. */
+  readonly member: BatchMember | null;
+  /** Ends its waiting: with null when it has its turn, or with the result of another attempt that has run it. Null once that is settled. */
+  resume: ((result: AttemptResult | null) => void) | null;
 }
 
-/** The median of this many recent attempts predicts how long a queue takes. */
-const durationCount = 31;
-/**
- * The share of its remaining time that a transaction may be expected to wait. It grows from the first to the second with the time for which
- * its client has been refused, and is halfway after `halfwayTimeouts` times `leader-wait-timeout`. So the clients that have tried for
- * longest get the free places.
- */
-const waitShares = { least: 0.4, most: 0.9 } as const;
-const halfwayTimeouts = 2;
-/**
- * A client's first refusal is immediate. Further ones are delayed by as long as it has been refused, and at most by this share of its time.
- * Otherwise the retries of many clients take the CPU time that the queue needs to advance.
- */
-const refusalDelayShare = 0.25;
-
+/** One for each node. */
 export class ConflictQueue {
-  readonly #clock: Pick<Clock, "after" | "endOfTurn" | "monotonicMs">;
+  readonly #clock: Pick<Clock, "endOfTurn">;
   /** Each has the attempts in the order of their arrival. */
   readonly #byKey = new Queues();
   readonly #byShard = new Queues();
   readonly #byWholeShard = new Queues();
-  readonly #durationsMs: number[] = [];
-  /** By client: since when all its transactions were refused, on the monotonic clock. */
-  readonly #refusedSinceMs = new WeakMap<object, number>();
   #count = 0;
 
-  constructor(clock: Pick<Clock, "after" | "endOfTurn" | "monotonicMs">) {
+  constructor(clock: Pick<Clock, "endOfTurn">) {
     this.#clock = clock;
   }
 
-  /** Waits until all earlier attempts that conflict with the plan have left. Returns what to give to `leave`, or the text of an error. */
-  *enter({ shares }: Plan, client: object, untilMs: number): Task<Queued | string> {
+  /** Returns what to give to `wait` and to `leave`. */
+  enter({ shares }: Plan, member: BatchMember | null): Queued {
     const names = [...shares.values()].flatMap(({ keys }) => Array.from(keys.values(), ({ key }) => key));
     const shardIds = [...shares.keys()];
     const queued: Queued = {
@@ -61,33 +46,33 @@ export class ConflictQueue {
       keys: [...new Set(names)],
       shardIds,
       wholeShardIds: shardIds.filter((id) => shares.get(id)!.isWhole),
-      start: null,
-      startedMs: 0,
+      member,
+      resume: null,
     };
-    const nowMs = this.#clock.monotonicMs();
-    const refusedSinceMs = this.#refusedSinceMs.get(client) ?? nowMs;
-    this.#refusedSinceMs.set(client, refusedSinceMs);
-    if (this.#isTooLong(queued, untilMs - nowMs, nowMs - refusedSinceMs)) {
-      const delayMs = Math.min(nowMs - refusedSinceMs, (untilMs - nowMs) * refusalDelayShare);
-      if (delayMs > 0) yield* callback<void>((done) => this.#clock.after(delayMs, done));
-      return crossShardErrors.tooManyWaiting;
-    }
     this.#byKey.add(queued.keys, queued);
     this.#byShard.add(queued.shardIds, queued);
     this.#byWholeShard.add(queued.wholeShardIds, queued);
-    if (!this.#isFirst(queued) && !(yield* this.#wait(queued, untilMs))) {
-      this.leave(queued, false);
-      return crossShardErrors.keysLocked;
-    }
-    this.#refusedSinceMs.delete(client);
-    queued.startedMs = this.#clock.monotonicMs();
     return queued;
   }
 
-  /** `isTypical`: the attempt has run to its end, so later ones will take about as long. */
-  leave(queued: Queued, isTypical: boolean): void {
-    if (isTypical && this.#durationsMs.push(this.#clock.monotonicMs() - queued.startedMs) > durationCount)
-      this.#durationsMs.shift();
+  /** Waits until all earlier attempts that conflict with it have left, or one of them has run it. Returns as `Queued.resume`. */
+  *wait(queued: Queued): Task<AttemptResult | null> {
+    if (this.#isFirst(queued)) return null;
+    return yield* callback((done) => {
+      // Not within `leave`: a queue of attempts that end at once would deepen the stack.
+      queued.resume = (result) => (result === null ? this.#clock.endOfTurn(() => done(null)) : done(result));
+    });
+  }
+
+  /** The attempts that wait for a key of `queued`, oldest first. */
+  waitingBehind(queued: Queued): readonly Queued[] {
+    const waiting = new Set<Queued>();
+    for (const key of queued.keys)
+      for (const other of this.#byKey.all(key)) if (other.resume !== null) waiting.add(other);
+    return [...waiting].sort((one, other) => one.number - other.number);
+  }
+
+  leave(queued: Queued): void {
     this.#byKey.delete(queued.keys, queued);
     this.#byShard.delete(queued.shardIds, queued);
     this.#byWholeShard.delete(queued.wholeShardIds, queued);
@@ -96,20 +81,7 @@ export class ConflictQueue {
       ...queued.shardIds.flatMap((id) => this.#byShard.first(id) ?? []),
       ...queued.wholeShardIds.flatMap((id) => [...this.#byShard.all(id)]),
     ]);
-    for (const next of candidates) if (next.start !== null && this.#isFirst(next)) next.start();
-  }
-
-  /** Whether the queues ahead are expected to take too much of `leftMs`, for a client that has been refused for `refusedMs`. */
-  #isTooLong({ keys, shardIds }: Queued, leftMs: number, refusedMs: number): boolean {
-    let aheadCount = 0;
-    for (const key of keys) aheadCount = Math.max(aheadCount, this.#byKey.all(key).size);
-    for (const id of shardIds) aheadCount = Math.max(aheadCount, this.#byWholeShard.all(id).size);
-    // The first attempt of a queue is under way already.
-    if (aheadCount <= 1) return false;
-    const medianMs = this.#durationsMs.toSorted((one, other) => one - other)[this.#durationsMs.length >> 1];
-    const seniority = refusedMs / Math.max(1, refusedMs + halfwayTimeouts * leftMs);
-    const share = waitShares.least + (waitShares.most - waitShares.least) * seniority;
-    return (aheadCount - 1) * (medianMs ?? 0) > leftMs * share;
+    for (const next of candidates) if (next.resume !== null && this.#isFirst(next)) claim(next)(null);
   }
 
   #isFirst(queued: Queued): boolean {
@@ -119,23 +91,13 @@ export class ConflictQueue {
       queued.keys.every((key) => this.#byKey.first(key) === queued)
     );
   }
+}
 
-  /** False if the time is up. */
-  #wait(queued: Queued, untilMs: number): Task<boolean> {
-    const clock = this.#clock;
-    return callback((done) => {
-      const timer: Timer = clock.after(Math.max(0, untilMs - clock.monotonicMs()), () => {
-        queued.start = null;
-        done(false);
-      });
-      queued.start = () => {
-        queued.start = null;
-        timer.cancel();
-        // Not within `leave`: a queue of attempts that end at once would deepen the stack.
-        clock.endOfTurn(() => done(true));
-      };
-    });
-  }
+/** Returns the `resume` of a waiting attempt, which nobody else calls from now on. */
+export function claim(queued: Queued): (result: AttemptResult | null) => void {
+  const resume = queued.resume!;
+  queued.resume = null;
+  return resume;
 }
 
 const nobody: ReadonlySet<Queued> = new Set();

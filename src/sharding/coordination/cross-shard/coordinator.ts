@@ -4,7 +4,7 @@ import { startTask, type Task } from "../../../archive/task.ts";
 import { bytesOf } from "../../../base/byte-strings.ts";
 import { rulesAt } from "../../../base/level-rules.ts";
 import { readsIndirectly, type ReportedCall } from "../../../engine/call-report.ts";
-import { errorReply } from "../../../engine/slots/encoded-replies.ts";
+import { errorReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
 import { foundCalls, isTransaction, namedKeysOf } from "../../../engine/slots/footprint.ts";
 import { transactionOf } from "../../../engine/transactions/codec.ts";
 import { forgetArgs } from "../../entries/cross-shard/messages.ts";
@@ -20,7 +20,7 @@ import {
 } from "../../../engine/slots/ownership.ts";
 import { shardReadOf } from "../../../commands/search/shard-reads.ts";
 import { usesAllShards } from "../../../engine/shard-facts.ts";
-import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
+import { crossShardErrors, scriptNeedsKeyMark } from "../../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../../resp/errors.ts";
 import { slotOfKey } from "../../state/pins.ts";
 import { hasHiddenKeys } from "../../../engine/keys-of.ts";
@@ -37,7 +37,8 @@ import { PipelineBatches } from "./pipeline-batches.ts";
 import { runScript } from "./script-runs.ts";
 import { readIndex } from "./search.ts";
 import { runScriptCommand, ScriptPlaces, shaOf } from "./scripts.ts";
-import { type Blocking, runBlocking } from "./blocking.ts";
+import type { Blocking } from "./blocked-places.ts";
+import { runBlocking } from "./blocking.ts";
 import { timeoutAtOf, type Session, type SessionClient } from "./session.ts";
 import type { ShardCalls } from "../shard-calls.ts";
 import { awaitSlotOwners } from "./slot-owners.ts";
@@ -49,7 +50,7 @@ export interface CoordinatorOptions extends Pick<
   ShardEnvironment,
   "clock" | "commands" | "config" | "random"
 > {
-  readonly member: Pick<ShardMember, "catchUp" | "replica" | "sharding">;
+  readonly member: Pick<ShardMember, "catchUp" | "replica" | "sharding" | "unheard">;
   readonly calls: ShardCalls;
 }
 
@@ -127,6 +128,7 @@ export class Coordinator {
       return true;
     if (calls.some((inner) => clusterWideSplitterOf(inner) !== undefined || this.#lacksScript(call, inner)))
       return true;
+    if (calls.some((inner) => this.#mayLackKeys(inner, pins)) && this.#hasRemoteShards) return true;
     if (slotOfCall(commands, call, pins) !== "several") return false;
     const [first, ...others] = slotsOfCall(commands, call, pins).map((slot) =>
       member.sharding.proxy.shardOfSlot(slot),
@@ -134,9 +136,44 @@ export class Coordinator {
     return others.some((shardId) => shardId !== first);
   }
 
-  /** Whether a call is a script, and there are other shards whose keys it may reach. */
+  /** Whether a call is a script or a transaction with one, and there are other shards whose keys it may reach. */
   mayRunAgain(call: SlottedCall): boolean {
-    return isScript(call) && hasRemoteShards(this.#options.member.replica.stateMachine.keyspace.shard);
+    return isScript(call) ? this.#hasRemoteShards : this.#scriptsIn(call).length > 0;
+  }
+
+  /** Whether this node sends one of the call's scripts for the first time. */
+  hasFirstRun(call: SlottedCall): boolean {
+    return this.#scriptsIn(call).filter(({ args }) => this.scripts.isFirstRun(args)).length > 0;
+  }
+
+  /** Whether the beginning of a reply says that the call's scripts have lacked keys. From then on, they are coordinated. */
+  recordLack(call: SlottedCall, reply: string): boolean {
+    const { keyspace } = this.#options.member.replica.stateMachine;
+    const isLocked = reply.startsWith(crossShardErrors.keysLocked, 1);
+    if (
+      isLocked
+        ? !rulesAt(levelOfAllShards(keyspace)).rollsBackScripts
+        : !reply.startsWith(scriptNeedsKeyMark, 1)
+    )
+      return false;
+    const scripts = this.#scriptsIn(call);
+    for (const { args } of scripts) this.scripts.recordUndeclared(args);
+    return scripts.length > 0;
+  }
+
+  /** The calls of scripts in a command or transaction; none while there is one shard. */
+  #scriptsIn(call: SlottedCall): readonly FoundCall[] {
+    if ((!isScript(call) && !isTransaction(call)) || !this.#hasRemoteShards) return [];
+    if (isScript(call)) return [call];
+    return foundCalls(this.#options.commands, transactionOf(call.args)?.calls ?? []).filter(isScript);
+  }
+
+  get #hasRemoteShards(): boolean {
+    return hasRemoteShards(this.#options.member.replica.stateMachine.keyspace.shard);
+  }
+
+  #mayLackKeys(call: FoundCall, pins: Pins): boolean {
+    return isScript(call) ? this.scripts.mayNeedUndeclared(call, pins) : sortsByPatterns(call, pins);
   }
 
   /** Whether `inner` is an EVALSHA whose script the shard that gets `call` is not known to have. */
@@ -181,7 +218,10 @@ export class Coordinator {
     this.#open.delete(requester);
     this.counts.commands++;
     this.counts.commandsMs += (timing.blockedMs ?? this.#options.clock.monotonicMs()) - timing.startMs;
-    requester.answeredByLeader(request, bytesOf(reply));
+    const { unheard } = this.#options.member;
+    const isUnheard = unheard.isUnheard(request);
+    if (isUnheard) unheard.add(request, bytesOf(reply));
+    requester.answeredByLeader(request, bytesOf(isUnheard ? nilArrayReply(requester.reply.protocol) : reply));
   }
 
   #sessionOf(requester: SessionClient, reported: ReportedCall): Session {

@@ -1,6 +1,7 @@
 // A leader holds a command back, before it enters the log or is read, while a cross-shard transaction has locked its keys or is about to.
 // When locks are released, the ordinary commands go first, and then the PREPAREs in the order of their arrival. A PREPARE also waits for
 // ordinary commands that wait for its keys, so neither kind starves the other. Commands wait here only for this shard's locks.
+// A later round of a transaction passes all that wait, because they may wait for its locks (rounds.ts).
 // A PREPARE does not wait for an abandoned lock, whose home may be down: its transaction would keep its locks on other shards meanwhile.
 
 import {
@@ -13,12 +14,13 @@ import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { renewCommand } from "../../entries/cross-shard/decisions.ts";
 import { prepareCommand } from "../../entries/cross-shard/prepare.ts";
 import { type Footprint, LockSet } from "../../state/lock-set.ts";
+import { roundOf } from "../../state/transaction-ids.ts";
 import type { Transactions } from "../../state/transactions.ts";
 import type { Request } from "../../../node/requests/request.ts";
 import type { ShardEnvironment } from "../member.ts";
 import type { LockWaits } from "./status.ts";
 
-export interface LockQueueOptions extends Pick<ShardEnvironment, "clock" | "commands"> {
+export interface LockQueueOptions extends Pick<ShardEnvironment, "clock" | "commands" | "config"> {
   readonly keyspace: () => Keyspace;
   /** Offers all commands that are held again, before it returns. */
   readonly offerHeld: () => void;
@@ -47,6 +49,8 @@ export class LockQueue {
   #isOthersTurn = false;
   #seenRevision = 0;
   #offeredMs = 0;
+  /** When locks were last taken or released while a command was held. */
+  #changedMs = -Infinity;
   /** Until when `waits` includes the time of the held commands; null while none is held. */
   #countedMs: number | null = null;
 
@@ -57,6 +61,16 @@ export class LockQueue {
   /** Some transaction is prepared, or its PREPARE is on its way through the log. */
   get hasLocks(): boolean {
     return (this.#transactions?.prepared.size ?? 0) + this.#proposed.size > 0;
+  }
+
+  /** Commands wait only for transactions that are under way. */
+  get isAdvancing(): boolean {
+    const { clock, config } = this.#options;
+    const transactions = this.#transactions;
+    if (transactions === undefined || !transactions.abandonedLocks.isEmpty) return false;
+    return (
+      transactions.prepared.size > 0 || clock.monotonicMs() - this.#changedMs < config.get("election-timeout")
+    );
   }
 
   /** Whether the request has to wait. If not, it is submitted or refused in the same turn. */
@@ -72,9 +86,10 @@ export class LockQueue {
     const isLocked =
       awaitsLocks(transactions, footprint) || parts.some((part) => this.#proposedKeys.overlaps(part));
     if (isPrepare) return this.#holdsPrepare(request, footprint, isLocked);
-    if (!isLocked) return false;
-    // A command that waits for an abandoned lock must not keep PREPAREs from its other keys.
-    for (const part of transactions.abandonedLocks.overlaps(footprint) ? [] : parts) this.#wanted.add(part);
+    if (!isLocked && !mayTakeReserved(transactions, request, footprint)) return false;
+    // A command that waits for an abandoned lock or a reservation must not keep PREPAREs from its keys.
+    if (isLocked && !transactions.abandonedLocks.overlaps(footprint))
+      for (const part of parts) this.#wanted.add(part);
     this.#hasHeldCommands = true;
     this.#countWait();
     return true;
@@ -96,6 +111,7 @@ export class LockQueue {
     this.#countedMs = nowMs;
     const isChanged = this.#dropAnswered() || revision !== this.#seenRevision;
     if (!isChanged && nowMs - this.#offeredMs < offerIntervalMs) return;
+    if (revision !== this.#seenRevision) this.#changedMs = nowMs;
     this.#seenRevision = revision;
     this.#offeredMs = nowMs;
     if (this.#hasHeldCommands) {
@@ -149,7 +165,9 @@ export class LockQueue {
     const id = request.args.at(-1)!;
     const { keys, isWhole } = prepareCommand.usedKeys!(request.args);
     const taken = { keys: lockedNamesOf(this.#options.keyspace().pins, keys), isWhole };
-    if (isLocked || this.#isOthersTurn || this.#wanted.overlaps(taken) || this.#isBehind(id, footprint)) {
+    const isFirstRound = (roundOf(id)?.number ?? 0) === 0;
+    const isBehind = (): boolean => this.#wanted.overlaps(taken) || this.#isBehind(id, footprint);
+    if (isLocked || this.#isOthersTurn || (isFirstRound && isBehind())) {
       if (!this.#waiting.has(id)) this.#countWait();
       this.#waiting.set(id, { footprint, isOffered: true });
       return true;
@@ -182,4 +200,15 @@ export class LockQueue {
     }
     return this.#proposed.size < size;
   }
+}
+
+/** Whether a client's command may remove an element that is reserved for a blocked client. One that only adds need not wait. */
+function mayTakeReserved(
+  { reserved }: Transactions,
+  { command, isWrite }: Request,
+  { keys }: Footprint,
+): boolean {
+  if (reserved.isEmpty || !isWrite || command.internal === true) return false;
+  const onlyAdds = command.flags.includes("denyoom") && command.movedEnds === undefined;
+  return !onlyAdds && keys.some((key) => reserved.has(key));
 }

@@ -1,6 +1,6 @@
 // While this node leads a shard, resolves the cross-shard transactions that their coordinator has not finished. A participant asks the home
 // about a part that has not been renewed for long; a home notifies the participants of a commit that has not been forgotten for long. This is
-// safe if the coordinator is only slow: its transaction is aborted and retried, or finished for it. Every node marks the locks that are old.
+// safe if the coordinator is only slow: its transaction is aborted and retried, or finished for it.
 
 import { callback, startTask, type Task } from "../../../archive/task.ts";
 import {
@@ -75,7 +75,6 @@ export class Resolver {
     const oldBeforeMs = nowMs - config.get("election-timeout");
     for (const [id, open] of this.#open) {
       if (transactions.takeRenewal(id)) open.renewedMs = nowMs;
-      if (open.seenMs <= oldBeforeMs) transactions.markOld(id);
       if (member.disposition !== "serve" || open.renewedMs > oldBeforeMs) continue;
       transactions.markAbandoned(id);
       if (this.#busy.has(id) || this.#busy.size >= busyMax) continue;

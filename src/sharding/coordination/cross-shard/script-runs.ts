@@ -1,19 +1,19 @@
-// Runs a script where its keys are. If it reaches an undeclared key of another shard before its first write, it has done nothing, and is
-// run again as if that key were declared.
+// Runs a script where its keys are. While they are all on one shard, that is one log entry. If it lacks a key there, it has done nothing, and
+// is run again as if that key were declared.
 
 import type { Task } from "../../../archive/task.ts";
 import { errorReply } from "../../../engine/slots/encoded-replies.ts";
 import { type FoundCall, idOfKey } from "../../../engine/slots/footprint.ts";
-import { neededKeyIn } from "../../../engine/slots/missing-keys.ts";
+import { keysLackedBy } from "../../../engine/slots/missing-keys.ts";
 import { routingKeysOf } from "../../../engine/slots/named-keys.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
 import { provideScripts } from "./scripts.ts";
-import { ask, pause, type Session, timeoutAtOf } from "./session.ts";
+import { ask, pause, rulesOfAllShards, type Session, timeoutAtOf } from "./session.ts";
 import { onlyReplyIn, runTransaction } from "./transaction.ts";
 
-/** A script that needs more gets the error that names the next one. */
+/** Below feature level 16, a script that needs more gets the error that names the next one. */
 const undeclaredKeysMax = 16;
 const retryMs = 20;
 
@@ -23,10 +23,23 @@ export function* runScript(session: Session, call: FoundCall): Task<string> {
   const untilMs = timeoutAtOf(session);
   for (;;) {
     const reply = yield* runOnce(session, call, [...undeclared.values()], untilMs);
-    const needed = reply === null ? null : neededKeyIn(reply);
-    if (reply !== null && (needed === null || undeclared.size === undeclaredKeysMax)) return reply;
-    if (needed !== null) session.scripts.recordUndeclared(call.args);
-    if (needed !== null && !undeclared.has(idOfKey(needed))) undeclared.set(idOfKey(needed), needed);
+    const lacked = reply === null ? [] : keysLackedBy(reply);
+    if (lacked === null || (undeclared.size === undeclaredKeysMax && reply !== null)) return reply!;
+    const hasRounds = rulesOfAllShards(session).rollsBackScripts;
+    // Below that level, the script itself may have returned this error.
+    if (!hasRounds && reply === errorReply(crossShardErrors.keysLocked)) return reply;
+    const [needed] = lacked;
+    if (reply !== null) session.scripts.recordUndeclared(call.args);
+    const isNew = needed !== undefined && !undeclared.has(idOfKey(needed));
+    if (reply !== null && hasRounds && (!isNew || undeclared.size > 0))
+      return onlyReplyIn(
+        yield* runTransaction(session, {
+          watched: [],
+          calls: [call],
+          undeclaredKeys: [...undeclared.values(), ...lacked],
+        }),
+      );
+    if (isNew) undeclared.set(idOfKey(needed), needed);
     else if (session.clock.monotonicMs() >= untilMs) return errorReply(crossShardErrors.notExecuted);
     // A slot is migrating, or this node has yet to hear of its new owner.
     else yield* pause(session, retryMs);

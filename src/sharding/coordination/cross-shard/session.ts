@@ -1,11 +1,14 @@
 // What the steps of one client's cross-shard command share: the client, and the calls to the shards.
 
 import { callback, type Task } from "../../../archive/task.ts";
+import { type LevelRules, rulesAt } from "../../../base/level-rules.ts";
 import type { ReportedCall } from "../../../engine/call-report.ts";
 import { textsIn } from "../../../engine/slots/encoded-replies.ts";
 import type { Layout } from "../../../engine/slots/splits.ts";
 import { TextReader } from "../../../engine/slots/text-lists.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
+import { finishArgs } from "../../entries/cross-shard/messages.ts";
+import { levelOfAllShards } from "../../state/remote-levels.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import type { SlotRange } from "../../state/slots.ts";
 import type { Requester } from "../../../node/requests/request.ts";
@@ -87,6 +90,17 @@ export function askEveryShard(
     session,
     session.shards().ids.map((shardId) => ({ args, user, shardId, untilMs, isRepeatable: true })),
   );
+}
+
+/** Only while no COMMIT of the id can take effect. The abort is not awaited: a shard that misses it asks the home. */
+export function abortOn(session: Session, shardIds: Iterable<ShardId>, id: string, clockMs: number): void {
+  const call = { args: finishArgs(clockMs, id, null), untilMs: timeoutAtOf(session), isRepeatable: true };
+  for (const shardId of shardIds) session.calls.ask({ ...call, shardId }, () => undefined);
+}
+
+/** The rules that all shards are known to have. */
+export function rulesOfAllShards({ keyspace }: Pick<Session, "keyspace">): LevelRules {
+  return rulesAt(levelOfAllShards(keyspace()));
 }
 
 /** Waits for `delayMs`. */

@@ -1,8 +1,10 @@
-// Runs a transaction on whichever shards have its keys, attempt after attempt: a client never sees a retry.
+// Runs a transaction on whichever shards have its keys, attempt after attempt: a client never sees a retry. Only the time in which a shard
+// is unavailable counts towards `leader-wait-timeout`, and not the time in which other transactions have the locks.
 
 import type { Task } from "../../../archive/task.ts";
 import { elementsIn, errorReply, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
-import type { FoundCall } from "../../../engine/slots/footprint.ts";
+import { type FoundCall, namedKeysOf } from "../../../engine/slots/footprint.ts";
+import { keysLackedBy, prefixToPin } from "../../../engine/slots/missing-keys.ts";
 import { type InnerCall, transactionArgs } from "../../../engine/transactions/codec.ts";
 import { pinGuard } from "../../../engine/transactions/watch-tokens.ts";
 import {
@@ -10,16 +12,22 @@ import {
   pinnedDatabaseOf,
   type Plan,
   planOf,
+  transactionKeysMax,
 } from "../../entries/cross-shard/plan.ts";
 import { keysOf } from "../../../engine/keys-of.ts";
+import { mayReachOtherKeys } from "../../../engine/slots/attempts.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../../resp/errors.ts";
 import { validateArgs } from "../../entries/cross-shard/reads.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult } from "./attempt.ts";
+import type { Queued } from "./conflict-queue.ts";
+import { Rounds, roundsMax } from "./rounds.ts";
 import { provideScripts } from "./scripts.ts";
-import { ask, timeoutAtOf, pause, type Session } from "./session.ts";
+import { ask, timeoutAtOf, pause, rulesOfAllShards, type Session } from "./session.ts";
 import { isTransient, isUnknownOutcome } from "../shard-calls.ts";
+import { awaitSlotOwners } from "./slot-owners.ts";
+import { batchMemberOf, runBatch } from "./transaction-batches.ts";
 import { Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
 
@@ -36,48 +44,167 @@ const discarded = `-${errorFor.transactionDiscarded("")}`;
 export function* runTransaction(
   session: Session,
   transaction: CrossShardTransaction,
-  checkedCalls: readonly FoundCall[] = transaction.calls,
+  checked: readonly FoundCall[] = transaction.calls,
 ): Task<string> {
-  const untilMs = timeoutAtOf(session);
-  const checked = checkedCalls.map(withoutValues);
-  const findings = new Findings();
-  const isWrite = transaction.calls.some(
-    ({ command }) => command.flags.includes("write") || command.isLogged === true,
-  );
-  for (let count = 1; ; count++) {
-    const known = session.layout();
-    const layout =
-      findings.owners.size === 0
-        ? known
-        : { ...known, owners: [...findings.owners.union(new Set(known.owners))] };
-    const plan = planOf(session.commands, transaction, layout, findings.home);
-    if (typeof plan === "string") return errorReply(plan);
-    const attempt = { session, plan, checked, untilMs };
-    const pinned = pinnedDatabaseOf(transaction, layout.pins);
+  const reply = yield* new TransactionRun(session, transaction, checked.map(withoutValues)).run();
+  return reply ?? errorReply(crossShardErrors.notExecuted);
+}
+
+/** All attempts of one transaction or batch; `run` is called once. */
+class TransactionRun {
+  readonly #session: Session;
+  readonly #given: CrossShardTransaction;
+  readonly #checked: readonly InnerCall[];
+  readonly #findings: Findings;
+  readonly #isWrite: boolean;
+  /** It runs in the turn of its first member, and does not wait for a shard. */
+  readonly #isBatch: boolean;
+  /** On the monotonic clock, without `Findings.waitedMs`. */
+  readonly #untilMs: number;
+  #mayJoinBatch: boolean;
+  /** Its place among the node's conflicting transactions, which it keeps from round to round. */
+  #queued: Queued | null = null;
+
+  constructor(session: Session, transaction: CrossShardTransaction, checked: readonly InnerCall[]) {
+    const hasRounds = rulesOfAllShards(session).rollsBackScripts;
+    this.#session = session;
+    this.#given = transaction;
+    this.#checked = checked;
+    this.#findings = new Findings(hasRounds ? new Rounds(session) : null);
+    this.#isWrite = transaction.calls.some(
+      ({ command }) => command.flags.includes("write") || command.isLogged === true,
+    );
+    this.#isBatch = transaction.callCounts !== undefined;
+    this.#untilMs = timeoutAtOf(session);
+    this.#mayJoinBatch = hasRounds && this.#isWrite;
+  }
+
+  /** Returns the encoded reply of EXEC; null if a shard was unavailable. */
+  *run(): Task<string | null> {
+    const session = this.#session;
+    const findings = this.#findings;
+    for (let count = 1; ;) {
+      const [startMs, waitedMs] = [session.clock.monotonicMs(), findings.waitedMs];
+      const result = yield* this.#attempt(count);
+      if (result !== "next") this.#release();
+      if (typeof result !== "string") return result.reply;
+      session.counts.retries++;
+      this.#mayJoinBatch &&= result !== "alone";
+      const isFailure = result === "later" || (result === "again" && count >= quickAttemptsMax);
+      if (result === "later" || result === "again") count++;
+      if (!isFailure) findings.waitedMs = waitedMs + session.clock.monotonicMs() - startMs;
+      else if (this.#isBatch || session.clock.monotonicMs() >= this.#untilMs + findings.waitedMs) return null;
+      else yield* pause(session, Math.min(count, pauseMsMax));
+    }
+  }
+
+  /** With what it has turned out to need. */
+  get #transaction(): CrossShardTransaction {
+    const needs = this.#findings.rounds?.needs ?? null;
+    if (needs === null) return this.#given;
+    return { ...this.#given, undeclaredKeys: needs.keys, ...(needs.isWhole && { listings: needs.listings }) };
+  }
+
+  *#attempt(count: number): Task<AttemptResult> {
+    const session = this.#session;
+    const transaction = this.#transaction;
+    const { calls, listings, undeclaredKeys, watched } = transaction;
+    if (listings !== undefined && !(yield* awaitSlotOwners(session))) return "later";
+    const plan = this.#planOf(transaction);
+    if (typeof plan === "string") return { reply: errorReply(plan) };
+    const attempt = {
+      session,
+      plan,
+      checked: this.#checked,
+      untilMs: this.#untilMs + this.#findings.waitedMs,
+    };
+    const layout = session.layout();
+    const pinned = undeclaredKeys === undefined ? pinnedDatabaseOf(transaction, layout.pins) : null;
     const guard = pinned === null ? null : pinGuard(pinned);
     const steps =
-      guard === null
-        ? plan.steps
-        : transaction.calls.map((call) => ({ ...call, shardId: layout.shardOf(guard) }));
-    let result: AttemptResult;
-    if (!(yield* provideScripts(session, steps))) result = "later";
-    else if (guard !== null) {
-      const args = transactionArgs([guard, ...transaction.watched], transaction.calls, isWrite);
-      result = yield* onOneShard(attempt, layout.shardOf(guard), args);
-    } else if (!isWrite && isPlainRead(plan) && count <= validatedReadsMax)
-      result = yield* validatedRead(attempt);
-    else if (isWrite && plan.shares.size === 1 && !plan.isClusterWide && plan.gathering === null)
-      result = yield* onOneShard(
+      guard === null ? plan.steps : calls.map((call) => ({ ...call, shardId: layout.shardOf(guard) }));
+    if (!(yield* provideScripts(session, steps))) return "later";
+    if (guard !== null)
+      return yield* this.#inOneEntry(
         attempt,
-        plan.home,
-        transactionArgs(transaction.watched, transaction.calls, true),
+        layout.shardOf(guard),
+        transactionArgs([guard, ...watched], calls, this.#isWrite),
       );
-    else result = yield* withLocks(attempt, findings);
-    if (typeof result !== "string") return result.reply;
-    session.counts.retries++;
-    const isQuick = result === "again" && count < quickAttemptsMax;
-    if (!isQuick && session.clock.monotonicMs() >= untilMs) return errorReply(crossShardErrors.notExecuted);
-    if (!isQuick) yield* pause(session, Math.min(count, pauseMsMax));
+    if (this.#isBatch || this.#queued !== null)
+      return yield* new TwoPhaseCommit(attempt, this.#findings).run();
+    if (!this.#isWrite && isPlainRead(plan) && count <= validatedReadsMax)
+      return yield* validatedRead(attempt);
+    if (this.#isWrite && plan.shares.size === 1 && !plan.isClusterWide && plan.gathering === null)
+      return yield* this.#inOneEntry(attempt, plan.home, transactionArgs(watched, calls, true));
+    return yield* this.#withLocks(attempt, transaction);
+  }
+
+  #planOf(transaction: CrossShardTransaction): Plan | string {
+    const session = this.#session;
+    const { home, owners, rounds } = this.#findings;
+    const known = session.layout();
+    const layout = owners.size === 0 ? known : { ...known, owners: [...owners.union(new Set(known.owners))] };
+    const plan = planOf(session.commands, transaction, layout, { home, hasRounds: rounds !== null });
+    const hasTooManyKeys = plan === crossShardErrors.tooManyKeys(transactionKeysMax);
+    if (rounds?.needs == null || (!hasTooManyKeys && rounds.lackCount < roundsMax)) return plan;
+    const keys = [...transaction.calls.flatMap(namedKeysOf), ...rounds.needs.keys].map(({ key }) => key);
+    const prefix = prefixToPin(session.keyspace(), keys);
+    return hasTooManyKeys
+      ? crossShardErrors.tooManyKeys(transactionKeysMax, prefix)
+      : crossShardErrors.tooManyRounds(roundsMax, prefix);
+  }
+
+  /** One log entry or read, which checks the permissions itself. */
+  *#inOneEntry(
+    { session, untilMs }: Attempt,
+    shardId: ShardId,
+    args: readonly string[],
+  ): Task<AttemptResult> {
+    const { rounds } = this.#findings;
+    const reply = yield* ask(session, { shardId, args, untilMs, protocol: session.requester.reply.protocol });
+    if (reply !== null && (!isErrorReply(reply) || isUnknownOutcome(reply))) return { reply };
+    const keys = reply !== null && this.#given.calls.some(mayReachOtherKeys) ? keysLackedBy(reply) : null;
+    if (keys === null) return afterRefusal(reply);
+    // Below that level, the shard has risen before the others.
+    if (rounds === null) return "later";
+    rounds.lacked({ keys, certainCount: keys.length, listings: [], isWhole: false });
+    return "next";
+  }
+
+  /** A transaction waits for conflicting ones of this node, and for a shard that has stopped answering, before it locks anything. */
+  *#withLocks(planned: Attempt, transaction: CrossShardTransaction): Task<AttemptResult> {
+    const { checked, plan, session } = planned;
+    const { clock, conflicts, silentShards } = session;
+    const findings = this.#findings;
+    const enteredMs = clock.monotonicMs();
+    const queued = conflicts.enter(
+      plan,
+      this.#mayJoinBatch ? batchMemberOf({ checked, session, transaction }, plan) : null,
+    );
+    this.#queued = queued;
+    const ofOther = yield* conflicts.wait(queued);
+    if (ofOther !== null) return ofOther;
+    findings.waitedMs += clock.monotonicMs() - enteredMs;
+    const untilMs = this.#untilMs + findings.waitedMs;
+    const shardId = queued.shardIds.find((id) => silentShards.has(id));
+    if (shardId === undefined)
+      return (
+        (yield* runBatch(queued, (batch) =>
+          new TransactionRun(batch.session, batch.transaction, batch.checked).run(),
+        )) ?? (yield* new TwoPhaseCommit({ ...planned, untilMs }, findings).run())
+      );
+    this.#release();
+    const args = validateArgs({ keys: [], isWhole: false }, []);
+    const reply = yield* ask(session, { shardId, args, untilMs, abortAtMs: untilMs, isRepeatable: true });
+    if (reply === null || isTransient(reply)) return "later";
+    silentShards.delete(shardId);
+    return "again";
+  }
+
+  #release(): void {
+    this.#findings.rounds?.release();
+    if (this.#queued !== null) this.#session.conflicts.leave(this.#queued);
+    this.#queued = null;
   }
 }
 
@@ -94,40 +221,6 @@ export function onlyReplyIn(reply: string): string {
 
 function isPlainRead({ gathering, probes, shares }: Plan): boolean {
   return gathering === null && probes.length === 0 && ![...shares.values()].some(({ isWhole }) => isWhole);
-}
-
-/** A transaction waits for conflicting ones of this node, and for a shard that has stopped answering, before it locks anything. */
-function* withLocks(attempt: Attempt, findings: Findings): Task<AttemptResult> {
-  const { plan, session, untilMs } = attempt;
-  const { conflicts, requester, silentShards } = session;
-  const queued = yield* conflicts.enter(plan, requester, untilMs);
-  if (typeof queued === "string") return { reply: errorReply(queued) };
-  const shardId = queued.shardIds.find((id) => silentShards.has(id));
-  const result = shardId === undefined ? yield* new TwoPhaseCommit(attempt, findings).run() : "later";
-  conflicts.leave(queued, typeof result !== "string");
-  if (shardId === undefined) return result;
-  const args = validateArgs({ keys: [], isWhole: false }, []);
-  const reply = yield* ask(session, { shardId, args, untilMs, abortAtMs: untilMs, isRepeatable: true });
-  if (reply === null || isTransient(reply)) return "later";
-  silentShards.delete(shardId);
-  return "again";
-}
-
-/** One log entry or read, which checks the permissions itself. */
-function* onOneShard(
-  { session, untilMs }: Attempt,
-  shardId: ShardId,
-  args: readonly string[],
-): Task<AttemptResult> {
-  const reply = yield* ask(session, {
-    shardId,
-    args,
-    untilMs,
-    protocol: session.requester.reply.protocol,
-  });
-  return reply === null || (isErrorReply(reply) && !isUnknownOutcome(reply))
-    ? afterRefusal(reply)
-    : { reply };
 }
 
 function withoutValues({ command, args, dbIndex }: FoundCall): InnerCall {

@@ -2,11 +2,15 @@
 // participants ask the home (resolver.ts).
 
 import { callback, startTask, type Task } from "../../../archive/task.ts";
+import { literalPrefixOf } from "../../../base/glob.ts";
 import { randomHex } from "../../../base/random.ts";
 import type { Verdict } from "../../../engine/slots/conditions.ts";
 import { errorReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
 import { foundCalls, idOfKey } from "../../../engine/slots/footprint.ts";
+import { prefixToPin } from "../../../engine/slots/missing-keys.ts";
+import { fitsListing, listingLimits } from "../../entries/cross-shard/listing.ts";
 import {
+  type AllKeys,
   commitArgs,
   type Ending,
   endingTexts,
@@ -20,7 +24,7 @@ import {
   readPrepared,
 } from "../../entries/cross-shard/messages.ts";
 import type { Step } from "../../../engine/slots/splits.ts";
-import { tooLargeError, travelBytesMax } from "../../entries/cross-shard/travelling-values.ts";
+import { prefixOfCalls, tooLargeError, travelBytesMax } from "../../entries/cross-shard/travelling-values.ts";
 import { needsMemory } from "../../../engine/limits/memory-guard.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errors } from "../../../resp/errors.ts";
@@ -28,7 +32,8 @@ import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf, stepsOf } from "./attempt.ts";
 import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
 import { mayPrepareInParallel, prepareInParallel } from "./parallel-prepare.ts";
-import { ask, askAll, decoded, send, timeoutAtOf } from "./session.ts";
+import { idDigits, type Rounds } from "./rounds.ts";
+import { abortOn, ask, askAll, decoded, send, timeoutAtOf } from "./session.ts";
 import { isTransient, isUnknownOutcome, type ShardCall, type ShardReply } from "../shard-calls.ts";
 
 /** What the attempts of one transaction have found out for the next. */
@@ -40,17 +45,30 @@ export class Findings {
   /** Owners of slots that this node did not know of. */
   readonly owners = new Set<ShardId>();
   readonly pace = new RenewalPace();
+  /** The time in which it has waited for other transactions, or was under way. It postpones the timeout. */
+  waitedMs = 0;
+  /** Null below feature level 16, and for the commands of pipelines. */
+  readonly rounds: Rounds | null;
+
+  constructor(rounds: Rounds | null = null) {
+    this.rounds = rounds;
+  }
 }
 
 /** Values of up to this size are sent before it is known which shard has the largest. */
 const smallValuesBytesMax = 256 * 1024;
-const idDigits = 16;
 
 /** One attempt; `run` is called once. */
 export class TwoPhaseCommit {
   readonly #attempt: Attempt;
   readonly #findings: Findings;
   readonly #id: string;
+  /** On the monotonic clock. */
+  readonly #startedMs: number;
+  /** For a later round: when it stops waiting for its locks. */
+  readonly #giveUpAtMs: number | null;
+  /** What this attempt has added to `Findings.waitedMs`. */
+  #waitedMs = 0;
   /** The shards that may hold locks. */
   readonly #asked = new Set<ShardId>();
   readonly #renewal: LockRenewal;
@@ -63,26 +81,40 @@ export class TwoPhaseCommit {
     this.#attempt = attempt;
     this.#findings = findings;
     const startMs = Math.max(Math.floor(clock.wallMs() + time.offsetMs), findings.clockMs);
-    this.#id = `${startMs}-${randomHex(random, idDigits)}`;
+    const waitMsMax = findings.rounds?.waitMsMax ?? null;
+    this.#startedMs = clock.monotonicMs();
+    this.#giveUpAtMs = waitMsMax === null ? null : this.#startedMs + waitMsMax;
+    this.#id = findings.rounds?.nextId(startMs) ?? `${startMs}-${randomHex(random, idDigits)}`;
     this.#renewal = new LockRenewal(attempt.session, this.#id, findings.pace);
   }
 
   *run(): Task<AttemptResult> {
     const { session, plan } = this.#attempt;
     // How many bytes a shard may send depends on what the shards before it have sent.
-    const isParallel = plan.shares.size > 1 && plan.gathering === null && mayPrepareInParallel(session);
+    const isSplit = plan.shares.size > 1 && plan.gathering === null;
+    const isParallel = isSplit && this.#giveUpAtMs === null && mayPrepareInParallel(session);
     const failure = isParallel ? yield* this.#prepareInParallel() : yield* this.#prepareInOrder();
-    const objection = failure ?? this.#objection();
-    return objection === null ? yield* this.#commit() : this.#abort(objection);
+    const { rounds } = this.#findings;
+    const hasGivenUp = failure === "later" && session.clock.monotonicMs() >= (this.#giveUpAtMs ?? Infinity);
+    if (hasGivenUp) rounds?.waitedTooLong();
+    // The last round may have locks on shards that this one does not need.
+    rounds?.release();
+    const objection = hasGivenUp ? "contended" : (failure ?? this.#objection());
+    return objection === null ? yield* this.#commit() : this.#end(objection);
   }
 
   /** Null when all shards are prepared. */
   *#prepareInOrder(): Task<AttemptResult | null> {
-    for (const shardId of this.#attempt.plan.shares.keys()) {
+    const { plan, session } = this.#attempt;
+    for (const shardId of plan.shares.keys()) {
       const prepare = this.#prepareOf(shardId);
+      const sentMs = session.clock.monotonicMs();
       const answer = yield* this.#askWhileRenewed(this.#callOf(shardId, prepare));
       const failure = answer === null ? "later" : this.#takeReply(shardId, prepare, answer.reply);
       if (failure !== null) return failure;
+      const waitedMs = session.clock.monotonicMs() - sentMs;
+      this.#waitedMs += waitedMs;
+      this.#findings.waitedMs += waitedMs;
     }
     return null;
   }
@@ -115,11 +147,11 @@ export class TwoPhaseCommit {
 
   /** The call is about to be sent. */
   #callOf(shardId: ShardId, prepare: Prepare): ShardCall {
-    const { abortAtMs, untilMs } = this.#attempt;
+    const { abortAtMs = this.#giveUpAtMs ?? undefined, untilMs } = this.#attempt;
     const args = prepareArgs(this.#findings.clockMs, prepare);
     this.#asked.add(shardId);
     this.#renewal.add(shardId, args);
-    return { shardId, args, untilMs, abortAtMs };
+    return { shardId, args, untilMs: untilMs + this.#waitedMs, abortAtMs };
   }
 
   /** Null when the shard is prepared. */
@@ -138,6 +170,7 @@ export class TwoPhaseCommit {
       return "again";
     }
     this.#prepared.set(shardId, prepared);
+    this.#findings.rounds?.takenOver(shardId);
     if (shardId !== prepare.home && prepared.sentBytes > prepare.sentBytesMax) this.#unsent.add(shardId);
     return null;
   }
@@ -159,6 +192,8 @@ export class TwoPhaseCommit {
       sent: keys.filter((_, at) => !isOverwritten[at]),
       sentBytesMax: shardId === home ? 0 : this.#sentBytesMax,
       overwritten: shardId === home ? [] : keys.filter((_, at) => isOverwritten[at]),
+      listings: gathering?.listings ?? null,
+      trialAtMs: plan.triedShardIds?.includes(shardId) === true ? (this.#findings.rounds?.atMs ?? 0) : 0,
     };
   }
 
@@ -187,22 +222,59 @@ export class TwoPhaseCommit {
         if (owner !== "" && !plan.shares.has(owner)) owners.add(owner);
       if (owners.size > size) return "again";
     }
-    return this.#unsent.size === 0 ? null : this.#chooseHome();
+    return this.#unsent.size > 0
+      ? this.#chooseHome()
+      : (this.#objectionOfTrials() ?? this.#objectionOfNames());
+  }
+
+  /** A script outside the home has to be tried at the transaction's time, which is known only once all shards are locked. */
+  #objectionOfTrials(): AttemptResult | null {
+    const { clockMs, rounds } = this.#findings;
+    if (rounds === null || (this.#attempt.plan.triedShardIds ?? []).length === 0) return null;
+    const needs = [...this.#prepared.values()].find((prepared) => prepared.needs != null)?.needs ?? null;
+    if (needs === null && rounds.atMs !== 0) return null;
+    if (needs === null) rounds.atMs = clockMs;
+    else rounds.lacked(needs);
+    return "next";
+  }
+
+  #objectionOfNames(): AttemptResult | null {
+    const { plan, session } = this.#attempt;
+    const listings = plan.gathering?.listings ?? null;
+    if (listings === null) return null;
+    const all = Array.from(this.#prepared.values(), ({ listed }) => listed);
+    if (all.every((listed) => listed != null) && fitsListing(all.flatMap(({ names }) => names))) return null;
+    const keys = [...plan.shares.values()].flatMap((share) =>
+      Array.from(share.keys.values(), ({ key }) => key),
+    );
+    const prefix = prefixToPin(session.keyspace(), [
+      ...listings.map(({ key }) => literalPrefixOf(key)),
+      ...keys,
+    ]);
+    return {
+      reply: errorReply(crossShardErrors.tooManyNames(listingLimits.names, listingLimits.megabytes, prefix)),
+    };
   }
 
   #chooseHome(): AttemptResult {
     const { plan, session } = this.#attempt;
-    const { gathering, home, steps } = plan;
+    const { gathering, home, shares, steps } = plan;
+    const { rounds } = this.#findings;
     const sizes = [...this.#prepared].sort(([, one], [, other]) => other.sentBytes - one.sentBytes);
     const best = gathering?.isHomeFixed === true ? home : sizes[0]![0];
     const travellingBytes = sizes.reduce(
       (sum, [id, { sentBytes }]) => sum + (id === best ? 0 : sentBytes),
       0,
     );
-    if (travellingBytes > travelBytesMax)
-      return { reply: errorReply(tooLargeError(session.keyspace(), foundCalls(session.commands, steps))) };
-    this.#findings.home = best;
-    return "again";
+    if (travellingBytes <= travelBytesMax) this.#findings.home = best;
+    else if (rounds?.dropGuesses() !== true) {
+      const keyspace = session.keyspace();
+      const calls = foundCalls(session.commands, steps);
+      const keys = [...shares.values()].flatMap((share) => share.keys.values().toArray());
+      keyspace.counters.prefixes.record(prefixOfCalls(keyspace, calls, keys), "travelled", keyspace.clockMs);
+      return { reply: errorReply(tooLargeError(keyspace, calls, keys)) };
+    }
+    return rounds === null ? "again" : "next";
   }
 
   *#commit(): Task<AttemptResult> {
@@ -212,7 +284,13 @@ export class TwoPhaseCommit {
     const endings = new Map(
       Array.from(plan.shares.keys(), (shardId) => [shardId, this.#endingOf(shardId, verdict)]),
     );
-    const args = commitArgs(this.#findings.clockMs, { id: this.#id, endings, gathered: this.#gathered() });
+    const args = commitArgs(this.#findings.clockMs, {
+      id: this.#id,
+      endings,
+      gathered: this.#gathered(),
+      isGathered: plan.gathering !== null,
+      allKeys: this.#allKeys(),
+    });
     this.#renewal.commit(plan.home, args);
     const reply = yield* ask(session, {
       shardId: plan.home,
@@ -222,10 +300,11 @@ export class TwoPhaseCommit {
     });
     this.#renewal.stop();
     const decided = decoded(reply, readOutcome);
+    if (decided?.needs != null) return (this.#findings.rounds!.lacked(decided.needs), this.#end("next"));
     if (decided?.outcome === "aborted") this.#renewal.aborted();
-    if (reply === null || decided?.outcome === "aborted") return this.#abort("later");
+    if (reply === null || decided?.outcome === "aborted") return this.#end("later");
     // The home has refused it, and so has aborted the transaction or will.
-    if (decided === null && !isTransient(reply)) return this.#abort({ reply });
+    if (decided === null && !isTransient(reply)) return this.#end({ reply });
     if (decided?.outcome !== "committed") return { reply: errorReply(errors.timeoutNoReply) };
     this.#hear(decided.clockMs);
     session.counts.commits++;
@@ -242,7 +321,7 @@ export class TwoPhaseCommit {
 
   #endingOf(shardId: ShardId, { runsSteps, late }: Verdict): Ending {
     return {
-      atMs: this.#findings.clockMs,
+      atMs: this.#findings.rounds?.atMs || this.#findings.clockMs,
       runsPart: runsSteps,
       calls: stepsOf(late, shardId),
       pieces: [],
@@ -260,6 +339,19 @@ export class TwoPhaseCommit {
         pieces,
         existing,
       }));
+  }
+
+  #allKeys(): AllKeys | null {
+    const { gathering, shares } = this.#attempt.plan;
+    if (gathering?.listings == null) return null;
+    const counts: number[] = [];
+    for (const { listed } of this.#prepared.values())
+      for (const [dbIndex, count] of listed!.counts.entries())
+        counts[dbIndex] = (counts[dbIndex] ?? 0) + count;
+    const names = [...this.#prepared].flatMap(([shardId, { listed }]) =>
+      listed!.names.filter((name) => !shares.get(shardId)!.keys.has(idOfKey(name))),
+    );
+    return { counts, names, listings: gathering.listings };
   }
 
   *#finishUnheard(decided: Outcome, endings: ReadonlyMap<ShardId, Ending>): Task<void> {
@@ -301,16 +393,13 @@ export class TwoPhaseCommit {
     );
   }
 
-  /** Only while no COMMIT can take effect. The abort is not awaited: a shard that misses it asks the home. */
-  #abort(result: AttemptResult): AttemptResult {
+  /** Only while no COMMIT can take effect. */
+  #end(result: AttemptResult): AttemptResult {
     const { session } = this.#attempt;
+    const { clockMs, rounds } = this.#findings;
     this.#renewal.stop();
-    const args = finishArgs(this.#findings.clockMs, this.#id, null);
-    for (const shardId of this.#asked)
-      session.calls.ask(
-        { shardId, args, untilMs: timeoutAtOf(session), isRepeatable: true },
-        () => undefined,
-      );
+    if (result !== "next") abortOn(session, this.#asked, this.#id, clockMs);
+    else rounds!.keep(this.#id, this.#asked, session.clock.monotonicMs() - this.#startedMs, clockMs);
     return result;
   }
 

@@ -1,7 +1,9 @@
 // When data flow between the shards of a transaction, its home runs all of it. The other shards' keys are put into the home's
 // databases for that time, and removed again before any other command can see them.
 
+import type { EffectRecorder } from "../../../engine/effects/recorder.ts";
 import type { MissingKey } from "../../../engine/slots/missing-keys.ts";
+import type { Database } from "../../../keyspace/database.ts";
 import type { StoredKey } from "../../../keyspace/key-entry.ts";
 import { mayHaveChanged } from "../../../keyspace/key-marks.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
@@ -13,6 +15,7 @@ import type { Footprint } from "../../state/lock-set.ts";
 import { slotOfKey } from "../../state/pins.ts";
 import { levelOfShard } from "../../state/remote-levels.ts";
 import type { ShardId } from "../../state/slot-table.ts";
+import { roundOf } from "../../state/transaction-ids.ts";
 import { hasHiddenKeys } from "../../../engine/keys-of.ts";
 import {
   type FoundCall,
@@ -34,7 +37,7 @@ import {
 } from "./travelling-values.ts";
 
 /** The home's changes to the keys of one other shard. */
-export type Changes = Pick<Ending, "pieces" | "removed" | "events">;
+export type Changes = Pick<Ending, "pieces" | "removed" | "events" | "flushes">;
 
 type Displaced = NamedKey & Pick<StoredKey, "value" | "expireAtMs" | "rawEncoded">;
 
@@ -60,6 +63,7 @@ export class Gathering {
   readonly #locked: Footprint;
   readonly #calls: readonly FoundCall[];
   readonly #ownNames: ReadonlySet<string>;
+  readonly #ownsAllKeys: boolean;
   /** The version of each key of the other shards when it was put here, by `idOfKey`. */
   readonly #versions = new Map<string, number>();
   /** The known feature level of each foreign key's shard, by `idOfKey`. */
@@ -76,7 +80,7 @@ export class Gathering {
   constructor(
     keyspace: Keyspace,
     gathered: readonly Gathered[],
-    locked: Footprint,
+    locked: Footprint & { readonly id: string },
     calls: readonly FoundCall[],
   ) {
     this.#keyspace = keyspace;
@@ -84,6 +88,7 @@ export class Gathering {
     this.#locked = locked;
     this.#calls = calls;
     this.#ownNames = new Set(locked.keys);
+    this.#ownsAllKeys = locked.isWhole && roundOf(locked.id) !== null;
     this.#levels = new Map(
       gathered.flatMap(({ keys, shardId }) =>
         keys.map((key) => [idOfKey(key), levelOfShard(keyspace, shardId)]),
@@ -91,7 +96,7 @@ export class Gathering {
     );
   }
 
-  begin(): void {
+  begin(effects: EffectRecorder): void {
     const keyspace = this.#keyspace;
     keyspace.feeds.isGathering = true;
     keyspace.changes.withOrigin("transaction", () => {
@@ -103,12 +108,16 @@ export class Gathering {
       }
     });
     this.#revision = keyspace.revision;
+    effects.isForeign = this.isForeign;
   }
 
   /** Whether the key is one that `begin` has put here for another shard. */
   readonly isForeign = (key: NamedKey): boolean => this.#versions.has(idOfKey(key));
 
-  /** Why a command must not run in this transaction; null if it may. */
+  /** Whether the key is locked for the transaction, and here. */
+  readonly canUse = (key: NamedKey): boolean => this.isForeign(key) || this.#isOwn(key);
+
+  /** Below feature level 16: why a command must not run in this transaction; null if it may. */
   readonly refusalOf = (call: FoundCall): MissingKey | string | null => {
     if (
       call.command.usesAllKeys === true ||
@@ -116,9 +125,14 @@ export class Gathering {
     )
       return crossShardErrors.needsAllKeys;
     const keys = namedKeysOf(call);
-    const foreign = keys.filter((key) => this.#versions.has(idOfKey(key)));
-    const unknown = keys.find((key) => !this.#versions.has(idOfKey(key)) && !this.#isOwn(key));
+    const unknown = keys.find((key) => !this.canUse(key));
     if (unknown !== undefined) return { ...unknown, reason: "not-declared" };
+    return this.refusalOfWrite(call, keys, () => tooLargeError(this.#keyspace, this.#calls));
+  };
+
+  /** The error if a command with these keys would make a value that cannot go to its shard; else null. */
+  refusalOfWrite(call: FoundCall, keys: readonly NamedKey[], tooLarge: () => string): string | null {
+    const foreign = keys.filter(this.isForeign);
     if (foreign.length === 0 || !call.command.flags.includes("write")) return null;
     const lowestLevel = foreign.reduce(
       (level, key) => Math.min(level, this.#levels.get(idOfKey(key))!),
@@ -130,48 +144,48 @@ export class Gathering {
     this.#lastWritten = foreign;
     const copiedBytes = this.#isMeasuredBefore(call) ? sizeOfKeys(this.#keyspace, keys) : 0;
     return this.#writtenBytes + copiedBytes + addedBytesOf(call, this.#keyspace, keys[0]!) > travelBytesMax
-      ? tooLargeError(this.#keyspace, this.#calls)
+      ? tooLarge()
       : null;
-  };
+  }
 
-  /** The changes by shard. Null if they are too large to be sent, and can be dropped because nothing else has changed. */
-  changes(): ReadonlyMap<ShardId, Changes> | null {
+  /** The changed keys are too large to be sent back. */
+  get isTooLarge(): boolean {
+    const changed = this.#gathered.flatMap(({ keys }) => keys.filter((key) => this.#hasChanged(key)));
+    return sizeOfKeys(this.#keyspace, changed) > travelBytesMax;
+  }
+
+  /** The changes by shard, after the transaction has run these `flushes`. */
+  changes(flushes: Ending["flushes"] = []): ReadonlyMap<ShardId, Changes> {
     const keyspace = this.#keyspace;
-    const changed = this.#gathered.map(({ shardId, keys }) => ({
-      shardId,
-      events: keyspace.feeds.foreignEventsOf(keys),
-      keys: keys.filter((key) => this.#hasChanged(key)),
-    }));
-    const sizeBytes = changed.reduce((sum, { keys }) => sum + sizeOfKeys(keyspace, keys), 0);
-    if (sizeBytes > travelBytesMax && this.#isOneStore) return null;
     return new Map(
-      changed.map(({ shardId, events, keys }) => [
-        shardId,
-        {
-          events,
-          pieces: piecesOf(keyspace, keys),
-          removed: keys.filter((key) => this.#versionOf(key) === 0),
-        },
-      ]),
+      this.#gathered.map(({ shardId, keys }) => {
+        const changed = keys.filter((key) => this.#hasChanged(key));
+        const removed = changed.filter((key) => this.#versionOf(key) === 0);
+        const events = keyspace.feeds.foreignEventsOf(keys);
+        return [shardId, { events, flushes, pieces: piecesOf(keyspace, changed), removed }];
+      }),
     );
   }
 
-  end(): void {
+  /** `isFlushed` tells the databases whose displaced keys are not put back. */
+  end(effects: EffectRecorder, isFlushed: (db: Database) => boolean = () => false): void {
     const keyspace = this.#keyspace;
     keyspace.feeds.endGathering();
     keyspace.changes.withOrigin("transaction", () => {
       for (const { keys } of this.#gathered)
         for (const { dbIndex, key } of keys) keyspace.db(dbIndex).remove(key);
       for (const { dbIndex, key, value, expireAtMs, rawEncoded } of this.#displaced) {
+        if (isFlushed(keyspace.db(dbIndex))) continue;
         const entry = keyspace.db(dbIndex).set(key, value);
         if (rawEncoded) entry.rawEncoded = true;
         if (expireAtMs !== 0) keyspace.db(dbIndex).setExpiry(entry, expireAtMs);
       }
     });
+    effects.isForeign = null;
   }
 
   /** The transaction is one command that writes one key, so its result can be measured afterwards. It is often far smaller than its sources. */
-  get #isOneStore(): boolean {
+  get isOneStore(): boolean {
     const [call, ...others] = this.#calls;
     if (call === undefined || others.length > 0 || isScript(call)) return false;
     return call.command.stores === "copy";
@@ -181,7 +195,8 @@ export class Gathering {
   #isOwn({ dbIndex, key }: NamedKey): boolean {
     const { pins, rules, shard } = this.#keyspace;
     return (
-      this.#ownNames.has(key) && shard?.isOwnInTransaction(slotOfKey(pins, dbIndex, key), rules) === true
+      (this.#ownsAllKeys || this.#ownNames.has(key)) &&
+      shard?.isOwnInTransaction(slotOfKey(pins, dbIndex, key), rules) === true
     );
   }
 
@@ -193,7 +208,7 @@ export class Gathering {
   }
 
   #isMeasuredBefore({ command }: FoundCall): boolean {
-    return command.stores !== undefined && !this.#isOneStore;
+    return command.stores !== undefined && !this.isOneStore;
   }
 
   #measureWritten(): void {

@@ -9,12 +9,17 @@
 //   RAFT.FORGET    to the home             all participants have finished
 //   RAFT.READ, RAFT.VALIDATE               the two rounds of a read; not logged
 //   RAFT.AWAIT                             waits until a blocking command may have something to take; not logged
+//   RAFT.RESERVE, RAFT.RELEASE             the same in the log, with a place among the blocked clients
+//
+// The optional fields came with feature level 16, and are written last. Requests have them only if their id is that of a round, and replies only if they are set.
 
 import type { UsedKeys } from "../../../engine/shard-facts.ts";
+import type { KeysOfShards } from "../../../engine/slots/all-shards-view.ts";
 import type { InnerCall } from "../../../engine/transactions/codec.ts";
 import type { WatchedKey } from "../../../engine/transactions/watch-tokens.ts";
 import type { KeyEvents } from "../../../keyspace/feeds/feed.ts";
 import type { ShardId } from "../../state/slot-table.ts";
+import { roundOf } from "../../state/transaction-ids.ts";
 import { type NamedKey, type TextReader, TextWriter } from "../../../engine/slots/text-lists.ts";
 
 /** Keys with their values, as pieces of a slot migration (sharding/entries/key-copies.ts). */
@@ -60,6 +65,26 @@ export interface Prepare extends Opening {
   readonly sentBytesMax: number;
   /** Keys of which only the existence matters. */
   readonly overwritten: readonly NamedKey[];
+  /** For a transaction that uses all keys: patterns, in the place of keys, of the names to send; else null. */
+  readonly listings?: readonly NamedKey[] | null;
+  /** The time at which to try the calls; 0 if they are not tried. */
+  readonly trialAtMs?: number;
+}
+
+/** What a round has lacked. It was rolled back, and has kept its locks. */
+export interface Needs {
+  /** The undeclared keys that it has used, in the order of their first use. */
+  readonly keys: readonly NamedKey[];
+  /** So many of them were used before the round went on with guesses. */
+  readonly certainCount: number;
+  /** It uses all keys, and needs the names that match `listings`. */
+  readonly isWhole: boolean;
+  readonly listings: readonly NamedKey[];
+}
+
+/** For the home of a transaction that uses all keys. */
+export interface AllKeys extends KeysOfShards {
+  readonly listings: readonly NamedKey[];
 }
 
 export interface Prepared {
@@ -78,6 +103,10 @@ export interface Prepared {
   readonly existing: readonly NamedKey[];
   /** For a lock on the whole shard: all owners of slots that it knows. */
   readonly owners: readonly ShardId[];
+  /** For `Prepare.listings`; null if there are too many names. */
+  readonly listed?: KeysOfShards | null;
+  /** What the calls have lacked when they were tried. */
+  readonly needs?: Needs | null;
 }
 
 /** How a participant finishes a committed transaction. */
@@ -93,6 +122,8 @@ export interface Ending {
   readonly removed: readonly NamedKey[];
   /** The events of those keys, for change feeds. They are encoded only in a decision, at its end, and only if there are any. */
   readonly events?: readonly KeyEvents[];
+  /** The commands that have flushed databases, which run first. Encoded after the events. */
+  readonly flushes?: readonly InnerCall[];
 }
 
 /** The keys of one other shard, for a home that runs the whole transaction. */
@@ -108,6 +139,9 @@ export interface Commit {
   /** Of all participants, the home included. */
   readonly endings: ReadonlyMap<ShardId, Ending>;
   readonly gathered: readonly Gathered[];
+  /** The home runs the whole transaction, even if no other shard has keys of it. */
+  readonly isGathered?: boolean;
+  readonly allKeys?: AllKeys | null;
 }
 
 /** The reply to RENEW, COMMIT, RESOLVE and FINISH. */
@@ -119,6 +153,8 @@ export interface Outcome {
   readonly replies: readonly string[] | null;
   /** Encoded endings that the receiver cannot know by itself. */
   readonly endings: ReadonlyMap<ShardId, readonly string[]>;
+  /** Why the COMMIT has aborted its round. */
+  readonly needs?: Needs | null;
 }
 
 /** Begins a request. */
@@ -151,11 +187,13 @@ export function readOpening(reader: TextReader): Opening {
 export function prepareArgs(clockMs: number, prepare: Prepare): readonly string[] {
   const writer = openingWriter("raft.prepare", clockMs, prepare).text(prepare.home).flag(prepare.needsMemory);
   writer.calls(prepare.probes).keys(prepare.sent).number(prepare.sentBytesMax).keys(prepare.overwritten);
+  if (roundOf(prepare.id) !== null)
+    writer.optional(prepare.listings, (listings) => writer.keys(listings)).number(prepare.trialAtMs ?? 0);
   return writer.text(prepare.id).texts;
 }
 
-/** Reads a RAFT.PREPARE after its clock. */
-export function readPrepare(reader: TextReader): Prepare {
+/** Reads a RAFT.PREPARE with this id after its clock. */
+export function readPrepare(reader: TextReader, id: string): Prepare {
   return {
     ...readOpening(reader),
     home: reader.text(),
@@ -164,6 +202,10 @@ export function readPrepare(reader: TextReader): Prepare {
     sent: reader.keys(),
     sentBytesMax: reader.number(),
     overwritten: reader.keys(),
+    ...(roundOf(id) !== null && {
+      listings: reader.optional(() => reader.keys()),
+      trialAtMs: reader.number(),
+    }),
     id: reader.text(),
   };
 }
@@ -172,7 +214,10 @@ export function readPrepare(reader: TextReader): Prepare {
 export function preparedTexts(prepared: Prepared): readonly string[] {
   const writer = new TextWriter().text(prepared.outcome).number(prepared.clockMs).number(prepared.expiryMs);
   writePieces(writer.textList(prepared.probes).number(prepared.sentBytes), prepared.pieces);
-  return writer.keys(prepared.existing).textList(prepared.owners).texts;
+  writer.keys(prepared.existing).textList(prepared.owners);
+  if (prepared.listed == null && prepared.needs == null) return writer.texts;
+  writer.optional(prepared.listed, (listed) => writeKeysOfShards(writer, listed));
+  return writeNeeds(writer, prepared.needs).texts;
 }
 
 /** The inverse of `preparedTexts`. */
@@ -187,6 +232,8 @@ export function readPrepared(reader: TextReader): Prepared {
     pieces: readPieces(reader),
     existing: reader.keys(),
     owners: reader.textList(),
+    listed: reader.optional(() => readKeysOfShards(reader)),
+    needs: readNeeds(reader),
   };
 }
 
@@ -198,9 +245,11 @@ export function endingTexts({
   pieces,
   removed,
   events = [],
+  flushes = [],
 }: Ending): readonly string[] {
   const writer = writePieces(new TextWriter().number(atMs).flag(runsPart).calls(calls), pieces).keys(removed);
-  return (events.length > 0 ? writer.keyEvents(events) : writer).texts;
+  if (events.length + flushes.length > 0) writer.keyEvents(events);
+  return (flushes.length > 0 ? writer.calls(flushes) : writer).texts;
 }
 
 /** The inverse of `endingTexts`, up to the events. */
@@ -214,16 +263,25 @@ export function readEnding(reader: TextReader): Ending {
   };
 }
 
+/** The inverse of `endingTexts`, for the last texts of a request. */
+export function readLastEnding(reader: TextReader): Ending {
+  return { ...readEnding(reader), events: reader.keyEvents(), flushes: reader.isAtEnd ? [] : reader.calls() };
+}
+
 /** The RAFT.COMMIT for the home. */
-export function commitArgs(clockMs: number, { id, endings, gathered }: Commit): readonly string[] {
+export function commitArgs(clockMs: number, commit: Commit): readonly string[] {
+  const { id, endings, gathered } = commit;
   const writer = requestWriter("raft.commit", clockMs).text(id);
   writer.list([...endings], ([shardId, ending]) => {
     writer.text(shardId);
     for (const text of endingTexts(ending)) writer.text(text);
   });
-  return writer.list(gathered, ({ shardId, keys, pieces, existing }) =>
+  writer.list(gathered, ({ shardId, keys, pieces, existing }) =>
     writePieces(writer.text(shardId).keys(keys), pieces).keys(existing),
-  ).texts;
+  );
+  if (roundOf(id) === null) return writer.texts;
+  writer.flag(commit.isGathered === true);
+  return writer.optional(commit.allKeys, (all) => writeKeysOfShards(writer, all).keys(all.listings)).texts;
 }
 
 /** Reads a RAFT.COMMIT after its clock. */
@@ -237,6 +295,8 @@ export function readCommit(reader: TextReader): Commit {
       pieces: readPieces(reader),
       existing: reader.keys(),
     })),
+    isGathered: !reader.isAtEnd && reader.flag(),
+    allKeys: reader.optional(() => ({ ...readKeysOfShards(reader), listings: reader.keys() })),
   };
 }
 
@@ -266,13 +326,14 @@ export function forgetArgs(clockMs: number, ids: readonly string[]): readonly st
 }
 
 /** Encodes an `Outcome`. */
-export function outcomeTexts({ outcome, clockMs, replies, endings }: Outcome): readonly string[] {
+export function outcomeTexts({ outcome, clockMs, replies, endings, needs }: Outcome): readonly string[] {
   const writer = new TextWriter()
     .text(outcome)
     .number(clockMs)
     .flag(replies !== null);
   writer.textList(replies ?? []);
-  return writer.list([...endings], ([shardId, texts]) => writer.text(shardId).textList(texts)).texts;
+  writer.list([...endings], ([shardId, texts]) => writer.text(shardId).textList(texts));
+  return (needs == null ? writer : writeNeeds(writer, needs)).texts;
 }
 
 /** The inverse of `outcomeTexts`. */
@@ -286,7 +347,31 @@ export function readOutcome(reader: TextReader): Outcome {
     clockMs,
     replies: hasReplies ? replies : null,
     endings: new Map(reader.list(() => [reader.text(), reader.textList()] as const)),
+    needs: readNeeds(reader),
   };
+}
+
+function writeNeeds(writer: TextWriter, needs: Needs | null | undefined): TextWriter {
+  return writer.optional(needs, ({ certainCount, isWhole, keys, listings }) =>
+    writer.keys(keys).number(certainCount).flag(isWhole).keys(listings),
+  );
+}
+
+function readNeeds(reader: TextReader): Needs | null {
+  return reader.optional(() => ({
+    keys: reader.keys(),
+    certainCount: reader.number(),
+    isWhole: reader.flag(),
+    listings: reader.keys(),
+  }));
+}
+
+function writeKeysOfShards(writer: TextWriter, { counts, names }: KeysOfShards): TextWriter {
+  return writer.keys(names).list(counts, (count) => writer.number(count));
+}
+
+function readKeysOfShards(reader: TextReader): KeysOfShards {
+  return { names: reader.keys(), counts: reader.list(() => reader.number()) };
 }
 
 /** The inverse of `readPieces`. */

@@ -14,7 +14,7 @@ import type { DataCommand } from "../../../engine/command.ts";
 import type { DataContext } from "../../../engine/context.ts";
 import { TransactionBudget } from "../../../engine/limits/limit.ts";
 import { type Opening, readUsedKeys } from "./messages.ts";
-import { mayReplyTooMuch } from "./pipelines.ts";
+import { actualReplyBytesMax, mayReplyTooMuch } from "./pipelines.ts";
 import { TextReader } from "../../../engine/slots/text-lists.ts";
 
 export const readFacts = {
@@ -65,9 +65,10 @@ export function refusalOfOpening(
   context: DataContext,
   { calls, checked, isPipeline }: Opening,
 ): string | null {
-  if (!isPipeline) return denialOf(context, checked);
-  if (mayReplyTooMuch(context.keyspace, context.commands, calls)) return crossShardErrors.repliesTooLarge;
-  return denialOf(context, calls);
+  const isOfSeveral = isPipeline || calls.some(isBoundary);
+  if (isOfSeveral && mayReplyTooMuch(context.keyspace, context.commands, calls))
+    return crossShardErrors.repliesTooLarge;
+  return denialOf(context, isPipeline ? calls : checked);
 }
 
 /** The error reply if the caller may not run one of the calls; else null. */
@@ -84,16 +85,30 @@ export function denialOf(context: DataContext, calls: readonly InnerCall[]): str
 
 const buffer = new ReplyBuffer();
 
-/** Runs calls that are permitted already, within one limit on their work. Returns their encoded replies. */
+/** Between the calls of two transactions that commit together. */
+export const boundary: InnerCall = { dbIndex: 0, args: [] };
+
+function isBoundary({ args }: InnerCall): boolean {
+  return args.length === 0;
+}
+
+/** Runs calls that are permitted already, within one limit on the work of each transaction. Returns their encoded replies. */
 export function runCalls(context: DataContext, calls: readonly InnerCall[], protocol: 2 | 3): string[] {
-  const budget = new TransactionBudget(context);
+  let budget = new TransactionBudget(context);
+  let bytes = 0;
   buffer.protocol = protocol;
   return calls.map(({ args, dbIndex }) => {
+    if (args.length === 0) {
+      budget = new TransactionBudget(context);
+      if (bytes > actualReplyBytesMax) context.attempts.stop(crossShardErrors.repliesTooLarge);
+      return "";
+    }
     const found = context.commands.lookupAt(context.keyspace.level, args);
     if (found.kind === "error") buffer.error(found.text);
     else if (found.command.scope !== "data" || (found.isWrite && (found.isForNodes || !context.isLogged)))
       buffer.error(errorFor.unknownCommand(args));
     else budget.execute({ command: found.command, args }, dbIndex, buffer);
+    bytes += buffer.sizeBytes;
     return byteStringOf(buffer.takeAll());
   });
 }

@@ -24,7 +24,7 @@ import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 /** All replies of a part are in memory at once, on every replica. Changing it needs a feature level. */
 const replyBytesMax = 16 * 1024 * 1024;
 /** Commands such as SETRANGE make values that are far larger than their arguments. Beyond this, the rest of a part is refused. */
-const actualReplyBytesMax = 4 * replyBytesMax;
+export const actualReplyBytesMax = 4 * replyBytesMax;
 
 /** The keys of a command or MULTI that can be in such a transaction, none for PUBLISH; null if it cannot. */
 export function pipelinedKeysOf(commands: CommandTable, call: FoundCall): readonly NamedKey[] | null {

@@ -11,6 +11,7 @@ import { isPinned, type Pins } from "../../state/pins.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { keyAccesses } from "../../../engine/key-access.ts";
 import type { CommandTable } from "../../../engine/table.ts";
+import { mayReachOtherKeys } from "../../../engine/slots/attempts.ts";
 import { type Conditional, unconditional } from "../../../engine/slots/conditions.ts";
 import { arrayReply } from "../../../engine/slots/encoded-replies.ts";
 import {
@@ -23,8 +24,14 @@ import {
   usesAnyKey,
 } from "../../../engine/slots/footprint.ts";
 import { routingKeysOf } from "../../../engine/slots/named-keys.ts";
-import { clusterWideSplitterOf, type Layout, type Split, type Step } from "../../../engine/slots/splits.ts";
+import {
+  clusterWideSplitterOf,
+  firstErrorOrFirst,
+  type Layout,
+  type Split,
+} from "../../../engine/slots/splits.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
+import { boundary } from "./parts.ts";
 
 export const transactionKeysMax = 100_000;
 const argumentMegabytesMax = 256;
@@ -33,8 +40,12 @@ const argumentMegabytesMax = 256;
 export interface CrossShardTransaction {
   readonly watched: readonly WatchedKey[];
   readonly calls: readonly FoundCall[];
-  /** For one SORT, all keys that its patterns name; for one script, the keys that it has turned out to need. */
+  /** The keys that its scripts and patterns have turned out to need. With these, it is gathered. */
   readonly undeclaredKeys?: readonly NamedKey[];
+  /** If it has turned out to need all keys: as in `Prepare`. */
+  readonly listings?: readonly NamedKey[];
+  /** For several transactions that commit together: how many of the calls each has. The reply is an array of their replies. */
+  readonly callCounts?: readonly number[];
 }
 
 /** What one shard has to lock, check and send. */
@@ -54,6 +65,8 @@ export interface Plan extends Conditional {
   readonly isClusterWide: boolean;
   /** For a gathered transaction, whose steps are all the home's; else null. */
   readonly gathering: GatheringPlan | null;
+  /** The shards but the home whose steps may reach other keys. */
+  readonly triedShardIds?: readonly ShardId[];
   /** As `Opening.isPipeline`. */
   readonly isPipeline?: boolean;
 }
@@ -63,14 +76,23 @@ export interface GatheringPlan {
   readonly isHomeFixed: boolean;
   /** Keys whose old values no command looks at, by `idOfKey`. */
   readonly overwritten: ReadonlySet<string>;
+  /** As in `Prepare`. */
+  readonly listings: readonly NamedKey[] | null;
 }
 
-/** `wantedHome` counts for a gathered transaction. Returns the text of an error if it cannot be run. */
+export interface PlanOptions {
+  /** The home that is wanted for a gathered transaction. */
+  readonly home: ShardId | null;
+  /** A transaction that lacks keys is rolled back, and gets them in its next round. */
+  readonly hasRounds: boolean;
+}
+
+/** Returns the text of an error if it cannot be run. */
 export function planOf(
   commands: CommandTable,
   transaction: CrossShardTransaction,
   layout: Layout,
-  wantedHome: ShardId | null,
+  options: PlanOptions,
 ): Plan | string {
   const { calls, watched, undeclaredKeys } = transaction;
   const keys = [
@@ -84,22 +106,33 @@ export function planOf(
   for (const key of keys) shareOf(shares, layout.shardOf(key)).keys.set(idOfKey(key), key);
   for (const key of watched) shareOf(shares, layout.shardOf(key)).watched.push(key);
   if (shares.has("")) return shardErrors.slotNotServed;
-  const isClusterWide = calls.some(
+  const onAllShards = calls.filter(
     (call) => clusterWideSplitterOf(call) !== undefined || call.command.changesAllShards === true,
   );
+  const isClusterWide = onAllShards.length > 0 || transaction.listings !== undefined;
   if (isClusterWide && layout.owners.length === 0) return shardErrors.slotNotServed;
-  const divided =
-    undeclaredKeys === undefined ? divide(calls, layout, shares.keys().next().value ?? layout.own) : null;
-  if (divided === null && isClusterWide) return crossShardErrors.needsAllKeys;
-  if (divided === null) return gatheringPlan(transaction, layout, shares, wantedHome);
+  const keyless = shares.keys().next().value ?? layout.own;
+  const divided = undeclaredKeys === undefined ? divide(transaction, layout, keyless) : null;
+  if (divided === null) {
+    const canGather = onAllShards.every(
+      ({ command }) => options.hasRounds && command.usesAllKeys === true && command.changesAllShards !== true,
+    );
+    if (!canGather) return crossShardErrors.needsAllKeys;
+    for (const shardId of isClusterWide ? layout.owners : [keyless])
+      shareOf(shares, shardId).isWhole = isClusterWide;
+    const listings = transaction.listings ?? (isClusterWide ? [] : undefined);
+    return gatheringPlan({ ...transaction, ...(listings && { listings }) }, layout, shares, options);
+  }
+  const reaching = new Set<ShardId>();
   for (const step of divided.steps) {
     const share = shareOf(shares, step.shardId);
-    share.isWhole ||= foundCalls(commands, [step]).some(
-      (call) => usesAnyKey(call) || call.command.changesDefinitions === true,
-    );
+    const [call] = foundCalls(commands, [step]);
+    share.isWhole ||= call !== undefined && (usesAnyKey(call) || call.command.changesDefinitions === true);
+    if (options.hasRounds && call !== undefined && mayReachOtherKeys(call)) reaching.add(step.shardId);
   }
   const sorted = sortedShares(shares);
-  return { ...divided, shares: sorted, home: sorted.keys().next().value!, isClusterWide, gathering: null };
+  const [home = sorted.keys().next().value!, ...triedShardIds] = reaching;
+  return { ...divided, shares: sorted, home, triedShardIds, isClusterWide, gathering: null };
 }
 
 /** The pinned database to which a transaction is confined, if it has a command on all keys of that database; else null. */
@@ -139,9 +172,13 @@ export function sortedShares(shares: ReadonlyMap<ShardId, Share>): ReadonlyMap<S
 }
 
 /** Null if values have to travel. Commands without keys go to `keyless`. */
-function divide(calls: readonly FoundCall[], layout: Layout, keyless: ShardId): Conditional | null {
+function divide(
+  { callCounts, calls }: CrossShardTransaction,
+  layout: Layout,
+  keyless: ShardId,
+): Conditional | null {
   const splits = calls.map((call) => splitOf(call, layout, keyless));
-  if (splits.every((split) => split !== null)) return unconditional(joined(splits));
+  if (splits.every((split) => split !== null)) return unconditional(joinedAll(splits, callCounts));
   const [call, ...others] = calls;
   const conditional = others.length > 0 ? undefined : call!.command.conditional?.(call!, layout);
   if (conditional === undefined) return null;
@@ -176,27 +213,57 @@ function joined(splits: readonly Split[]): Split {
   };
 }
 
+/** As `joined`, and for several transactions with a boundary behind each, on each of its shards. */
+function joinedAll(splits: readonly Split[], callCounts: readonly number[] | undefined): Split {
+  if (callCounts === undefined) return joined(splits);
+  let end = 0;
+  return joined(
+    callCounts.map((count): Split => {
+      const { steps, merge } = joined(splits.slice(end, (end += count)));
+      const shardIds = new Set(steps.map(({ shardId }) => shardId));
+      return {
+        steps: [...steps, ...Array.from(shardIds, (shardId) => ({ ...boundary, shardId, knownReply: "" }))],
+        merge,
+      };
+    }),
+  );
+}
+
 function gatheringPlan(
-  { calls, undeclaredKeys }: CrossShardTransaction,
+  { callCounts, calls, listings, undeclaredKeys }: CrossShardTransaction,
   layout: Layout,
   unsorted: ReadonlyMap<ShardId, Share>,
-  wantedHome: ShardId | null,
+  { hasRounds, home: wantedHome }: PlanOptions,
 ): Plan | string {
   const shares = sortedShares(unsorted);
-  // Within MULTI, SORT reads the keys of its patterns where its own key is.
-  const sorts = undeclaredKeys === undefined ? calls.filter(readsByPattern) : [];
+  // Without rounds, SORT within MULTI reads the keys of its patterns where its own key is.
+  const sorts = undeclaredKeys === undefined && !hasRounds ? calls.filter(readsByPattern) : [];
   const [fixed, ...others] = new Set(sorts.map((call) => layout.shardOf(namedKeysOf(call)[0]!)));
   if (others.length > 0) return crossShardErrors.needsAllKeys;
   const home =
     fixed ?? (wantedHome !== null && shares.has(wantedHome) ? wantedHome : shares.keys().next().value!);
   // Where no value travels, a script can use any key of the shard.
-  shares.get(home)!.isWhole = fixed !== undefined || (shares.size === 1 && calls.some(isScript));
-  const steps = calls.map(({ args, dbIndex }): Step => ({ shardId: home, dbIndex, args }));
+  shares.get(home)!.isWhole ||=
+    fixed !== undefined || (shares.size === 1 && calls.some(isScript) && !hasRounds);
+  const splits = calls.map(({ args, dbIndex }): Split => ({
+    steps: [{ shardId: home, dbIndex, args }],
+    merge: firstErrorOrFirst,
+  }));
   const gathering = {
     isHomeFixed: fixed !== undefined,
-    overwritten: overwrittenKeys(calls, undeclaredKeys ?? []),
+    overwritten:
+      hasRounds && calls.some(readsByPattern)
+        ? new Set<string>()
+        : overwrittenKeys(calls, undeclaredKeys ?? []),
+    listings: listings ?? null,
   };
-  return { ...unconditional({ steps, merge: arrayReply }), shares, home, isClusterWide: false, gathering };
+  return {
+    ...unconditional(joinedAll(splits, callCounts)),
+    shares,
+    home,
+    isClusterWide: listings !== undefined,
+    gathering,
+  };
 }
 
 function overwrittenKeys(

@@ -9,14 +9,24 @@ import { noReply } from "../../../resp/no-reply.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
 import { levelOfShard } from "../../state/remote-levels.ts";
 import type { Shard } from "../../state/shard.ts";
-import { startMsOf, transactionAgeMsMax } from "../../state/transactions.ts";
+import { roundOf, startMsOf } from "../../state/transaction-ids.ts";
+import { transactionAgeMsMax } from "../../state/transactions.ts";
 import { HashValue } from "../../../values/hash/hash-value.ts";
 import type { DataCommand } from "../../../engine/command.ts";
 import type { DataContext } from "../../../engine/context.ts";
 import { foundCalls, lockedNamesOf, namedKeysOf } from "../../../engine/slots/footprint.ts";
-import { type Prepare, type Prepared, preparedTexts, readPrepare, writePartCalls } from "./messages.ts";
+import { listKeys } from "./listing.ts";
+import {
+  type Needs,
+  type Prepare,
+  type Prepared,
+  preparedTexts,
+  readPrepare,
+  writePartCalls,
+} from "./messages.ts";
 import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
 import { type NamedKey, TextWriter } from "../../../engine/slots/text-lists.ts";
+import { storedPartOf, tryPart } from "./stored-parts.ts";
 import { piecesOf, refusalOfTypes, sizeOfKeys, typesOfKeys } from "./travelling-values.ts";
 
 export const prepareCommand: DataCommand = {
@@ -24,19 +34,23 @@ export const prepareCommand: DataCommand = {
   name: "raft.prepare",
   summary: "Internal: locks keys for a cross-shard transaction.",
   runsOthers: true,
-  usedKeys: usedKeysIn,
+  usedKeys: (args) => ({ ...usedKeysIn(args), transactionId: args.at(-1) }),
   run(context, args) {
     const { keyspace, reply } = context;
     const { shard } = keyspace;
     const reader = openEntry(context, args);
-    const prepare = readPrepare(reader);
+    const prepare = readPrepare(reader, args.at(-1)!);
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
     const refusal = reader.isValid ? refusalOf(context, shard, prepare) : errors.syntax;
     if (refusal !== null) return reply.error(refusal);
     const clockMs = Math.ceil(keyspace.clockMs);
     const outcome = outcomeOf(context, shard, prepare);
     const found = outcome === "prepared" ? lock(context, shard, prepare) : nothingFound;
-    answerTexts(reply, preparedTexts({ outcome, clockMs, ...found }));
+    const needs = outcome === "prepared" ? trialOf(context, shard, prepare) : null;
+    if (typeof needs !== "string")
+      return answerTexts(reply, preparedTexts({ outcome, clockMs, ...found, needs }));
+    shard.transactions.end(prepare.id, false, keyspace.clockMs);
+    reply.error(needs);
   },
 };
 
@@ -78,7 +92,12 @@ function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
   const names = lockedNamesOf(keyspace.pins, keys);
   // A part that only publishes has a lock too, for which subscribers wait (message-waits.ts).
   if (prepare.isPipeline && names.length === 0) names.push("");
+  const earlier = shard.transactions.earlierRoundOf(id);
+  if (earlier !== undefined) shard.transactions.end(earlier, false, keyspace.clockMs);
   shard.transactions.prepare(id, { home, isWhole, keys: names, texts });
+  // A late round runs as of an earlier time, at which an expired key would exist again.
+  for (const { dbIndex, key } of roundOf(id) === null ? [] : sent)
+    if (keyspace.db(dbIndex).peek(key, true) === undefined) keyspace.db(dbIndex).remove(key);
   if (context.reply === noReply) return nothingFound;
   const probed = foundCalls(commands, prepare.probes).flatMap(namedKeysOf);
   const sentBytes = sizeOfKeys(keyspace, sent);
@@ -89,7 +108,18 @@ function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
     pieces: sentBytes <= prepare.sentBytesMax ? piecesOf(keyspace, sent) : [],
     existing: overwritten.filter(({ dbIndex, key }) => keyspace.db(dbIndex).peek(key) !== undefined),
     owners: isWhole ? [...new Set(shard.table.runs().map(({ owner }) => owner))] : [],
+    listed: prepare.listings == null ? null : listKeys(context, home === shard.id ? [] : prepare.listings),
   };
+}
+
+/** As `tryPart`, if the coordinator has asked for that. */
+function trialOf(context: DataContext, shard: Shard, { id, trialAtMs = 0 }: Prepare): Needs | string | null {
+  if (trialAtMs === 0) return null;
+  return tryPart(
+    context,
+    storedPartOf(id, shard.transactions.prepared.get(id)!, context.keyspace.level),
+    trialAtMs,
+  );
 }
 
 /** The earliest expiry time of the keys and their fields; 0 if none has a TTL. */

@@ -15,16 +15,24 @@ import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 const travelMegabytesMax = 16;
 export const travelBytesMax = travelMegabytesMax * 1024 * 1024;
 
-/** The error reply to calls whose values exceed that limit. */
-export function tooLargeError(keyspace: Keyspace, calls: readonly FoundCall[]): string {
-  return crossShardErrors.valuesTooLarge(travelMegabytesMax, prefixOfCalls(keyspace, calls));
+/** The error reply to calls whose values exceed that limit. `undeclared`, here and below, are the other keys that they use. */
+export function tooLargeError(
+  keyspace: Keyspace,
+  calls: readonly FoundCall[],
+  undeclared: readonly NamedKey[] = [],
+): string {
+  return crossShardErrors.valuesTooLarge(travelMegabytesMax, prefixOfCalls(keyspace, calls, undeclared));
 }
 
 /** The prefix whose pin would keep the values of these calls from travelling; null if there is none. */
-export function prefixOfCalls(keyspace: Keyspace, calls: readonly FoundCall[]): string | null {
+export function prefixOfCalls(
+  keyspace: Keyspace,
+  calls: readonly FoundCall[],
+  undeclared: readonly NamedKey[] = [],
+): string | null {
   return prefixToPin(
     keyspace,
-    calls.flatMap(namedKeysOf).map(({ key }) => key),
+    [...calls.flatMap(namedKeysOf), ...undeclared].map(({ key }) => key),
   );
 }
 

@@ -1,0 +1,105 @@
+// Gives a command that blocks on several shards a place among the blocked clients of each key. RAFT.RESERVE waits like any of them. When its
+// turn comes, it takes nothing, but reserves the key: the later clients stay blocked, and the leader holds clients' commands on the key back,
+// until the coordinator has run the command and sent RAFT.RELEASE. A reservation is no lock, because commands that are in the log already
+// must not fail. One whose coordinator has died ends like an abandoned transaction.
+
+import { reservationsLevel } from "../../base/version.ts";
+import type { DataCommand } from "../../engine/command.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { oneKey } from "../../engine/key-specs.ts";
+import { TextReader } from "../../engine/slots/text-lists.ts";
+import { errors } from "../../resp/errors.ts";
+import { shardErrors } from "../../resp/shard-errors.ts";
+import { endPart } from "../../sharding/entries/cross-shard/decisions.ts";
+import { requestWriter } from "../../sharding/entries/cross-shard/messages.ts";
+import { entryFacts, openEntry, readFacts, usedKeysIn } from "../../sharding/entries/cross-shard/parts.ts";
+import { isReservation } from "../../sharding/state/transaction-ids.ts";
+import { type Awaited, awaitedWriter, isReady, readAwaited } from "./await.ts";
+import { always } from "./timeout.ts";
+
+/** The replies of RAFT.READY. */
+export const readiness = { nothing: 0, available: 1, reserved: 2 } as const;
+
+const facts = { since: "0.16.0", level: reservationsLevel, complexity: "O(N) with N keys" } as const;
+
+/** The RAFT.RESERVE for one shard. Its reply is 1 when a key is reserved, and 0 after RAFT.RELEASE. */
+export function reserveArgs(id: string, awaited: Awaited): readonly string[] {
+  return awaitedWriter(reserve.name, awaited).text(id).texts;
+}
+
+const reserve: DataCommand = {
+  ...entryFacts,
+  ...facts,
+  name: "raft.reserve",
+  summary:
+    "Internal: waits for its turn among the blocked clients of the keys, and reserves one that has an element.",
+  usedKeys: usedKeysIn,
+  waits: always,
+  run(context, args) {
+    const { keyspace, reply } = context;
+    const { shard } = keyspace;
+    const reader = new TextReader(args, 2);
+    const awaited = readAwaited(reader);
+    const id = reader.text();
+    if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
+    if (awaited === null || !isReservation(id) || !context.mayWait) return reply.error(errors.syntax);
+    const { transactions } = shard;
+    if (transactions.ended.has(id) || transactions.prepared.has(id)) return reply.integer(0);
+    const keys = awaited.keys.map(({ key }) => key);
+    const ready = keys.find((key, at) => !transactions.reserved.has(key) && isReady(context, awaited, at));
+    if (ready === undefined)
+      return context.waitFor({ type: awaited.type, keys, deadlineMs: Infinity, args, group: awaited.group });
+    transactions.prepare(id, { home: shard.id, isWhole: false, keys: [ready], texts: [] });
+    reply.integer(1);
+  },
+};
+
+/** The RAFT.RELEASE for a RAFT.RESERVE with this id, whose first key is `key`. It is sent in the same database. */
+export function releaseArgs(id: string, key: string): readonly string[] {
+  return requestWriter(release.name, 0).text(id).text(key).texts;
+}
+
+const release: DataCommand = {
+  ...entryFacts,
+  ...facts,
+  name: "raft.release",
+  summary: "Internal: ends a reservation, or the wait for it.",
+  complexity: "O(N) with N clients that have blocked earlier on the key",
+  run(context, args) {
+    const reader = openEntry(context, args);
+    const [id, key] = [reader.text(), reader.text()];
+    if (!reader.isValid || !isReservation(id)) return context.reply.error(errors.syntax);
+    if (endPart(context.keyspace, id, false) === undefined) endWait(context, id, key);
+    context.reply.ok();
+  },
+};
+
+function endWait(context: DataContext, id: string, key: string): void {
+  for (const { id: waiterId, wait } of context.keyspace.waiters.waitingFor({ dbIndex: context.dbIndex, key }))
+    if (wait.args[0] === reserve.name && wait.args.at(-1) === id)
+      return void context.end(waiterId, (reply) => reply.integer(0));
+}
+
+/** `RAFT.READY key id` replies with a `readiness`. A key that is reserved under that id is available. */
+export const readyCommand: DataCommand = {
+  ...readFacts,
+  ...facts,
+  name: "raft.ready",
+  summary: "Internal: tells whether a key exists, and whether it is reserved for another client.",
+  complexity: "O(1)",
+  arity: 3,
+  keySpecs: [oneKey(1, "RO")],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "id", type: "string" },
+  ],
+  run({ db, keyspace: { shard }, reply }, [, key = "", id = ""]) {
+    if (db.peek(key, true) === undefined) return reply.integer(readiness.nothing);
+    const isOwn = shard?.transactions.prepared.get(id)?.keys[0] === key;
+    reply.integer(
+      isOwn || shard?.transactions.reserved.has(key) !== true ? readiness.available : readiness.reserved,
+    );
+  },
+};
+
+export const reservationCommands: readonly DataCommand[] = [reserve, release, readyCommand];

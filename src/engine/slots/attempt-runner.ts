@@ -1,0 +1,86 @@
+// Runs the attempts (attempts.ts) of one `Execution`, and checks each call within another command against the shard.
+
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import type { Invocation } from "../call-refusal.ts";
+import type { DataContext } from "../context.ts";
+import type { Obstacle } from "./attempts.ts";
+import { type MissingKey, refuseForKey } from "./missing-keys.ts";
+import { foundCalls } from "./named-keys.ts";
+import { keysTouched } from "./ownership.ts";
+import { innerRefusalOf } from "./refusals.ts";
+
+/** Attempts do not nest. */
+export class AttemptRunner {
+  readonly #context: DataContext;
+  /** What has stopped the running attempt. */
+  #obstacle: Obstacle | null = null;
+
+  constructor(context: DataContext) {
+    this.#context = context;
+  }
+
+  /** The running attempt has met an obstacle, so no further call runs. */
+  get isStopped(): boolean {
+    return this.#obstacle !== null;
+  }
+
+  /**
+   * What `work` executes stops at the first call that has an obstacle, which is returned. All of it is rolled back unless `keeps` holds,
+   * which by default is when there was none.
+   */
+  run(work: () => void, keeps?: (obstacle: Obstacle | null) => boolean): Obstacle | null {
+    const { effects, feedWriter, keyspace } = this.#context;
+    const savepoint = keyspace.beginSavepoint();
+    let isKept = false;
+    try {
+      work();
+      isKept = keeps?.(this.#obstacle) ?? this.#obstacle === null;
+      return this.#obstacle;
+    } finally {
+      this.#obstacle = null;
+      if (isKept) savepoint.release();
+      else {
+        savepoint.rollBack();
+        effects.dropStep();
+        feedWriter.stepDropped();
+      }
+    }
+  }
+
+  /** Gives the running attempt an obstacle. Does nothing outside of one. */
+  stop(obstacle: Obstacle): void {
+    if (this.#context.keyspace.savepoint !== null) this.#obstacle ??= obstacle;
+  }
+
+  /** To be called before a key is read that the arguments do not name. */
+  reach(key: string): void {
+    const context = this.#context;
+    if (!context.spansShards || this.#obstacle !== null) return;
+    const [call] = foundCalls(context.commands, [{ dbIndex: context.dbIndex, args: ["type", key] }]);
+    this.#obstacle = innerRefusalOf(context, call!, true);
+  }
+
+  /** To be called before each call within another command, on one of several shards. Null if it may run. */
+  obstacleTo(call: Invocation, isOfScript: boolean): Obstacle | null {
+    const { savepoint } = this.#context.keyspace;
+    const { flags, mayReplicate } = call.command;
+    if (savepoint !== null) savepoint.onlyReads = false;
+    const obstacle = innerRefusalOf(this.#context, call, isOfScript);
+    if (savepoint !== null) savepoint.onlyReads = flags.includes("readonly") && mayReplicate !== true;
+    return obstacle;
+  }
+
+  /** Replies to a call within `outer` that has an obstacle. Returns as `DataContext.execute`. */
+  refuse(obstacle: Obstacle, outer: Invocation): MissingKey | null {
+    const { commands, keyspace, reply, spansShards } = this.#context;
+    const missing = typeof obstacle === "object" ? obstacle : null;
+    if (spansShards || (keyspace.savepoint !== null && missing?.reason === "locked")) {
+      this.#obstacle = obstacle;
+      reply.error(crossShardErrors.scriptNeedsShards);
+      return null;
+    }
+    if (missing === null) reply.error(String(obstacle));
+    else reply.error(refuseForKey(keyspace, missing, keysTouched(commands, outer.command, outer.args)));
+    return missing;
+  }
+}

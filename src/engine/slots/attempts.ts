@@ -1,0 +1,41 @@
+// A script or transaction on one of several shards runs as an attempt (attempt-runner.ts). If it reaches a key that it cannot use there,
+// it is rolled back, and its error tells the client's node to run it again with that key.
+
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import type { Invocation } from "../call-refusal.ts";
+import type { DataContext } from "../context.ts";
+import { readsByPattern } from "./footprint.ts";
+import { errorOfUnexecutedScript, type MissingKey, prefixToPin } from "./missing-keys.ts";
+import { isScript } from "./named-keys.ts";
+import { hasOtherShards } from "./ownership.ts";
+
+/** Stops an attempt that needs the names of other shards' keys, or more keys than one. */
+export const needsOtherShards: unique symbol = Symbol("needs other shards");
+
+/** Why a call cannot run where it is. A string is an error that another attempt would get too. */
+export type Obstacle = MissingKey | typeof needsOtherShards | string;
+
+/** Whether the call may use keys that it does not name, other than all of them. */
+export function mayReachOtherKeys(call: Invocation): boolean {
+  return isScript(call) || readsByPattern(call);
+}
+
+/** Whether the running command, which is within no other, has to be an attempt if it may reach other keys. */
+export function needsAttempt({ caller, keyspace, mayWait }: DataContext): boolean {
+  if (keyspace.shard === null || !mayWait || !keyspace.rules.rollsBackScripts) return false;
+  return caller.seesOneServer === true
+    ? hasOtherShards(keyspace)
+    : !keyspace.shard.transactions.locks.isEmpty;
+}
+
+/** The reply of a command that was rolled back. `declared` are its keys. */
+export function errorOfObstacle(keyspace: Keyspace, obstacle: Obstacle, declared: Iterable<string>): string {
+  if (typeof obstacle === "string") return obstacle;
+  if (obstacle === needsOtherShards) return crossShardErrors.scriptNeedsShards;
+  const keys = [...declared];
+  const { clockMs, counters } = keyspace;
+  if (obstacle.reason !== "locked")
+    counters.prefixes.record(prefixToPin(keyspace, [obstacle.key, ...keys]), "undeclared", clockMs);
+  return errorOfUnexecutedScript(keyspace, obstacle, keys) ?? crossShardErrors.scriptNeedsShards;
+}

@@ -1,0 +1,119 @@
+// Random scripts and transactions on three shards whose slots migrate, and on one redis-server. Redis has no feeds, so those are compared
+// with the feed of a single node.
+
+import { expect } from "bun:test";
+import { Redis } from "ioredis";
+import { withRedis } from "../../differential/targets/with-redis.ts";
+import { Cluster } from "../../support/cluster.ts";
+import { freePorts } from "../../support/free-ports.ts";
+import { sized } from "../../support/long-tests.ts";
+import { RespClient } from "../../support/resp-client.ts";
+import { scenario } from "../../support/scenario.ts";
+import { StandaloneShards } from "../../support/standalone-shards.ts";
+import { until } from "../../support/until.ts";
+import { RandomScripts } from "./random-scripts.ts";
+
+const seed = Number(process.env["SEED"] ?? 1);
+const count = Number(process.env["COUNT"] ?? sized({ quick: 60, long: 3000 }));
+const [redisPort] = freePorts(1);
+const contents = {
+  string: ["GET"],
+  list: ["LRANGE", "0", "-1"],
+  hash: ["HGETALL"],
+  zset: ["ZRANGE", "0", "-1", "WITHSCORES"],
+};
+
+const isMessage = (text) => text.startsWith("news");
+
+/** A client, and a subscriber of all messages and notifications. */
+async function sideAt(place, port) {
+  const client = await RespClient.connect(port, { timeoutMs: 60_000 });
+  const subscriber = new Redis({ host: "127.0.0.1", port, retryStrategy: null });
+  place.atEnd(() => (client.close(), subscriber.disconnect()));
+  const heard = [];
+  await subscriber.psubscribe("news", "__keyspace*:?:?");
+  subscriber.on("pmessage", (_, channel, text) => heard.push(`${channel} ${text}`));
+  return { client, heard };
+}
+
+async function dataOf(client) {
+  const data = [];
+  for (const db of ["1", "0"]) {
+    await client.ask("SELECT", db);
+    for (const key of (await client.ask("KEYS", "?:?")).sort()) {
+      const [name, ...rest] = contents[await client.ask("TYPE", key)];
+      data.push([db, key, await client.ask(name, key, ...rest), (await client.ask("TTL", key)) > 0]);
+    }
+  }
+  return data;
+}
+
+/** The events of each key, in their order. */
+async function feedOf(client) {
+  const [feed] = await client.ask("CHANGEFEED", "LIST");
+  const entries = [];
+  for (const [, stream] of feed[feed.indexOf("streams") + 1])
+    for (const [id, fields] of await client.ask("XRANGE", stream, "-", "+")) {
+      const field = (name) => fields[fields.findIndex((each, at) => at % 2 === 0 && each === name) + 1];
+      if (fields.includes("key"))
+        entries.push({ id, key: `${field("db")} ${field("key")}`, event: field("event") });
+    }
+  entries.sort((one, other) => one.id.localeCompare(other.id, "en", { numeric: true }));
+  return Map.groupBy(entries, ({ key }) => key)
+    .entries()
+    .map(([key, own]) => `${key}: ${own.map(({ event }) => event).join(" ")}`)
+    .toArray()
+    .sort();
+}
+
+function comparing(hasFeed) {
+  return async (place) => {
+    const flags = ["--notify-keyspace-events", "KA"];
+    const shards = await StandaloneShards.form(place, [1, 2, 1], { flags });
+    const otherPort = hasFeed ? (await (await Cluster.form(place, 1, { flags })).leader()).port : redisPort;
+    const [ours, theirs] = await Promise.all(
+      [shards.nodes[2].port, otherPort].map((port) => sideAt(place, port)),
+    );
+    const both = (ask) => Promise.all([ours, theirs].map(({ client }) => ask(client)));
+    if (hasFeed) await both((client) => client.ask("CHANGEFEED", "CREATE", "feed", "MATCH", "?:?"));
+    const stopMigrating = shards.keepMigrating();
+    place.atEnd(() => stopMigrating().then(String, String));
+    const scripts = new RandomScripts(seed + (hasFeed ? 1000 : 0));
+    for (let left = count; left > 0; left--) {
+      const commands = scripts.next();
+      // The streams of a feed are keys too, one on each shard.
+      if (hasFeed && /DBSIZE|FLUSHDB/.test(commands.join())) continue;
+      const [replies, expected] = await both((client) => client.askAll(commands));
+      expect({ commands, replies }).toEqual({ commands, replies: expected });
+    }
+    expect(await stopMigrating()).toBeGreaterThan(0);
+    const [data, expected] = await both(hasFeed ? feedOf : dataOf);
+    expect(data).toEqual(expected);
+    expect(data.length).toBeGreaterThan(5);
+    await until("the last notifications", () => ours.heard.length >= theirs.heard.length).catch(String);
+    expect(ours.heard.filter(isMessage)).toEqual(theirs.heard.filter(isMessage));
+    // Those of different shards arrive in any order.
+    expect(ours.heard.toSorted()).toEqual(theirs.heard.toSorted());
+  };
+}
+
+const seconds = 60 + count / 5;
+
+withRedis(
+  "scripts on three shards",
+  () =>
+    scenario(
+      `have the replies, data and notifications of one redis-server (SEED=${seed})`,
+      seconds,
+      comparing(false),
+    ),
+  {
+    release: "redis-7.2",
+    args: ["--port", String(redisPort), "--bind", "127.0.0.1", "--notify-keyspace-events", "KA"],
+  },
+);
+scenario(
+  `scripts on three shards have the feed entries of one node (SEED=${seed})`,
+  seconds,
+  comparing(true),
+);

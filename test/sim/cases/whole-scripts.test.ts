@@ -1,0 +1,167 @@
+// Scripts and transactions that reach further keys of other shards after they have written: they take effect once and whole, or not at all.
+
+import { expect, test } from "bun:test";
+import { StandaloneWorld } from "../shards/standalone-world.ts";
+
+const newWorld = () => new StandaloneWorld([1, 1, 1]);
+const script = (body, ...keys) => `EVAL "${body.replaceAll(/\s+/g, " ")}" ${keys.length} ${keys.join(" ")}`;
+const retriesOf = (world) => world.whole.machine("an1").process.node.crossShard.counts.retries;
+/** Runs the pin that an error proposes. */
+const follow = (talk, error) => talk.ask(/CLUSTER PINPREFIX "[^"]*"/.exec(error)[0]);
+
+function worldWithSlowSyncs() {
+  const world = newWorld();
+  for (const machine of world.whole.machines)
+    machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: 3, backgroundMsMax: 3.1, loopMsMax: 3.1 };
+  return world;
+}
+
+test("a scheduler moves each due job to its queue", () => {
+  const talk = newWorld().connect("an1", "ZADD {a}schedule 1 b 2 c 3 a 99 later");
+  const body = `for _, job in ipairs(redis.call('ZRANGEBYSCORE', KEYS[1], 0, 10)) do
+    redis.call('ZREM', KEYS[1], job) redis.call('LPUSH', 'queue:{' .. job .. '}', job) end`;
+  talk.ask(script(body, "{a}schedule"));
+  expect(talk.ask("LLEN queue:{a}", "LLEN queue:{b}", "LLEN queue:{c}", "ZRANGE {a}schedule 0 -1")).toEqual([
+    ..."111",
+    "[later]",
+  ]);
+});
+
+const increment = (tag, other) =>
+  script(`redis.call('INCR', KEYS[1]) return redis.call('INCR', '{${other}}other')`, `{${tag}}own`);
+
+test("a transaction of scripts on different shards commits all of them, wherever one reaches further", () => {
+  const talk = newWorld().connect("bn1");
+  for (const others of ["abc", "bbc", "acc", "aba"])
+    expect(
+      talk.ask("MULTI", ...[..."abc"].map((tag, at) => increment(tag, others[at])), "EXEC").at(-1),
+    ).toMatch(/^\[\d, \d, \d\]$/);
+  expect(talk.ask("MGET {a}own {b}own {c}own {a}other {b}other {c}other")).toEqual(["[4, 4, 4, 4, 4, 4]"]);
+});
+
+const each = (step) =>
+  script(
+    `local sum = 0 for i = 1, 10000 do local key = '{' .. ({'a', 'b', 'c'})[i % 3 + 1] .. '}' .. i ${step} end return sum`,
+  );
+
+test("10,000 undeclared keys take a few rounds", () => {
+  const world = newWorld();
+  const talk = world.connect("an1");
+  expect(talk.ask(each("redis.call('SET', key, i)"), each("sum = sum + redis.call('GET', key)"))).toEqual([
+    "0",
+    "50005000",
+  ]);
+  expect(retriesOf(world)).toBeLessThan(10);
+});
+
+test("key names from the time and from random numbers", () => {
+  const world = worldWithSlowSyncs();
+  const talk = world.connect("an1", "SADD {a}pool 1 2 3 4 5 6 7 8 9");
+  const body =
+    "redis.call('SET', '{b}' .. table.concat(redis.call('TIME')), 1) redis.call('SET', '{c}' .. redis.call('SPOP', KEYS[1]), 1)";
+  expect(talk.ask(script(body, "{a}pool"), "DBSIZE", "SCARD {a}pool")).toEqual(["(nil)", "3", "8"]);
+});
+
+test("a rollback wakes no blocked client, and fails no WATCH", () => {
+  const world = newWorld();
+  const talk = world.connect(
+    "an1",
+    "SET {a}watched 1",
+    "SETRANGE {b}big 17000000 x",
+    "SETRANGE {c}big 17000000 x",
+  );
+  const watcher = world.connect("an1", "WATCH {a}watched {a}missing");
+  const blocked = world.connect("an1");
+  blocked.send("BLPOP {a}queue 1");
+  world.whole.run(10);
+  const body = `redis.call('INCR', KEYS[1]) redis.call('SET', '{a}missing', 1) redis.call('RPUSH', '{a}queue', 1)
+    return redis.call('STRLEN', '{b}big') + redis.call('STRLEN', '{c}big')`;
+  expect(talk.ask(script(body, "{a}watched"))[0]).toContain("more than 16 MB");
+  expect([blocked.ask(), watcher.ask("MULTI", "MGET {a}watched {a}missing", "EXEC").at(-1)]).toEqual([
+    ["(nil)"],
+    "[[1, (nil)]]",
+  ]);
+});
+
+test("commands on all keys cover all shards, and a pattern inside a pinned prefix needs no lock", () => {
+  const world = newWorld();
+  const talk = world.connect(
+    "an1",
+    "MSET {a}k 1 {b}k 2 {c}k 3",
+    "CLUSTER PINPREFIX job:",
+    "MSET job:1 1 job:2 2",
+  );
+  const commitsBefore = world.commitsOf("an1");
+  expect(
+    talk.ask(script("return #redis.call('KEYS', 'job:*') + #redis.call('SCAN', 0, 'MATCH', 'job:*')[2]")),
+  ).toEqual(["4"]);
+  expect(world.commitsOf("an1")).toBe(commitsBefore);
+  const body = `redis.call('DEL', '{b}k') local before = {redis.call('DBSIZE'), #redis.call('KEYS', '*k')}
+    redis.call('FLUSHDB') redis.call('SET', '{c}new', 1) return {before, redis.call('RANDOMKEY'), redis.call('DBSIZE')}`;
+  expect(talk.ask(script(body), "KEYS *")).toEqual(["[[4, 2], {c}new, 1]", "[{c}new]"]);
+});
+
+test("the pin that an error proposes covers the declared key too, and lets the script succeed", () => {
+  const talk = newWorld().connect("an1", "SETRANGE tasks:{b} 17000000 x", "SETRANGE tasks:{c} 17000000 x");
+  const call = script(
+    "redis.call('INCR', KEYS[1]) return redis.call('STRLEN', KEYS[1] .. ':{b}') + redis.call('STRLEN', KEYS[1] .. ':{c}')",
+    "tasks",
+  );
+  const [error] = talk.ask(call);
+  expect(error).toMatch(/more than 16 MB .* PINPREFIX "tasks" /);
+  expect([...follow(talk, error), ...talk.ask(call, "GET tasks")]).toEqual(["OK", "34000002", "1"]);
+});
+
+test("the pin that is proposed with one shard covers every key of the script", () => {
+  const world = new StandaloneWorld([1]);
+  const talk = world.connect("an1");
+  talk.ask(script("redis.call('SET', 'mail:1', 1) redis.call('SET', 'mail_count', 1)"));
+  expect(talk.ask("INFO cluster")[0]).toContain("cluster_unpinned_prefix0:prefix=mail,");
+});
+
+test("clients that block on several shards keep their places among those that block on one", () => {
+  const world = newWorld();
+  const lines = [
+    "BLPOP {a}q {b}q 0",
+    "BLPOP {b}q 0",
+    "BLPOP {c}q {b}q 0",
+    "BLPOP {b}q 0",
+    "BLPOP {b}q {a}q 0",
+  ];
+  const talks = lines.map((line, at) => {
+    const talk = world.connect(`${"abc"[at % 3]}n1`);
+    talk.send(line);
+    // Longer than the interval at which such a command looks at its keys.
+    world.whole.run(1400);
+    return talk;
+  });
+  const producer = world.connect("an1", "RPUSH {b}q 0 1 2 3 4 5");
+  expect(producer.ask("LPOP {b}q")).toEqual(["5"]);
+  expect(talks.map((talk) => talk.ask()[0])).toEqual(talks.map((_, at) => `[{b}q, ${at}]`));
+  world.whole.run(100);
+  expect(["an1", "bn1", "cn1"].map((name) => world.keyspaceOf(name).waiters.count)).toEqual([0, 0, 0]);
+});
+
+test("an element is not lost with a client that disconnects while it is served", () => {
+  const world = worldWithSlowSyncs();
+  const producer = world.connect("bn1");
+  /** Returns the time from the push to the reply, if the client has stayed for that. */
+  const serve = (closeAfterMs) => {
+    const client = world.whole.connect("an1");
+    client.send(["BLPOP", "{a}q", "{b}q", "0"], () => undefined);
+    world.whole.run(50);
+    const startMs = world.whole.time.nowMs;
+    producer.send("RPUSH {b}q job");
+    while (client.openCount > 0 && world.whole.time.nowMs - startMs < closeAfterMs) world.whole.run(0.1);
+    client.close();
+    return world.whole.time.nowMs - startMs;
+  };
+  // A reply that is on its way when the client leaves is lost in Redis too.
+  const lastMs = serve(Infinity) - 2;
+  expect(lastMs).toBeGreaterThan(4);
+  for (let delayMs = 0; delayMs < lastMs; delayMs += 0.5) {
+    serve(delayMs);
+    world.whole.run(100);
+    expect([delayMs, producer.ask("LPOP {b}q").at(-1)]).toEqual([delayMs, "job"]);
+  }
+});

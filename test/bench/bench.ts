@@ -27,6 +27,7 @@ import { shardPipelines } from "./parts/shard-pipelines.ts";
 import { help, type Options, optionsFrom, type Report, type Section } from "./parts/options.ts";
 import { backlogCapacity } from "./parts/backlog-capacity.ts";
 import { backlogSpeed } from "./parts/backlog-speed.ts";
+import { shardScripts } from "./parts/shard-scripts.ts";
 import { snapshotCost } from "./parts/snapshot-cost.ts";
 import { tierCapacity } from "./parts/tier-capacity.ts";
 import { tierSpeed } from "./parts/tier-speed.ts";
@@ -46,6 +47,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   shards: fourShards,
   "cross-shard": crossShard,
   "hot-key": hotKey,
+  "shard-scripts": shardScripts,
   "shard-pipelines": shardPipelines,
   "own-slot": ownSlot,
   indexes,

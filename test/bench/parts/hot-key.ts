@@ -8,11 +8,9 @@ import { median } from "./statistics.ts";
 import { count, ratioText, table } from "./table.ts";
 
 const clientCounts = [1, 200, 1000];
-const leastRatio = 0.5;
+const leastRatio = 5;
 /** Of each measurement, times `--seconds`. */
 const durationMs = 15_000;
-/** Of a client that was refused. */
-const pauseMs = 100;
 
 interface Result {
   readonly perSecond: number;
@@ -37,7 +35,7 @@ export async function hotKey({ alone, builds, rounds, seconds }: Options): Promi
     const ratios = results.map(({ perSecond }, round) => perSecond / base[round]!.perSecond);
     const ratio = { median: median(ratios), min: Math.min(...ratios), max: Math.max(...ratios) };
     return [
-      `${ratio.median < leastRatio ? "MISSED " : ""}hot key on shard ${hotAt + 1}`,
+      `${clients > 1 && ratio.median < leastRatio ? "MISSED " : ""}hot key on shard ${hotAt + 1}`,
       count(clients),
       count(Math.round(median(results.map(({ perSecond }) => perSecond)))),
       ratioText(ratio),
@@ -70,8 +68,9 @@ async function contend(
       const commands = [["MULTI"], ...keys.map((key) => ["INCR", key]), ["EXEC"]];
       let commitCount = 0;
       while (performance.now() - startMs < forMs) {
-        if ((await connection.pipeline(commands)).at(-1)!.kind === "array") commitCount++;
-        else await Bun.sleep(pauseMs);
+        const reply = (await connection.pipeline(commands)).at(-1)!;
+        if (reply.kind !== "array") throw new Error(`EXEC has answered ${JSON.stringify(reply)}`);
+        commitCount++;
       }
       connection.close();
       return commitCount;

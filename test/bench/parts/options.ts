@@ -28,7 +28,9 @@ export const sections = {
   "cross-shard":
     "latency of commands on several shards beside forwarded ones; status 1 when a limit is missed",
   "hot-key":
-    "cross-shard transactions of many clients on one key; status 1 when they have less than half the rate of one client",
+    "cross-shard transactions of many clients on one key; status 1 when they have less than five times the rate of one client",
+  "shard-scripts":
+    "scripts that stay within one shard, for each build, and the rollback of a change to a large sorted set",
   "shard-pipelines":
     "pipelines over three shards, for each --vlot beside the first; status 1 when one has less than half its rate",
   "own-slot":

@@ -3,15 +3,13 @@
 // another leader continues from the target's progress, and copies again the large keys that change after that.
 
 import { byteStringOf } from "../../base/byte-strings.ts";
-import { recordGarbage } from "../../base/command-garbage.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import { MigrationWatcher } from "../../engine/slots/migration-watcher.ts";
 import { copyOfKey, type KeyCopy, pieceKeysMax, pieceOf } from "../entries/key-copies.ts";
 import { SlotWalk } from "../../engine/slots/slot-keys.ts";
-import type { SectionKind } from "../entries/staged-pieces.ts";
+import { recordPieceGarbage, type SectionKind } from "../entries/staged-pieces.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { leaveBytes } from "../../keyspace/left-behind.ts";
 import type { Change } from "../state/change-record.ts";
 import type { IncomingStatus, OutgoingMigration } from "../state/migration.ts";
 import type { Work } from "../state/next-step.ts";
@@ -44,7 +42,6 @@ const copiesMax = 3;
  */
 const stalledPeriodsMax = 2;
 const piecesPerPeriod = 25;
-const copiesOfPiece = 3;
 /** The target takes about so many times longer for a byte of a chunk than for one of a journal. */
 const chunkCost = 4;
 
@@ -165,10 +162,7 @@ export class StepwiseCopy {
     if (this.#transfer === null) this.#addNextItems();
     if (this.#transfer !== null) this.#addChunks(this.#transfer);
     if (this.#texts.length === 0) return null;
-    // It is kept until the target has it, so it may outlive a young collection. Sending it makes further copies.
-    const bytes = this.#texts.reduce((sum, { length }) => sum + length, 0);
-    leaveBytes(bytes);
-    recordGarbage(copiesOfPiece * bytes);
+    recordPieceGarbage(this.#texts);
     const checksum = this.#texts.reduce((sum, text) => Bun.hash.xxHash32(text, sum), 0);
     return [formatStepwise(checksum, this.#progress)].concat(this.#texts);
   }

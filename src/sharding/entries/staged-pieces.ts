@@ -8,6 +8,7 @@
 //
 // A section that does not fit is not applied, or removes its key. The digest then differs, and the target refuses the migration.
 
+import { recordGarbage } from "../../base/command-garbage.ts";
 import type { RandomState } from "../../base/random.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -30,6 +31,7 @@ export type SectionKind = "keys" | "chunks" | "replay" | "emptied";
 
 /** Changing it needs a feature level. */
 const emptiedPerPieceMax = 2000;
+const copiesOfPiece = 3;
 
 const replayLimits: Limits = { ...defaultLimits, scriptSteps: Number.MAX_SAFE_INTEGER };
 
@@ -50,8 +52,15 @@ export function applyPiece(context: DataContext, staging: Staging, piece: readon
     }
   }
   staging.store.packCollections();
-  leaveBytes(piece.reduce((sum, { length }) => sum + length, 0));
+  recordPieceGarbage(piece);
   return true;
+}
+
+/** For the source and the target. Both keep a piece until the target has committed it, so its copies may outlive a young collection. */
+export function recordPieceGarbage(piece: readonly string[]): void {
+  const bytes = copiesOfPiece * piece.reduce((sum, { length }) => sum + length, 0);
+  leaveBytes(bytes);
+  recordGarbage(bytes);
 }
 
 function applyKeys(keyspace: Keyspace, staging: Staging, texts: readonly string[]): void {

@@ -12,6 +12,11 @@ export const pinErrors = {
     `ERR the streams of the change feed ${quoted(feed)} cannot have the pinned prefix ${quoted(prefix)}: give the feed another name`,
   shardTooOld:
     "ERR a shard is not known to have feature level 15, which pinned prefixes need: upgrade all shards",
-  tooLarge: (megabytes: number): string =>
-    `ERR more than ${megabytes} MB of keys with that prefix would have to move between shards: pin longer prefixes one by one, or migrate their slots to one shard first`,
+  /** It would work with `slots` on the shard `target`; null if a few slots are not enough. */
+  tooLarge: (megabytes: number, slots: readonly number[] | null, target: string): string =>
+    `ERR more than ${megabytes} MB of keys with that prefix would have to move between shards: ${
+      slots === null
+        ? "first remove all shards but one with vlot shard remove, and add them again afterwards"
+        : `first send CLUSTER MIGRATION IMPORT <slot> <slot> to the leader of shard ${target} for each of the slots ${slots.join(" ")}`
+    }`,
 } as const;

@@ -29,6 +29,7 @@ import { levelOfAllShards } from "../../sharding/state/remote-levels.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 import { slotCount } from "../../sharding/state/slots.ts";
+import { largeSlotsOf, type SlotSize, slotsToMigrate } from "./large-slots.ts";
 import { clusterFacts } from "./members.ts";
 import { refusalBySlots } from "./pinning.ts";
 
@@ -37,6 +38,8 @@ const prefixCountMax = 64;
 /** What one change sends to all shards together. */
 const movedMegabytesMax = 64;
 const movedBytesMax = movedMegabytesMax * 1024 * 1024;
+/** Migrations that an error proposes leave this share of the limit, so the keys can grow meanwhile. */
+const plannedShare = 0.75;
 const noSlot = 0xffff;
 
 const changeFacts = {
@@ -99,6 +102,8 @@ interface Offer {
   readonly sizeBytes: number;
   /** Those keys; none if they are above the limit. */
   readonly pieces: Pieces;
+  /** The slots that have most of those keys' bytes. */
+  readonly largeSlots: readonly SlotSize[];
 }
 
 /** `RAFT.PREFIXCHECK pinprefix|unpinprefix prefix` */
@@ -122,13 +127,21 @@ export const prefixCheckCommand: DataCommand = {
     const sizeBytes = sizeOfKeys(keyspace, leaving);
     const writer = new TextWriter().number(ownSlotFrom(shard, keySlot(prefix))).number(sizeBytes);
     const mayMove = sizeBytes <= movedBytesMax && !isOnlyShard(shard);
-    answerTexts(reply, writePieces(writer, mayMove ? piecesOf(keyspace, leaving) : []).texts);
+    writePieces(writer, mayMove ? piecesOf(keyspace, leaving) : []);
+    if (keyspace.rules.namesLargeSlots && isWanted)
+      writer.list(largeSlotsOf(keyspace, leaving), ({ bytes, slot }) => writer.number(slot).number(bytes));
+    answerTexts(reply, writer.texts);
   },
 };
 
 function readOffer(reply: string): Offer {
   const reader = new TextReader(textsIn(reply));
-  return { slot: reader.number(), sizeBytes: reader.number(), pieces: readPieces(reader) };
+  return {
+    slot: reader.number(),
+    sizeBytes: reader.number(),
+    pieces: readPieces(reader),
+    largeSlots: reader.isAtEnd ? [] : reader.list(() => ({ slot: reader.number(), bytes: reader.number() })),
+  };
 }
 
 function movingKeys({ command, args }: FoundCall, { owners }: Layout): Conditional {
@@ -143,7 +156,13 @@ function movingKeys({ command, args }: FoundCall, { owners }: Layout): Condition
     const sourcesOf = (target: Offer): readonly Offer[] =>
       command === pin && target !== best ? [] : offers.filter((offer) => offer !== target);
     const movedBytes = offers.flatMap(sourcesOf).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    if (movedBytes > movedBytesMax) return answerWith(errorReply(pinErrors.tooLarge(movedMegabytesMax)));
+    if (movedBytes > movedBytesMax) {
+      const candidates = sourcesOf(best).flatMap(({ largeSlots }) => largeSlots);
+      const slots = slotsToMigrate(candidates, movedBytes - movedBytesMax * plannedShare);
+      return answerWith(
+        errorReply(pinErrors.tooLarge(movedMegabytesMax, slots, owners[offers.indexOf(best)]!)),
+      );
+    }
     const steps = offers.map((offer, at) => {
       const pieces = sourcesOf(offer).flatMap((source) => source.pieces);
       const { texts } = writePieces(new TextWriter().number(best.slot), pieces);

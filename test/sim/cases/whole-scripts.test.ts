@@ -6,8 +6,6 @@ import { StandaloneWorld } from "../shards/standalone-world.ts";
 const newWorld = () => new StandaloneWorld([1, 1, 1]);
 const script = (body, ...keys) => `EVAL "${body.replaceAll(/\s+/g, " ")}" ${keys.length} ${keys.join(" ")}`;
 const retriesOf = (world) => world.whole.machine("an1").process.node.crossShard.counts.retries;
-/** Runs the pin that an error proposes. */
-const follow = (talk, error) => talk.ask(/CLUSTER PINPREFIX "[^"]*"/.exec(error)[0]);
 
 function worldWithSlowSyncs() {
   const world = newWorld();
@@ -101,15 +99,15 @@ test("commands on all keys cover all shards, and a pattern inside a pinned prefi
   expect(talk.ask(script(body), "KEYS *")).toEqual(["[[4, 2], {c}new, 1]", "[{c}new]"]);
 });
 
-test("the pin that an error proposes covers the declared key too, and lets the script succeed", () => {
-  const talk = newWorld().connect("an1", "SETRANGE tasks:{b} 17000000 x", "SETRANGE tasks:{c} 17000000 x");
-  const call = script(
-    "redis.call('INCR', KEYS[1]) return redis.call('STRLEN', KEYS[1] .. ':{b}') + redis.call('STRLEN', KEYS[1] .. ':{c}')",
-    "tasks",
-  );
-  const [error] = talk.ask(call);
-  expect(error).toMatch(/more than 16 MB .* PINPREFIX "tasks" /);
-  expect([...follow(talk, error), ...talk.ask(call, "GET tasks")]).toEqual(["OK", "34000002", "1"]);
+test("a script does not add to a shard that is out of memory", () => {
+  const talk = newWorld().connect("an1", "SETRANGE {b}big 200000 x", "SETRANGE {a}big 1000 x");
+  talk.ask("SET {b}small 1", "CONFIG SET maxmemory 100kb");
+  for (const call of [
+    script("return redis.call('SET', '{b}new', 1)", "{a}big"),
+    script("return redis.call('SET', KEYS[2], 1)", "{a}big", "{b}new"),
+  ])
+    expect(talk.ask(call, "EXISTS {b}new")).toEqual([expect.stringContaining("OOM "), "0"]);
+  expect(talk.ask(script("return redis.call('DEL', '{b}small')", "{a}big"))).toEqual(["1"]);
 });
 
 test("the pin that is proposed with one shard covers every key of the script", () => {

@@ -290,6 +290,7 @@ export class TwoPhaseCommit {
       gathered: this.#gathered(),
       isGathered: plan.gathering !== null,
       allKeys: this.#allKeys(),
+      isFull: this.#prepared.values().some(({ isFull }) => isFull === true),
     });
     this.#renewal.commit(plan.home, args);
     const reply = yield* ask(session, {

@@ -60,9 +60,9 @@ export class GatheredRound {
   readonly #flushes: InnerCall[] = [];
   #view: AllShardsView | undefined;
 
-  constructor(context: DataContext, part: StoredPart, { allKeys, gathered }: Commit) {
+  constructor(context: DataContext, part: StoredPart, { allKeys, gathered, isFull }: Commit) {
     this.#context = context;
-    this.#part = part;
+    this.#part = isFull === true ? { ...part, caller: { ...part.caller, noMemory: true } } : part;
     this.#calls = foundCalls(context.commands, part.calls);
     this.#allKeys = allKeys ?? null;
     this.#gathering = new Gathering(context.keyspace, gathered, part, this.#calls);

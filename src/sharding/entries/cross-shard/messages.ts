@@ -107,6 +107,8 @@ export interface Prepared {
   readonly listed?: KeysOfShards | null;
   /** What the calls have lacked when they were tried. */
   readonly needs?: Needs | null;
+  /** The shard is out of memory. */
+  readonly isFull?: boolean;
 }
 
 /** How a participant finishes a committed transaction. */
@@ -142,6 +144,8 @@ export interface Commit {
   /** The home runs the whole transaction, even if no other shard has keys of it. */
   readonly isGathered?: boolean;
   readonly allKeys?: AllKeys | null;
+  /** A participant is out of memory, so the home's scripts run as if it were too. */
+  readonly isFull?: boolean;
 }
 
 /** The reply to RENEW, COMMIT, RESOLVE and FINISH. */
@@ -215,9 +219,9 @@ export function preparedTexts(prepared: Prepared): readonly string[] {
   const writer = new TextWriter().text(prepared.outcome).number(prepared.clockMs).number(prepared.expiryMs);
   writePieces(writer.textList(prepared.probes).number(prepared.sentBytes), prepared.pieces);
   writer.keys(prepared.existing).textList(prepared.owners);
-  if (prepared.listed == null && prepared.needs == null) return writer.texts;
+  if (prepared.listed == null && prepared.needs == null && prepared.isFull !== true) return writer.texts;
   writer.optional(prepared.listed, (listed) => writeKeysOfShards(writer, listed));
-  return writeNeeds(writer, prepared.needs).texts;
+  return writeNeeds(writer, prepared.needs).flag(prepared.isFull === true).texts;
 }
 
 /** The inverse of `preparedTexts`. */
@@ -234,6 +238,7 @@ export function readPrepared(reader: TextReader): Prepared {
     owners: reader.textList(),
     listed: reader.optional(() => readKeysOfShards(reader)),
     needs: readNeeds(reader),
+    isFull: !reader.isAtEnd && reader.flag(),
   };
 }
 
@@ -280,7 +285,7 @@ export function commitArgs(clockMs: number, commit: Commit): readonly string[] {
     writePieces(writer.text(shardId).keys(keys), pieces).keys(existing),
   );
   if (roundOf(id) === null) return writer.texts;
-  writer.flag(commit.isGathered === true);
+  writer.flag(commit.isGathered === true).flag(commit.isFull === true);
   return writer.optional(commit.allKeys, (all) => writeKeysOfShards(writer, all).keys(all.listings)).texts;
 }
 
@@ -296,6 +301,7 @@ export function readCommit(reader: TextReader): Commit {
       existing: reader.keys(),
     })),
     isGathered: !reader.isAtEnd && reader.flag(),
+    isFull: !reader.isAtEnd && reader.flag(),
     allKeys: reader.optional(() => ({ ...readKeysOfShards(reader), listings: reader.keys() })),
   };
 }

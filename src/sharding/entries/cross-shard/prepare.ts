@@ -109,6 +109,7 @@ function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
     existing: overwritten.filter(({ dbIndex, key }) => keyspace.db(dbIndex).peek(key) !== undefined),
     owners: isWhole ? [...new Set(shard.table.runs().map(({ owner }) => owner))] : [],
     listed: prepare.listings == null ? null : listKeys(context, home === shard.id ? [] : prepare.listings),
+    isFull: caller.noMemory && roundOf(id) !== null,
   };
 }
 

@@ -6,7 +6,7 @@ import { Redis } from "ioredis";
 import { withRedis } from "../../differential/targets/with-redis.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
@@ -112,7 +112,7 @@ withRedis(
     args: ["--port", String(redisPort), "--bind", "127.0.0.1", "--notify-keyspace-events", "KA"],
   },
 );
-scenario(
+long(scenario)(
   `scripts on three shards have the feed entries of one node (SEED=${seed})`,
   seconds,
   comparing(true),

@@ -1,5 +1,6 @@
 // SORT and SORT_RO: they order a collection, and return or store its elements or the values that GET patterns name.
 
+import { readsByPattern } from "../../engine/slots/footprint.ts";
 import { hasOtherShards } from "../../engine/slots/ownership.ts";
 import { isPinned, noPins, type Pins } from "../../sharding/state/pins.ts";
 import { ListValue } from "../../values/list/list-value.ts";
@@ -93,7 +94,12 @@ const sort = {
   needsOneShard,
   stores: "copy",
   run(context, args) {
-    runSort(context, args, readSortOptions(args, true, slotPinsOf(context)), patternKeysOf(context, false));
+    runSort(
+      context,
+      args,
+      readSortOptions(args, true, slotPinsOf(context, args)),
+      patternKeysOf(context, false),
+    );
   },
 } as const satisfies DataCommand;
 
@@ -115,7 +121,7 @@ const sortRo = {
     runSort(
       context,
       args,
-      readSortOptions(args, false, slotPinsOf(context)),
+      readSortOptions(args, false, slotPinsOf(context, args)),
       patternKeysOf(context, context.isTracked),
     );
   },
@@ -124,7 +130,11 @@ const sortRo = {
 export const sortCommands: readonly Command[] = [sort, sortRo];
 
 /** Null if patterns may name any keys. Below feature level 10 a logged SORT looks for the keys of all patterns in its own shard. */
-function slotPinsOf({ dbIndex, keyspace, isLogged, part, spansShards }: DataContext): Pins | null {
+function slotPinsOf(context: DataContext, args: readonly string[]): Pins | null {
+  const { caller, dbIndex, keyspace, isLogged, part, spansShards } = context;
+  // A pattern without a star names no key, but Redis Cluster refuses it.
+  const allowsNoStar = keyspace.rules.rollsBackScripts && caller.seesOneServer === true;
+  if (allowsNoStar && !readsByPattern({ command: sort, args })) return null;
   if (spansShards || isPinned(keyspace.pins, dbIndex) || part?.hasPatternKeys === true) return null;
   return hasOtherShards(keyspace) && (!isLogged || keyspace.rules.checksSortPatterns) ? keyspace.pins : null;
 }

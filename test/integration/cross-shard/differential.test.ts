@@ -22,14 +22,11 @@ const transactionLength = 3;
 
 /** Shards refuse SWAPDB, and take a connection that sends CLUSTER for a cluster client. */
 const single = comparableCommands.filter(({ group, name }) => group !== "cluster" && name !== "swapdb");
-/** A transaction in which values travel cannot use keys that it does not name. */
-const queued = single.filter(
-  ({ scope, group, name, usesAllKeys }) =>
-    scope === "data" && group !== "scripting" && usesAllKeys !== true && !name.startsWith("sort"),
-);
-/** Nor can such a script, and it declares its keys in one database. */
+/** A transaction in which values travel cannot have SCRIPT and FUNCTION commands. */
+const queued = single.filter(({ scope, group }) => scope === "data" && group !== "scripting");
+/** These scripts are pipelined, so they declare all their keys. whole-scripts.test.ts has those that do not. */
 const scriptable = queued.filter(
-  ({ flags, name }) => !flags.includes("noscript") && name !== "move" && name !== "copy",
+  ({ flags, name }) => !flags.includes("noscript") && !/^(move|copy|sort)/.test(name),
 );
 const commandTable = new CommandTable(allCommands);
 const later = [
@@ -56,7 +53,7 @@ function inTransactions(target) {
   };
 }
 
-/** The call, made by a script that declares its keys. In a script, a call without keys would cover one shard, so it stays as it is. */
+/** The call, made by a script that declares its keys. A call without keys stays as it is. */
 function scripted(args) {
   const { kind, command } = commandTable.lookup(args);
   const named = kind === "command" ? routingKeysOf({ command, args, dbIndex: 0 }, noPins) : [];

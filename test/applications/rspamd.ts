@@ -50,8 +50,9 @@ export async function startRspamd(place, redisPort) {
   );
   return async (number) => {
     const random = new SeededRandom(number);
+    // With a digit at its end, a word gives the same token in whichever language is guessed.
     const word = () =>
-      Array.from({ length: 3 + random.below(3) }, () => "aeilnrst"[random.below(8)]).join("");
+      `${Array.from({ length: 3 + random.below(3) }, () => "aeilnrst"[random.below(8)]).join("")}0`;
     const body = `Message-Id: <${number}@example.org>\r\nSubject: ${word()}\r\n\r\n${Array.from({ length: 500 }, word).join(" ")}\r\n`;
     const response = await fetch(`${url}/learnspam`, { method: "POST", body });
     return `${response.status} ${await response.text()}`;

@@ -11,7 +11,7 @@ import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 
-const long = "v".repeat(100);
+const longText = "v".repeat(100);
 
 function breakValue({ directory }) {
   const folder = join(directory, "node", "snapshots");
@@ -32,7 +32,7 @@ long(scenario)(
     const login = ["--password", "secret"];
     await first.ask("SET", "before", "1");
     await until("the first snapshot in the archive", () => isArchived(first));
-    await first.ask("HSET", "bad\nkey", "field-1", long, "field-2", long);
+    await first.ask("HSET", "bad\nkey", "field-1", longText, "field-2", longText);
     // Each node has its snapshot at another index, and the key is used in between.
     for (const node of cluster.nodes) {
       await cluster.settled();
@@ -67,7 +67,7 @@ long(scenario)(
     };
     expect(await state()).toEqual([["2", "2", "0"], 2]);
     const saved = JSON.parse(readFileSync(join(third.directory, `dropped-values-${index}.jsonl`), "utf8"));
-    expect([saved.key, saved.items[2]].map(atob)).toEqual(["bad\nkey", long]);
+    expect([saved.key, saved.items[2]].map(atob)).toEqual(["bad\nkey", longText]);
     await until("a restore of the state after the drop", async () => {
       const { output } = await runVlot(place, ["restore", archive, "--dry-run"]);
       return output.includes("2 keys");
@@ -83,7 +83,7 @@ long(scenario)(
 scenario("a node that cannot decode a value takes the state of one that has it", 30, async (place) => {
   const cluster = await Cluster.form(place, 2);
   const [first, second] = cluster.nodes;
-  await first.ask("HSET", "key", "field-1", long, "field-2", long);
+  await first.ask("HSET", "key", "field-1", longText, "field-2", longText);
   await cluster.settled();
   await second.ask("RAFT.DEBUG", "COMPACT");
   await second.kill();

@@ -19,8 +19,6 @@ export async function startRspamd(place, redisPort) {
     `options {
       pidfile = "${folder}/pid"; tempdir = "${folder}"; hs_cache_dir = "${folder}"; disable_hyperscan = true;
       url_tld = "/usr/share/rspamd/effective_tld_names.dat";
-      # The language of a mail is guessed from a random sample of its words, so it would differ between two runs.
-      classify_mime_info = false;
       dns { nameserver = ["127.0.0.1:${unusedPort}"]; }
     }
     logging { type = "file"; filename = "${place.folder}/rspamd-${redisPort}.log"; level = "error"; }
@@ -50,9 +48,8 @@ export async function startRspamd(place, redisPort) {
   );
   return async (number) => {
     const random = new SeededRandom(number);
-    // With a digit at its end, a word gives the same token in whichever language is guessed.
     const word = () =>
-      `${Array.from({ length: 3 + random.below(3) }, () => "aeilnrst"[random.below(8)]).join("")}0`;
+      Array.from({ length: 3 + random.below(3) }, () => "aeilnrst"[random.below(8)]).join("");
     const body = `Message-Id: <${number}@example.org>\r\nSubject: ${word()}\r\n\r\n${Array.from({ length: 500 }, word).join(" ")}\r\n`;
     const response = await fetch(`${url}/learnspam`, { method: "POST", body });
     return `${response.status} ${await response.text()}`;

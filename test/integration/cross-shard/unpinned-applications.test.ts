@@ -8,6 +8,7 @@ import { rspamdPath, startRspamd } from "../../applications/rspamd.ts";
 import { withRedis } from "../../differential/targets/with-redis.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { long, sized } from "../../support/long-tests.ts";
+import { startMirroringProxy } from "../../support/mirroring-proxy.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
@@ -21,6 +22,13 @@ const patienceMs = 90_000;
 
 /** `use(place, client, halfway)` runs the application, calls `halfway` once, and returns its results. */
 function comparing(use) {
+  return comparingBoth((place, [ours, theirs], halfway) =>
+    Promise.all([use(place, ours, halfway), use(place, theirs, () => undefined)]),
+  );
+}
+
+/** As `comparing`, with the clients and the results of the shards and of Redis. */
+function comparingBoth(use) {
   return async (place) => {
     const shards = await StandaloneShards.form(place, [1, 3, 1]);
     const [ours, theirs] = await Promise.all(
@@ -29,10 +37,7 @@ function comparing(use) {
     place.atEnd(() => (ours.close(), theirs.close()));
     await theirs.ask("FLUSHALL");
     const leader = await shards.shards[1].leader();
-    const [results, expected] = await Promise.all([
-      use(place, ours, () => leader.kill()),
-      use(place, theirs, () => undefined),
-    ]);
+    const [results, expected] = await use(place, [ours, theirs], () => leader.kill());
     expect(results.length).toBe(expected.length);
     expect(
       results.flatMap((each, at) => (each === expected[at] ? [] : [[each, expected[at]]])).slice(0, 10),
@@ -97,8 +102,9 @@ function jobs(workerCommand, producerCommand) {
   };
 }
 
-async function mails(place, client, halfway) {
-  const learn = await startRspamd(place, client.port);
+/** Rspamd guesses a mail's language from a random sample of its words, so two runs would store different tokens. */
+async function mails(place, clients, halfway) {
+  const learn = await startRspamd(place, await startMirroringProxy(place, clients[0].port, clients[1].port));
   const responses = new Set();
   await Promise.all(
     Array.from({ length: 8 }, async (_, sender) => {
@@ -109,6 +115,10 @@ async function mails(place, client, halfway) {
     }),
   );
   expect([...responses]).toEqual(['200 {"success":true}']);
+  return Promise.all(clients.map(tokensOf));
+}
+
+async function tokensOf(client) {
   const keys = (await client.ask("KEYS", "RS*")).sort();
   expect(await client.ask("HGET", "RS", "learns_spam")).toBe("80");
   const counts = await client.askAll(keys.map((key) => ["HGET", key, "S"]));
@@ -127,7 +137,7 @@ withRedis(
       const worker = [python, "-m", "dramatiq", "dramatiq_jobs"];
       long(scenario)("Dramatiq", 200, comparing(jobs(worker, [python, "dramatiq_jobs.py"])));
     }
-    if (rspamdPath !== null) long(scenario)("Rspamd", 200, comparing(mails));
+    if (rspamdPath !== null) long(scenario)("Rspamd", 200, comparingBoth(mails));
   },
   { args: ["--port", String(redisPort), "--bind", "127.0.0.1"] },
 );

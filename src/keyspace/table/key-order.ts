@@ -55,7 +55,7 @@ export class KeyOrder {
     return this.#blocks.totalBytes;
   }
 
-  /** How many rows were taken out, inserted or numbered anew so far: after another one a walk has to begin anew. */
+  /** Counts the rows that were removed, inserted or renumbered. An iteration restarts when it changes. */
   get removals(): number {
     return this.#removals;
   }

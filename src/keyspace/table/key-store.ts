@@ -37,7 +37,7 @@ export class KeyStore {
   readonly hashExpiries: HashExpiries;
   /** Null until a tier looks at these keys. */
   tiered: TieredKeys | null = null;
-  /** Those who read these keys as they were. Each is told of a change before it happens. */
+  /** The readers of an earlier state of these keys. Each is notified before a change. */
   forks: readonly KeysFork[] = [];
   /** While the keys are discarded: the rows that may still have a cold value. */
   #unreleased: Iterator<number, void> | null = null;

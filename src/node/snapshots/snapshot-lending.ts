@@ -25,7 +25,7 @@ import { RdbFile } from "./rdb-file.ts";
 import { writeRdb } from "../../rdb/rdb-writer.ts";
 import type { ExportedSnapshot } from "../../engine/ports/snapshots-port.ts";
 
-/** `snapshot` is what a node goes on from, `rdb` a file that Redis loads. */
+/** `snapshot` is what a node restarts from, `rdb` a file that Redis loads. */
 export type SnapshotFormat = "snapshot" | "rdb";
 
 /** The member whose state is lent. */

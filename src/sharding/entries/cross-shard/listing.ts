@@ -1,4 +1,4 @@
-// What a shard tells of its keys when it is locked for a transaction that uses all keys.
+// The key names and counts that a shard returns when it is locked for a transaction that uses all keys.
 
 import { BudgetError } from "../../../base/budget.ts";
 import { matchesGlob } from "../../../base/glob.ts";

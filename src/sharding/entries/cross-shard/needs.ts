@@ -1,4 +1,4 @@
-// Finds what a transaction needs beyond the keys that it has locked. After the first such key its round will be rolled back, but it goes on,
+// Finds what a transaction needs beyond the keys that it has locked. After the first such key its round will be rolled back, but it continues,
 // so that one round finds many keys. An unknown key then counts as missing, or has a copy of the value that the same command has last found
 // in an undeclared key: a script that adds up counters would otherwise fail at the first one.
 //

@@ -13,3 +13,10 @@ export function bytesLeftBehind(): number {
 export function leaveBytes(bytes: number): void {
   totalBytes += bytes;
 }
+
+/** Runs `drop` without counting: it removes a fork of a value that stays, and the two share nearly all their memory. */
+export function withoutLeaving(drop: () => void): void {
+  const before = totalBytes;
+  drop();
+  totalBytes = before;
+}

@@ -48,3 +48,21 @@ test.each(Object.keys(removals))("large values count as left behind when they ar
   while (keyspace.defragment());
   expect((bytesLeftBehind() - before) / megabyte).toBeWithin(2, 2.5);
 });
+
+test.each(["release", "rollBack"])("a savepoint's %s leaves no garbage by the size of a value", (end) => {
+  const keyspace = new Keyspace(1);
+  const db = keyspace.db(0);
+  const list = new ListValue();
+  for (let at = 0; at < 1024; at++) list.pushBack("x".repeat(1024));
+  db.set("list", list);
+  const before = bytesLeftBehind();
+  for (let at = 0; at < 20; at++) {
+    const savepoint = keyspace.beginSavepoint();
+    const entry = db.find("list");
+    entry.object.pushBack("y");
+    db.changed(entry);
+    savepoint[end]();
+  }
+  expect(db.peek("list").object.size).toBe(end === "release" ? 1044 : 1024);
+  expect(bytesLeftBehind() - before).toBeLessThan(megabyte / 4);
+});

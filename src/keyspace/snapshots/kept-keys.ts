@@ -3,8 +3,11 @@
 
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import { type EncodedValue, KeyEntry, type WrittenKey } from "../key-entry.ts";
+import { withoutLeaving } from "../left-behind.ts";
 import { KeyStore } from "../table/key-store.ts";
 import { type NewValue, pagedBytesOf, type Value } from "../../values/value.ts";
+import { freeValue } from "../../values/pages/forkable.ts";
+import { collectSpares } from "../../values/pages/spare-data.ts";
 import { coldBytesMax } from "../tier/tiered-keys.ts";
 import type { Tier } from "../tier/tier.ts";
 import type { OpenCollections } from "../records/open-collections.ts";
@@ -78,14 +81,19 @@ export class KeptKeys {
     for (let place = 0; place < deadlines.size; place++) yield this.store.entryOf(deadlines.rowAt(place));
   }
 
-  /** Removes all keys. */
+  /** Removes all keys. Nobody reads their values any more. */
   clear(): void {
     const { deadlines, records, rows, table } = this.store;
     while (deadlines.size > 0) {
       const row = deadlines.rowAt(deadlines.size - 1);
       deadlines.delete(row);
       table.delete(records.nameOf(row), row);
-      records.delete(row);
+      const value = records.seenObjectOf(row);
+      if (value === null || value.pagedBytes === 0) records.delete(row);
+      else {
+        withoutLeaving(() => records.delete(row));
+        collectSpares(() => freeValue(value));
+      }
       rows.delete(row);
     }
   }

@@ -2,6 +2,7 @@
 
 import { forkOf } from "../../values/value.ts";
 import { KeyEntry } from "../key-entry.ts";
+import { withoutLeaving } from "../left-behind.ts";
 import type { KeptKeys } from "../snapshots/kept-keys.ts";
 import type { KeyStore } from "./key-store.ts";
 
@@ -17,7 +18,11 @@ export function restoreKeys(
     const { key, sequence, version } = old;
     const changedRow = keys.table.rowOf(key);
     const usedMs = changedRow === 0 ? accessedMs : keys.rows.accessedMsOf(changedRow);
-    if (changedRow !== 0) remove(keys, changedRow);
+    if (changedRow !== 0) {
+      const hasPages = (kept!.store.records.seenObjectOf(old.row)?.pagedBytes ?? 0) > 0;
+      if (hasPages) withoutLeaving(() => remove(keys, changedRow));
+      else remove(keys, changedRow);
+    }
     const row = keys.rows.add(version, sequence, usedMs);
     const entry = new KeyEntry(keys, row, key);
     keys.records.create(row, key, old.isCold ? 0 : (old.longText ?? forkOf(old.value)), true);

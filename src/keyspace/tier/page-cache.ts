@@ -12,6 +12,7 @@ import { assert } from "../../base/assert.ts";
 import { recordGarbage } from "../../base/command-garbage.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
 import { type Page, pageClock, type PageData, type Pager } from "../../values/pages/page.ts";
+import { keepAsSpare } from "../../values/pages/spare-data.ts";
 import { leaveBytes } from "../left-behind.ts";
 import { PageQueue } from "./page-queue.ts";
 import type { FetchWait, TierStore } from "./tier-store.ts";
@@ -180,6 +181,7 @@ export class PageCache implements Pager {
     const bytes = memoryOf(data);
     page.data = null;
     this.hotBytes -= bytes;
+    if (keepAsSpare(data)) return bytes;
     if (typeof data !== "string" && bytes >= freedBytesMin && this.#retiredBytes < retiredBytesMax) {
       this.#retired.push(data);
       this.#retiredBytes += bytes;

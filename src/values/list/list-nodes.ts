@@ -14,7 +14,7 @@ import {
 } from "../collections/listpack.ts";
 import type { SharedPart, TableReader, TableWriter } from "../pages/forkable.ts";
 import { type Page, pageOf, type Pager, readAhead } from "../pages/page.ts";
-import type { Sharing } from "../pages/row.ts";
+import { pageSharing } from "../pages/row.ts";
 import { Sequence } from "../pages/sequence.ts";
 
 /** Redis' list-max-listpack-size -2: the same on all nodes, whatever their configuration. */
@@ -27,8 +27,6 @@ const longListNodesMin = 16;
 
 export type Node = Page<Listpack | string>;
 
-const nodeSharing: Sharing<Node> = { share: (node) => node.share(), release: (node) => node.release() };
-
 /** Access at either end, or next to the previous one, takes O(1). */
 export class ListNodes implements SharedPart {
   readonly #nodes: Sequence<Node>;
@@ -37,13 +35,13 @@ export class ListNodes implements SharedPart {
   #row = 0;
   #rowFrom = 0;
 
-  constructor(nodes: Sequence<Node> = new Sequence(nodeSharing)) {
+  constructor(nodes: Sequence<Node> = new Sequence<Node>(pageSharing)) {
     this.#nodes = nodes;
   }
 
   /** Reads what `write` wrote. */
   static read(reader: TableReader): ListNodes {
-    const nodes = new Sequence(nodeSharing);
+    const nodes = new Sequence<Node>(pageSharing);
     for (let left = reader.double("count of nodes"); left > 0; left--) nodes.append(reader.page());
     return new ListNodes(nodes);
   }

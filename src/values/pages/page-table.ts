@@ -3,15 +3,9 @@
 import type { SharedPart, TableReader, TableWriter } from "./forkable.ts";
 import { Page, type PageData, type Pager } from "./page.ts";
 import { rowLength, rowShift } from "./page-sizes.ts";
-import { Row, type Sharing } from "./row.ts";
+import { pageSharing, Row } from "./row.ts";
 
 export type Slot<Data extends PageData> = Page<Data> | number;
-
-const slotSharing = {
-  share: <Data extends PageData>(slot: Slot<Data>): Slot<Data> =>
-    typeof slot === "number" ? slot : slot.share(),
-  release: (slot: Slot<PageData>): void => (typeof slot === "number" ? undefined : slot.release()),
-} satisfies Sharing<Slot<PageData>>;
 
 /** Access takes O(1). Slots that were never set take no memory in rows that have no other. */
 export class PageTable<Data extends PageData> implements SharedPart {
@@ -58,14 +52,14 @@ export class PageTable<Data extends PageData> implements SharedPart {
   set(number: number, slot: Slot<Data>): void {
     if (slot instanceof Page) slot.attach(this.#pager);
     if (number === 0) {
-      slotSharing.release(this.#first);
+      releaseSlot(this.#first);
       this.#first = slot;
       return;
     }
     const { items } = this.#ownRow(number >>> rowShift);
     const place = number & (rowLength - 1);
     while (items.length <= place) items.push(0);
-    slotSharing.release(items[place]!);
+    releaseSlot(items[place]!);
     items[place] = slot;
     if (slot === 0 && items.every((each) => each === 0)) this.#rows![number >>> rowShift] = null;
   }
@@ -73,15 +67,15 @@ export class PageTable<Data extends PageData> implements SharedPart {
   /** O(rows). */
   fork(): PageTable<Data> {
     const fork = new PageTable<Data>();
-    fork.#first = slotSharing.share(this.#first);
+    fork.#first = typeof this.#first === "number" ? this.#first : this.#first.share();
     fork.#rows = this.#rows?.map((row) => row?.share() ?? null) ?? null;
     fork.#pager = this.#pager;
     return fork;
   }
 
   free(): void {
-    slotSharing.release(this.#first);
-    for (const row of this.#rows ?? []) row?.release(slotSharing);
+    releaseSlot(this.#first);
+    if (this.#rows !== null) for (const row of this.#rows) row?.release(pageSharing);
     this.#first = 0;
     this.#rows = null;
   }
@@ -111,8 +105,12 @@ export class PageTable<Data extends PageData> implements SharedPart {
     while (rows.length <= rowIndex) rows.push(null);
     const row = rows[rowIndex];
     if (row?.holders === 1) return row;
-    return (rows[rowIndex] = row?.own(slotSharing) ?? new Row([]));
+    return (rows[rowIndex] = row?.own(pageSharing) ?? new Row([]));
   }
+}
+
+function releaseSlot(slot: Slot<PageData>): void {
+  if (typeof slot !== "number") slot.release();
 }
 
 function writeSlot(writer: TableWriter, number: number, slot: Slot<PageData>): void {

@@ -4,6 +4,8 @@
 // Any use of a page may move other pages to disk. So the result of `write` is valid only until another page is read, written or added.
 // The result of `read` stays valid until the value changes, but it is not to be kept across a pause.
 
+import { copyOfData, keepAsSpare } from "./spare-data.ts";
+
 export type PageData = Buffer | Int32Array | string;
 
 export type PageForm = "bytes" | "integers" | "text";
@@ -96,7 +98,7 @@ export class Page<Data extends PageData = PageData> {
     if (this.holders === 1) return this;
     const { count, data, form, length } = this;
     const copy = new Page(
-      data === null ? null : (copyOfData(data, data.length) as Data),
+      data === null || typeof data === "string" ? data : (copyOfData(data, data.length) as Data),
       form,
       length,
       count,
@@ -111,8 +113,9 @@ export class Page<Data extends PageData = PageData> {
   /** Removes a holder. */
   release(): void {
     if (--this.holders > 0) return;
-    if (this.pager === null) pageGrowth.bytes -= this.length;
-    else this.pager.remove(this);
+    if (this.pager !== null) return this.pager.remove(this);
+    pageGrowth.bytes -= this.length;
+    keepAsSpare(this.data);
   }
 
   /** Does nothing if the page has a pager already, or `pager` is null. */
@@ -142,13 +145,4 @@ export function readAhead(pages: Iterable<Page>): void {
     bytes += page.length;
     if (++count === readAheadPagesMax || (count > 1 && bytes >= readAheadBytes)) return;
   }
-}
-
-/** `length` is in the elements of `data`. */
-function copyOfData(data: PageData, length: number): PageData {
-  if (typeof data === "string") return data;
-  if (data instanceof Int32Array) return data.slice(0, length);
-  const copy = Buffer.allocUnsafeSlow(length);
-  data.copy(copy, 0, 0, length);
-  return copy;
 }

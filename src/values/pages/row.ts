@@ -1,16 +1,32 @@
 // The tables of a large value have two levels: a list of rows, each with some items. A fork copies the list and shares the rows, and a row
 // is copied when a side first changes it.
 
-/** How the items of a row are shared with a copy of the row. */
+import type { Page } from "./page.ts";
+
+/** How the items of a row are shared with a copy of the row. Each kind has its own loops, in which the compiler inlines the calls. */
 export interface Sharing<Item> {
-  /** The item for the copy. */
-  share(item: Item): Item;
-  /** A row has given up the item. */
-  release(item: Item): void;
+  /** The items for the copy. */
+  share(items: readonly Item[]): Item[];
+  /** A row has given up the items. */
+  release(items: readonly Item[]): void;
 }
 
 /** For items that never change, and hold no page. */
-export const plainSharing = { share: <Item>(item: Item): Item => item, release: (): void => undefined };
+export const plainSharing = {
+  share: <Item>(items: readonly Item[]): Item[] => items.slice(),
+  release: (): void => undefined,
+};
+
+/** For items that are pages, or numbers in their place. */
+export const pageSharing = {
+  share<Item extends Page | number>(items: readonly Item[]): Item[] {
+    for (const item of items) if (typeof item !== "number") item.share();
+    return items.slice();
+  },
+  release(items: readonly (Page | number)[]): void {
+    for (const item of items) if (typeof item !== "number") item.release();
+  },
+};
 
 /** Has one holder at first. */
 export class Row<Item> {
@@ -31,11 +47,11 @@ export class Row<Item> {
   own(sharing: Sharing<Item>): Row<Item> {
     if (this.holders === 1) return this;
     this.holders--;
-    return new Row(this.items.map(sharing.share));
+    return new Row(sharing.share(this.items));
   }
 
   /** Removes a holder. */
   release(sharing: Sharing<Item>): void {
-    if (--this.holders === 0) for (const item of this.items) sharing.release(item);
+    if (--this.holders === 0) sharing.release(this.items);
   }
 }

@@ -40,7 +40,8 @@ export class Branch {
     if (this.holders === 1) return this;
     this.holders--;
     const copy = new Branch();
-    copy.children = this.children.map((child) => child.share());
+    for (const child of this.children) child.share();
+    copy.children = this.children.slice();
     copy.counts = this.counts.slice();
     copy.scores = this.scores.slice();
     copy.members = this.members.slice();

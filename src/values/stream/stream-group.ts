@@ -73,12 +73,15 @@ export class StreamConsumer implements Named {
 const consumerKind: ItemKind<Named, StreamConsumer> = {
   compare: compareNames,
   isMutable: true,
-  share({ activeMs, name, pending, seenMs }) {
-    const fork = new StreamConsumer(name, seenMs, pending.fork());
-    fork.activeMs = activeMs;
-    return fork;
+  share: (consumers) =>
+    consumers.map(({ activeMs, name, pending, seenMs }) => {
+      const fork = new StreamConsumer(name, seenMs, pending.fork());
+      fork.activeMs = activeMs;
+      return fork;
+    }),
+  release(consumers) {
+    for (const { pending } of consumers) pending.free();
   },
-  release: ({ pending }) => pending.free(),
 };
 
 /** The sum of `dataBytes` of a stream's groups, which each of them keeps up to date. */

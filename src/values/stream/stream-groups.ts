@@ -7,8 +7,10 @@ import { compareNames, type GroupsSize, type Named, type StreamGroup } from "./s
 const groupKind: ItemKind<Named, StreamGroup> = {
   compare: compareNames,
   isMutable: true,
-  share: (group) => group.fork(),
-  release: (group) => group.free(),
+  share: (groups) => groups.map((group) => group.fork()),
+  release(groups) {
+    for (const group of groups) group.free();
+  },
 };
 
 /** A group that it hands out may be changed until the stream is next forked. */

@@ -10,11 +10,13 @@ import { readId, writeId } from "./stream-parts.ts";
 
 const nodeKind: ItemKind<StreamId, StreamNode> = {
   compare: compareIds,
-  share(node) {
-    node.page.share();
-    return node;
+  share(nodes) {
+    for (const node of nodes) node.page.share();
+    return nodes.slice();
   },
-  release: (node) => node.page.release(),
+  release(nodes) {
+    for (const node of nodes) node.page.release();
+  },
 };
 
 /** Only `own` gives a node that may be changed. */

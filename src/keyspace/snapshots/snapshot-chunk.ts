@@ -14,6 +14,7 @@
 
 import { Packr, Unpackr } from "msgpackr/pack";
 import { assert } from "../../base/assert.ts";
+import { freeBytes } from "../../base/free-bytes.ts";
 import type { PartReader, PartWriter } from "../../values/collections/collection.ts";
 import type { StringBuffer } from "../../values/string/string-buffer.ts";
 
@@ -30,6 +31,9 @@ const textsAheadMax = 2;
 
 /** Stands for the length of a text that went ahead. */
 const wentAhead = -1;
+
+/** Holds a piece of a long text until it is packed. */
+const pieceBuffer = Buffer.allocUnsafeSlow(pieceBytes);
 
 const packr = new Packr({ useRecords: false });
 const unpackr = new Unpackr({ useRecords: false });
@@ -63,7 +67,8 @@ export class ChunkWriter implements PartWriter {
   readonly #bytes = Buffer.allocUnsafeSlow(chunkBytes + textsAheadMax * shortTextBytesMax);
   #length = 0;
   #numbers: (number | null)[] = [];
-  #longTexts: LongText[] = [];
+  /** A buffer is a copy, which is freed when it has been written. */
+  #longTexts: (LongText | Buffer)[] = [];
   #longBytes = 0;
 
   get isEmpty(): boolean {
@@ -105,7 +110,11 @@ export class ChunkWriter implements PartWriter {
     if (length > shortTextBytesMax) {
       // One such copy at a time.
       this.#longBytes = longBytesMax;
-      return this.text(bytes.latin1Slice(from, to));
+      const copy = Buffer.allocUnsafeSlow(length);
+      bytes.copy(copy, 0, from, to);
+      this.#numbers.push(wentAhead);
+      this.#longTexts.push(copy);
+      return;
     }
     assert(this.#length + length <= this.#bytes.length, "a chunk that was asked whether it is full");
     this.#numbers.push(length);
@@ -126,13 +135,16 @@ export class ChunkWriter implements PartWriter {
   }
 }
 
-function* longTextChunks(text: LongText): Generator<Uint8Array, void, undefined> {
-  const bytes = Buffer.allocUnsafeSlow(pieceBytes);
+function* longTextChunks(text: LongText | Buffer): Generator<Uint8Array, void, undefined> {
   for (let from = 0; from < text.length; from += pieceBytes) {
-    const piece = text.slice(from, from + pieceBytes);
-    bytes.latin1Write(piece, 0, piece.length);
-    yield packr.pack(["text", [text.length - from - piece.length], bytes.subarray(0, piece.length)]);
+    const to = Math.min(from + pieceBytes, text.length);
+    const piece =
+      text instanceof Uint8Array
+        ? text.subarray(from, to)
+        : pieceBuffer.subarray(0, pieceBuffer.latin1Write(text.slice(from, to), 0, to - from));
+    yield packr.pack(["text", [text.length - to], piece]);
   }
+  if (text instanceof Uint8Array) freeBytes(text);
 }
 
 /** Long texts on their way from the chunks that brought them to the one they belong to. */

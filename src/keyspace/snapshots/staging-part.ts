@@ -4,7 +4,7 @@
 //                           count of chunks of the incoming key (-1 without one), those chunks,
 //                           the chunks of its store's own snapshot, ""
 
-import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
+import { bufferOf, bytesOf } from "../../base/byte-strings.ts";
 import { formatSlots, parseSlots } from "../../sharding/state/slots.ts";
 import {
   more,
@@ -53,9 +53,10 @@ export function* writeStagings(
       for (const sum of sums) writer.number(sum);
       writer.number(incomingCount);
       yield;
-      for (const chunks of [textsOf(incoming), [first], rest, [""]])
+      for (const chunks of [chunksIn(incoming), [first], rest, [new Uint8Array()]])
         for (const chunk of chunks) {
-          writer.text(typeof chunk === "string" ? chunk : byteStringOf(chunk));
+          // As strings, which the runtime frees late, the chunks of a large key would take 100 MB.
+          writer.bulkSlice(bufferOf(chunk), 0, chunk.length);
           yield;
         }
     }
@@ -76,12 +77,12 @@ export function digestStagings(
   for (const [id, { slots, digest, incoming, store }] of stagings) {
     for (const text of [id, formatSlots(slots), digest, digestOfState(store, parts)]) writer.text(text);
     writer.number(incoming?.chunkCount ?? -1);
-    for (const chunk of textsOf(incoming?.chunks)) writer.text(chunk);
+    for (const chunk of chunksIn(incoming?.chunks)) writer.bulkSlice(chunk, 0, chunk.length);
   }
 }
 
-function* textsOf(chunks: PageTable<Buffer> | undefined): Generator<string, void, void> {
-  for (const page of chunks?.pages() ?? []) yield page.read().latin1Slice();
+function* chunksIn(chunks: PageTable<Buffer> | undefined): Generator<Buffer, void, void> {
+  for (const page of chunks?.pages() ?? []) yield page.read();
 }
 
 /** Reads what `writeStagings` wrote. */

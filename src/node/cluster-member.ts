@@ -209,6 +209,7 @@ export class ClusterMember {
       guard: new ApplyGuard({ ...this.#options, raft: this.raft, stateMachine }),
       askFollowers: (request, done) => this.followerQueries.ask(request, done),
       holdsWrites: () => this.compactor.holdsWrites,
+      isWritingSnapshot: () => this.compactor.making !== null,
       trace: this.trace,
       send: this.trace.sending((message) => this.#send(message)),
       events: {

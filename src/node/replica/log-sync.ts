@@ -3,7 +3,8 @@
 // second with 50 clients, 10 to 30 % with a pipeline of 16. But a small entry it syncs on the loop, for that is sooner done (0.18 ms
 // against 0.22 ms through the thread pool, 10 % more SETs a second with one client).
 // So does the only member of a cluster on a fast disk: it has nothing to send meanwhile, and saves the system calls of two thread switches.
-// Nobody syncs on the loop while the disk is slow: the node has to answer heartbeats meanwhile.
+// Nobody syncs on the loop while the disk is slow: the node has to answer heartbeats meanwhile. Nor during a snapshot: a sync that has
+// to wait behind the snapshot's data takes 50 ms and more.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -21,6 +22,7 @@ export interface LogSyncOptions {
   readonly log: Log;
   /** Off: what is written counts as stable. */
   readonly fsync: () => boolean;
+  readonly isWritingSnapshot: () => boolean;
   readonly trace?: WriteTrace;
   readonly events: LogSyncEvents;
 }
@@ -129,8 +131,8 @@ export class LogSync {
   }
 
   #isSyncedAtOnce(sizeBytes: number): boolean {
-    const { log, raft } = this.#options;
-    if (log.isNaming || this.isSlow) return false;
+    const { isWritingSnapshot, log, raft } = this.#options;
+    if (log.isNaming || this.isSlow || isWritingSnapshot()) return false;
     if (raft.role !== "leader") return sizeBytes <= syncedAtOnceBytesMax;
     if (this.#lastMs >= fastDiskMs || sizeBytes > syncedAloneBytesMax) return false;
     for (const { id, staysLearner } of raft.membership.members)

@@ -31,6 +31,7 @@ export interface ReplicaOptions extends Pick<OpenQueriesOptions, "askFollowers" 
   readonly blocked: BlockedRequests;
   /** No more writes are to get into the log for now: it has to be compacted first. */
   readonly holdsWrites: () => boolean;
+  readonly isWritingSnapshot: () => boolean;
   /** Sends a Raft message; one that cannot be sent is lost, which Raft expects. */
   readonly send: (message: Message) => void;
   /** Of when entries are where. */

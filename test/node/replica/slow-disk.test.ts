@@ -189,6 +189,23 @@ test("the only member syncs on its loop for as long as that takes less than a mi
   expect(syncsOnLoop(0.2)).toBe(9);
 });
 
+test("the only member syncs in the background while it writes a snapshot", () => {
+  const world = new VirtualWorld({ seed: 7, machines: 1 });
+  world.formCluster();
+  const machine = world.machine("n1");
+  for (let at = 0; at < 40; at++) world.expectCall("n1", ["SET", `key${at}`, "x".repeat(30_000)], /^OK$/);
+  setSyncMs(machine, 0.2);
+  writeMs(world);
+  world.expectCall("n1", ["BGSAVE"], /started/);
+  const { compactor } = machine.process.node.member;
+  world.runUntil("the snapshot begins", () => compactor.making !== null);
+  const syncedOnLoop = [];
+  machine.disk.watch = (operation, path) => operation === "sync" && syncedOnLoop.push(path);
+  for (let at = 0; at < 3; at++) writeMs(world);
+  expect(compactor.making).not.toBeNull();
+  expect(syncedOnLoop).toEqual([]);
+});
+
 test("a node with 2 ms syncs waits for none on its loop while segments fill, snapshots replace them and it falls idle", () => {
   const settings = { "log-segment-size": "4kb", "log-max-file-size": "16kb" };
   const world = new VirtualWorld({ seed: 7, machines: 1, settings });

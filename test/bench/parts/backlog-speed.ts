@@ -61,7 +61,6 @@ function queueRows(type: string): (place: Place, options: Options) => Promise<Ro
   const fill = async (port: number, count: number): Promise<void> => {
     const client = await RespClient.connect(port, { timeoutMs: 600_000 });
     await new Backlog(type, elementBytes).addUntil(client, count);
-    if (count === backlogCount) while ((await client.ask("SAVE")) !== "OK") await Bun.sleep(100);
     client.close();
   };
   return async (place, { builds, rounds, seconds }) => {
@@ -70,6 +69,10 @@ function queueRows(type: string): (place: Place, options: Options) => Promise<Ro
       await nodeIn(place, builds[0]!.path, "empty"),
     ];
     await fill(full, backlogCount);
+    // So that the snapshot of the backlog is not measured.
+    const saver = await RespClient.connect(full, { timeoutMs: 600_000 });
+    while ((await saver.ask("SAVE")) !== "OK") await Bun.sleep(100);
+    saver.close();
     await fill(empty, clientCount);
     const others: [string, number, number][] = [["an empty queue", 0.7, empty]];
     if (Bun.which("kvrocks") !== null)

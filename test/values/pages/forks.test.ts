@@ -26,11 +26,14 @@ function loaded(chunks) {
 
 /** COPY, after which the two keys share nothing. */
 function copyFully(h, from, to) {
-  const rebuilt = loaded(keyspaceChunks(h.keyspace)).db(0).peek(from, true)?.value;
   const reply = h.runArgs(["COPY", from, to, "REPLACE"]);
+  // Only now, because fields may have expired when the command began.
+  const source = loaded(keyspaceChunks(h.keyspace)).db(0);
+  const rebuilt = source.peek(from, true)?.value;
   const entry = h.keyspace.db(0).peek(to);
   if (typeof rebuilt === "object" && entry !== undefined) {
     const { records, hashExpiries } = entry.store;
+    source.release(source.peek(from));
     hashExpiries.remove(entry);
     records.setLoaded(entry.row, rebuilt);
     hashExpiries.update(entry);
@@ -57,7 +60,10 @@ function compare(type, budgets) {
       ][Math.max(0, choice - 3)] ?? largeValueCall(random, type, key);
     forking.nowMs = copying.nowMs += 5;
     const expected = args[0] === "COPY" ? copyFully(copying, key, other) : copying.runArgs(args);
+    // Its fork leaves buffers for the next copies.
+    const savepoint = random.below(2) === 0 ? forking.keyspace.beginSavepoint() : null;
     expect([step, args[0], forking.runArgs(args)]).toEqual([step, args[0], expected]);
+    savepoint?.release();
     expect(forking.keyspace.dataBytes).toBe(copying.keyspace.dataBytes);
     for (const { chunks, rest } of snapshots) if (random.below(4) === 0) chunks.push(...nextOf(rest));
     if (random.below(12) > 0) continue;

@@ -6,6 +6,11 @@ import type { ArgumentSpec, CommandFacts } from "./command.ts";
 type Named = [name: string, text: string];
 
 const namedMax = 256;
+const tokenLengthMax = 16;
+
+/** Made when they are first needed: by the words with which they begin, the options among some arguments, and the choices of a `oneof`. */
+const optionTables = new WeakMap<readonly ArgumentSpec[], ReadonlyMap<string, ArgumentSpec>>();
+const choiceTables = new WeakMap<readonly ArgumentSpec[], ReadonlyMap<string, ArgumentSpec>>();
 
 /** Tokens are left out, and so is whatever follows the first 256. */
 export function namedArguments(command: Pick<CommandFacts, "arguments">, args: readonly string[]): Named[] {
@@ -21,41 +26,67 @@ function takeAll(
   from: number,
   named: Named[],
 ): number {
+  const options = tableOf(optionTables, specs, ({ optional }) => optional === true);
   let at = from;
-  const takeOptions = (): void => {
-    for (let option = optionAt(specs, args[at]); option !== undefined; option = optionAt(specs, args[at]))
-      at = take(option, args, at, named);
-  };
   for (const spec of specs) {
-    if (spec.optional === true && tokensOf(spec).length > 0) continue;
-    if (at > from) takeOptions();
+    if (spec.optional === true && hasToken(spec)) continue;
+    if (at > from)
+      for (let option = specAt(options, args[at]); option !== undefined; option = specAt(options, args[at]))
+        at = take(option, args, at, named);
     do at = take(spec, args, at, named);
     while (
       spec.multiple === true &&
       at < args.length &&
       named.length < namedMax &&
-      !optionAt(specs, args[at])
+      !specAt(options, args[at])
     );
   }
   return at;
 }
 
 function take(spec: ArgumentSpec, args: readonly string[], from: number, named: Named[]): number {
-  const at = spec.token !== undefined && args[from]?.toUpperCase() === spec.token ? from + 1 : from;
-  const inner = spec.arguments ?? [];
   if (spec.type === "pure-token") return from + 1;
+  const at = spec.token !== undefined && wordOf(args[from]) === spec.token ? from + 1 : from;
+  const inner = spec.arguments ?? [];
   if (spec.type === "block") return Math.max(from + 1, takeAll(inner, args, at, named));
   if (spec.type === "oneof") {
-    const word = args[at]?.toUpperCase() ?? "";
-    return take(inner.find((each) => tokensOf(each).includes(word)) ?? inner.at(-1)!, args, at, named);
+    const choices = tableOf(choiceTables, inner, () => true);
+    return take(specAt(choices, args[at]) ?? inner.at(-1)!, args, at, named);
   }
   if (at < args.length) named.push([spec.name, args[at]!]);
   return at + 1;
 }
 
-function optionAt(specs: readonly ArgumentSpec[], text: string | undefined): ArgumentSpec | undefined {
-  if (text === undefined || text.length > 16) return undefined;
-  return specs.find((spec) => spec.optional === true && tokensOf(spec).includes(text.toUpperCase()));
+function specAt(
+  table: ReadonlyMap<string, ArgumentSpec>,
+  text: string | undefined,
+): ArgumentSpec | undefined {
+  return table.size === 0 ? undefined : table.get(wordOf(text));
+}
+
+/** In upper case; "" for what cannot be a token. */
+function wordOf(text: string | undefined): string {
+  return text === undefined || text.length > tokenLengthMax ? "" : text.toUpperCase();
+}
+
+/** Where several begin with the same word, the first one counts. */
+function tableOf(
+  tables: typeof optionTables,
+  specs: readonly ArgumentSpec[],
+  isWanted: (spec: ArgumentSpec) => boolean,
+): ReadonlyMap<string, ArgumentSpec> {
+  let table = tables.get(specs);
+  if (table !== undefined) return table;
+  const pairs = specs
+    .filter(isWanted)
+    .flatMap((spec) => tokensOf(spec).map((token) => [token, spec] as const));
+  tables.set(specs, (table = new Map(pairs.toReversed())));
+  return table;
+}
+
+function hasToken({ arguments: inner, token, type }: ArgumentSpec): boolean {
+  if (token !== undefined || inner === undefined) return token !== undefined;
+  return type === "oneof" ? inner.some(hasToken) : inner.length > 0 && hasToken(inner[0]!);
 }
 
 /** The words with which it can begin. */

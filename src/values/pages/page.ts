@@ -136,13 +136,17 @@ export function pageOf<Data extends PageData>(data: Data, length: number, count:
   return new Page(data, form, length, count);
 }
 
-/** Starts to load the first of `pages`, which a consumer will read in this order. */
+/** Starts to load the first of `pages`, which a consumer will read in this order; none while the first half of those are in memory. */
 export function readAhead(pages: Iterable<Page>): void {
   let count = 0;
   let bytes = 0;
+  let share = 0.5;
   for (const page of pages) {
-    if (page.data === null) page.pager!.readAhead(page);
+    if (page.data === null) {
+      page.pager!.readAhead(page);
+      share = 1;
+    }
     bytes += page.length;
-    if (++count === readAheadPagesMax || (count > 1 && bytes >= readAheadBytes)) return;
+    if (++count >= share * readAheadPagesMax || (count > 1 && bytes >= share * readAheadBytes)) return;
   }
 }

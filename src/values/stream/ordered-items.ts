@@ -62,6 +62,14 @@ export class OrderedItems<Key, Item extends Key> implements SharedPart {
     return rowIndex + 1 < this.#items.rowCount ? this.#handedOut(rowIndex + 1)[0] : undefined;
   }
 
+  /** The item at `key`, or else the last one before it, or else the first of all. */
+  nearest(key: Key): Item | undefined {
+    const row = this.#handedOut(this.#rowFor(key));
+    const place = this.#placeIn(row, key);
+    const isThere = place < row.length && this.#kind.compare(row[place]!, key) === 0;
+    return row[isThere || place === 0 ? place : place - 1];
+  }
+
   /** The last item before `key`. */
   before(key: Key): Item | undefined {
     const rowIndex = this.#rowFor(key);

@@ -48,7 +48,7 @@ export class StreamNodes implements SharedPart {
 
   /** The node where `id` is, if it is anywhere: the last that begins at or before it, or the first. */
   nodeFor(id: StreamId): StreamNode | undefined {
-    return this.#nodes.find(id) ?? this.#nodes.before(id) ?? this.#nodes.first;
+    return this.#nodes.nearest(id);
   }
 
   /** `node`, which is inside, or a copy that takes its place if a fork shares it. */

@@ -5,6 +5,7 @@ import { describe, expect } from "bun:test";
 import { Cluster as IoRedisCluster, Redis as IoRedis } from "ioredis";
 import { createClient } from "redis";
 import { plain } from "../../server/test-client.ts";
+import { long } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 import { until } from "../../support/until.ts";
@@ -103,7 +104,7 @@ describe("messages", () => {
     expect(first.slice(0, atLeader.length)).toEqual(atLeader);
   });
 
-  scenario("of the past do not come again when a node starts and reads its log", 60, async (place) => {
+  long(scenario)("of the past do not come again when a node starts and reads its log", 60, async (place) => {
     const cluster = await shared.lend(place);
     const leader = await cluster.leader();
     const [follower] = cluster.others(leader);

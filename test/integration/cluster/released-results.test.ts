@@ -37,7 +37,7 @@ const moduleOptions = callsOf(
 );
 
 for (const [level, commit] of [
-  [14, releasedCommits.level14],
+  ...sized({ quick: [], long: [[14, releasedCommits.level14]] }),
   [15, releasedCommits.level15],
 ])
   describe.skipIf(!hasCommit(commit))(`against 0.${level} (SEED=${seed})`, () => {

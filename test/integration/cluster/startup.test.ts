@@ -126,7 +126,7 @@ describe("the same line on every node", () => {
     for (const node of nodes) await node.kill();
   }
 
-  scenario(
+  long(scenario)(
     "brings a node with a wiped disk back, as a new one in the place of its old self",
     40,
     async (place) => {

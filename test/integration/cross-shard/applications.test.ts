@@ -23,7 +23,7 @@ async function killLeaderDuring(shards, rounds) {
   await until("more work", () => rounds() >= before + sized({ quick: 2, long: 5 }), 60_000);
 }
 
-scenario("keyv", 60, async (place) => {
+long(scenario)("keyv", 60, async (place) => {
   const shards = await StandaloneShards.form(place, [1, 3, 1]);
   const store = new KeyvRedis(`redis://${shards.nodes[0].address}`);
   const keyv = new Keyv({ store, namespace: "cache" });

@@ -14,7 +14,7 @@ import { until } from "../../support/until.ts";
 import { RandomScripts } from "./random-scripts.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 60, long: 3000 }));
+const count = Number(process.env["COUNT"] ?? sized({ quick: 30, long: 3000 }));
 const [redisPort] = freePorts(1);
 const contents = {
   string: ["GET"],

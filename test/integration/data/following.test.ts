@@ -99,79 +99,83 @@ if (redisServerPath === null)
     expect(process.env["REQUIRE_REDIS"]).toBeUndefined();
   });
 else {
-  scenario("a cluster follows a Redis through broken connections and kills", seconds + 60, async (place) => {
-    const port = await startRedis(place);
-    const redis = await place.connect(port);
-    await writeSamples(port);
-    await redis.askAll([
-      ["XGROUP", "CREATE", "stream", "g", "0", "MKSTREAM"],
-      ["FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('f', function() return 1 end)"],
-    ]);
-    const proxy = new CuttingProxy(place, port, 1e12);
-    const source = `redis://127.0.0.1:${proxy.port}`;
-    // A killed leader is replaced at once, and a busy machine must not depose the next one.
-    const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "10000"] });
-    const leader = await cluster.leader();
-    const args = [source, "--into", leader.address];
-    const first = follow(place, "first", args);
-    const writer = await place.connect(port, { timeoutMs: 60_000 });
-    const writing = write(writer);
-    await until("the first import follows", saysFollowing(place, "first"), 30_000);
-    expect(await leader.ask("SET", "own", "1")).toContain("READONLY");
-
-    const stepMs = (seconds * 1000) / 3;
-    const resumed = async (): Promise<number> =>
-      Number(/sync_partial_ok:(\d+)/.exec(String(await redis.ask("INFO", "stats")))?.[1]);
-    for (let cuts = 1; cuts <= 3; cuts++) {
-      await Bun.sleep(stepMs);
-      proxy.cut();
-      if (cuts === 2) await leader.kill();
-      await until("it is connected again", async () => (await resumed()) >= cuts);
-    }
-    await leader.start();
-    await redis.ask("SET", "kept", "v", "PX", "500");
-    await redis.ask("WAIT", "1", "5000");
-    first.kill("SIGKILL");
-    await first.exited;
-    // The deadline that the cluster knows comes before the commands that prolong it.
-    for (let step = 0; step < 4; step++) {
-      await redis.ask("PEXPIRE", "kept", "500");
-      await Bun.sleep(200);
-    }
-    await redis.ask("PERSIST", "kept");
-    const second = follow(place, "second", args);
-    await until("the second import follows", saysFollowing(place, "second"), 30_000);
-    const promotion = await runVlot(place, ["import", "--follow", ...args, "--promote", "--pause-source"]);
-    expect([promotion.errors, promotion.status]).toEqual(["", 0]);
-    expect(promotion.output).toContain("The cluster was promoted");
-    expect(await second.exited).toBe(0);
-    // What it has under way is held back, and never runs.
-    writer.close();
-    expect(await writing).toBeGreaterThan((seconds * writesPerSecond) / 2);
-    await redis.ask("CLIENT", "UNPAUSE");
-
-    const last = await cluster.leader();
-    await until("what lives for a second has ended", async () => {
-      const keys = [redis, last].flatMap((side) => [
-        side.ask("KEYS", "session:*"),
-        side.ask("KEYS", "limit:*"),
+  long(scenario)(
+    "a cluster follows a Redis through broken connections and kills",
+    seconds + 60,
+    async (place) => {
+      const port = await startRedis(place);
+      const redis = await place.connect(port);
+      await writeSamples(port);
+      await redis.askAll([
+        ["XGROUP", "CREATE", "stream", "g", "0", "MKSTREAM"],
+        ["FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('f', function() return 1 end)"],
       ]);
-      return (await Promise.all(keys)).flat().length === 0;
-    });
-    expect(sharedWithReplicas(await contentsOf(last.port))).toEqual(
-      sharedWithReplicas(await contentsOf(port)),
-    );
-    // Other versions have other digits for fractions.
-    if (realServers["redis-7.2"].path === null)
-      for (const side of [redis, last]) await side.ask("DEL", "zset:3", `zset:${largeSampleSize}`);
-    expect(await last.ask("DEBUG", "DIGEST")).toBe(await redis.ask("DEBUG", "DIGEST"));
-    expect(await last.ask("FCALL", "f", "0")).toBe(1);
-    expect(new Set(await cluster.digests()).size).toBe(1);
-    expect(await last.ask("SET", "own", "1")).toBe("OK");
-    // Whoever began anew went on where the others were.
-    expect(String(await redis.ask("INFO", "stats"))).toContain("sync_full:1\r\n");
-    expect(await resumed()).toBeGreaterThanOrEqual(4);
-  });
+      const proxy = new CuttingProxy(place, port, 1e12);
+      const source = `redis://127.0.0.1:${proxy.port}`;
+      // A killed leader is replaced at once, and a busy machine must not depose the next one.
+      const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "10000"] });
+      const leader = await cluster.leader();
+      const args = [source, "--into", leader.address];
+      const first = follow(place, "first", args);
+      const writer = await place.connect(port, { timeoutMs: 60_000 });
+      const writing = write(writer);
+      await until("the first import follows", saysFollowing(place, "first"), 30_000);
+      expect(await leader.ask("SET", "own", "1")).toContain("READONLY");
+
+      const stepMs = (seconds * 1000) / 3;
+      const resumed = async (): Promise<number> =>
+        Number(/sync_partial_ok:(\d+)/.exec(String(await redis.ask("INFO", "stats")))?.[1]);
+      for (let cuts = 1; cuts <= 3; cuts++) {
+        await Bun.sleep(stepMs);
+        proxy.cut();
+        if (cuts === 2) await leader.kill();
+        await until("it is connected again", async () => (await resumed()) >= cuts);
+      }
+      await leader.start();
+      await redis.ask("SET", "kept", "v", "PX", "500");
+      await redis.ask("WAIT", "1", "5000");
+      first.kill("SIGKILL");
+      await first.exited;
+      // The deadline that the cluster knows comes before the commands that prolong it.
+      for (let step = 0; step < 4; step++) {
+        await redis.ask("PEXPIRE", "kept", "500");
+        await Bun.sleep(200);
+      }
+      await redis.ask("PERSIST", "kept");
+      const second = follow(place, "second", args);
+      await until("the second import follows", saysFollowing(place, "second"), 30_000);
+      const promotion = await runVlot(place, ["import", "--follow", ...args, "--promote", "--pause-source"]);
+      expect([promotion.errors, promotion.status]).toEqual(["", 0]);
+      expect(promotion.output).toContain("The cluster was promoted");
+      expect(await second.exited).toBe(0);
+      // What it has under way is held back, and never runs.
+      writer.close();
+      expect(await writing).toBeGreaterThan((seconds * writesPerSecond) / 2);
+      await redis.ask("CLIENT", "UNPAUSE");
+
+      const last = await cluster.leader();
+      await until("what lives for a second has ended", async () => {
+        const keys = [redis, last].flatMap((side) => [
+          side.ask("KEYS", "session:*"),
+          side.ask("KEYS", "limit:*"),
+        ]);
+        return (await Promise.all(keys)).flat().length === 0;
+      });
+      expect(sharedWithReplicas(await contentsOf(last.port))).toEqual(
+        sharedWithReplicas(await contentsOf(port)),
+      );
+      // Other versions have other digits for fractions.
+      if (realServers["redis-7.2"].path === null)
+        for (const side of [redis, last]) await side.ask("DEL", "zset:3", `zset:${largeSampleSize}`);
+      expect(await last.ask("DEBUG", "DIGEST")).toBe(await redis.ask("DEBUG", "DIGEST"));
+      expect(await last.ask("FCALL", "f", "0")).toBe(1);
+      expect(new Set(await cluster.digests()).size).toBe(1);
+      expect(await last.ask("SET", "own", "1")).toBe("OK");
+      // Whoever began anew went on where the others were.
+      expect(String(await redis.ask("INFO", "stats"))).toContain("sync_full:1\r\n");
+      expect(await resumed()).toBeGreaterThanOrEqual(4);
+    },
+  );
 
   scenario("--promote alone moves all data, and --as-is needs no server any more", 40, async (place) => {
     const port = await startRedis(place);

@@ -7,7 +7,7 @@ import { Backlog } from "../../support/backlogs.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { vlotExecutable } from "../../support/executable.ts";
 import { foundedNode } from "../../support/founded-node.ts";
-import { long, sized } from "../../support/long-tests.ts";
+import { long } from "../../support/long-tests.ts";
 import { checkMixed, inBatches, tierFigure, writeMixed } from "../../support/mixed-values.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -113,13 +113,13 @@ long(scenario)("an import of 600 MB with a small budget takes less than 400 MB",
   expect(child.resourceUsage().maxRSS).toBeWithin(50e6, 400e6);
 });
 
-scenario(
+long(scenario)(
   "backlogs are drained in order through a snapshot, a restart, a failover and a migration",
   120,
   async (place) => {
     const node = await backlogJourney(place, {
       backlogs: ["list", "stream", "hash"].map((type) => new Backlog(type, 1024)),
-      count: sized({ quick: 2000, long: 50_000 }),
+      count: 50_000,
       options: { flags: [...tier, "--follower-mode", "standalone"] },
       patienceMs: 100_000,
       phase: (_name, _nodes, work) => work(),

@@ -8,12 +8,13 @@ import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { CommandHarness } from "../../commands/harness.ts";
 import { largeValueCall, largeValueTypes } from "../../support/large-value-calls.ts";
+import { sized } from "../../support/long-tests.ts";
 import { addMemoryTier } from "../../support/memory-tier.ts";
 import { strayPageCount } from "../../support/page-audit.ts";
 import { withTinyPages } from "../../support/tiny-pages.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? 250);
+const count = Number(process.env["COUNT"] ?? sized({ quick: 150, long: 600 }));
 const keys = ["a", "b", "c"];
 
 function loaded(chunks) {

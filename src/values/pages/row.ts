@@ -7,8 +7,8 @@ import type { Page } from "./page.ts";
 export interface Sharing<Item> {
   /** The items for the copy. */
   share(items: readonly Item[]): Item[];
-  /** A row has given up the items. */
-  release(items: readonly Item[]): void;
+  /** A row has given up the items in `[from, to)`. */
+  release(items: readonly Item[], from: number, to: number): void;
 }
 
 /** For items that never change, and hold no page. */
@@ -23,8 +23,11 @@ export const pageSharing = {
     for (const item of items) if (typeof item !== "number") item.share();
     return items.slice();
   },
-  release(items: readonly (Page | number)[]): void {
-    for (const item of items) if (typeof item !== "number") item.release();
+  release(items: readonly (Page | number)[], from: number, to: number): void {
+    for (let at = from; at < to; at++) {
+      const item = items[at]!;
+      if (typeof item !== "number") item.release();
+    }
   },
 };
 
@@ -52,6 +55,6 @@ export class Row<Item> {
 
   /** Removes a holder. */
   release(sharing: Sharing<Item>): void {
-    if (--this.holders === 0) sharing.release(this.items);
+    if (--this.holders === 0) sharing.release(this.items, 0, this.items.length);
   }
 }

@@ -101,7 +101,7 @@ export class Sequence<Item> implements SharedPart {
   #cut(rowIndex: number, place: number, count: number): number {
     const items = this.ownItemsOf(rowIndex);
     const to = Math.min(place + count, items.length);
-    this.#sharing.release(items.slice(place, to));
+    this.#sharing.release(items, place, to);
     if (to - place > 1 || (place > 0 && to < items.length)) items.splice(place, to - place);
     else if (to === items.length) items.pop();
     else items.shift();

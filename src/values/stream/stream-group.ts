@@ -79,8 +79,8 @@ const consumerKind: ItemKind<Named, StreamConsumer> = {
       fork.activeMs = activeMs;
       return fork;
     }),
-  release(consumers) {
-    for (const { pending } of consumers) pending.free();
+  release(consumers, from, to) {
+    for (const { pending } of consumers.slice(from, to)) pending.free();
   },
 };
 

@@ -8,8 +8,8 @@ const groupKind: ItemKind<Named, StreamGroup> = {
   compare: compareNames,
   isMutable: true,
   share: (groups) => groups.map((group) => group.fork()),
-  release(groups) {
-    for (const group of groups) group.free();
+  release(groups, from, to) {
+    for (const group of groups.slice(from, to)) group.free();
   },
 };
 

@@ -14,8 +14,8 @@ const nodeKind: ItemKind<StreamId, StreamNode> = {
     for (const node of nodes) node.page.share();
     return nodes.slice();
   },
-  release(nodes) {
-    for (const node of nodes) node.page.release();
+  release(nodes, from, to) {
+    for (let at = from; at < to; at++) nodes[at]!.page.release();
   },
 };
 

@@ -1,5 +1,4 @@
-// Loopback ports that nobody uses. The kernel picks them; Linux gives those it picks for listening and those it picks for
-// outgoing connections different parity, so a node that is down for a while finds its port free again.
+// Loopback ports that nobody uses. They are below those that the kernel picks, so a node that is down for a while finds its port free again.
 
 import { mkdirSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,22 +6,60 @@ import { join } from "node:path";
 import { webPortOffset } from "../../src/cli/demo-node.ts";
 import { holdPort } from "./hold-port.ts";
 
-// Test files run side by side, and the kernel would give the port of a node that is down to another file's nodes: which
+// Test files run side by side, and the port of a node that is down must not go to another file's nodes: which
 // would then be one cluster with it. So each port given leaves a mark, and is not given again for longer than a run lasts.
 const marks = join(tmpdir(), "vlot-test-ports");
 const markLifeMs = 900_000;
 
-/** `count` different ports, not given to any other test. All are held until the last is found. */
+/** Rows are in every second band of `webPortOffset` ports, and their consoles in the bands between. Single ports come after them. */
+const firstRowPort = 10_000;
+const bandCount = 6;
+const rowLengthMax = 20;
+const firstSinglePort = firstRowPort + 2 * bandCount * webPortOffset;
+const singleCount = 32_768 - firstSinglePort;
+const attemptsMax = 2000;
+
+/** `count` different ports, not given to any other test. */
 export function freePorts(count: number): number[] {
-  const listeners: { readonly port: number; stop(force?: boolean): void }[] = [];
-  const ports: number[] = [];
-  while (ports.length < count) {
-    const listener = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data: () => undefined } });
-    listeners.push(listener);
-    if (mark(listener.port)) ports.push(listener.port);
+  return Array.from({ length: count }, () =>
+    findPort("a free port", () => firstSinglePort + randomBelow(singleCount), canListen),
+  );
+}
+
+/** The first of `count` free ports in a row. All are held, and so are the ports that a demo would take for its consoles. */
+export function freePortRow(count: number): number {
+  if (count > rowLengthMax) throw new Error(`a row has at most ${rowLengthMax} ports`);
+  const pick = (): number =>
+    firstRowPort +
+    2 * webPortOffset * randomBelow(bandCount) +
+    rowLengthMax * randomBelow(webPortOffset / rowLengthMax);
+  return findPort(`${count} free ports in a row`, pick, (first) =>
+    Array.from({ length: count }, (_, at) => first + at).every(
+      (port) => holdPort(port) && holdPort(port + webPortOffset),
+    ),
+  );
+}
+
+function findPort(wanted: string, pick: () => number, isFree: (port: number) => boolean): number {
+  for (let attempt = 0; attempt < attemptsMax; attempt++) {
+    const port = pick();
+    if (mark(port) && isFree(port)) return port;
   }
-  for (const listener of listeners) listener.stop(true);
-  return ports;
+  throw new Error(`cannot find ${wanted}`);
+}
+
+function randomBelow(limit: number): number {
+  return Math.floor(Math.random() * limit);
+}
+
+function canListen(port: number): boolean {
+  try {
+    Bun.listen({ hostname: "127.0.0.1", port, socket: { data: () => undefined } }).stop(true);
+    return true;
+  } catch (error) {
+    if (error instanceof Error && "code" in error && error.code === "EADDRINUSE") return false;
+    throw error;
+  }
 }
 
 /** Marks a port as given; false when it has been given already. */
@@ -38,18 +75,4 @@ function mark(port: number): boolean {
     if (error instanceof Error && "code" in error && error.code === "EEXIST") return false;
     throw error;
   }
-}
-
-/**
- * The first of `count` free ports in a row. Every second one is of those for outgoing connections, so all are held; and so are the
- * ports that a demo would take for its consoles.
- */
-export function freePortRow(count: number): number {
-  for (let attempt = 0; attempt < 600; attempt++) {
-    const [first = 0] = freePorts(1);
-    const row = Array.from({ length: count }, (_, offset) => first + offset);
-    const all = [...row, ...row.map((port) => port + webPortOffset).filter((port) => port <= 0xffff)];
-    if (all.slice(1).every(mark) && all.every(holdPort)) return first;
-  }
-  throw new Error(`there are no ${count} free ports in a row`);
 }

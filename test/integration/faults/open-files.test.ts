@@ -35,9 +35,10 @@ scenario("a cluster whose nodes may open none, one or two more files loses nobod
     for (let write = 0; write < 60 && !answers.at(-1)?.startsWith("-"); write++)
       answers.push(String(await client.ask("SET", `k${count}:${write}`, value)));
     expect(answers.at(-1)).toMatch(/^-(MISCONF|MOVED|TIMEOUT|CLUSTERDOWN) /);
-    expect(String(await client.ask("RAFT.SNAPSHOT", "CREATE", "rdb"))).toMatch(
-      /^-(ERR the snapshot failed|MOVED|CLUSTERDOWN)/,
-    );
+    const created = await client.ask("RAFT.SNAPSHOT", "CREATE", "rdb");
+    // One descriptor is enough for the file.
+    if (count > 0 && Array.isArray(created)) expect(created[2]).toBeGreaterThan(value.length);
+    else expect(String(created)).toMatch(/^-(ERR the snapshot failed|MOVED|CLUSTERDOWN)/);
     expect(cluster.nodes.map((node) => node.ending)).toEqual([null, null, null]);
 
     for (const node of cluster.nodes) leaveFiles(node, plenty);

@@ -1,5 +1,5 @@
 // Buffers for the copies of pages. A script that may be rolled back copies each page that it changes, and frees the originals at its end.
-// Allocating a buffer takes ten times as long as filling it, so the next script's copies use those.
+// Allocating the copies was a quarter of the time of such a script, so the next one uses the buffers of those originals.
 
 type Data = Buffer | Int32Array;
 

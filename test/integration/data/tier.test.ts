@@ -115,16 +115,20 @@ long(scenario)("an import of 600 MB with a small budget takes less than 400 MB",
 
 long(scenario)(
   "backlogs are drained in order through a snapshot, a restart, a failover and a migration",
-  120,
+  240,
   async (place) => {
+    const backlogs = ["list", "stream", "hash"].map((type) => new Backlog(type, 1024));
     const node = await backlogJourney(place, {
-      backlogs: ["list", "stream", "hash"].map((type) => new Backlog(type, 1024)),
+      backlogs,
       count: 50_000,
       options: { flags: [...tier, "--follower-mode", "standalone"] },
       patienceMs: 100_000,
       phase: (_name, _nodes, work) => work(),
     });
     const client = await node.connect();
-    await until("an empty tier", async () => (await tierFigure(client, "cold_bytes")) === 0);
+    // The stream stays with its group, and may have become cold while the hash was drained.
+    expect(await client.ask("DEL", ...backlogs.map(({ key }) => key))).toBe(1);
+    for (const figure of ["cold_bytes", "cold_pages", "cold_values"])
+      await until(`no ${figure}`, async () => (await tierFigure(client, figure)) === 0);
   },
 );

@@ -3,6 +3,8 @@
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
+import { searchErrors } from "../../../src/resp/search-errors.ts";
+import { isLevelSetting } from "../../../src/sharding/state/remote-levels.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
 
 const library = (version) =>
@@ -34,6 +36,16 @@ test("a changed user counts on every shard, or the reply says that it does not",
     expect.stringMatching(/^-TIMEOUT The users were changed, but a shard did not answer/),
     "[default]",
   ]);
+});
+
+test("a query does not ask for an upgrade when a shard is down whose feature level has not arrived", () => {
+  const world = new StandaloneWorld([1, 1]);
+  const talk = world.connect("an1", "FT.CREATE i SCHEMA n NUMERIC");
+  world.whole.machine("bn1").kill();
+  world.whole.run(100);
+  const { settings } = world.whole.machine("an1").process.node.member.replica.stateMachine.keyspace;
+  expect(settings.delete(settings.keys().find(isLevelSetting))).toBe(true);
+  expect(talk.ask("FT.SEARCH i *")).toEqual([`-${searchErrors.shardSilent}`]);
 });
 
 test("at feature level 15, a script cannot use all keys, unless they are on its shard or its client is a cluster client", () => {

@@ -42,9 +42,11 @@ export function* readIndex(session: Session, call: FoundCall): Task<string> {
   const argsOf: typeof searchPartArgs = (wanted, args) => searchPartArgs(wanted, args, passed);
   for (; ; yield* pause(session, retryMs)) {
     const parts = yield* readEachSlot(session, call, { argsOf, resultOf: searchPartOf });
-    if (typeof parts === "string" && isUpgrading(session)) return errorReply(searchErrors.shardTooOld);
+    const isSilent = parts === errorReply(crossShardErrors.notExecuted);
+    if (typeof parts === "string" && isUpgrading(session, isSilent))
+      return errorReply(searchErrors.shardTooOld);
     if (parts === errorReply(crossShardErrors.shardTooOld)) return errorReply(searchErrors.shardTooOld);
-    if (parts === errorReply(crossShardErrors.notExecuted)) return errorReply(searchErrors.shardSilent);
+    if (isSilent) return errorReply(searchErrors.shardSilent);
     if (typeof parts === "string") return parts;
     const covering = parts.filter(({ slots }) => slots.length > 0);
     if (covering.length === 0) return errorReply(shardErrors.slotNotServed);
@@ -85,7 +87,13 @@ function* merge(
   return error === null ? byteStringOf(reply.takeAll()) : errorReply(error ?? searchErrors.abandoned);
 }
 
-/** A shard with slots cannot have indexes. Whatever else a query then fails with, that is the cause. */
-function isUpgrading(session: Session): boolean {
-  return session.layout().owners.some((id) => !rulesAt(levelOfShard(session.keyspace(), id)).hasDocuments);
+/**
+ * A shard with slots cannot have indexes. Whatever else a query then fails with, that is the cause.
+ * If a shard `isSilent`, an unknown level tells nothing: a new shard may have been cut off before it could send its level.
+ */
+function isUpgrading(session: Session, isSilent: boolean): boolean {
+  return session.layout().owners.some((id) => {
+    const level = levelOfShard(session.keyspace(), id);
+    return !rulesAt(level).hasDocuments && (level > 0 || !isSilent);
+  });
 }

@@ -5,7 +5,6 @@
 import { assert } from "../../../src/base/assert.ts";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { scriptNeedsKeyMark } from "../../../src/resp/cross-shard-errors.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { CounterBook } from "./counter-book.ts";
 import { TrialClients } from "./trial-clients.ts";
@@ -127,11 +126,7 @@ export class RollbackTrial {
     const ended = this.#book.sent(counter);
     return {
       args: ["EVAL", script, "2", counter, witness, ...tags.slice(first), ...tags.slice(0, first)],
-      ended({ kind, reply }) {
-        const text = reply && textOf(reply);
-        // A pipelined script that a later write has passed cannot run again (docs/differences.md). It must have left no trace.
-        ended(text?.startsWith(`-${scriptNeedsKeyMark}`) === true ? "refused" : kind, Number(text));
-      },
+      ended: ({ kind, reply }) => ended(kind, reply && Number(textOf(reply))),
     };
   }
 }

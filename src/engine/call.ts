@@ -12,7 +12,22 @@ export interface Call extends SlottedCall, ReportedCall {
   readonly views?: ArgumentViews | null;
   readonly dbIndex: number;
   readonly caller: Caller;
+  readonly returnable?: Returnable;
 }
+
+/**
+ * Whether a logged command may be returned to its client's node unexecuted, from feature level 16 on. Such commands of one connection form a
+ * sequence within an entry: once one of them has not been executed, the `next` ones are not either.
+ */
+export type Returnable = "no" | "first" | "next";
+
+/** Whether the call belongs to such a sequence. */
+export function isReturnable({ returnable }: Call): boolean {
+  return returnable === "first" || returnable === "next";
+}
+
+/** In the place of a waiter's number: the command was returned, and has no reply. */
+export const returnedId = Infinity;
 
 /** The caller of what the node does by itself, and of commands that run no others: all is allowed. */
 export const nobody: Caller = { user: "", noMemory: false, mayRunLong: false };

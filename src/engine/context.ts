@@ -91,8 +91,12 @@ export interface DataContext {
   readonly stoppedScripts: ScriptStops;
   /** Another server has run the command and logged it, with what it decided in the arguments. */
   readonly isImported: boolean;
-  /** The command has waited, and is tried again. */
-  readonly isRetried: boolean;
+  /** Its number as a waiter if the command has waited and is tried again; else 0. */
+  readonly retriedId: number;
+  /** As `Call.returnable`, for the command that is within no other; false for a read. */
+  readonly isReturnable: boolean;
+  /** That command has changed nothing, and is to be sent again: it gets this error, or if it is returnable it may get no reply. */
+  refuseForNow(error: string | null): void;
   /**
    * The command has no answer yet and has changed nothing: it is run again when one of the keys changes, until it answers
    * instead of calling this, or its time is up and the answer is null. For `mayWait` only. With `claim` it is also run again

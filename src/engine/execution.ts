@@ -26,7 +26,7 @@ import {
   reportDenial,
   reportMessage,
 } from "./call-report.ts";
-import { type Call, nobody, type ReadOptions } from "./call.ts";
+import { type Call, isReturnable, nobody, type ReadOptions, returnedId } from "./call.ts";
 import { fitsSizeLimit } from "./limits/collection-size.ts";
 import type { DataCommand } from "./command.ts";
 import type { DataContext } from "./context.ts";
@@ -43,7 +43,7 @@ import { MemoryGuard, needsMemory } from "./limits/memory-guard.ts";
 import { CallPermissions } from "./permissions/call-permissions.ts";
 import { defaultUserName } from "./permissions/user.ts";
 import { runWatched } from "./slots/migration-watcher.ts";
-import { lockRefusalOf, slotRefusalOf } from "./slots/refusals.ts";
+import { lockRefusalOf, slotRefusalOf, takesReserved } from "./slots/refusals.ts";
 import { BlockedCommands } from "./waiting/blocked-commands.ts";
 import { commandsPerEntryMax } from "./waiting/waiter-ids.ts";
 import type { CommandTable } from "./table.ts";
@@ -106,6 +106,8 @@ export class Execution implements DataContext {
   #call: Call | null = null;
   /** It is one of a pipeline's part. */
   #isSeparate = false;
+  /** A command of the newest sequence of returnable ones was not executed; also before the first sequence of an entry. */
+  isSequenceStopped = true;
 
   constructor(keyspace: Keyspace, commands: CommandTable, events: ExecutionEvents = noEvents) {
     this.keyspace = keyspace;
@@ -138,6 +140,7 @@ export class Execution implements DataContext {
   beginEntry(index: number, stampMs: number, term: number): void {
     this.#index = index;
     this.#ordinal = 0;
+    this.isSequenceStopped = true;
     this.effects.beginStep();
     this.keyspace.beginEntry(stampMs);
     if (this.feedWriter.isOn) this.feedWriter.write(null);
@@ -153,9 +156,11 @@ export class Execution implements DataContext {
     if (startsCounting) this.#blocked.beginCounting();
   }
 
-  /** Runs one command of the entry begun last. Returns 0, or its number as a waiter when its answer is yet to come. */
+  /** Runs one command of the entry begun last. Returns 0, its number as a waiter when its answer is yet to come, or `returnedId`. */
   run(call: Call, reply: Reply): number {
     const { openCollections } = this.keyspace;
+    if (call.returnable === "first") this.isSequenceStopped = false;
+    if (isReturnable(call) && (this.isSequenceStopped ||= takesReserved(this, call))) return returnedId;
     openCollections.beginCommand(false);
     const waiterId = this.#run(call, reply);
     openCollections.endCommand();
@@ -170,7 +175,8 @@ export class Execution implements DataContext {
         slotRefusalOf(this, call) ??
         lockRefusalOf(this, call) ??
         refusalOfWork(this, call));
-    if (refusal !== null) reply.error(refusal);
+    if (refusal === crossShardErrors.keysLocked) this.refuseForNow(refusal);
+    else if (refusal !== null) reply.error(refusal);
     else if (this.keyspace.limits.memoryBytes === 0) this.#perform(call.command, call.views ?? call.args);
     else this.#performWithinLimit(call);
     if (this.effects.isOn) this.effects.endStep();
@@ -246,8 +252,18 @@ export class Execution implements DataContext {
     return this.#isFollowing;
   }
 
-  get isRetried(): boolean {
-    return this.#blocked.retried !== null;
+  get retriedId(): number {
+    return this.#blocked.retried?.id ?? 0;
+  }
+
+  get isReturnable(): boolean {
+    return !this.#isRead && this.#call !== null && isReturnable(this.#call);
+  }
+
+  refuseForNow(error: string | null): void {
+    if (this.isReturnable) this.isSequenceStopped = true;
+    if (error === null) this.#waiterId = returnedId;
+    else this.reply.error(error);
   }
 
   get isLogged(): boolean {
@@ -363,7 +379,7 @@ export class Execution implements DataContext {
     const { rules, waiters } = this.keyspace;
     if (retried !== null) this.#waiterId = retried.id;
     else if (this.#isRead) this.#waiterId = -this.#reads;
-    else this.#waiterId = rules.countsWaiters ? waiters.nextId() : this.#packedPosition;
+    else this.#waiterId = wait.formerId ?? (rules.countsWaiters ? waiters.nextId() : this.#packedPosition);
     const caller = this.#isRead ? { ...nobody, user: this.#reader } : this.caller;
     const waiter = retried ?? new Waiter(this.#waiterId, this.dbIndex, wait, caller);
     if (retried === null) waiters.add(waiter);

@@ -8,6 +8,7 @@
 
 import { assert } from "../base/assert.ts";
 import { Heap } from "../base/heap.ts";
+import { LockSet } from "../sharding/state/lock-set.ts";
 import type { ValueType } from "../values/value.ts";
 import type { ChangeEvent, ChangeEvents, ChangeSubscriber } from "./change-events.ts";
 
@@ -28,7 +29,12 @@ export interface Wait {
   readonly timeout?: { readonly at: number; readonly unitMs: number };
   /** The consumer group that it reads a stream for: it hears as well when that is gone. Null for all others. */
   readonly group: string | null;
+  /** The number of a waiter that has ended, whose number and place in the order of arrival this one takes. */
+  readonly formerId?: number | undefined;
 }
+
+/** The command that waits in order to reserve a key (commands/waiting/reservations.ts). */
+export const reserveName = "raft.reserve";
 
 /** What XREADGROUP with CLAIM waits for beside new entries. */
 export interface Claim {
@@ -107,6 +113,8 @@ export class Waiters implements ChangeSubscriber {
   term = 0;
   /** How many ids `nextId` has given. Replicated. */
   issuedCount = 0;
+  /** The keys for which some waiter waits in order to reserve them. */
+  readonly reserving = new LockSet();
   readonly #all = new Map<number, Waiter>();
   /** By `dbIndex:key`, in the order of arrival. */
   readonly #byKey = new Map<string, Set<Waiter>>();
@@ -160,11 +168,19 @@ export class Waiters implements ChangeSubscriber {
     return countedIdsFrom + ++this.issuedCount;
   }
 
-  /** `waiter` has the highest id of its sort so far. */
+  /** `waiter` has the highest id of its sort so far, or a former id; that takes time by the number of waiters. */
   add(waiter: Waiter): void {
+    if (waiter.wait.formerId === undefined) return this.#link(waiter);
+    const later = [...this.shared()].filter(({ id }) => id > waiter.id);
+    for (const each of later) this.remove(each);
+    for (const each of [waiter, ...later]) this.#link(each);
+  }
+
+  #link(waiter: Waiter): void {
     this.#all.set(waiter.id, waiter);
     this.#changes.subscribe("waiters", this);
     if (waiter.isShared) this.#newestId = waiter.id;
+    if (waiter.wait.args[0] === reserveName) this.reserving.add({ keys: waiter.wait.keys, isWhole: false });
     if (waiter.wait.group !== null) this.#needingKey++;
     for (const key of waiter.wait.keys) {
       const name = `${waiter.dbIndex}:${key}`;
@@ -172,7 +188,7 @@ export class Waiters implements ChangeSubscriber {
       if (others === undefined) this.#byKey.set(name, new Set([waiter]));
       else others.add(waiter);
     }
-    if (waiter.wait.deadlineMs !== Infinity) this.#deadlines.push(waiter);
+    if (waiter.dueMs !== Infinity) this.#deadlines.push(waiter);
   }
 
   /** `waiter` waits. */
@@ -200,6 +216,8 @@ export class Waiters implements ChangeSubscriber {
   }
 
   #unlink(waiter: Waiter): void {
+    if (waiter.wait.args[0] === reserveName)
+      this.reserving.delete({ keys: waiter.wait.keys, isWhole: false });
     if (waiter.wait.group !== null) this.#needingKey--;
     for (const key of waiter.wait.keys) {
       const name = `${waiter.dbIndex}:${key}`;

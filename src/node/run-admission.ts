@@ -4,6 +4,7 @@
 import type { ByteString } from "../base/byte-range.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import type { RunnableCommand } from "../engine/command.ts";
+import { mayMeetReservation } from "../sharding/coordination/cross-shard/returnable-writes.ts";
 import { slotOfKey } from "../sharding/state/pins.ts";
 import type { FollowerReads } from "./followers/follower-reads.ts";
 import type { ForwardableRun } from "./followers/forwarded-runs.ts";
@@ -37,13 +38,19 @@ export class RunAdmission implements RunIntake {
     if (disposition === "proxy")
       return requester.pendingWrites > 0 ? "none" : followerReads.runScopeFor(requester);
     if (disposition !== "serve" || requester.pendingProxied > 0 || sharding.holdsSomeKeys) return "none";
+    if (replica.sequenceOf(requester) !== "none") return "none";
     return !indexing.isActive && !replica.refusesWrites && limits.admitsAllWrites() ? "all" : "reads";
   }
 
   admits(command: RunnableCommand, dbIndex: number, key: ByteString): boolean {
-    const { pins, shard } = this.#member.replica.stateMachine.keyspace;
+    const { keyspace } = this.#member.replica.stateMachine;
+    const { pins, shard } = keyspace;
     if (command.level !== undefined && command.level > this.#member.level) return false;
-    return shard === null || shard.standingOf(slotOfKey(pins, dbIndex, key)) === "served";
+    if (shard === null) return true;
+    return (
+      shard.standingOf(slotOfKey(pins, dbIndex, key)) === "served" &&
+      !mayMeetReservation(keyspace, command, key)
+    );
   }
 
   /** This node leads an unsharded cluster, whose level logs the caller of a transaction as `submitTransaction` does. */

@@ -10,6 +10,8 @@ export const scriptNeedsKeyMark =
 
 export const crossShardErrors = {
   keysLocked: "TRYAGAIN The command was not executed: its keys are locked by a cross-shard transaction",
+  keyReserved:
+    "TRYAGAIN The command was not executed: an element of its keys is reserved for a blocked client",
   notExecuted: "TRYAGAIN The command was not executed: a shard with some of its keys did not answer in time",
   sortedKeyChanges:
     "TRYAGAIN The command was not executed: the key kept changing while the keys of its patterns were looked up",

@@ -9,7 +9,7 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { scriptErrorFor, scriptErrors } from "../../resp/script-errors.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { errorOfObstacle, needsAttempt } from "../../engine/slots/attempts.ts";
+import { needsAttempt, refuseForObstacle } from "../../engine/slots/attempts.ts";
 import { CommandHost } from "./command-host.ts";
 import type { ScriptFlag } from "../../engine/scripts/flags.ts";
 import { engines } from "../../engine/scripts/programs.ts";
@@ -51,8 +51,7 @@ interface ScriptCall {
 export function runScript(context: DataContext, runnable: Runnable, call: ScriptCall): void {
   if (!needsAttempt(context)) return runOnce(context, runnable, call);
   const obstacle = context.attempts.run(() => runOnce(context, runnable, call));
-  if (obstacle !== null)
-    context.reply.error(errorOfObstacle(context.keyspace, obstacle, declaredKeysOf(call.args)));
+  if (obstacle !== null) refuseForObstacle(context, obstacle, declaredKeysOf(call.args));
 }
 
 function runOnce(context: DataContext, runnable: Runnable, call: ScriptCall): void {

@@ -189,7 +189,7 @@ function readAsConsumer(context: DataContext, args: readonly string[]): void {
     if (isHistory) entries = deliverAgain(context, to, lastId, options.count);
     else if (claimIdleMs === null) entries = deliver(context, to, limited);
     else entries = claimAndDeliver(context, to, limited, claimIdleMs);
-    if (isHistory || entries.length > 0 || !context.isRetried) context.db.changed(entry);
+    if (isHistory || entries.length > 0 || context.retriedId === 0) context.db.changed(entry);
     if (isHistory || entries.length > 0) found.push({ key, entries });
     if (!context.effects.isOn) continue;
     // XCLAIM would drop a pending entry whose message was deleted.

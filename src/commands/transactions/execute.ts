@@ -14,7 +14,7 @@ import {
   firstCallAt,
   watchedKeysIn,
 } from "../../engine/transactions/codec.ts";
-import { errorOfObstacle, mayReachOtherKeys, needsAttempt } from "../../engine/slots/attempts.ts";
+import { mayReachOtherKeys, needsAttempt, refuseForObstacle } from "../../engine/slots/attempts.ts";
 import { DeferredReply } from "../../engine/slots/deferred-reply.ts";
 import { foundCalls } from "../../engine/slots/named-keys.ts";
 import { keysTouched } from "../../engine/slots/ownership.ts";
@@ -85,7 +85,7 @@ function execute(context: DataContext, args: Arguments): void {
   );
   if (obstacle === null) return;
   const declared = keysTouched(context.commands, executeCommand, Array.from(args, asString));
-  reply.error(errorOfObstacle(keyspace, obstacle, declared));
+  refuseForObstacle(context, obstacle, declared);
 }
 
 function someCallMayReachOtherKeys({ commands }: DataContext, args: Arguments, from: number): boolean {

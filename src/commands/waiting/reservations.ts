@@ -1,19 +1,21 @@
 // Gives a command that blocks on several shards a place among the blocked clients of each key. RAFT.RESERVE waits like any of them. When its
-// turn comes, it takes nothing, but reserves the key: the later clients stay blocked, and the leader holds clients' commands on the key back,
-// until the coordinator has run the command and sent RAFT.RELEASE. A reservation is no lock, because commands that are in the log already
-// must not fail. One whose coordinator has died ends like an abandoned transaction.
+// turn comes, it takes nothing, but reserves the key until the coordinator has run the command and sent RAFT.RELEASE. Meanwhile the later
+// clients stay blocked, and commands that may take the element give way (engine/slots/reserved-keys.ts). Reads and pushes do not wait, so a
+// reservation is no lock. One whose coordinator has died ends like an abandoned transaction.
 
 import { reservationsLevel } from "../../base/version.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { oneKey } from "../../engine/key-specs.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
+import { reserveName } from "../../keyspace/waiters.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { endPart } from "../../sharding/entries/cross-shard/decisions.ts";
 import { requestWriter } from "../../sharding/entries/cross-shard/messages.ts";
 import { entryFacts, openEntry, readFacts, usedKeysIn } from "../../sharding/entries/cross-shard/parts.ts";
 import { isReservation } from "../../sharding/state/transaction-ids.ts";
+import type { PreparedPart } from "../../sharding/state/transactions.ts";
 import { type Awaited, awaitedWriter, isReady, readAwaited } from "./await.ts";
 import { always } from "./timeout.ts";
 
@@ -22,15 +24,18 @@ export const readiness = { nothing: 0, available: 1, reserved: 2 } as const;
 
 const facts = { since: "0.16.0", level: reservationsLevel, complexity: "O(N) with N keys" } as const;
 
-/** The RAFT.RESERVE for one shard. Its reply is 1 when a key is reserved, and 0 after RAFT.RELEASE. */
-export function reserveArgs(id: string, awaited: Awaited): readonly string[] {
-  return awaitedWriter(reserve.name, awaited).text(id).texts;
+/**
+ * The RAFT.RESERVE for one shard. Its reply is 1 when a key is reserved, and 0 after RAFT.RELEASE. It ends the reservation `usedId` of the
+ * same command, if there is one, and takes over its place.
+ */
+export function reserveArgs(id: string, usedId: string, awaited: Awaited): readonly string[] {
+  return awaitedWriter(reserve.name, awaited).text(usedId).text(id).texts;
 }
 
 const reserve: DataCommand = {
   ...entryFacts,
   ...facts,
-  name: "raft.reserve",
+  name: reserveName,
   summary:
     "Internal: waits for its turn among the blocked clients of the keys, and reserves one that has an element.",
   usedKeys: usedKeysIn,
@@ -40,19 +45,36 @@ const reserve: DataCommand = {
     const { shard } = keyspace;
     const reader = new TextReader(args, 2);
     const awaited = readAwaited(reader);
-    const id = reader.text();
+    const [usedId, id] = [reader.text(), reader.text()];
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
     if (awaited === null || !isReservation(id) || !context.mayWait) return reply.error(errors.syntax);
-    const { transactions } = shard;
-    if (transactions.ended.has(id) || transactions.prepared.has(id)) return reply.integer(0);
-    const keys = awaited.keys.map(({ key }) => key);
-    const ready = keys.find((key, at) => !transactions.reserved.has(key) && isReady(context, awaited, at));
-    if (ready === undefined)
-      return context.waitFor({ type: awaited.type, keys, deadlineMs: Infinity, args, group: awaited.group });
-    transactions.prepare(id, { home: shard.id, isWhole: false, keys: [ready], texts: [] });
-    reply.integer(1);
+    const used = isReservation(usedId) ? shard.transactions.prepared.get(usedId) : undefined;
+    if (shard.transactions.ended.has(id) || shard.transactions.prepared.has(id)) reply.integer(0);
+    else reserveOrWait(context, args, awaited, used);
+    // Last, so that the same waiters are tried again on every replica.
+    if (used !== undefined) endPart(keyspace, usedId, false);
   },
 };
+
+function reserveOrWait(
+  context: DataContext,
+  args: readonly string[],
+  awaited: Awaited,
+  used: PreparedPart | undefined,
+): void {
+  const { shard, waiters } = context.keyspace;
+  const { transactions } = shard!;
+  const { group, type } = awaited;
+  const formerId = used === undefined ? undefined : Number(used.texts[0]);
+  const keys = awaited.keys.map(({ key }) => key);
+  const isFree = (key: string): boolean => key === used?.keys[0] || !transactions.reserved.has(key);
+  const ready = keys.find((key, at) => isFree(key) && isReady(context, awaited, at));
+  if (ready === undefined)
+    return context.waitFor({ type, keys, deadlineMs: Infinity, args, group, formerId });
+  const texts = [String(formerId ?? (context.retriedId || waiters.nextId()))];
+  transactions.prepare(args.at(-1)!, { home: shard!.id, isWhole: false, keys: [ready], texts });
+  context.reply.integer(1);
+}
 
 /** The RAFT.RELEASE for a RAFT.RESERVE with this id, whose first key is `key`. It is sent in the same database. */
 export function releaseArgs(id: string, key: string): readonly string[] {

@@ -13,8 +13,11 @@ import { hasOtherShards } from "./ownership.ts";
 /** Stops an attempt that needs the names of other shards' keys, or more keys than one. */
 export const needsOtherShards: unique symbol = Symbol("needs other shards");
 
+/** Stops a returnable attempt that would take an element which is reserved for a blocked client. */
+export const meetsReservation: unique symbol = Symbol("meets a reservation");
+
 /** Why a call cannot run where it is. A string is an error that another attempt would get too. */
-export type Obstacle = MissingKey | typeof needsOtherShards | string;
+export type Obstacle = MissingKey | typeof needsOtherShards | typeof meetsReservation | string;
 
 /** Whether the call may use keys that it does not name, other than all of them. */
 export function mayReachOtherKeys(call: Invocation): boolean {
@@ -29,10 +32,19 @@ export function needsAttempt({ caller, keyspace, mayWait }: DataContext): boolea
     : !keyspace.shard.transactions.locks.isEmpty;
 }
 
-/** The reply of a command that was rolled back. `declared` are its keys. */
-export function errorOfObstacle(keyspace: Keyspace, obstacle: Obstacle, declared: Iterable<string>): string {
-  if (typeof obstacle === "string") return obstacle;
-  if (obstacle === needsOtherShards) return crossShardErrors.scriptNeedsShards;
+/** Ends a command that was rolled back. `declared` are its keys. */
+export function refuseForObstacle(
+  context: DataContext,
+  obstacle: Obstacle,
+  declared: Iterable<string>,
+): void {
+  if (typeof obstacle === "string") context.reply.error(obstacle);
+  else if (obstacle === meetsReservation) context.refuseForNow(null);
+  else if (obstacle === needsOtherShards) context.refuseForNow(crossShardErrors.scriptNeedsShards);
+  else context.refuseForNow(errorOfMissingKey(context.keyspace, obstacle, declared));
+}
+
+function errorOfMissingKey(keyspace: Keyspace, obstacle: MissingKey, declared: Iterable<string>): string {
   const keys = [...declared];
   const { clockMs, counters } = keyspace;
   if (obstacle.reason !== "locked")

@@ -9,10 +9,11 @@ import { keyInSlot } from "../../sharding/state/slot-tags.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { Call } from "../call.ts";
 import type { DataContext } from "../context.ts";
-import { needsOtherShards, type Obstacle } from "./attempts.ts";
+import { meetsReservation, needsOtherShards, type Obstacle } from "./attempts.ts";
 import { isLocked, lockedKeyOf } from "./footprint.ts";
 import type { FoundCall } from "./named-keys.ts";
 import { foreignKeyOf, refusalByShard } from "./ownership.ts";
+import { keysTakenByCall } from "./reserved-keys.ts";
 
 const ownLink = {};
 
@@ -32,6 +33,13 @@ export function slotRefusalOf(
 /** A key is locked. The leader holds such commands back, so this only catches a command that has passed that check. */
 export function lockRefusalOf({ commands, keyspace }: Refuser, call: Call): string | null {
   return isLocked(keyspace, commands, call) ? crossShardErrors.keysLocked : null;
+}
+
+/** The command may take an element that is reserved for a blocked client. */
+export function takesReserved({ commands, keyspace }: Refuser, call: Call): boolean {
+  const reserved = keyspace.shard?.transactions.reserved;
+  if (reserved === undefined || reserved.isEmpty) return false;
+  return reserved.overlaps(keysTakenByCall(commands, call, call.caller.seesOneServer === true));
 }
 
 /** A command in a transaction or script uses locked keys, keys outside this shard, or keys outside this part of a cross-shard transaction. */
@@ -56,7 +64,9 @@ export function innerRefusalOf(
   // A part with a script has locked its whole shard.
   const mayMeetLocks = isOfScript && part === null && keyspace.rules.checksLocksInScripts;
   const locked = mayMeetLocks ? lockedKeyOf(keyspace, call) : null;
-  return locked === null ? null : { dbIndex, key: locked, reason: "locked" };
+  if (locked !== null) return { dbIndex, key: locked, reason: "locked" };
+  const givesWay = isOfScript && context.isReturnable && context.spansShards;
+  return givesWay && takesReserved(context, { ...call, caller }) ? meetsReservation : null;
 }
 
 /** The pinned prefix with which all names begin that match the pattern, if there is one and it counts in the database. */

@@ -27,9 +27,22 @@ export function isPinGuard({ token }: WatchedKey): boolean {
   return token === pinGuardToken;
 }
 
+const blockedGuardToken = "blocked";
+
+/** Watched with one of its keys, it marks the transaction of a blocked client, which gives way to no reservation. From feature level 16 on. */
+export function blockedGuard(named: NamedKey): WatchedKey {
+  return { ...named, token: blockedGuardToken };
+}
+
+/** Whether `blockedGuard` has made it. */
+export function isBlockedGuard({ token }: WatchedKey): boolean {
+  return token === blockedGuardToken;
+}
+
 /** Whether a transaction that watches the key must fail. */
 export function hasChanged(keyspace: Keyspace, { dbIndex, key, token }: WatchedKey): boolean {
   if (token === pinGuardToken) return !isPinned(keyspace.pins, dbIndex);
+  if (token === blockedGuardToken) return false;
   const [, revision, exists, epochs] = /^(\d+):([01]):(.*)$/.exec(token) ?? [];
   if (epochs === undefined) return String(keyspace.db(dbIndex).peek(key)?.version ?? 0) !== token;
   if (!keyspace.rules.recordsRemovedKeys || epochs !== epochsOf(keyspace, { dbIndex, key })) return true;

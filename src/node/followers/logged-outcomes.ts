@@ -2,6 +2,7 @@
 // in the log was never executed. The rules are in proxy-origin.ts.
 
 import { ByteRange } from "../../base/byte-range.ts";
+import { returnedId } from "../../engine/call.ts";
 import type { NodeId } from "../../raft/types.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
@@ -74,7 +75,7 @@ export class LoggedOutcomes implements PassedWrites {
       const earlier = client.outstanding[client.seenCount] as Outstanding;
       if (earlier.requestId === requestId) break;
       // It was sent before the write and must not see it: what is there now is what it may be answered with.
-      if (earlier.request.isWrite || earlier.returned || earlier.waiterId !== 0) continue;
+      if (earlier.request.isWrite || client.returnedCount > 0 || earlier.waiterId !== 0) continue;
       if (state.isLocked(earlier.request)) continue;
       const waiterId = state.read(earlier.request, this.#ownReply, { nowMs, noTouch: true });
       const reply = this.#ownReply.takeAll();
@@ -84,6 +85,10 @@ export class LoggedOutcomes implements PassedWrites {
   }
 
   hasRun(requestId: number, waiterId: number): void {
+    if (waiterId === returnedId) {
+      this.#runs.splitAt(requestId);
+      return this.wasNotExecuted(requestId, null);
+    }
     const sent = this.#runs.expecting(requestId);
     if (sent !== null) {
       this.#ownReply.takeAllAs(this.#received);

@@ -224,6 +224,7 @@ class ProxiedClient implements Requester {
   answered(request: Request): void {
     this.#options.executed?.(this.#session.from, request);
     if (request.command.isAwaitedHere === true) this.#options.announceCommit();
+    if (request.endsSequence) this.#refusing = true;
     const requestId = request.forwardedId;
     if (request.views !== null) this.#answerInRun(requestId);
     else {
@@ -281,6 +282,7 @@ class ProxiedClient implements Requester {
     if (this.#isOfOtherShard && request.command.waits?.(request.args) === true)
       this.#reportWait(request, { waiterId: -1, args: request.args });
     if (!this.#closed) this.#respond({ kind: "notExecuted", requestId: request.forwardedId });
+    if (request.returnable !== "no") this.pump();
   }
 
   /** Never called: a stand-in's requests are executed here or not at all. */

@@ -4,7 +4,7 @@ import type { ArgumentViews } from "../../base/argument-views.ts";
 import { assert } from "../../base/assert.ts";
 import type { ByteString } from "../../base/byte-range.ts";
 import type { CallReport } from "../../engine/call-report.ts";
-import { type Call, nobody } from "../../engine/call.ts";
+import { type Call, nobody, type Returnable } from "../../engine/call.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
@@ -16,6 +16,7 @@ export class CallInEntry implements Call {
   command!: DataCommand;
   dbIndex = 0;
   caller: Caller = nobody;
+  returnable: Returnable = "no";
   soleKey: ByteString | null = null;
   report: CallReport | null = null;
 
@@ -32,6 +33,7 @@ export class CallInEntry implements Call {
     this.command = found.command;
     this.dbIndex = item.dbIndex;
     this.caller = item.caller;
+    this.returnable = item.returnable;
     this.soleKey = found.isSingleKey ? views.all[1]! : null;
     this.report = null;
   }

@@ -3,6 +3,7 @@
 // included. What is read meanwhile is the state after some command of the log, as it is between two entries.
 
 import type { Clock } from "../../base/clock.ts";
+import { returnedId } from "../../engine/call.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { bodyStart } from "../requests/batch-reader.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
@@ -90,27 +91,36 @@ export class EntryRunner {
     const { blocked, clock, forget, reads, stateMachine } = this.#options;
     const cursor = this.#cursor;
     let startMs = clock.monotonicMs();
+    let stopped: Requester | null = null;
     while (cursor.hasNext) {
       const request = cursor.next();
       const requester = request.requester;
       const unheard = requester.isClosed && blocked.unheard.isUnheard(request) ? new ReplyBuffer() : null;
-      const waiterId = request.isWrite
-        ? stateMachine.run(request, unheard ?? requester.reply)
-        : reads.run(request, clock.wallMs());
+      let waiterId = returnedId;
+      if (request.isWrite) waiterId = stateMachine.run(request, unheard ?? requester.reply);
+      else if (request.returnable === "no" || !stateMachine.isSequenceStopped)
+        waiterId = reads.run(request, clock.wallMs());
+      const isStopped = request.returnable !== "no" && stateMachine.isSequenceStopped;
       // One look at the clock (25 ns) a request.
       const endMs = clock.monotonicMs();
       request.tookMs = endMs - startMs;
       startMs = endMs;
       if (waiterId === openQueryId) becameRead(requester);
-      else if (waiterId !== 0) {
+      else if (waiterId === returnedId) {
+        writeEnded(requester);
+        requester.takeBack(request);
+      } else if (waiterId !== 0) {
         blocked.addFromBatch(waiterId, request);
         if (requester.isClosed) forget(requester);
       } else {
         if (unheard !== null) blocked.unheard.add(request, unheard.takeAll());
+        request.endsSequence = isStopped;
         writeEnded(requester);
         requester.answered(request);
       }
-      if (endMs >= this.#untilMs) break;
+      stopped = isStopped ? requester : stopped;
+      // A requester gets all that is returned in one turn, or it would send some of it again before the rest.
+      if (endMs >= this.#untilMs && (stopped?.pendingWrites ?? 0) === 0) break;
     }
     return !cursor.hasNext;
   }

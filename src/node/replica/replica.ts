@@ -219,6 +219,11 @@ export class Replica {
     return true;
   }
 
+  /** As `Intake.sequenceOf`. */
+  sequenceOf(requester: Requester): ReturnType<Intake["sequenceOf"]> {
+    return this.#intake.sequenceOf(requester);
+  }
+
   /** No entry is stamped earlier than `clockMs` from now on: that is the time of a message from another shard. */
   passTime(clockMs: number): void {
     this.#heardMs = Math.max(this.#heardMs, clockMs);

@@ -44,7 +44,7 @@ export interface PassedWrites {
   readonly node: NodeId;
   /** The write is about to run here: where its reply goes. */
   replyTo(requestId: number): Reply;
-  /** It has run; `waiterId` is its number as a waiter when its answer is yet to come, else 0. */
+  /** It has run, with the result of `StateMachine.run`. */
   hasRun(requestId: number, waiterId: number): void;
 }
 
@@ -193,7 +193,12 @@ export class StateMachine {
     return batchProblem(body, this.#commands);
   }
 
-  /** Runs one command of the entry begun last. Returns 0, or its number as a waiter when its answer is yet to come. Throws CommandFailure. */
+  /** As `Execution.isSequenceStopped`. */
+  get isSequenceStopped(): boolean {
+    return this.#execution.isSequenceStopped;
+  }
+
+  /** Runs one command of the entry begun last. Returns as `Execution.run`. Throws CommandFailure. */
   run(call: Call, reply: Reply): number {
     this.#position++;
     try {

@@ -3,7 +3,7 @@
 import { ArgumentViews } from "../../base/argument-views.ts";
 import { assert } from "../../base/assert.ts";
 import { asString, ByteRange, commonBytes, uint32At } from "../../base/byte-range.ts";
-import { nobody } from "../../engine/call.ts";
+import { nobody, type Returnable } from "../../engine/call.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
@@ -18,6 +18,7 @@ import {
   mightRunLong,
   originBytes,
   type PassedFrom,
+  returnableBits,
   sawOneServer,
   wasNode,
   withCaller,
@@ -32,6 +33,7 @@ export class BatchItem implements LoggedCall {
   readonly views = new ArgumentViews();
   dbIndex = 0;
   caller: Caller = nobody;
+  returnable: Returnable = "no";
   hasOrigin = false;
   originNode: NodeId = noNode;
   requestId = 0;
@@ -55,6 +57,7 @@ export class BatchItem implements LoggedCall {
     assert(body[0] === formatVersion, "a batch of a known format");
     const parts = body[offset]! - commandItem;
     assert(isKnownItem(parts), "an item of a known kind in a batch");
+    this.returnable = parts < returnableBits.first ? "no" : parts < returnableBits.next ? "first" : "next";
     this.dbIndex = body[offset + 1]!;
     const count = uint32At(body, offset + 2);
     let at = offset + itemHeaderBytes;
@@ -155,7 +158,7 @@ function problemOfItems(body: Uint8Array, commands: CommandTable): string | null
 }
 
 function isKnownItem(parts: number): boolean {
-  return parts >= 0 && parts <= withCaller + withOrigin;
+  return parts >= 0 && parts <= withCaller + withOrigin + returnableBits.next;
 }
 
 /** Length of the name in the caller at `at`; whatever is not there counts as 0. */

@@ -2,7 +2,8 @@
 //
 //   u8  format version (1)
 //   then one item after another:
-//   u8  kind: 1 = command, + 1 with a caller, + 2 with an origin   u8 database   u32 argument count
+//   u8  kind: 1 = command, + 1 with a caller, + 2 with an origin, + 4 or + 8 if it is the first or a next returnable one
+//   u8  database   u32 argument count
 //   the caller: u8 1 if memory was short, + 2 if its scripts may run long, + 4 if it sees one server, + 8 if it is the node
 //               u16 length, name of the user
 //   the origin: u32 node   u32 u32 number of the request, high half first
@@ -23,6 +24,7 @@ export const formatVersion = 1;
 export const commandItem = 1;
 export const withCaller = 1;
 export const withOrigin = 2;
+export const returnableBits = { no: 0, first: 4, next: 8 } as const;
 export const hadNoMemory = 1;
 export const mightRunLong = 2;
 export const sawOneServer = 4;
@@ -38,7 +40,7 @@ export interface PassedFrom {
 }
 
 /** A command as it goes into an entry. */
-export interface LoggedCall extends Pick<Call, "args" | "dbIndex" | "caller" | "views"> {
+export interface LoggedCall extends Pick<Call, "args" | "dbIndex" | "caller" | "returnable" | "views"> {
   readonly origin?: PassedFrom | null;
 }
 
@@ -75,8 +77,8 @@ export class BatchBuilder {
     const itemBytes = itemBytesOf(call, args);
     this.#count++;
     if (itemBytes < lateBytesMin && this.#late.length === 0) return this.#encode(call, args, itemBytes);
-    const { caller, dbIndex, origin = null } = call;
-    this.#late.push({ args: call.args, caller, dbIndex, origin: origin && { ...origin } });
+    const { caller, dbIndex, origin = null, returnable = "no" } = call;
+    this.#late.push({ args: call.args, caller, dbIndex, origin: origin && { ...origin }, returnable });
     this.#lateBytes += itemBytes;
   }
 
@@ -124,11 +126,13 @@ export class BatchBuilder {
   }
 
   /** Makes room for the whole item and returns where its arguments go. */
-  #encodeHead({ dbIndex, caller, origin = null }: LoggedCall, count: number, itemBytes: number): number {
+  #encodeHead(call: LoggedCall, count: number, itemBytes: number): number {
+    const { dbIndex, caller, origin = null, returnable = "no" } = call;
     const hasCaller = caller !== nobody;
     let at = this.#reserve(itemBytes);
     const buffer = this.#buffer;
     buffer[at] = commandItem + (hasCaller ? withCaller : 0) + (origin === null ? 0 : withOrigin);
+    if (returnable !== "no") buffer[at]! += returnableBits[returnable];
     buffer[at + 1] = dbIndex;
     at = writeUint32(buffer, count, at + 2);
     if (hasCaller) at = writeCaller(buffer, caller, at);

@@ -40,6 +40,9 @@ export class Intake {
   #full: { readonly builder: BatchBuilder; readonly requests: readonly Submission[] }[] = [];
   #needsClock = false;
   #reads: Submission[] = [];
+  /** The requesters whose writes under way end with a sequence of returnable ones, and the one whose sequence is the newest of the batch. */
+  readonly #inSequence = new WeakSet<Requester>();
+  #openSequence: Requester | null = null;
 
   /** Nothing waits to be proposed. */
   get isBatchEmpty(): boolean {
@@ -59,6 +62,14 @@ export class Intake {
   /** Does the work for one very large command of the next batch ahead of `takeBatch`; false when none is left. */
   encodeLate(): boolean {
     return (this.#full[0]?.builder ?? this.#builder).encodeLate();
+  }
+
+  /** Whether the requester has returnable writes under way, and if so, whether its next command can still join them in their batch. */
+  sequenceOf(requester: Requester): "none" | "open" | "closed" {
+    if (!this.#inSequence.has(requester)) return "none";
+    if (requester.pendingWrites > 0) return this.#openSequence === requester ? "open" : "closed";
+    this.#inSequence.delete(requester);
+    return "none";
   }
 
   /** Takes a write; false when an older read of the requester is under way in a round, which it must not overtake. */
@@ -153,6 +164,7 @@ export class Intake {
     this.#builder.clear();
     this.#taken = builder;
     this.#batch = [];
+    this.#openSequence = null;
     this.#needsClock = false;
     if (builder.count === 0) return { kind: "clock", record: null, requests };
     return { kind: "command", record: builder.record(), requests };
@@ -163,6 +175,7 @@ export class Intake {
     const requests = [...this.#full.flatMap((batch) => batch.requests), ...this.#batch];
     this.#full = [];
     this.#batch = [];
+    this.#openSequence = null;
     this.#builder.clear();
     this.#needsClock = false;
     return requests;
@@ -175,6 +188,7 @@ export class Intake {
 
   readonly #log = (request: Request): boolean => {
     if (request.isWrite) this.#builder.add(request);
+    if (request.returnable === "first") this.#inSequence.add((this.#openSequence = request.requester));
     return false;
   };
 
@@ -182,6 +196,7 @@ export class Intake {
     this.#full.push({ builder: this.#builder, requests: this.#batch });
     this.#builder = new BatchBuilder(recordHeaderBytes);
     this.#batch = [];
+    this.#openSequence = null;
   }
 
   /** Moves the requester's reads of this turn behind the batch so far; false when it has reads in rounds too. */

@@ -3,6 +3,7 @@
 // a replica that has not kept them all says so.
 
 import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
+import { returnedId } from "../../engine/call.ts";
 import type { LogIndex, NodeId } from "../../raft/types.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -83,11 +84,11 @@ export class KeptReplies {
     return this.#open;
   }
 
-  /** It has run; `waiterId` is its number as a waiter if its answer is yet to come, else 0. */
+  /** It has run, with the result of `StateMachine.run`. One that was returned counts as never logged. */
   end(origin: PassedFrom, waiterId: number): void {
     this.#isRunning = false;
     if (waiterId === 0) this.#append(origin);
-    else this.#waiting.set(waiterId, { origin, protocol: this.#open.protocol });
+    else if (waiterId !== returnedId) this.#waiting.set(waiterId, { origin, protocol: this.#open.protocol });
   }
 
   /** This node has answered a write as the leader; null if its outcome is open. */

@@ -4,7 +4,7 @@ import type { ArgumentViews } from "../../base/argument-views.ts";
 import type { ByteString } from "../../base/byte-range.ts";
 import type { CallReport } from "../../engine/call-report.ts";
 import type { DataCommand } from "../../engine/command.ts";
-import { type Call, nobody } from "../../engine/call.ts";
+import { type Call, nobody, type Returnable } from "../../engine/call.ts";
 import type { CallSlot } from "../../engine/slots/ownership.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -68,6 +68,9 @@ export class Request implements Call {
   endedRun: Run | null = null;
   /** Who asks; set for commands that run others, which ask what this user may. */
   caller: Caller = nobody;
+  returnable: Returnable = "no";
+  /** Its reply says that it was not executed and can be sent again, so the requester's later requests must not be executed either. */
+  endsSequence = false;
   /** The follower that has passed on this write, and wants to find it in the log. */
   origin: PassedFrom | null = null;
   /** The id under which another node has forwarded it; -1 for a request of this node. */

@@ -50,8 +50,8 @@ export class OrderedSender {
   #isInTransaction = false;
   /** The newest command under way is a PUBLISH. */
   #isPublishing = false;
-  /** The newest command under way has a script that runs for the first time, and may have to be sent again with more keys. */
-  #isFirstRun = false;
+  /** A script that only reads is under way. It may have to be sent again with more keys, and must not see a later write then. */
+  #hasOpenRead = false;
   #pausedUntilMs = 0;
   /** Grows by an eighth with each transaction that succeeds. */
   #callsMax = batchCallsMax;
@@ -75,15 +75,17 @@ export class OrderedSender {
     }
     for (let place = this.unsent[0]; place !== undefined; place = this.unsent[0]) {
       const isPublish = place.call.command === publishCommand;
+      const { isWrite } = place.request;
+      this.#hasOpenRead &&= isBusy();
       // A message reaches the other shards after its commit, and the next command must not overtake it.
-      if (isBusy() && (this.#isFirstRun || (this.#isPublishing && !isPublish))) return null;
+      if (isBusy() && ((this.#hasOpenRead && isWrite) || (this.#isPublishing && !isPublish))) return null;
       this.unsent.shift();
       if (!send(place)) {
         this.unsent.unshift(place);
         return isBusy() ? null : place;
       }
       this.#isPublishing = isPublish;
-      this.#isFirstRun = node.crossShard?.hasFirstRun(place.call) === true;
+      this.#hasOpenRead ||= !isWrite && node.crossShard?.mayRunAgain(place.call) === true;
     }
     return null;
   }

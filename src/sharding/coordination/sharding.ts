@@ -7,6 +7,7 @@ import { pauseMsOf, quiesceCommand } from "../entries/cross-shard/quiesce.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { Coordinator } from "./cross-shard/coordinator.ts";
 import { LockQueue } from "./cross-shard/lock-queue.ts";
+import { placeInSequence } from "./cross-shard/returnable-writes.ts";
 import { Resolver } from "./cross-shard/resolver.ts";
 import type { CrossShardStatus } from "./cross-shard/status.ts";
 import {
@@ -197,10 +198,14 @@ export class Sharding {
     return true;
   }
 
-  /** Whether a command has to wait: until another shard has decided whose its slot is, or for the locks of a cross-shard transaction. */
+  /**
+   * Whether a command has to wait: for a returnable write before it, until another shard has decided whose its slot is, or for the locks of
+   * a cross-shard transaction.
+   */
   holds(request: Request): boolean {
-    const { commands } = this.#options;
-    if (this.#options.member.indexing.holds(request) || this.#messages.holds(request)) return true;
+    const { commands, member } = this.#options;
+    if (!placeInSequence(member.replica, commands, request)) return true;
+    if (member.indexing.holds(request) || this.#messages.holds(request)) return true;
     if (this.#subscribers.holds(request)) return true;
     const isPrepare = request.command === prepareCommand;
     if (request.command === quiesceCommand)

@@ -1,6 +1,7 @@
 // Scripts and transactions that reach further keys of other shards after they have written: they take effect once and whole, or not at all.
 
 import { expect, test } from "bun:test";
+import { levelSettingOf } from "../../../src/sharding/state/remote-levels.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
 
 const newWorld = () => new StandaloneWorld([1, 1, 1]);
@@ -162,4 +163,31 @@ test("an element is not lost with a client that disconnects while it is served",
     world.whole.run(100);
     expect([delayMs, producer.ask("LPOP {b}q").at(-1)]).toEqual([delayMs, "job"]);
   }
+});
+
+test("a script waits for the feature level of a shard that has just been added", () => {
+  const world = newWorld();
+  const { settings, shard } = world.keyspaceOf("an1");
+  const name = levelSettingOf([...shard.remoteShards.keys()][1]);
+  const level = settings.get(name);
+  settings.delete(name);
+  const talk = world.connect("an1");
+  talk.send(script("redis.call('INCR', KEYS[1]) return redis.call('INCR', '{c}n')", "{a}n", "{b}n"));
+  world.whole.run(50);
+  settings.set(name, level);
+  expect(talk.ask("GET {a}n")).toEqual(["1", "1"]);
+});
+
+test("scripts on one key have their own values in a change feed", () => {
+  const world = worldWithSlowSyncs();
+  const talks = [0, 1, 2, 3].map(() => world.connect("an1"));
+  talks[0].ask("CHANGEFEED CREATE {a}feed MATCH *text VALUES", `SET {a}large ${"x".repeat(100)}`);
+  for (const talk of talks)
+    talk.send(script("return redis.call('APPEND', KEYS[2], 'y')", "{a}large", "{b}text"));
+  expect(talks.flatMap((talk) => talk.ask()).toSorted()).toEqual(["1", "2", "3", "4"]);
+  world.whole.run(100);
+  const { feeds } = world.keyspaceOf("bn1");
+  const [{ key }] = feeds.streamsOf(feeds.get("{a}feed"));
+  const [entries] = talks[0].ask(`XRANGE "${key}" - +`);
+  expect(entries.match(/"y+"/g)).toEqual(['"y"', '"yy"', '"yyy"', '"yyyy"']);
 });

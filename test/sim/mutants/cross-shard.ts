@@ -18,7 +18,7 @@ export const crossShard: readonly Mutant[] = [
     "a read does not wait for the locks on its keys",
     {
       file: "sharding/coordination/cross-shard/lock-queue.ts",
-      find: "if (!isLocked && !mayTakeReserved(transactions, request, footprint)) return false;",
+      find: "if (!isLocked && !this.#givesWay(transactions, request)) return false;",
       replace: "if (!isLocked || !request.isWrite) return false;",
     },
     {
@@ -67,5 +67,10 @@ export const crossShard: readonly Mutant[] = [
     find: "const { key, sequence, version } = old;",
     replace:
       "const { key, sequence } = old; const version = keys.table.rowOf(key) === 0 ? old.version : keys.rows.versionOf(keys.table.rowOf(key));",
+  }),
+  mutant("write-passes-script", "a write is executed although the script before it has to run again", {
+    file: "engine/execution.ts",
+    find: "if (this.isReturnable) this.isSequenceStopped = true;",
+    replace: "",
   }),
 ];

@@ -120,12 +120,16 @@ export class RollbackTrial {
 
   #write() {
     const tags = this.#tags;
-    if (this.#writeCount >= writesMax || this.#random.below(3) > 0) return { args: ["PING"] };
+    // They come in pairs, which a connection may pipeline.
+    const isSecond = this.#writeCount % 2 === 1;
+    if (this.#writeCount >= writesMax || (!isSecond && this.#random.below(5) > 0)) return { args: ["PING"] };
     this.#writeCount++;
     const first = this.#random.below(tags.length);
     const ended = this.#book.sent(counter);
+    // A node pipelines a script until it has seen it lack a key, so there is a new one now and then.
+    const text = `${script} -- ${this.#writeCount >> 2}`;
     return {
-      args: ["EVAL", script, "2", counter, witness, ...tags.slice(first), ...tags.slice(0, first)],
+      args: ["EVAL", text, "2", counter, witness, ...tags.slice(first), ...tags.slice(0, first)],
       ended: ({ kind, reply }) => ended(kind, reply && Number(textOf(reply))),
     };
   }

@@ -6,6 +6,7 @@ import type { Opening } from "../../entries/cross-shard/messages.ts";
 import type { Plan } from "../../entries/cross-shard/plan.ts";
 import type { Step } from "../../../engine/slots/splits.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
+import type { LockSet } from "../../state/lock-set.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import type { Session } from "./session.ts";
 import { isTransient, type ShardReply } from "../shard-calls.ts";
@@ -19,6 +20,8 @@ export interface Attempt {
   readonly untilMs: number;
   /** From then on, replies to reads and PREPAREs are not waited for either. */
   readonly abortAtMs?: number;
+  /** The keys on which it gives way to reservations. */
+  readonly taken?: LockSet;
 }
 
 /**
@@ -28,9 +31,11 @@ export interface Attempt {
  *   later       after a pause, because a shard is unavailable
  *   next        as the next round, which takes over the locks (rounds.ts)
  *   contended   at once, because a later round did not get its locks
+ *   reserved    after a pause, because a blocked client has yet to take its element
  *   alone       at once, because the batch that it was in has failed
  */
-export type AttemptResult = { readonly reply: string } | "again" | "later" | "next" | "contended" | "alone";
+export type AttemptResult =
+  { readonly reply: string } | "again" | "later" | "next" | "contended" | "reserved" | "alone";
 
 /** The steps of one shard, in their order. */
 export function stepsOf(steps: readonly Step[], shardId: ShardId): readonly Step[] {
@@ -66,6 +71,7 @@ export function repliesOf(
 
 /** What follows from a shard's refusal to take part. */
 export function afterRefusal(reply: ShardReply): AttemptResult {
+  if (reply === errorReply(crossShardErrors.keyReserved)) return "reserved";
   if (reply === null || isTransient(reply)) return "later";
   const isTooOld = /^-ERR (unknown command 'raft\.|.* needs feature level)/i.test(reply);
   return { reply: isTooOld ? errorReply(crossShardErrors.shardTooOld) : reply };

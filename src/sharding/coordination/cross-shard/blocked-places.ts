@@ -8,6 +8,7 @@ import { awaitArgs, type Awaited } from "../../../commands/waiting/await.ts";
 import { releaseArgs, reserveArgs } from "../../../commands/waiting/reservations.ts";
 import { integerReply } from "../../../engine/slots/encoded-replies.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
+import { blockedGuard, type WatchedKey } from "../../../engine/transactions/watch-tokens.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { reservationId } from "../../state/transaction-ids.ts";
 import { idDigits } from "./rounds.ts";
@@ -49,17 +50,23 @@ export class BlockedPlaces {
     return this.#places.get(this.#session.layout().shardOf(key))?.id ?? "";
   }
 
+  /** What the command's transactions watch, so that they do not give way to its own reservations. `key` is one of theirs. */
+  guardFor(key: NamedKey): readonly WatchedKey[] {
+    return this.#places.values().some(({ id }) => id !== null) ? [blockedGuard(key)] : [];
+  }
+
   /** Takes the places that the command lacks, and waits for a signal from any. */
   *wait(awaited: Awaited, waitMs: number, blocking: Blocking): Task<Signal> {
     const { clock } = this.#session;
     const layout = this.#session.layout();
     const byShard = Map.groupBy(awaited.keys.keys(), (at) => layout.shardOf(awaited.keys[at]!));
-    for (const [shardId, { id, keys }] of this.#places)
-      if (id === null || this.#used.includes(shardId) || keys.length !== byShard.get(shardId)?.length)
-        this.#leave(shardId);
+    for (const [shardId, { id, keys, signal }] of this.#places) {
+      const hasFailed = signal === "failed" && this.#used.includes(shardId);
+      if (id === null || hasFailed || keys.length !== byShard.get(shardId)?.length) this.#leave(shardId);
+    }
     for (const [shardId, positions] of byShard) {
       const keys = positions.map((at) => awaited.keys[at]!);
-      if (!this.#places.has(shardId))
+      if (!this.#places.has(shardId) || this.#used.includes(shardId))
         this.#take(shardId, { ...awaited, keys, ids: positions.flatMap((at) => awaited.ids[at] ?? []) });
     }
     const early = this.#places.values().find((place) => place.signal !== null)?.signal;
@@ -83,6 +90,7 @@ export class BlockedPlaces {
     for (const shardId of this.#places.keys()) this.#leave(shardId);
   }
 
+  /** A reservation in which the command has found nothing is replaced, so that the command keeps its place. */
   #take(shardId: ShardId, awaited: Awaited): void {
     const { calls, clock, random, time } = this.#session;
     const { group, keys, type } = awaited;
@@ -91,7 +99,8 @@ export class BlockedPlaces {
     const id = reserves
       ? reservationId(Math.floor(clock.wallMs() + time.offsetMs), randomHex(random, idDigits))
       : null;
-    const args = id === null ? awaitArgs(awaited) : reserveArgs(id, awaited);
+    const args =
+      id === null ? awaitArgs(awaited) : reserveArgs(id, this.#places.get(shardId)?.id ?? "", awaited);
     const cancel = calls.ask({ shardId, args, dbIndex: keys[0]!.dbIndex, untilMs: Infinity }, (reply) => {
       place.signal = reply === integerReply(1) ? "ready" : "failed";
       if (this.#places.get(shardId) === place) this.#signalled?.(place.signal);

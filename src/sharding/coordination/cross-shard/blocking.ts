@@ -24,7 +24,7 @@ import { deadlineAfter, readDeadline } from "../../../commands/waiting/timeout.t
 import { errors } from "../../../resp/errors.ts";
 import { BlockedPlaces, type Blocking } from "./blocked-places.ts";
 import { pause, rulesOfAllShards, type Session } from "./session.ts";
-import { runCommand, runTransaction } from "./transaction.ts";
+import { onlyReplyIn, runCommand, runTransaction } from "./transaction.ts";
 
 /** One command that may have to wait. */
 interface Taker {
@@ -137,9 +137,14 @@ function* popFirst(
       continue;
     }
     const names = keys.slice(0, first + 1).map(({ key }) => key);
-    const reply = yield* runCommand(session, { ...call, args: popArgsWith(call, names) });
+    const reply = yield* take(session, { ...call, args: popArgsWith(call, names) }, keys[0]!, places);
     if (!isNilReply(reply)) return reply;
   }
+}
+
+/** Runs the command once. `key` is one of its keys. */
+function* take(session: Session, call: FoundCall, key: NamedKey, places: BlockedPlaces): Task<string> {
+  return onlyReplyIn(yield* runTransaction(session, { watched: places.guardFor(key), calls: [call] }));
 }
 
 function* streamTaker(session: Session, call: FoundCall): Task<Taker | string | null> {
@@ -161,8 +166,9 @@ function* streamTaker(session: Session, call: FoundCall): Task<Taker | string | 
     deadlineMs: deadlineAfter(Number(options.blockMs), nowMs),
     pollMs:
       claimIdleMs === null ? pollMsMax : Math.min(Math.max(claimIdleMs, claimPollMs.min), claimPollMs.max),
-    *attempt() {
-      const reply = yield* runCommand(session, { ...call, args: [...args.slice(0, -ids.length), ...ids] });
+    *attempt(places) {
+      const read = { ...call, args: [...args.slice(0, -ids.length), ...ids] };
+      const reply = yield* take(session, read, { dbIndex, key: keys[0]! }, places);
       // Those streams were empty.
       if (isNilReply(reply)) ids = ids.map((id) => (id === "+" ? "0-0" : id));
       return reply;

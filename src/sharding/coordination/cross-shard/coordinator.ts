@@ -41,6 +41,7 @@ import type { Blocking } from "./blocked-places.ts";
 import { runBlocking } from "./blocking.ts";
 import { timeoutAtOf, type Session, type SessionClient } from "./session.ts";
 import type { ShardCalls } from "../shard-calls.ts";
+import { awaitShardLevels } from "./shard-levels.ts";
 import { awaitSlotOwners } from "./slot-owners.ts";
 import { runSort } from "./sorting.ts";
 import type { CrossShardCounts } from "./status.ts";
@@ -79,6 +80,7 @@ export class Coordinator {
   readonly #locking = { orderedUntilMs: 0 };
   readonly #conflicts: ConflictQueue;
   readonly #silentShards = new Set<ShardId>();
+  readonly #awaitedShards = new Set<ShardId>();
   /** By home. */
   readonly #finished = new Map<ShardId, { readonly ids: string[]; clockMs: number }>();
 
@@ -139,11 +141,6 @@ export class Coordinator {
   /** Whether a call is a script or a transaction with one, and there are other shards whose keys it may reach. */
   mayRunAgain(call: SlottedCall): boolean {
     return isScript(call) ? this.#hasRemoteShards : this.#scriptsIn(call).length > 0;
-  }
-
-  /** Whether this node sends one of the call's scripts for the first time. */
-  hasFirstRun(call: SlottedCall): boolean {
-    return this.#scriptsIn(call).filter(({ args }) => this.scripts.isFirstRun(args)).length > 0;
   }
 
   /** Whether the beginning of a reply says that the call's scripts have lacked keys. From then on, they are coordinated. */
@@ -235,6 +232,7 @@ export class Coordinator {
       locking: this.#locking,
       conflicts: this.#conflicts,
       silentShards: this.#silentShards,
+      awaitedShards: this.#awaitedShards,
       keyspace: () => this.#options.member.replica.stateMachine.keyspace,
       layout: () => this.#layout(),
       shards: () => this.#shards(),
@@ -288,14 +286,15 @@ function sortsByPatterns({ command, args, dbIndex }: SlottedCall, pins: Pins): b
   return command.needsOneShard?.(args, pins) === true && hasHiddenKeys(command) && !isPinned(pins, dbIndex);
 }
 
-function* knowsOwnersFor(session: Session, calls: readonly FoundCall[]): Task<boolean> {
+function* knowsShardsFor(session: Session, calls: readonly FoundCall[]): Task<boolean> {
+  if (calls.some(isScript) && !(yield* awaitShardLevels(session))) return false;
   const needsAll = calls.some(({ command }) => command.usesAllKeys === true || usesAllShards(command));
   return !needsAll || (yield* awaitSlotOwners(session));
 }
 
 function* runOne(session: Session, request: Request, blocking: Blocking): Task<string> {
   const { args, command } = request;
-  if (!(yield* knowsOwnersFor(session, [request]))) return errorReply(crossShardErrors.notExecuted);
+  if (!(yield* knowsShardsFor(session, [request]))) return errorReply(crossShardErrors.notExecuted);
   if (command.managesScripts === true) return yield* runScriptCommand(session, command.name, args);
   if (sortsByPatterns(request, session.layout().pins)) return yield* runSort(session, request);
   if (shardReadOf(command.name) !== undefined) return yield* readIndex(session, request);
@@ -311,7 +310,7 @@ function* execute(session: Session, { args, report }: Request): Task<string> {
   const transaction = transactionOf(args);
   if (transaction === null) return errorReply(errors.syntax);
   const calls = foundCalls(session.commands, transaction.calls);
-  if (!(yield* knowsOwnersFor(session, calls))) return errorReply(crossShardErrors.notExecuted);
+  if (!(yield* knowsShardsFor(session, calls))) return errorReply(crossShardErrors.notExecuted);
   // For client tracking. The transaction's own changes are announced like any other change.
   if (report?.wantsReads === true && !calls.some(({ command }) => readsIndirectly(command))) {
     const reads = calls.filter(({ command }) => command.flags.includes("readonly"));

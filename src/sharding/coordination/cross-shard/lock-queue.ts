@@ -10,6 +10,7 @@ import {
   footprintOf,
   lockedNamesOf,
 } from "../../../engine/slots/footprint.ts";
+import { keysTakenByCall } from "../../../engine/slots/reserved-keys.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { renewCommand } from "../../entries/cross-shard/decisions.ts";
 import { prepareCommand } from "../../entries/cross-shard/prepare.ts";
@@ -86,7 +87,7 @@ export class LockQueue {
     const isLocked =
       awaitsLocks(transactions, footprint) || parts.some((part) => this.#proposedKeys.overlaps(part));
     if (isPrepare) return this.#holdsPrepare(request, footprint, isLocked);
-    if (!isLocked && !mayTakeReserved(transactions, request, footprint)) return false;
+    if (!isLocked && !this.#givesWay(transactions, request)) return false;
     // A command that waits for an abandoned lock or a reservation must not keep PREPAREs from its keys.
     if (isLocked && !transactions.abandonedLocks.overlaps(footprint))
       for (const part of parts) this.#wanted.add(part);
@@ -131,6 +132,14 @@ export class LockQueue {
 
   #footprintOf(request: Request): CallFootprint {
     return footprintOf(this.#options.keyspace(), this.#options.commands, request);
+  }
+
+  /** Whether the request may take an element that is reserved for a blocked client. */
+  #givesWay({ reserved }: Transactions, request: Request): boolean {
+    if (reserved.isEmpty || !request.isWrite) return false;
+    return reserved.overlaps(
+      keysTakenByCall(this.#options.commands, request, request.caller.seesOneServer === true),
+    );
   }
 
   #countWait(): void {
@@ -200,15 +209,4 @@ export class LockQueue {
     }
     return this.#proposed.size < size;
   }
-}
-
-/** Whether a client's command may remove an element that is reserved for a blocked client. One that only adds need not wait. */
-function mayTakeReserved(
-  { reserved }: Transactions,
-  { command, isWrite }: Request,
-  { keys }: Footprint,
-): boolean {
-  if (reserved.isEmpty || !isWrite || command.internal === true) return false;
-  const onlyAdds = command.flags.includes("denyoom") && command.movedEnds === undefined;
-  return !onlyAdds && keys.some((key) => reserved.has(key));
 }

@@ -20,7 +20,6 @@ export class ScriptPlaces {
   readonly #places = new Set<string>();
   /** Hashes of the text, the SHA-1 or the function name. */
   readonly #withUndeclared = new Set<number>();
-  readonly #seen = new Set<number>();
   /** The own shard's state when `#places` was emptied last. SCRIPT FLUSH reaches all shards, so it shows there. */
   #since: { readonly definitions: Definitions; readonly clearCount: number } | null = null;
 
@@ -51,13 +50,6 @@ export class ScriptPlaces {
   recordUndeclared([, script = ""]: readonly string[]): void {
     if (this.#withUndeclared.size >= placesMax) this.#withUndeclared.clear();
     this.#withUndeclared.add(Bun.hash.xxHash32(script));
-  }
-
-  /** True once for each script. */
-  isFirstRun([, script = ""]: readonly string[]): boolean {
-    const { size } = this.#seen;
-    if (size >= placesMax) this.#seen.clear();
-    return this.#seen.add(Bun.hash.xxHash32(script)).size !== size;
   }
 
   /** Whether the script of this call is likely to do that: it has before, or nothing tells on which shard its keys are. */

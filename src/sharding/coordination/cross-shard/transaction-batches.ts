@@ -43,6 +43,9 @@ export function batchMemberOf(member: Omit<BatchMember, "kind" | "load">, plan: 
     return null;
   if (plan.gathering === null ? [...plan.shares.values()].some(({ isWhole }) => isWhole) : scriptCount === 0)
     return null;
+  // A feed's entry would show a value that has travelled as it is after all of them.
+  if (plan.gathering !== null && member.session.keyspace().feeds.all.some(({ hasValues }) => hasValues))
+    return null;
   let bytes = 0;
   for (const { args } of calls) for (const { length } of args) bytes += length;
   return {

@@ -3,8 +3,9 @@
 
 import type { Task } from "../../../archive/task.ts";
 import { elementsIn, errorReply, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
-import { type FoundCall, namedKeysOf } from "../../../engine/slots/footprint.ts";
+import { type FoundCall, isScript, namedKeysOf } from "../../../engine/slots/footprint.ts";
 import { keysLackedBy, prefixToPin } from "../../../engine/slots/missing-keys.ts";
+import { keysTakenBy } from "../../../engine/slots/reserved-keys.ts";
 import { type InnerCall, transactionArgs } from "../../../engine/transactions/codec.ts";
 import { pinGuard } from "../../../engine/transactions/watch-tokens.ts";
 import {
@@ -19,6 +20,7 @@ import { mayReachOtherKeys } from "../../../engine/slots/attempts.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../../resp/errors.ts";
 import { validateArgs } from "../../entries/cross-shard/reads.ts";
+import { LockSet } from "../../state/lock-set.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult } from "./attempt.ts";
 import type { Queued } from "./conflict-queue.ts";
@@ -36,6 +38,7 @@ const validatedReadsMax = 3;
 /** So many attempts follow each other without a pause. */
 const quickAttemptsMax = 6;
 const pauseMsMax = 20;
+const reservedPauseMs = 5;
 /** Longer arguments that are no keys or channels mean nothing to permissions. */
 const checkedBytesMax = 256;
 const discarded = `-${errorFor.transactionDiscarded("")}`;
@@ -62,6 +65,8 @@ class TransactionRun {
   /** On the monotonic clock, without `Findings.waitedMs`. */
   readonly #untilMs: number;
   #mayJoinBatch: boolean;
+  /** When it has first given way to a reservation, on the monotonic clock. */
+  #gaveWayMs = Infinity;
   /** Its place among the node's conflicting transactions, which it keeps from round to round. */
   #queued: Queued | null = null;
 
@@ -90,6 +95,10 @@ class TransactionRun {
       if (typeof result !== "string") return result.reply;
       session.counts.retries++;
       this.#mayJoinBatch &&= result !== "alone";
+      if (result === "reserved") {
+        this.#gaveWayMs = Math.min(this.#gaveWayMs, startMs);
+        yield* pause(session, reservedPauseMs);
+      }
       const isFailure = result === "later" || (result === "again" && count >= quickAttemptsMax);
       if (result === "later" || result === "again") count++;
       if (!isFailure) findings.waitedMs = waitedMs + session.clock.monotonicMs() - startMs;
@@ -117,6 +126,7 @@ class TransactionRun {
       plan,
       checked: this.#checked,
       untilMs: this.#untilMs + this.#findings.waitedMs,
+      taken: this.#takenKeys(),
     };
     const layout = session.layout();
     const pinned = undeclaredKeys === undefined ? pinnedDatabaseOf(transaction, layout.pins) : null;
@@ -137,6 +147,17 @@ class TransactionRun {
     if (this.#isWrite && plan.shares.size === 1 && !plan.isClusterWide && plan.gathering === null)
       return yield* this.#inOneEntry(attempt, plan.home, transactionArgs(watched, calls, true));
     return yield* this.#withLocks(attempt, transaction);
+  }
+
+  /** A script may take from any key. A transaction gives way for one `election-timeout`, so that blocked clients cannot starve it. */
+  #takenKeys(): LockSet {
+    const { clock, config } = this.#session;
+    const taken = new LockSet();
+    if (!this.#isWrite || clock.monotonicMs() - this.#gaveWayMs >= config.get("election-timeout"))
+      return taken;
+    const { keys, isWhole } = keysTakenBy(this.#given, true);
+    taken.add({ keys, isWhole: isWhole || this.#given.calls.some(isScript) });
+    return taken;
   }
 
   #planOf(transaction: CrossShardTransaction): Plan | string {

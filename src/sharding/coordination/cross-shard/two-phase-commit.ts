@@ -176,7 +176,7 @@ export class TwoPhaseCommit {
   }
 
   #prepareOf(shardId: ShardId): Prepare {
-    const { session, plan, checked } = this.#attempt;
+    const { session, plan, checked, taken } = this.#attempt;
     const opening = openingOf(this.#attempt, shardId);
     const { gathering, home } = plan;
     const keys = gathering === null ? [] : opening.keys;
@@ -194,6 +194,8 @@ export class TwoPhaseCommit {
       overwritten: shardId === home ? [] : keys.filter((_, at) => isOverwritten[at]),
       listings: gathering?.listings ?? null,
       trialAtMs: plan.triedShardIds?.includes(shardId) === true ? (this.#findings.rounds?.atMs ?? 0) : 0,
+      givesWay:
+        taken?.overlaps({ keys: opening.keys.map(({ key }) => key), isWhole: opening.isWhole }) === true,
     };
   }
 

@@ -69,6 +69,8 @@ export interface Prepare extends Opening {
   readonly listings?: readonly NamedKey[] | null;
   /** The time at which to try the calls; 0 if they are not tried. */
   readonly trialAtMs?: number;
+  /** It may take elements, and is refused while one of its keys is reserved for a blocked client. */
+  readonly givesWay?: boolean;
 }
 
 /** What a round has lacked. It was rolled back, and has kept its locks. */
@@ -192,7 +194,10 @@ export function prepareArgs(clockMs: number, prepare: Prepare): readonly string[
   const writer = openingWriter("raft.prepare", clockMs, prepare).text(prepare.home).flag(prepare.needsMemory);
   writer.calls(prepare.probes).keys(prepare.sent).number(prepare.sentBytesMax).keys(prepare.overwritten);
   if (roundOf(prepare.id) !== null)
-    writer.optional(prepare.listings, (listings) => writer.keys(listings)).number(prepare.trialAtMs ?? 0);
+    writer
+      .optional(prepare.listings, (listings) => writer.keys(listings))
+      .number(prepare.trialAtMs ?? 0)
+      .flag(prepare.givesWay === true);
   return writer.text(prepare.id).texts;
 }
 
@@ -209,6 +214,7 @@ export function readPrepare(reader: TextReader, id: string): Prepare {
     ...(roundOf(id) !== null && {
       listings: reader.optional(() => reader.keys()),
       trialAtMs: reader.number(),
+      givesWay: reader.flag(),
     }),
     id: reader.text(),
   };

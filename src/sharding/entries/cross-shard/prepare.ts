@@ -4,6 +4,7 @@
 import { hasChanged } from "../../../engine/transactions/watch-tokens.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { isOutOfMemory } from "../../../keyspace/memory-limit.ts";
+import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errors } from "../../../resp/errors.ts";
 import { noReply } from "../../../resp/no-reply.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
@@ -15,6 +16,7 @@ import { HashValue } from "../../../values/hash/hash-value.ts";
 import type { DataCommand } from "../../../engine/command.ts";
 import type { DataContext } from "../../../engine/context.ts";
 import { foundCalls, lockedNamesOf, namedKeysOf } from "../../../engine/slots/footprint.ts";
+import { keysTakenByCall } from "../../../engine/slots/reserved-keys.ts";
 import { listKeys } from "./listing.ts";
 import {
   type Needs,
@@ -63,6 +65,7 @@ function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string
   if (keyspace.following !== null) return errors.following;
   const fenced = prepare.isWhole ? fencedSlotOf(shard) : null;
   if (fenced !== null) return shardErrors.slotMigrating(fenced);
+  if (meetsReservation(context, shard, prepare)) return crossShardErrors.keyReserved;
   const typeRefusal = refusalOfTypes(
     typesOfKeys(keyspace, prepare.sent),
     levelOfShard(keyspace, prepare.home),
@@ -70,6 +73,23 @@ function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string
   if (typeRefusal !== null && prepare.home !== shard.id) return typeRefusal;
   const isFull = caller.noMemory || isOutOfMemory(keyspace, keyspace.limits);
   return refusalOfOpening(context, prepare) ?? (prepare.needsMemory && isFull ? errors.outOfMemory : null);
+}
+
+/** Blocked clients are served between the commands of a pipeline, so for those it is enough that a key may be reserved by then. */
+function meetsReservation(
+  { commands, keyspace }: DataContext,
+  { transactions }: Shard,
+  prepare: Prepare,
+): boolean {
+  const { reserved } = transactions;
+  const { reserving } = keyspace.waiters;
+  if (reserved.isEmpty && reserving.isEmpty) return false;
+  const { calls, givesWay, isPipeline, isWhole, keys } = prepare;
+  if (!isPipeline)
+    return givesWay === true && reserved.overlaps({ keys: keys.map(({ key }) => key), isWhole });
+  return foundCalls(commands, calls)
+    .map((call) => keysTakenByCall(commands, call, false))
+    .some((taken) => reserved.overlaps(taken) || reserving.overlaps(taken));
 }
 
 function fencedSlotOf({ outgoingMigrations }: Shard): number | null {

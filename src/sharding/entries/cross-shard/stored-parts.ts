@@ -4,7 +4,7 @@
 
 import { rulesAt } from "../../../base/level-rules.ts";
 import type { DataContext } from "../../../engine/context.ts";
-import { mayReachOtherKeys, needsOtherShards, type Obstacle } from "../../../engine/slots/attempts.ts";
+import { mayReachOtherKeys, type Obstacle } from "../../../engine/slots/attempts.ts";
 import { foundCalls } from "../../../engine/slots/footprint.ts";
 import type { PartScope } from "../../../engine/slots/part-scope.ts";
 import { TextReader } from "../../../engine/slots/text-lists.ts";
@@ -94,7 +94,7 @@ function isAttempt({ commands }: DataContext, { calls, id }: StoredPart): boolea
 
 function failureOf(obstacle: Obstacle | null): Needs | string | null {
   if (obstacle === null || typeof obstacle === "string") return obstacle;
-  const keys = obstacle === needsOtherShards ? [] : [{ dbIndex: obstacle.dbIndex, key: obstacle.key }];
+  const keys = typeof obstacle === "symbol" ? [] : [{ dbIndex: obstacle.dbIndex, key: obstacle.key }];
   return { keys, certainCount: keys.length, listings: [], isWhole: false };
 }
 

@@ -1,0 +1,47 @@
+// Some writes may turn out not to be executable when their entry is applied: a script that reaches a key of another shard, and a command
+// that would take a reserved element. The leader logs such a write as returnable (`Call.returnable`), and its client's node sends it again.
+// Nothing that the connection has sent later may be executed before that. So later commands either join the write in its entry, and are
+// returned with it, or wait for its outcome.
+
+import { asString, type ByteString } from "../../../base/byte-range.ts";
+import type { RunnableCommand } from "../../../engine/command.ts";
+import { mayReachOtherKeys } from "../../../engine/slots/attempts.ts";
+import { type FoundCall, foundCalls, isTransaction } from "../../../engine/slots/footprint.ts";
+import { hasOtherShards } from "../../../engine/slots/ownership.ts";
+import { keysTakenByCall, mayTakeElements } from "../../../engine/slots/reserved-keys.ts";
+import type { CommandTable } from "../../../engine/table.ts";
+import { transactionOf } from "../../../engine/transactions/codec.ts";
+import type { Keyspace } from "../../../keyspace/keyspace.ts";
+import type { Replica } from "../../../node/replica/replica.ts";
+import type { Request } from "../../../node/requests/request.ts";
+
+/** Sets `request.returnable`. False if the request has to wait for an earlier one of its requester. */
+export function placeInSequence(replica: Replica, commands: CommandTable, request: Request): boolean {
+  const { keyspace } = replica.stateMachine;
+  const sequence = replica.sequenceOf(request.requester);
+  if (sequence !== "none") request.returnable = "next";
+  else request.returnable = request.isWrite && mayBeReturned(keyspace, commands, request) ? "first" : "no";
+  return sequence !== "closed";
+}
+
+/** Whether a command on this one key would be logged as returnable. */
+export function mayMeetReservation(
+  { waiters }: Keyspace,
+  command: RunnableCommand,
+  key: ByteString,
+): boolean {
+  const { reserving } = waiters;
+  return !reserving.isEmpty && mayTakeElements(command) && reserving.has(asString(key));
+}
+
+function mayBeReturned(keyspace: Keyspace, commands: CommandTable, request: Request): boolean {
+  const { rules, shard, waiters } = keyspace;
+  if (shard === null || !rules.rollsBackScripts) return false;
+  const isAttempt = request.caller.seesOneServer === true && hasOtherShards(keyspace);
+  if (isAttempt && callsOf(commands, request).some(mayReachOtherKeys)) return true;
+  return !waiters.reserving.isEmpty && waiters.reserving.overlaps(keysTakenByCall(commands, request, false));
+}
+
+function callsOf(commands: CommandTable, request: Request): readonly FoundCall[] {
+  return isTransaction(request) ? foundCalls(commands, transactionOf(request.args)?.calls ?? []) : [request];
+}

@@ -153,7 +153,7 @@ describe("forEachCommand()", () => {
         .subarray(headerBytes),
     );
     expect(() => commandsOf(Uint8Array.of(2))).toThrow("a batch of format 1");
-    expect(() => commandsOf(Uint8Array.from(body).fill(9, 1, 2))).toThrow("an item of a known kind");
+    expect(() => commandsOf(Uint8Array.from(body).fill(13, 1, 2))).toThrow("an item of a known kind");
     expect(() => commandsOf(body.subarray(0, body.length - 1))).toThrow();
   });
 });

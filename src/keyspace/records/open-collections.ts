@@ -58,6 +58,11 @@ export class Slot {
     this.store = null;
   }
 
+  /** The object of the value is not to be reused: a key keeps it, or it will be freed. */
+  giveUpObject(): void {
+    this.#objects.delete(this.value.constructor as PackableClass);
+  }
+
   close(mayHaveChanged: boolean): void {
     const { row, store, value } = this;
     this.store = null;
@@ -65,7 +70,7 @@ export class Slot {
     const isFree = store === null ? value.isSpent : !mayHaveChanged || store.writeBack(row, value);
     if (isFree) return;
     value.unload(this.bytes);
-    this.#objects.delete(value.constructor as PackableClass);
+    this.giveUpObject();
   }
 }
 
@@ -103,13 +108,20 @@ export class OpenCollections {
 
   /** A key no longer has `value`. The running command may still use it, or give it to another key. */
   drop(value: Forkable): void {
-    if (--value.holders === 0) this.#dropped.push(value);
+    if (--value.holders > 0) return;
+    this.#dropped.push(value);
+    this.#slotOf(value)?.giveUpObject();
   }
 
   /** To be called between commands, which may be those of a script. */
   freeDropped(): void {
-    while (this.#dropped.length > 0) {
-      const value = this.#dropped.pop()!;
+    const dropped = this.#dropped;
+    for (let at = dropped.length - 1; at >= 0; at--) {
+      const value = dropped[at]!;
+      // Another key has it as an open collection.
+      if (this.#slotOf(value)?.store != null) continue;
+      dropped[at] = dropped.at(-1)!;
+      dropped.pop();
       if (value.holders === 0) freeValue(value);
     }
   }
@@ -135,10 +147,13 @@ export class OpenCollections {
 
   /** The slot of a value that is open and no key's. */
   unstoredSlotOf(value: Value): Slot | null {
-    for (let at = 0; at < this.#usedCount; at++) {
-      const slot = this.#slots[at]!;
-      if (slot.value === value && slot.store === null) return slot;
-    }
+    const slot = this.#slotOf(value);
+    return slot?.store === null ? slot : null;
+  }
+
+  #slotOf(value: Forkable | Value): Slot | null {
+    for (let at = 0; at < this.#usedCount; at++)
+      if (this.#slots[at]!.value === value) return this.#slots[at]!;
     return null;
   }
 

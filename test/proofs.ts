@@ -54,6 +54,8 @@ const plantedBugs = [
   "tier-without-checksum",
   "tier-moves-dead-value",
   "tier-drops-changed-value",
+  "segment-not-synced",
+  "segment-deleted-early",
 ];
 const seedsPerBugMax = 200;
 

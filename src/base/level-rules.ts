@@ -192,6 +192,8 @@ export const ruleLevels = {
   rollsBackScripts: 16,
   /** A command that blocks on several shards has a place among the blocked clients of each key. */
   reservesElements: 16,
+  /** A node with a tier compacts its log by checkpoints, and a follower that is behind gets a difference. */
+  writesCheckpoints: 16,
   /** RAFT.PREFIXCHECK also returns the slots with the most data. */
   namesLargeSlots: 16,
 } as const;

@@ -36,7 +36,8 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *        with an undeclared key, subscriber counts of other shards, Bloom filters, suggestion dictionaries, the script flag allow-key-locking
  *   16   permissions that are checked again when a command is applied, followers that report that they are loading, more temporary memory
  *        for JSON, the options of search that restore the results of level 14, scripts that are rolled back and run in rounds,
- *        transactions that commit together, reservations for commands that block on several shards
+ *        transactions that commit together, reservations for commands that block on several shards, checkpoints,
+ *        followers that catch up by a difference
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
  * entries, their results or frames gets a rule in level-rules.ts.

@@ -11,6 +11,7 @@ import {
   usageExitStatus,
 } from "../config/config-error.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { storedSnapshot } from "../node/snapshots/held-checkpoint.ts";
 import { StateLoader } from "../node/replica/state-loader.ts";
 import { isStoreUrl } from "../object-store/open-store.ts";
 import { type CheckedNode, checkDirectory, type CheckReport } from "../storage/check/check-directory.ts";
@@ -31,7 +32,7 @@ const usage = `Usage: vlot check <directory> [--json]
 
 Verifies the data directory of a stopped node: the snapshot, every log record, term and vote, identity and
 metadata files. Changes nothing. Also accepts one node's subdirectory (node, removed-<id>, damaged-<id>).
-The snapshot is loaded as at startup, so the check needs enough memory for the data.
+It loads the snapshot, or the checkpoint with all its values in the tier, and names the keys whose values are corrupt.
 
 Or verifies a backup by loading it: a snapshot, an RDB file, or the folder or tar archive of several shards, which together
 must have all slots. It may be in an object store (s3://bucket/name, file:///path) or on standard input (-).
@@ -94,7 +95,7 @@ function isBackupFolder({ kind, path }: CheckReport): boolean {
 
 /** Builds the keyspace with the loader of a node, and drops it. */
 function loadAsNode(reader: SnapshotReader): void {
-  const loader = new StateLoader(reader);
+  const loader = new StateLoader(storedSnapshot(new ReadOnlyDisk(), reader));
   while (loader.step());
 }
 

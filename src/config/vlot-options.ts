@@ -405,6 +405,17 @@ export const vlotOptions = [
     help: "With tier-memory: the maximum memory of the keys and of all else that cannot move to disk. Above it, a leader refuses writes that need memory. 0 means three quarters of the memory of the machine or container, after 128 MB for the process.",
   },
   {
+    name: "tier-scrub-interval",
+    group: "process",
+    type: "integer",
+    unit: "s",
+    min: 0,
+    max: 31_536_000,
+    default: "86400",
+    when: "runtime",
+    help: "With tier-memory: how often the values on disk are read in the background to verify their checksums. 0 means never.",
+  },
+  {
     name: "search-max-memory",
     group: "process",
     type: "memory",

@@ -23,6 +23,7 @@ export interface TierView {
   readonly readMs: number;
   /** "" while the files can be written. */
   readonly writeError: string;
+  readonly corruptPageCount: number;
 }
 
 /** Fewer reads say little. */
@@ -53,6 +54,7 @@ export function tierIn(text: (field: string) => string): TierView | null {
     blockingReadCount: number("blocking_reads"),
     readMs: number("usec_per_read") / 1000,
     writeError: text("tier_write_error"),
+    corruptPageCount: number("corrupt_pages"),
   };
 }
 
@@ -76,6 +78,12 @@ export function tierFinding({ address, tier }: NodeView): Finding | null {
     advice,
     command: "",
   });
+  if (tier.corruptPageCount > 0)
+    return found(
+      "risk",
+      `has corrupt values in its tier (${tier.corruptPageCount} pages), and stops when one is read`,
+      "Its log names the keys. Delete or overwrite them and run BGSAVE, or restore a backup. Then replace the disk.",
+    );
   if (writeError !== "")
     return found(
       "risk",

@@ -3,6 +3,7 @@
 
 import { asString, type ByteRange, type ByteString } from "../base/byte-range.ts";
 import type { TextOutput } from "../values/collections/listpack-entry.ts";
+import type { ColdValue } from "./records/cold-records.ts";
 import type { ObjectValue } from "./records/key-records.ts";
 import type { KeyStore } from "./table/key-store.ts";
 import type { Value, ValueType } from "../values/value.ts";
@@ -36,6 +37,9 @@ export interface WrittenKey extends StoredKey {
   readonly encoded?: EncodedValue | null | undefined;
   /** The value if it is a string that changes in place. */
   readonly textBuffer?: StringBuffer | null | undefined;
+  readonly cold?: ColdValue | null | undefined;
+  /** The value if it is stored as an object; not to be changed. */
+  readonly seenObject?: ObjectValue | null | undefined;
   writeName(output: TextOutput): void;
   /** Writes the bytes of the value, which is a string. */
   writeString(output: TextOutput): void;
@@ -159,12 +163,20 @@ export class KeyEntry implements WrittenKey {
   }
 
   get textBuffer(): StringBuffer | null {
-    const object = this.store.records.seenObjectOf(this.row);
+    const object = this.seenObject;
     return object instanceof StringBuffer ? object : null;
   }
 
+  get seenObject(): ObjectValue | null {
+    return this.store.records.seenObjectOf(this.row);
+  }
+
+  get cold(): ColdValue | null {
+    return this.store.records.cold.of(this.row);
+  }
+
   get isCold(): boolean {
-    return this.store.records.cold.of(this.row) !== null;
+    return this.cold !== null;
   }
 
   /** Gives this key the value of `other`, which is cold, without reading it. Announces nothing. */

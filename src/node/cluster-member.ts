@@ -138,7 +138,7 @@ export class ClusterMember {
     this.replica = this.#newReplica(room);
     const { stateMachine } = this.replica;
     this.tiering = newTiering(this, options);
-    this.#dataLoading = new DataLoading({ clock, files, raft: this.raft, stateMachine });
+    this.#dataLoading = new DataLoading({ clock, logger, files, raft: this.raft, stateMachine });
     this.lag = new ApplyLag({ clock, config, raft: this.raft, stateMachine, dataLoading: this.#dataLoading });
     this.ticks = new Ticks({ ...options, member: this, look: () => this.#reactions.tick() });
     this.indexing = newIndexing(this, options);
@@ -160,6 +160,7 @@ export class ClusterMember {
     this.compactor = new Compactor({
       ...options,
       replica: this.replica,
+      tiering: this.tiering,
       neededIndex: () => this.exchange.neededIndex,
       unarchivedIndex: () => this.archiver?.unarchivedIndex ?? Infinity,
       failed: (error) => options.events.failed(error),

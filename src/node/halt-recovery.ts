@@ -33,6 +33,7 @@ export interface HaltRecoveryOptions {
     | "compactor"
     | "exchange"
     | "id"
+    | "isReplaying"
     | "leader"
     | "level"
     | "rules"
@@ -63,7 +64,7 @@ export class HaltRecovery implements HaltPort {
   }
 
   get state(): ApplyState {
-    const { id, replica } = this.#options.member;
+    const { id, isReplaying, replica } = this.#options.member;
     const { halt, lastApplied } = replica.guard;
     const { appliedIndex } = replica.stateMachine;
     return {
@@ -73,6 +74,7 @@ export class HaltRecovery implements HaltPort {
       answeredPosition: lastApplied.position,
       haltIndex: halt?.index ?? 0,
       haltPosition: halt?.position ?? 0,
+      revision: isReplaying ? -1 : replica.stateMachine.keyspace.revision,
     };
   }
 

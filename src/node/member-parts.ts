@@ -151,6 +151,7 @@ export function newTiering(member: ClusterMember, options: ClusterMemberOptions)
   return new Tiering({
     ...options,
     keyspace: () => member.replica.stateMachine.keyspace,
+    hasPeers: () => member.raft.membership.members.some(({ id }) => id !== member.id),
     failed: (error) => {
       member.replica.guard.excuse();
       options.events.failed(error);
@@ -162,8 +163,6 @@ export function newTiering(member: ClusterMember, options: ClusterMemberOptions)
 export function newExchange(member: ClusterMember, options: ClusterMemberOptions): SnapshotExchange {
   return new SnapshotExchange({
     ...options,
-    snapshots: options.files.snapshots,
     member,
-    prepare: (keyspace) => member.tiering.prepare(keyspace),
   });
 }

@@ -7,7 +7,7 @@ import { LostSubscribers } from "./lost-subscribers.ts";
 import { raiseLevel } from "./membership/feature-level.ts";
 import { LeaderPriority } from "./membership/leader-priority.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
-import { type LoadedState, type Loading, loadState } from "./replica/state-loader.ts";
+import { type LoadedState, type Loading, loadState, type PrepareTier } from "./replica/state-loader.ts";
 import { SlowDiskHandover } from "./replica/slow-disk-handover.ts";
 import { UndecodableValues } from "./replica/undecodable-values.ts";
 import { UsersInForce } from "./replica/users-in-force.ts";
@@ -15,7 +15,6 @@ import type { LogIndex } from "../raft/types.ts";
 import { type DiskError, failureOf } from "../storage/disk/disk.ts";
 import type { StorageError } from "../storage/errors.ts";
 import type { ClusterMember } from "./cluster-member.ts";
-import type { Keyspace } from "../keyspace/keyspace.ts";
 
 export interface MemberReactionsOptions extends ClusterMemberOptions {
   readonly limits: LeaderLimits;
@@ -67,12 +66,13 @@ export class MemberReactions {
         this.#continueFrom(outcome);
       }
     };
-    const prepare = (keyspace: Keyspace): void => this.#member.tiering.prepare(keyspace);
+    const prepare: PrepareTier = (keyspace, head) => this.#member.tiering.prepare(keyspace, head);
     this.loading = loadState({ ...this.#options, prepare }, snapshot.path, loaded, mayDrop);
   }
 
   #continueFrom(state: LoadedState): void {
     this.#member.replica.stateMachine.restore(state);
+    this.#member.compactor.triggers.covered();
     this.#member.tiering.poll();
     this.#followUsers();
     this.#options.logger.notice(`Loaded the snapshot at index ${state.head.point.index}`);
@@ -92,7 +92,7 @@ export class MemberReactions {
   applied(index: LogIndex, tookMs: number): void {
     const member = this.#member;
     const { changed, dataLoading, limits } = this.#options;
-    member.compactor.applied(tookMs);
+    member.compactor.triggers.applied(tookMs);
     if (member.trace.isOn) member.trace.mark("applied", index);
     member.administration.applied(index);
     member.proxyOrigin.outcomes.applied();
@@ -117,6 +117,7 @@ export class MemberReactions {
     // This node's own snapshot may still be loading, and would replace the newer one.
     this.loading?.cancel();
     member.compactor.abandon();
+    member.exchange.sources.stop();
     member.lending.restart();
     this.#undecodable?.state.keyspace.tier?.close();
     this.#undecodable = null;
@@ -153,6 +154,8 @@ export class MemberReactions {
     this.leaderPriority.tick();
     member.compactor.tick();
     member.lending.tick();
+    member.exchange.sources.poll();
+    this.#options.dataLoading.report(this.loading?.readBytes ?? 0);
     member.archiver?.poll();
     member.checkpoint.look();
   }

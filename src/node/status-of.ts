@@ -128,6 +128,7 @@ function snapshotOf(member: ShownMember | null, nowMs: number): SnapshotStatus {
     isLastGood: compactor?.isLastGood ?? true,
     created: compactor?.created ?? 0,
     received: member?.exchange.received ?? 0,
+    mergedCount: member?.exchange.mergedCount ?? 0,
     isReceiving: (member?.transport.snapshotReceiver.status ?? null) !== null,
     inProgress:
       making === null

@@ -131,6 +131,8 @@ export interface SnapshotStatus {
   readonly isLastGood: boolean;
   readonly created: number;
   readonly received: number;
+  /** Those of them that came as a difference. */
+  readonly mergedCount: number;
   /** One is arriving from the leader. */
   readonly isReceiving: boolean;
   /** The one being made, null when none is. */
@@ -203,6 +205,10 @@ export interface TierStatus extends Readonly<TierCounters> {
   readonly largestStaying: readonly StayingKey[];
   readonly fileBytes: number;
   readonly deadBytes: number;
+  /** Of the segments that only the checkpoint still needs. */
+  readonly retainedBytes: number;
+  /** Found by the scrub, and still in use. */
+  readonly corruptPageCount: number;
   /** Uses of keys that needed no cold value, and those that did. */
   readonly hits: number;
   readonly misses: number;

@@ -8,6 +8,7 @@
 //     log/              the Raft log (log.ts)
 //     users             who might log in here last, once there are users of ACL (users-note.ts)
 //     snapshots/        the state up to where the log begins, once it has been compacted (snapshot-store.ts)
+//     tier/             the values that are not in memory, and the manifests of checkpoints (tier/tier-directory.ts)
 //     indexes/          a cache of the search indexes; it may be deleted (search/index-file.ts)
 //   node.new/         the same, being made: never used, removed at the next start
 //   promise           before that: which node it has promised to join (founder-promise.ts)

@@ -34,7 +34,7 @@ export function readableMembership(
 function coveredMembership(disk: Disk, directory: string): MembershipRecord | null {
   const names = disk.list(directory).filter((name) => !name.endsWith(unfinishedEnd));
   for (const name of names.reverse()) {
-    const reader = unlessUnreadable(() => new SnapshotReader(disk, `${directory}/${name}`));
+    const reader = unlessUnreadable(() => new SnapshotReader(disk, `${directory}/${name}`, true));
     reader?.close();
     if (reader !== null) return reader.head.membership;
   }

@@ -27,6 +27,8 @@ import { shardPipelines } from "./parts/shard-pipelines.ts";
 import { help, type Options, optionsFrom, type Report, type Section } from "./parts/options.ts";
 import { backlogCapacity } from "./parts/backlog-capacity.ts";
 import { backlogSpeed } from "./parts/backlog-speed.ts";
+import { checkpointCapacity } from "./parts/checkpoint-capacity.ts";
+import { checkpointCost } from "./parts/checkpoint-cost.ts";
 import { shardScripts } from "./parts/shard-scripts.ts";
 import { snapshotCost } from "./parts/snapshot-cost.ts";
 import { tierCapacity } from "./parts/tier-capacity.ts";
@@ -59,6 +61,8 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   vectors: vectorSearch,
   tier: tierSpeed,
   "tier-capacity": tierCapacity,
+  checkpoints: checkpointCost,
+  "checkpoint-capacity": checkpointCapacity,
   snapshots: snapshotCost,
   backlog: backlogSpeed,
   "backlog-capacity": backlogCapacity,

@@ -90,7 +90,7 @@ describe("INFO", () => {
       raft_last_applied_index raft_file_size raft_disk_full raft_cache_memory_size raft_cache_entries
       raft_client_attached_entries
       raft_fsync_count raft_fsync_max_microseconds raft_fsync_avg_microseconds raft_fsync_total_microseconds raft_snapshot_filename raft_snapshot_last_idx
-      raft_snapshot_last_term raft_snapshot_size raft_snapshot_time_secs raft_snapshots_created raft_snapshots_received
+      raft_snapshot_last_term raft_snapshot_size raft_snapshot_time_secs raft_snapshots_created raft_snapshots_received raft_differences_received
       raft_snapshot_in_progress raft_snapshot_in_progress_last_idx raft_snapshot_in_progress_last_term raft_proxy_reqs
       raft_proxy_answered_reads raft_proxy_failed_reqs raft_proxy_failed_responses raft_proxy_outstanding_reqs raft_appendreq_received
       raft_appendreq_with_entry_received raft_snapshotreq_received raft_exec_throttled raft_num_sessions`.split(

@@ -60,10 +60,10 @@ export const snapshotProtections: readonly Protection[] = [
     title: "redisraft #44",
     edits: [
       {
-        file: "node/snapshots/compactor.ts",
-        find: "membership: this.#membershipAt(index)",
+        file: "node/snapshots/snapshot-head.ts",
+        find: "membership: membershipAt(replica, files, index)",
         replace:
-          "membership: files.snapshots.newest === null ? this.#membershipAt(index) : { index: 0, membership: emptyMembership }",
+          "membership: files.snapshots.newest === null ? membershipAt(replica, files, index) : { index: 0, membership: emptyMembership }",
       },
     ],
   },
@@ -87,9 +87,9 @@ export const snapshotProtections: readonly Protection[] = [
     title: "redisraft #49, #54: a snapshot that",
     edits: [
       {
-        file: "node/snapshots/compactor.ts",
-        find: "this.#verifyLater(new SnapshotReader(this.#options.disk, path), promised);",
-        replace: "this.#adoptWhenDurable(path, promised);",
+        file: "node/snapshots/state-file.ts",
+        find: "  yield* readBack(options, size);\n",
+        replace: "",
       },
     ],
   },
@@ -188,7 +188,7 @@ export const snapshotProtections: readonly Protection[] = [
     edits: [
       {
         file: "node/replica/state-loader.ts",
-        find: "throw error instanceof SnapshotFormatError ? storageErrorOf(error, reader.path) : error;",
+        find: "throw error instanceof SnapshotFormatError ? storageErrorOf(error, this.#reader.path) : error;",
         replace: "throw error;",
       },
     ],

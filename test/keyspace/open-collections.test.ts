@@ -15,6 +15,8 @@ const kinds = [
 ];
 const script = `for _, call in ipairs(cjson.decode(ARGV[1])) do redis.pcall(unpack(call)) end`;
 
+const dumps = (h) => keys.map((key) => Bun.hash(h.runArgs(["DUMP", key])));
+
 function randomCall(random, { add, remove }) {
   const [key, other] = [keys[random.below(3)], keys[random.below(3)]];
   const text = [large, "s"][random.below(2)];
@@ -29,7 +31,6 @@ test.each([...kinds, { ...kinds[0], hasTier: true }])(
     const random = new SeededRandom(1);
     const [scripted, single] = [new CommandHarness(), new CommandHarness()];
     if (kind.hasTier) addMemoryTier(scripted.keyspace);
-    const dumps = (h) => keys.map((key) => Bun.hash(h.runArgs(["DUMP", key])));
     for (let round = 0; round < 150; round++) {
       const calls =
         round < 2

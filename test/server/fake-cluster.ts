@@ -380,6 +380,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
       isLastGood: true,
       created: 0,
       received: 0,
+      mergedCount: 0,
       isReceiving: false,
       inProgress: null,
     },

@@ -176,7 +176,7 @@ class History {
     while (world.time.nowMs < untilMs) {
       this.#supervisor.look();
       this.#archive?.strike();
-      this.#tiers?.strike(world.machines, this.#supervisor);
+      this.#tiers?.strike(this.#context);
       if (world.time.nowMs >= nextMs) {
         this.#injector.strike();
         nextMs = world.time.nowMs + 1 + this.#random.below(this.#swarm.faultPauseMsMax);

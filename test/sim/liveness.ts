@@ -123,9 +123,10 @@ export class Liveness {
     if (members.length === 0) return 0;
     const known = Math.min(...members.map(({ raft }) => raft.commitIndex));
     const snapshotBytes = Math.max(
-      ...members.map(({ replica: { log }, snapshots }) =>
-        known + 1 < log.firstIndex ? (snapshots.newest?.sizeBytes ?? 0) : 0,
-      ),
+      ...members.map(({ replica: { log, stateMachine }, snapshots: { newest } }) => {
+        const coldBytes = newest?.kind === "checkpoint" ? stateMachine.keyspace.dataBytes : 0;
+        return known + 1 < log.firstIndex ? (newest?.sizeBytes ?? 0) + coldBytes : 0;
+      }),
     );
     const logBytes = Math.max(
       ...members.map(({ replica: { log } }) =>
@@ -175,6 +176,8 @@ export class Liveness {
     return members.every(({ process }) => {
       const status = process?.node.raftStatus();
       if (status === undefined || process?.isStandingStill === true) return false;
+      // A new member learns of the others from the snapshot that it is getting.
+      if (status.nodeCount === 0) return true;
       const machineAt = (host: string): string => world.network.machineAt(host);
       const running = status.peers.filter((peer) => names.has(machineAt(peer.host)));
       const voters = running.filter(({ voting }) => voting).length + (status.voting === true ? 1 : 0);

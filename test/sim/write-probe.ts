@@ -28,7 +28,8 @@ export class WriteProbe {
 
   #try(wanted: string | null): void {
     if (this.#isOver) return;
-    const { running, time, network } = this.#world;
+    const { time, network } = this.#world;
+    const running = this.#world.running.filter(({ process }) => process?.isStandingStill === false);
     const target = wanted ?? running[this.#next++ % Math.max(1, running.length)]?.name;
     if (target === undefined) return void time.after(retryMs, () => this.#try(null));
     const client = this.#world.connect(target);

@@ -16,7 +16,7 @@ export function addMemoryTier(keyspace, budgetBytes = 1) {
     clock,
     disk,
     path: tierPath,
-    failed: (error) => failures.push(error),
+    failed: ({ error }) => failures.push(error),
   });
   const files = new TierFiles(directory);
   const tier = new Tier(keyspace, { store: files, budgetBytes, wallMs: () => keyspace.clockMs });

@@ -267,7 +267,7 @@ export const innerRooms: Readonly<Record<string, readonly string[]>> = {
   "node/followers": ["requests", "replica"],
   "node/tier": ["status.ts"],
   "node/snapshots": ["requests", "replica", "tier"],
-  "node/archiving": ["replica", "snapshots"],
+  "node/archiving": ["replica", "snapshots", "tier"],
   "node/membership": ["requests", "configured.ts"],
   "server/messaging": [],
   "server/metrics": ["messaging"],

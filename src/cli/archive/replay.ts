@@ -8,6 +8,7 @@ import type { CommandTable } from "../../engine/table.ts";
 import { planForSkips, type Skip, skipsIn } from "../../node/replica/skipped-commands.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
 import { StateMachine } from "../../node/replica/state-machine.ts";
+import { storedSnapshot } from "../../node/snapshots/held-checkpoint.ts";
 import { type ReplayedState, writeState } from "../../node/snapshots/stored-state.ts";
 import { emptyMembership, type MembershipRecord } from "../../raft/types.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
@@ -76,7 +77,9 @@ export class Replay {
     const download = `${scratch}/download`;
     const path = yield* history.snapshotFile(snapshot, { disk, path: download, passed });
     if (path === null) return replay;
-    const loader = new StateLoader(new SnapshotReader(readOnlyDisk, path));
+    const loader = new StateLoader(
+      storedSnapshot(readOnlyDisk, new SnapshotReader(readOnlyDisk, path, true)),
+    );
     for (let before = 0; loader.step(); before = loader.readBytes) passed(loader.readBytes - before);
     disk.remove(download);
     replay.#machine.restore(loader.result);

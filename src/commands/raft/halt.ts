@@ -81,6 +81,7 @@ const stateFields = [
   "haltIndex",
   "haltPosition",
   "answeredPosition",
+  "revision",
 ] as const;
 
 /** The state in the integers of a reply to RAFT.HALT STATE. */
@@ -91,8 +92,9 @@ export function applyStateOf([
   haltIndex = 0,
   haltPosition = 0,
   answeredPosition = 0,
+  revision = 0,
 ]: readonly number[]): ApplyState {
-  return { nodeId, appliedIndex, answeredIndex, answeredPosition, haltIndex, haltPosition };
+  return { nodeId, appliedIndex, answeredIndex, answeredPosition, haltIndex, haltPosition, revision };
 }
 
 /** The arguments that follow RAFT.SKIP or RAFT.HALT SKIP. */

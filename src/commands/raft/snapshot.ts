@@ -75,14 +75,21 @@ function runCreate({ reply, client, cluster }: LocalContext, format: string | un
 }
 
 /** Answers the bytes from `offset` on: fewer than `count` only at the end, where there are none. */
-function runRead({ reply, cluster }: LocalContext, args: readonly string[]): void {
+function runRead({ client, reply, cluster: { snapshots } }: LocalContext, args: readonly string[]): void {
   const offset = parseSafeInteger(args[3] as string);
   const count = parseSafeInteger(args[4] as string);
   if (offset === null || offset < 0) return reply.error(errors.offsetOutOfRange);
   if (count === null || count < 1 || count > countMax) return reply.error(errors.snapshotCount);
-  const piece = cluster.snapshots.readSnapshot(args[2] as string, offset, count);
-  if (piece === null) reply.error(errors.snapshotNotLent);
-  else reply.bulk(piece);
+  const id = args[2] as string;
+  const read = (): ((out: typeof reply) => void) => {
+    const piece = snapshots.readSnapshot(id, offset, count);
+    return (out) => (piece === null ? out.error(errors.snapshotNotLent) : out.bulk(piece));
+  };
+  const retry = (): void => {
+    if (snapshots.isSnapshotReadable(id, offset, count, retry)) later.answer(read());
+  };
+  if (snapshots.isSnapshotReadable(id, offset, count, retry)) return read()(reply);
+  const later = client.answerLater();
 }
 
 function runClose({ reply, cluster }: LocalContext, id: string): void {

@@ -12,6 +12,8 @@ export interface SnapshotsPort {
     format: "snapshot" | "rdb",
     done: (result: ExportedSnapshot | { readonly error: string }) => void,
   ): void;
+  /** Whether `readSnapshot` can be called for these bytes now; always for an RDB file. If not, `ready` is called when it is to be asked again. */
+  isSnapshotReadable(id: string, offset: number, count: number, ready: () => void): boolean;
   /** Up to `count` bytes of an exported snapshot from `offset` on, "" at the end; null if it has been released. */
   readSnapshot(id: string, offset: number, count: number): string | null;
   /** Releases an exported snapshot; false if there is none with that id. */

@@ -150,6 +150,14 @@ class TakenKey implements WrittenKey {
     return this.#entry.textBuffer;
   }
 
+  get cold(): KeyEntry["cold"] {
+    return this.#entry.cold;
+  }
+
+  get seenObject(): KeyEntry["seenObject"] {
+    return this.#entry.seenObject;
+  }
+
   get isText(): boolean {
     return this.#entry.isText;
   }

@@ -91,6 +91,12 @@ export class KeysFork implements ForkedDatabase {
     return row !== 0 && rows.versionOf(row) <= this.#revision ? records.seenValueOf(row) : undefined;
   }
 
+  /** Whether a key with this sequence and version is among the live keys of the fork. */
+  hasLive(sequence: number, version: number): boolean {
+    const row = this.#keys.order.rowOf(sequence);
+    return row !== 0 && this.#keys.rows.versionOf(row) === version;
+  }
+
   /** To be called before anything about `entry` changes but its time of access. */
   keep(entry: KeyEntry): void {
     if (!this.#isOwed(entry) || this.isWanted?.(entry) === false) return;

@@ -13,10 +13,11 @@ import type { Tier } from "../tier/tier.ts";
 import { databaseCount } from "../database-count.ts";
 import type { StoredKey } from "../key-entry.ts";
 import { Keyspace } from "../keyspace.ts";
+import { isReference, readReference, type Reference } from "./references.ts";
 import { ChunkReader, damaged, LongTexts, SnapshotFormatError } from "./snapshot-chunk.ts";
 import type { Value } from "../../values/value.ts";
 import { escapedBytes } from "../../base/byte-strings.ts";
-import { formatVersion, hasDeadline, isRawEncoded } from "./snapshot-writer.ts";
+import { formatVersion, hasDeadline, isRawEncoded, keysEndKind } from "./snapshot-writer.ts";
 import type { StatePart } from "./state-part.ts";
 
 const { MAX_SAFE_INTEGER } = Number;
@@ -63,6 +64,10 @@ export class KeyspaceLoader {
   dropped: DroppedValue[] | null = null;
   /** Gets the pages of a large value while it is read. Null for that of the keyspace. */
   tier: Tier | null = null;
+  /** Set it before the first chunk of a checkpoint or a difference. It gets the keys that have a reference in place of their value. */
+  referred: ((loading: LoadingKey, reference: Reference) => void) | null = null;
+  /** Only with `referred`: the chunk after the last key has been loaded. */
+  hasAllKeys = false;
   readonly #keyspace: Keyspace;
   readonly #parts: readonly StatePart[];
   readonly #databases: readonly KeyReceiver[];
@@ -138,6 +143,10 @@ export class KeyspaceLoader {
         return this.#longTexts.add(reader);
       case "keys":
         return this.#loadKeys(reader, head);
+      case keysEndKind:
+        if (this.referred === null || this.#partial !== null) throw damaged("the keys end early");
+        this.hasAllKeys = true;
+        return;
       case "end":
         reader.integer("count of chunks", this.#chunkCount, this.#chunkCount);
         if (this.#partial !== null || this.#part !== null) throw damaged("a collection has no end");
@@ -178,9 +187,11 @@ export class KeyspaceLoader {
       const key = { key: reader.text(), value: 0, expireAtMs, version, sequence, rawEncoded };
       const loading: LoadingKey = { database, key, accessedMs: head.clockMs };
       const type = form & ~(hasDeadline | isRawEncoded);
-      if (type === stringForms.text) restore(loading, reader.text());
+      if (type === stringForms.text) restoreKey(loading, reader.text());
       else if (type === stringForms.integer)
-        restore(loading, reader.integer("value", -MAX_SAFE_INTEGER, MAX_SAFE_INTEGER));
+        restoreKey(loading, reader.integer("value", -MAX_SAFE_INTEGER, MAX_SAFE_INTEGER));
+      else if (this.referred !== null && isReference(type))
+        this.referred(loading, readReference(type, reader));
       else if (!this.#readCollection(type, loading, reader)) return;
     }
   }
@@ -191,7 +202,7 @@ export class KeyspaceLoader {
     if (read === undefined) throw new SnapshotFormatError("newer", `value of form ${form}`);
     const steps = this.dropped === null ? read(reader) : readOrDrop(form, loading, reader, this.dropped);
     const step = namingKey(loading, () => steps.next());
-    if (step.done === true) restore(loading, step.value);
+    if (step.done === true) restoreKey(loading, step.value);
     else {
       this.#partial = { ...loading, steps };
       this.#partialValue = step.value ?? null;
@@ -204,7 +215,7 @@ export class KeyspaceLoader {
     const step = namingKey(partial, () => partial.steps.next(reader));
     this.#partialValue = step.done === true ? null : (step.value ?? this.#partialValue);
     if (step.done !== true) return false;
-    restore(partial, step.value);
+    restoreKey(partial, step.value);
     this.#partial = null;
     return true;
   }
@@ -260,7 +271,8 @@ export function keyLoader(
   return new KeyspaceLoader(new Keyspace(0), parts, receivers);
 }
 
-interface LoadingKey {
+/** A key whose value is about to be read. */
+export interface LoadingKey {
   readonly database: KeyReceiver;
   readonly key: StoredKey & { value: Value };
   readonly accessedMs: number;
@@ -271,7 +283,8 @@ interface PartialKey extends LoadingKey {
   readonly steps: PartSteps<Collection | null>;
 }
 
-function restore({ database, key, accessedMs }: LoadingKey, value: Value | null): void {
+/** Hands the key to its database, unless `value` is null. */
+export function restoreKey({ database, key, accessedMs }: LoadingKey, value: Value | null): void {
   if (value === null) return;
   key.value = value;
   if (!database.restore(key, accessedMs)) throw damaged("duplicate key");

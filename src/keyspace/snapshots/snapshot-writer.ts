@@ -27,28 +27,78 @@ export interface KeySource {
   readonly index: number;
   /** No key has a higher sequence. */
   readonly lastSequence: number;
-  /** The next key, oldest first; undefined after the last. */
-  next(): WrittenKey | undefined;
+  /** The next key, oldest first; undefined after the last. Null if it is not ready, and other work is to have its turn. */
+  next(): WrittenKey | null | undefined;
 }
 
-/** As `keyspaceChunks`, with those of `parts` that are present. */
+/** As `KeySource.next`. A key is valid until the next one is asked for, and not across a pause. */
+export type Keys = Generator<WrittenKey | null, void, void>;
+
+type Position = Pick<StoredKey, "sequence" | "version">;
+
+export type Chunks = Generator<Uint8Array, void, undefined>;
+
+/** Among chunks, an empty one stands for a pause, and is not stored. */
+const pause = new Uint8Array(0);
+
+/** The kind of the chunk that follows the keys if they may have references (references.ts). */
+export const keysEndKind = "keys-end";
+
+/** As `keyspaceChunks`, with those of `parts` that are present. `rewrite` gives keys with references in place of those of a database. */
 export function* chunksOfState(
   keyspace: Keyspace,
   parts: readonly StatePart[],
-): Generator<Uint8Array, void, undefined> {
+  rewrite: ((keys: Keys) => Keys) | null = null,
+): Chunks {
   const writer = new ChunkWriter();
-  const databases = keyspace.databases.map((database) => database.fork());
+  const forks = keyspace.databases.map((database) => database.fork());
+  const keys = (): Chunks =>
+    rewrite === null
+      ? plainKeyChunks(forks, writer)
+      : chunksOfAll(forks.length, (index) => rewrite(keysIn(forks[index]!)), writer, true);
   try {
-    let count = 0;
-    for (const chunk of contentChunks(keyspace, databases, parts, writer)) {
-      count += 1;
-      yield chunk;
-    }
-    writer.number(count);
-    yield* writer.take("end");
+    yield* withEnd(contentChunks(keyspace, { databases: forks, keys }, parts, writer), writer);
   } finally {
-    for (const database of databases) database.release();
+    for (const fork of forks) fork.release();
   }
+}
+
+/** What `source` gives. */
+export function* keysIn(source: KeySource): Keys {
+  for (let key = source.next(); key !== undefined; key = source.next()) yield key;
+}
+
+/** The keys of `count` databases. */
+export function* chunksOfAll(
+  count: number,
+  keysOf: (index: number) => Keys,
+  writer: ChunkWriter,
+  hasReferences: boolean,
+): Chunks {
+  for (let index = 0; index < count; index++) {
+    const keys = keysOf(index);
+    try {
+      yield* keyChunks({ index, next: () => keys.next().value as WrittenKey | null | undefined }, writer);
+    } finally {
+      keys.return();
+    }
+  }
+  if (hasReferences) yield* writer.take(keysEndKind);
+}
+
+/** `chunks`, which are all others of a snapshot, and the last one. */
+export function* withEnd(chunks: Chunks, writer: ChunkWriter): Chunks {
+  let count = 0;
+  for (const chunk of chunks) {
+    if (chunk.length > 0) count += 1;
+    yield chunk;
+  }
+  writer.number(count);
+  yield* writer.take("end");
+}
+
+function* plainKeyChunks(databases: readonly KeySource[], writer: ChunkWriter): Chunks {
+  for (const database of databases) yield* keyChunks(database, writer);
 }
 
 /** Writes a snapshot of only these keys, without any other state. The keys must not change meanwhile. */
@@ -83,7 +133,7 @@ function headChunks(
 
 function* contentChunks(
   keyspace: Keyspace,
-  databases: readonly KeySource[],
+  { databases, keys }: { readonly databases: readonly KeySource[]; readonly keys: () => Chunks },
   parts: readonly StatePart[],
   writer: ChunkWriter,
 ): Generator<Uint8Array, void, undefined> {
@@ -100,7 +150,7 @@ function* contentChunks(
       last.push(part.freezes === true ? chunks : [...chunks]);
     }
     yield* first;
-    for (const database of databases) yield* keyChunks(database, writer);
+    yield* keys();
     for (const chunks of last) yield* chunks;
   } finally {
     for (const steps of begun) steps.return();
@@ -117,15 +167,22 @@ function* partChunks(
   if (!writer.isEmpty) yield* writer.take(kind);
 }
 
-function* keyChunks(database: KeySource, writer: ChunkWriter): Generator<Uint8Array, void, undefined> {
-  let before: StoredKey | null = null;
+function* keyChunks(database: Pick<KeySource, "index" | "next">, writer: ChunkWriter): Chunks {
+  const last = { sequence: 0, version: 0 };
+  let before: Position | null = null;
   for (let entry = database.next(); entry !== undefined; entry = database.next()) {
+    if (entry === null) {
+      yield pause;
+      continue;
+    }
     // A string's bytes are copied straight from its record into the chunk.
     const encoded = entry.encoded ?? null;
     const value = encoded !== null ? "" : entry.isText ? (entry.textBuffer ?? "") : entry.value;
     if (before === null) writer.number(database.index);
     writeHead(writer, entry, encoded?.form ?? recordOf(value).snapshot.formOf(value), before);
-    before = entry;
+    last.sequence = entry.sequence;
+    last.version = entry.version;
+    before = last;
     if (typeof value === "number") writer.number(value);
     else if (typeof value === "object" && dataBytesOf(value) > pagesAtOnceMax * pageBytes) {
       if (yield* forkChunks(value.fork(), writer)) before = null;
@@ -171,7 +228,7 @@ function* collectionChunks(
 }
 
 /** Writes everything about a key except its value. */
-function writeHead(writer: ChunkWriter, entry: WrittenKey, form: number, before: StoredKey | null): void {
+function writeHead(writer: ChunkWriter, entry: WrittenKey, form: number, before: Position | null): void {
   const { expireAtMs } = entry;
   writer.number(form + (expireAtMs === 0 ? 0 : hasDeadline) + (entry.rawEncoded ? isRawEncoded : 0));
   writer.number(entry.sequence - (before === null ? 0 : before.sequence));

@@ -45,7 +45,7 @@ export class PageCache implements Pager {
   /** Beyond this, pages leave as soon as others enter: that bounds a command which walks through a large value. */
   limitBytes = Infinity;
   readonly #store: TierStore;
-  readonly #missed: () => boolean;
+  readonly #missed: (page: Page) => boolean;
   readonly #probation = new PageQueue();
   readonly #main = new PageQueue();
   readonly #ahead = new PageQueue();
@@ -57,7 +57,7 @@ export class PageCache implements Pager {
   #isClosed = false;
 
   /** `missed` is called when a page has to be read at once, and returns whether a command needs it. */
-  constructor(store: TierStore, missed: () => boolean) {
+  constructor(store: TierStore, missed: (page: Page) => boolean) {
     this.#store = store;
     this.#missed = missed;
   }
@@ -87,7 +87,7 @@ export class PageCache implements Pager {
   }
 
   load(page: Page): PageData {
-    return this.#read(page, this.#missed() ? "command" : "scan");
+    return this.#read(page, this.#missed(page) ? "command" : "scan");
   }
 
   readAhead(page: Page): void {

@@ -26,6 +26,8 @@ export interface TierStore {
   add(bytes: Uint8Array): number;
   /** Whether the page has the length and the checksum of `bytes`. */
   has(number: number, bytes: Uint8Array): boolean;
+  /** The CRC-32 of the page. */
+  checksumOf(number: number): number;
   usersOf(number: number): number;
   retain(number: number): void;
   /** The page is freed with its last user. */
@@ -36,6 +38,6 @@ export interface TierStore {
   prefetch(number: number, wait: FetchWait): FetchState;
   /** To be called after adding. */
   keepUp(): void;
-  /** Removes the files. */
+  /** Gives up the files. */
   close(): void;
 }

@@ -53,6 +53,8 @@ export class Tier {
   readonly #replacement: Replacement;
   /** The stored tables of values that are gone. They have to be read to release their pages. */
   readonly #droppedTables: number[] = [];
+  /** After a checkpoint was loaded: the walk that frees the pages which it does not need. */
+  #settling: Generator<void, void, void> | null = null;
   /** Without a budget: the walk that brings the values back. */
   #returning: Generator<void, void, void> | null = null;
   #budgetBytes = 0;
@@ -145,8 +147,14 @@ export class Tier {
     for (const stored of this.#droppedTables.splice(-releasedTablesPerStep))
       this.releaseTables(stored, this.store.read(stored, true));
     this.pages.freeRetired();
+    if (this.#settling?.next().done === true) this.#settling = null;
     const hasMore = this.#budgetBytes === Infinity ? this.#returnSome() : this.#freeSome();
-    return hasMore || this.#droppedTables.length > 0;
+    return hasMore || this.#settling !== null || this.#droppedTables.length > 0;
+  }
+
+  /** Has `step` do `work` too. */
+  settleLater(work: Generator<void, void, void>): void {
+    this.#settling = work;
   }
 
   /** The keyspace is not used any more. */

@@ -20,7 +20,13 @@ import type { ColdValue, ColdValues } from "../records/cold-records.ts";
 import type { KeyStore } from "../table/key-store.ts";
 import { dataOf } from "./page-cache.ts";
 import type { Tier } from "./tier.ts";
-import { decodeCollection, decodeTables, repeatItems, type StoredPage, ValueEncoder } from "./value-codec.ts";
+import {
+  decodeColdTables,
+  decodeCollection,
+  decodeTables,
+  repeatItems,
+  ValueEncoder,
+} from "./value-codec.ts";
 
 /** Of a larger value only pages leave memory: the node does nothing else while it encodes or decodes one. */
 export const coldBytesMax = 8 * 1024 * 1024;
@@ -243,15 +249,7 @@ export class TieredKeys implements ColdValues {
   }
 
   #putTables(row: number, cold: ColdValue, bytes: Buffer): void {
-    const value = decodeTables(cold.form, bytes, (page) => this.#coldPage(page));
-    this.attach(value as Forkable);
-    this.keys.records.setLoaded(row, value);
+    this.keys.records.setLoaded(row, decodeColdTables(cold.form, bytes, this.tier.pages));
     this.tier.releaseTables(cold.stored, bytes);
-  }
-
-  #coldPage({ count, form, length, stored }: StoredPage): Page {
-    const page = new Page(null, form, length, count);
-    page.stored = stored;
-    return page.attach(this.tier.pages);
   }
 }

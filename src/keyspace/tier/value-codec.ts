@@ -2,12 +2,19 @@
 // where it pauses: so a snapshot can repeat the items without building the collection. The tables of a large value are such items too.
 //
 //   item   0 pause   1 integer: 4   2 double: 8   3 length: 1, text   4 length: 4, text   5 page: number 4, length 4, count 4, form 1
+//
+// Checkpoints keep these bytes, and those of pages. So a change of them, or of any `writeTables`, is a change of a file format.
 
 import { assert } from "../../base/assert.ts";
 import type { Collection, PartWriter } from "../../values/collections/collection.ts";
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
-import type { Forkable, TableReader, TableWriter } from "../../values/pages/forkable.ts";
-import type { Page, PageData, PageForm } from "../../values/pages/page.ts";
+import {
+  attachValue,
+  type Forkable,
+  type TableReader,
+  type TableWriter,
+} from "../../values/pages/forkable.ts";
+import { Page, type PageData, type PageForm, type Pager } from "../../values/pages/page.ts";
 import { collectionReaders, typeOfForm, valueTypes } from "../../values/table.ts";
 import type { Value } from "../../values/value.ts";
 
@@ -21,6 +28,7 @@ const shortText = 3;
 const longText = 4;
 const pageItem = 5;
 const pageItemBytes = 13;
+const hashedBytesPerStep = 64 * 1024;
 const pageForms: readonly PageForm[] = ["bytes", "integers", "text"];
 
 /** Encodes one value after the other. Each result is valid until the next. */
@@ -43,6 +51,20 @@ export class ValueEncoder implements TableWriter {
     this.#length = 0;
     for (const _ of value.write(this)) this.#putTag(pause, 0);
     return this.#bytes.subarray(0, this.#length);
+  }
+
+  /** The CRC-32 of what `encodeCollection` returns, in constant memory and with pauses. The encoder has no other use meanwhile. */
+  *checksumOf(value: Collection): Generator<void, number, void> {
+    let checksum = 0;
+    this.#length = 0;
+    for (const _ of value.write(this)) {
+      this.#putTag(pause, 0);
+      if (this.#length < hashedBytesPerStep) continue;
+      checksum = Bun.hash.crc32(this.#bytes.subarray(0, this.#length), checksum);
+      this.#length = 0;
+      yield;
+    }
+    return Bun.hash.crc32(this.#bytes.subarray(0, this.#length), checksum);
   }
 
   /** `storePage` returns the number of a page in the store. */
@@ -127,6 +149,17 @@ export function decodeCollection(form: number, bytes: Buffer): Collection {
 /** `pageFor` makes each page of the value. */
 export function decodeTables(form: number, bytes: Buffer, pageFor: (page: StoredPage) => Page): Value {
   return valueTypes[typeOfForm(form)].snapshot.readTables!(new ItemReader(bytes, pageFor));
+}
+
+/** As `decodeTables`, with pages that are cold and belong to `pager`. */
+export function decodeColdTables(form: number, bytes: Buffer, pager: Pager): Value & Forkable {
+  const value = decodeTables(form, bytes, ({ count, form: pageForm, length, stored }) => {
+    const page = new Page(null, pageForm, length, count);
+    page.stored = stored;
+    return page.attach(pager);
+  }) as Value & Forkable;
+  attachValue(value, pager);
+  return value;
 }
 
 /** The numbers of the pages that tables name. */

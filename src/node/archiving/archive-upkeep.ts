@@ -16,8 +16,11 @@ import { uploadSnapshot } from "./snapshot-upload.ts";
 /** A new snapshot is due when the log after the last is as large as that snapshot, and at least this many times `log-max-file-size`. */
 const logSizesPerSnapshot = 4;
 const logSizeWithoutCompaction = 64 * 1024 * 1024;
-/** It is also due after this many hours with any writes, so that old log objects can expire. */
+/** After this many hours, less is enough: a log that takes this share of the snapshot's time to restore, or data that have shrunk to half. */
 const hoursPerSnapshot = 24;
+const periodicLogShare = 0.25;
+/** A restore takes as long to ask for an object as to read so many bytes. */
+const requestBytes = 1024 * 1024;
 
 /** One for each term of leadership. */
 export class ArchiveUpkeep {
@@ -134,12 +137,14 @@ export class ArchiveUpkeep {
       hoursPerSnapshot * this.#hourMs,
       1000 * config.get("archive-retention") || Infinity,
     );
-    if (clock.wallMs() - newest.stampMs >= periodMs) return this.#ownIndexAfter(newest.last, loggedIndex);
     const logBytes = after.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    const leastBytes = logSizesPerSnapshot * this.#logSizeBytes;
-    return logBytes >= Math.max(leastBytes, newest.sizeBytes)
-      ? this.#ownIndexAfter(newest.last, loggedIndex)
-      : null;
+    const isOld = clock.wallMs() - newest.stampMs >= periodMs;
+    if (isOld && 2 * this.#context.member.replica.stateMachine.keyspace.dataBytes < newest.sizeBytes)
+      return loggedIndex;
+    const isDue =
+      logBytes >= Math.max(logSizesPerSnapshot * this.#logSizeBytes, newest.sizeBytes) ||
+      (isOld && logBytes + after.length * requestBytes >= periodicLogShare * newest.sizeBytes);
+    return isDue ? this.#ownIndexAfter(newest.last, loggedIndex) : null;
   }
 
   /** The index of this node's snapshot if that covers most of the entries in `(from, to]`, so that no new one is needed; else `to`. */

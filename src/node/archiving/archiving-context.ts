@@ -13,6 +13,7 @@ import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 import type { StoredSnapshot } from "../../storage/snapshots/snapshot-store.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { Tiering } from "../tier/tiering.ts";
 import type { Compactor } from "../snapshots/compactor.ts";
 import type { Activity, ArchiveProgress } from "./archive-progress.ts";
 
@@ -24,7 +25,11 @@ export interface ArchiverOptions {
   readonly random: Random;
   readonly disk: Disk;
   readonly files: NodeFiles;
-  readonly member: { readonly replica: Replica; readonly compactor: Compactor };
+  readonly member: {
+    readonly replica: Replica;
+    readonly compactor: Compactor;
+    readonly tiering: Pick<Tiering, "directory">;
+  };
   /** This node's log is corrupt. */
   readonly failed: (error: Error) => void;
 }

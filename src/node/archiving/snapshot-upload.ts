@@ -5,8 +5,11 @@ import { objectBytesMax } from "../../archive/shard-archive.ts";
 import { callback, type Task } from "../../archive/task.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import { randomHex } from "../../base/random.ts";
+import { stateParts } from "../../keyspace/snapshots/part-table.ts";
+import { keyLoader } from "../../keyspace/snapshots/snapshot-loader.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
+import { exportNewest, type SnapshotExport } from "../snapshots/snapshot-export.ts";
 import {
   type ArchivingContext,
   retried,
@@ -34,11 +37,32 @@ export function* uploadSnapshot(
 }
 
 function* uploadNewest(context: ArchivingContext, earliestMs: number): Task<SnapshotObject> {
-  const { archive, files, member, progress, random, shard } = context;
-  const { newest } = files.snapshots;
-  if (newest === null || newest.checksum === null)
-    throw new SnapshotUnavailable("the snapshot is still loading");
-  const { point, sizeBytes } = newest;
+  const { clock, files, member } = context;
+  const { snapshots } = files;
+  const { kind, path = "" } = snapshots.newest ?? {};
+  const loader = keyLoader(() => undefined, stateParts);
+  const inspect = (chunk: Uint8Array): void => loader.load(chunk);
+  const exported = yield* exportNewest({ clock, snapshots, directory: member.tiering.directory, inspect });
+  if (exported === null) throw new SnapshotUnavailable("the snapshot is still loading");
+  try {
+    const problem = kind === "checkpoint" ? null : yield* decodingProblemOf(context, path);
+    if (problem === null) return yield* upload(context, exported, { earliestMs, path });
+    member.compactor.renew();
+    throw new SnapshotUnavailable(
+      `the snapshot at index ${exported.point.index} cannot be loaded: ${problem}`,
+    );
+  } finally {
+    exported.file.close();
+  }
+}
+
+function* upload(
+  context: ArchivingContext,
+  { file, point, size }: SnapshotExport,
+  { earliestMs, path }: { readonly earliestMs: number; readonly path: string },
+): Task<SnapshotObject> {
+  const { archive, member, progress, random, shard } = context;
+  const { sizeBytes } = size;
   const snapshot: SnapshotObject = {
     last: point.index,
     stampMs: Math.ceil(Math.max(point.stampMs, earliestMs)),
@@ -51,27 +75,17 @@ function* uploadNewest(context: ArchivingContext, earliestMs: number): Task<Snap
     progress.uploaded(yield* retried(context, "upkeep", () => shard.write(name, contents)));
   }
   const buffer = new Uint8Array(Math.min(objectBytesMax, sizeBytes));
-  const file = files.snapshots.openNewest();
   let checksum = 0;
-  try {
-    const problem = yield* decodingProblemOf(context, newest.path);
-    if (problem !== null) {
-      member.compactor.renew();
-      throw new SnapshotUnavailable(`the snapshot at index ${point.index} cannot be loaded: ${problem}`);
-    }
-    for (let offset = 0, number = 1; offset < sizeBytes; offset += buffer.length, number++) {
-      const part = buffer.subarray(0, sizeBytes - offset);
-      const count = yield* callback<number>((done) => file.readInBackground(part, offset, done));
-      if (count < part.length) file.read(part.subarray(count), offset + count);
-      checksum = Bun.hash.crc32(part, checksum);
-      yield* store(partName(snapshot, number), part);
-    }
-  } finally {
-    file.close();
+  for (let offset = 0, number = 1; offset < sizeBytes; offset += buffer.length, number++) {
+    const part = buffer.subarray(0, sizeBytes - offset);
+    const count = yield* callback<number>((done) => file.readInBackground(part, offset, done));
+    if (count < part.length) file.read(part.subarray(count), offset + count);
+    checksum = Bun.hash.crc32(part, checksum);
+    yield* store(partName(snapshot, number), part);
   }
-  if (checksum !== newest.checksum) {
+  if (checksum !== size.checksum) {
     member.compactor.renew();
-    throw new SnapshotUnavailable(`the snapshot ${newest.path} is corrupt, and is being replaced`);
+    throw new SnapshotUnavailable(`the snapshot ${path} is corrupt, and is being replaced`);
   }
   yield* store(snapshotName(snapshot), bytesOf(String(checksum)));
   return snapshot;

@@ -39,6 +39,10 @@ export class NodeSnapshots implements SnapshotsPort {
     this.#source.wakeMember().lending.create(format, done);
   }
 
+  isSnapshotReadable(id: string, offset: number, count: number, ready: () => void): boolean {
+    return this.#source.member?.lending.isReadable(id, offset, count, ready) !== false;
+  }
+
   readSnapshot(id: string, offset: number, count: number): string | null {
     return this.#source.member?.lending.read(id, offset, count) ?? null;
   }

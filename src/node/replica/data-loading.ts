@@ -3,6 +3,7 @@
 // would be true, so it says that it is loading.
 
 import type { Clock } from "../../base/clock.ts";
+import type { Logger } from "../../base/logger.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { hasFinalRole, type LogIndex } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
@@ -17,11 +18,14 @@ export interface LoadingStatus {
 }
 
 export interface DataLoadingOptions {
-  readonly clock: Pick<Clock, "wallMs">;
+  readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
+  readonly logger: Logger;
   readonly files: Pick<NodeFiles, "log" | "snapshots">;
   readonly raft: Raft;
   readonly stateMachine: StateMachine;
 }
+
+const reportIntervalMs = 5000;
 
 /** The loading of one member, from its start on. */
 export class DataLoading {
@@ -34,12 +38,14 @@ export class DataLoading {
   readonly #snapshotBytes: number;
   readonly #logBytes: number;
   #isDone = false;
+  #reportedMs: number;
 
   constructor(options: DataLoadingOptions) {
     const { clock, files, raft } = options;
     const { newest } = files.snapshots;
     this.#options = options;
     this.#startedAtSeconds = Math.floor(clock.wallMs() / 1000);
+    this.#reportedMs = clock.monotonicMs();
     this.#foundIndex = files.log.lastIndex;
     this.#knownIndex = raft.commitIndex;
     this.#snapshotBytes = newest?.sizeBytes ?? 0;
@@ -75,6 +81,21 @@ export class DataLoading {
         ? this.#snapshotBytes + Math.max(0, this.#logBytes - this.#unappliedBytes)
         : snapshotBytes,
     };
+  }
+
+  /** Logs the progress now and then. To be called periodically, with the argument of `statusAfter`. */
+  report(snapshotBytes: number): void {
+    const { clock, logger, stateMachine } = this.#options;
+    if (this.#isDone || !this.isReplaying || clock.monotonicMs() - this.#reportedMs < reportIntervalMs)
+      return;
+    this.#reportedMs = clock.monotonicMs();
+    const { loadedBytes, totalBytes } = this.statusAfter(snapshotBytes)!;
+    const step = stateMachine.isLoaded
+      ? `replaying the log at index ${stateMachine.appliedIndex} of ${this.#foundIndex}`
+      : "reading the snapshot";
+    logger.notice(
+      `Loading: ${step}, ${Math.floor((100 * loadedBytes) / totalBytes)} % of ${(totalBytes / 1e6).toFixed(1)} MB done`,
+    );
   }
 
   get #hasAll(): boolean {

@@ -2,6 +2,8 @@
 
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
+import type { Sliced } from "../../base/slices.ts";
+import { CheckpointLoader } from "../../keyspace/snapshots/checkpoint.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import type { DroppedValue } from "../../keyspace/snapshots/snapshot-loader.ts";
@@ -26,38 +28,51 @@ export interface LoadedState {
   readonly dropped: readonly DroppedValue[];
 }
 
+/** A file whose chunks are read once. */
+export type StateSource = Pick<SnapshotReader, "close" | "head" | "next" | "offset" | "path" | "size">;
+
+/** Gives a new keyspace its tier, with pauses. For a checkpoint, it returns the pages of its manifest. Throws StorageError or DiskError. */
+export type PrepareTier = (keyspace: Keyspace, head: SnapshotHead) => Sliced<Uint32Array[]>;
+
 /** One loading, of one file. */
 export class StateLoader {
-  readonly #reader: SnapshotReader;
+  readonly #reader: StateSource;
   /** Not to be used before the end. */
   readonly keyspace = new Keyspace(databaseCount);
   readonly #loader = snapshotLoader(this.keyspace);
+  readonly #steps: Sliced;
   #result: LoadedState | null = null;
 
-  /** Takes over the reader, and closes it at the end. With `mayDrop`, a value that cannot be decoded is no error. */
-  constructor(reader: SnapshotReader, mayDrop = false) {
+  /** Takes over the reader, and closes it at the end. With `mayDrop`, a value that cannot be decoded is no error. A checkpoint needs `prepare`. */
+  constructor(reader: StateSource, mayDrop = false, prepare?: PrepareTier) {
     this.#reader = reader;
     if (mayDrop) this.#loader.dropped = [];
+    this.#steps = this.#load(prepare);
   }
 
   /** Loads the next chunk; false when that was all. Throws StorageError or DiskError, and is of no more use then. */
   step(): boolean {
-    const reader = this.#reader;
     try {
-      const chunk = reader.next();
-      if (chunk !== null) {
-        this.#loader.load(chunk);
-        return true;
-      }
-      this.#loader.finish();
-      const dropped = this.#loader.dropped ?? [];
-      this.#result = { keyspace: this.keyspace, head: reader.head, size: reader.size, dropped };
-      reader.close();
-      return false;
+      return this.#steps.next().done !== true;
     } catch (error) {
       this.abandon();
-      throw error instanceof SnapshotFormatError ? storageErrorOf(error, reader.path) : error;
+      throw error instanceof SnapshotFormatError ? storageErrorOf(error, this.#reader.path) : error;
     }
+  }
+
+  *#load(prepare: PrepareTier | undefined): Sliced {
+    const { keyspace } = this;
+    const loader = this.#loader;
+    const reader = this.#reader;
+    const { head } = reader;
+    const pages = prepare === undefined ? null : yield* prepare(keyspace, head);
+    const checkpoint = head.kind === "checkpoint" && pages !== null ? new CheckpointLoader(keyspace) : null;
+    loader.referred = checkpoint?.restore ?? null;
+    for (let chunk = reader.next(); chunk !== null; chunk = reader.next()) yield loader.load(chunk);
+    loader.finish();
+    checkpoint?.finish(pages!);
+    this.#result = { keyspace, head, size: reader.size, dropped: loader.dropped ?? [] };
+    reader.close();
   }
 
   /** Once `step` has answered false. */
@@ -109,8 +124,7 @@ export interface Loading {
 export interface LoadingOptions {
   readonly disk: Disk;
   readonly clock: Clock;
-  /** As `Tiering.prepare`. */
-  readonly prepare?: (keyspace: Keyspace) => void;
+  readonly prepare?: PrepareTier;
 }
 
 /** Loads the snapshot at `path` between everything else that the node does; `done` is called once, later, unless cancelled. */
@@ -126,10 +140,7 @@ export function loadState(
     if (isCancelled) return;
     const untilMs = clock.monotonicMs() + sliceMs;
     try {
-      if (loader === null) {
-        loader = new StateLoader(new SnapshotReader(disk, path), mayDrop);
-        prepare?.(loader.keyspace);
-      }
+      loader ??= new StateLoader(new SnapshotReader(disk, path, true), mayDrop, prepare);
       while (loader.step()) if (clock.monotonicMs() >= untilMs) return clock.endOfTurn(slice);
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof StorageError)) throw error;

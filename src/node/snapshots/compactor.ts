@@ -3,12 +3,7 @@
 //   idle ──log has grown, or somebody asks──► making ──whole──► verifying ──reads back──► in force, log shortened ──► idle
 //                                                └──────────────failed: the log stays──────┘
 //
-// It is written from memory, in pieces between the node's other work (live-snapshot.ts).
-//
-// How much is enough: `log-max-file-size`, or the size of the last snapshot if that is more. So however large the data are,
-// writing them again and again costs about as much as the log itself, and log and snapshot stay in proportion.
-//
-// A snapshot is also made when slow commands, such as long scripts, have taken more time than it will: a restart would repeat them.
+// snapshot-triggers.ts says when one is due, and which size of the log is enough. state-file.ts writes it; with a tier, as a checkpoint.
 //
 // Some of the log that it covers is kept: a quarter of that size, so that a follower which is a little behind still finds its
 // entries; and what a follower needs that is getting a snapshot now, or it would never catch up, up to twice that size.
@@ -19,21 +14,25 @@
 // three times: the one in force, the next, and one that comes in; plus one for each follower that is being sent an older one,
 // and those that clients read (snapshot-lending.ts). Sizes are looked at with each tick: what is written between two comes on top.
 
+import { callback, type RunningTask, startTask, type Task } from "../../archive/task.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
+import { checkpointChunks } from "../../keyspace/snapshots/checkpoint.ts";
 import { keyspaceChunks } from "../../keyspace/snapshots/snapshot.ts";
-import { emptyMembership, type LogIndex, type MembershipRecord, type Term } from "../../raft/types.ts";
+import type { LogIndex, Term } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
-import { foundingMembership } from "../../storage/notes/identity.ts";
-import { SnapshotReader, type SnapshotSize, SnapshotWriter } from "../../storage/snapshots/snapshot-file.ts";
-import { LiveSnapshot } from "./live-snapshot.ts";
+import type { SnapshotHead, SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
 import type { Replica } from "../replica/replica.ts";
 import { isBeforeSkip } from "../replica/skipped-commands.ts";
 import type { Done } from "../requests/request.ts";
+import type { Tiering } from "../tier/tiering.ts";
+import { headOfState } from "./snapshot-head.ts";
+import { SnapshotTriggers } from "./snapshot-triggers.ts";
+import { needsCheckpoint, type StateFile, writeStateFile } from "./state-file.ts";
 
 export interface CompactorOptions {
   readonly config: Config;
@@ -42,6 +41,7 @@ export interface CompactorOptions {
   readonly disk: Disk;
   readonly files: NodeFiles;
   readonly replica: Replica;
+  readonly tiering: Pick<Tiering, "scrub" | "snapshotReplaced">;
   /** The first entry that a follower still needs which is getting a snapshot; Infinity when there is none. */
   readonly neededIndex: () => LogIndex;
   /** The first entry that may not be in the archive; Infinity without an archive. */
@@ -68,32 +68,21 @@ const heldFactor = 4;
 /** After a failure it is tried again so much later, and each time twice as late. */
 const firstRetryMs = 1000;
 const retryMsMax = 60_000;
-/** Nodes begin at one of so many sizes of the log, from one to one and a half of what is enough. */
-const patienceSteps = 8;
 /** While more of the log is on its way to the disk, no snapshot is begun. */
 const unsyncedBytesMax = 16 * 1024 * 1024;
 /** An entry so long that it is applied in slices ends soon. */
 const withinEntryPauseMs = 2;
-/** A turn of applying the log that takes so long has met a slow command. */
-const slowTurnMs = 250;
-/** Slow commands are worth a snapshot when together they took this long, and as long as writing the data at this rate. */
-const slowMsMin = 1000;
-const snapshotBytesPerMs = 50_000;
 /** Between two steps, of half a megabyte each: 100 MB/s. */
 const freeingPauseMs = 5;
-/** Bytes that are read back at once, which takes about half a millisecond, and the pause after that. */
-const verifiedBytesPerTurn = 1024 * 1024;
-const verifyingPauseMs = 2;
+const syncPauseMs = 2;
 
 export class Compactor {
+  readonly triggers: SnapshotTriggers;
   readonly #options: CompactorOptions;
-  #job: LiveSnapshot | null = null;
+  #job: RunningTask | null = null;
   #making: Making | null = null;
   /** Those who wait for the next snapshot that covers all that was applied when they asked. */
   #waiting: { readonly index: LogIndex; readonly done: Done }[] = [];
-  /** What slow commands have taken since the last snapshot was begun, and the entry of the last of them. */
-  #slowMs = 0;
-  #slowIndex: LogIndex = 0;
   #created = 0;
   #last: { readonly tookSeconds: number; readonly atSeconds: number } | null = null;
   #failures = 0;
@@ -110,6 +99,7 @@ export class Compactor {
 
   constructor(options: CompactorOptions) {
     this.#options = options;
+    this.triggers = new SnapshotTriggers(options);
     this.#hasBacklog = options.config.get("archive-url") !== "";
   }
 
@@ -151,20 +141,14 @@ export class Compactor {
 
   /** The snapshot in force may be damaged: another takes its place, be it at the same entry. Once for each. */
   renew(): void {
-    const path = this.#options.files.snapshots.newest?.path ?? "";
+    const { files, tiering } = this.#options;
+    const path = files.snapshots.newest?.path ?? "";
     if (path === this.#doubted) return;
     this.#doubted = path;
+    tiering.scrub.hurry();
     this.#isInDoubt = true;
     this.#retryAtMs = 0;
     this.tick();
-  }
-
-  /** A turn of applying the log has taken `tookMs`. */
-  applied(tookMs: number): void {
-    if (tookMs < slowTurnMs) return;
-    const { appliedIndex, isWithinEntry } = this.#options.replica.stateMachine;
-    this.#slowMs += tookMs;
-    this.#slowIndex = isWithinEntry ? appliedIndex + 1 : appliedIndex;
   }
 
   /** Time has passed, or the log has grown. */
@@ -173,7 +157,7 @@ export class Compactor {
     this.#options.files.log.releaseMemory();
     this.#beginWhenDue();
     if (this.#hasBacklog) this.#dropBacklog();
-    this.#holdsWrites = this.#making !== null && this.#logSizes >= heldFactor;
+    this.#holdsWrites = this.#making !== null && this.triggers.logSizes >= heldFactor;
   }
 
   /** Gives the space of what was removed back, in steps: at once it would hold up the syncs of the log. */
@@ -188,13 +172,15 @@ export class Compactor {
     const { clock, replica } = this.#options;
     if (this.#stopped || this.#making !== null || clock.monotonicMs() < this.#retryAtMs) return;
     if (!replica.stateMachine.isLoaded || this.#isDroppingBacklog) return;
-    const wantedIndex = Math.max(this.#waiting.at(-1)?.index ?? 0, this.#isReplaySlow ? this.#slowIndex : 0);
-    if (wantedIndex === 0 && !this.#isInDoubt && this.#logSizes < this.#patience) return;
+    const { triggers } = this;
+    const wantedIndex = Math.max(this.#waiting.at(-1)?.index ?? 0, triggers.slowIndex);
+    const isRenewal = this.#isInDoubt || triggers.isOutdated;
+    if (wantedIndex === 0 && !isRenewal && !triggers.isLogLong) return;
     const toIndex = Math.min(replica.stateMachine.appliedIndex, this.#storedIndex);
     // Names become durable only with all that the system has to write: for 500 MB a node would stand still for a second.
     if (replica.log.sizeBytesAfter(replica.log.durableIndex) > unsyncedBytesMax) return replica.syncSoon();
     if (isBeforeSkip(replica.guard.skips, toIndex)) return;
-    const isNews = toIndex > this.#coveredIndex || this.#isInDoubt;
+    const isNews = toIndex > this.#coveredIndex || isRenewal;
     if (toIndex < wantedIndex || !isNews) return replica.syncSoon();
     // A state that commands still change cannot be written: when this entry has been applied.
     if (replica.stateMachine.isWithinEntry) clock.after(withinEntryPauseMs, () => this.#beginWhenDue());
@@ -205,6 +191,7 @@ export class Compactor {
   abandon(): void {
     this.#job?.cancel();
     this.#job = null;
+    this.triggers.covered();
     const making = this.#making;
     this.#making = null;
     this.#holdsWrites = false;
@@ -227,125 +214,52 @@ export class Compactor {
     return this.#options.files.snapshots.newest?.point.index ?? 0;
   }
 
-  /** The size that the log may reach behind the last snapshot. */
-  get #enoughBytes(): number {
-    const { config, files } = this.#options;
-    return Math.max(config.get("log-max-file-size"), files.snapshots.newest?.sizeBytes ?? 0);
-  }
-
-  /** What was written since the last snapshot, in such sizes; 0 when the log is never to be compacted. */
-  get #logSizes(): number {
-    const { config, replica } = this.#options;
-    if (config.get("log-max-file-size") === 0) return 0;
-    return replica.log.sizeBytesAfter(this.#coveredIndex) / this.#enoughBytes;
-  }
-
-  /** Of how many sizes the log is compacted: not the same on all nodes, so that a majority has its disks for itself. */
-  get #patience(): number {
-    return 1 + (this.#options.files.identity.nodeId % patienceSteps) / (2 * patienceSteps);
-  }
-
-  get #isReplaySlow(): boolean {
-    const { config, replica } = this.#options;
-    if (this.#slowMs < slowMsMin || this.#slowIndex <= this.#coveredIndex) return false;
-    return (
-      config.get("log-max-file-size") > 0 &&
-      this.#slowMs >= replica.stateMachine.keyspace.dataBytes / snapshotBytesPerMs
-    );
-  }
-
   #begin(): void {
-    const { clock, disk, files, logger, replica } = this.#options;
-    const { appliedIndex: index, keyspace, stampMs } = replica.stateMachine;
-    const crc = replica.log.soundCrcAt(index);
-    if (crc === null) return this.#fail(`the log is corrupt at index ${index}`);
-    const point = { index, term: replica.log.termAt(index), stampMs, crc };
-    const { clusterId, nodeId } = files.identity;
-    const head = { point, membership: this.#membershipAt(index), owner: { clusterId, nodeId } };
+    const { clock, files, logger, replica } = this.#options;
+    const { appliedIndex: index, keyspace } = replica.stateMachine;
+    const head = headOfState(replica, files);
+    if (head === null) return this.#fail(`the log is corrupt at index ${index}`);
     this.#useDisk(() => {
       const path = files.snapshots.newPath("making");
       const { revision } = keyspace;
-      const making = { path, toIndex: index, toTerm: point.term, revision, sinceMs: clock.monotonicMs() };
-      this.#making = making;
-      this.#slowMs = 0;
-      logger.notice(`Compacting the log: creating a snapshot up to index ${index}`);
-      const done = (result: SnapshotSize | DiskError): void => {
-        this.#job = null;
-        if (result instanceof DiskError) this.#refused(result);
-        else this.#beginVerifying(making, result);
+      const making = {
+        path,
+        toIndex: index,
+        toTerm: head.point.term,
+        revision,
+        sinceMs: clock.monotonicMs(),
       };
-      const file = new SnapshotWriter(disk, path, head);
-      this.#job = new LiveSnapshot({ clock, keyspace, chunks: keyspaceChunks(keyspace), file, done });
+      const isCheckpoint = needsCheckpoint(keyspace);
+      this.#making = making;
+      this.triggers.covered();
+      logger.notice(
+        `Compacting the log: creating a ${isCheckpoint ? "checkpoint" : "snapshot"} up to index ${index}`,
+      );
+      this.#job = startTask(this.#make(making, isCheckpoint ? { ...head, kind: "checkpoint" } : head));
     });
   }
 
-  /** The one in effect at an entry that has been applied. */
-  #membershipAt(index: LogIndex): MembershipRecord {
-    const { log, raft } = this.#options.replica;
-    if (raft.membershipIndex <= index) return { index: raft.membershipIndex, membership: raft.membership };
-    const { hardState, identity, snapshots } = this.#options.files;
-    const founding = {
-      index: 0,
-      membership: foundingMembership(identity, hardState.level) ?? emptyMembership,
-    };
-    return (
-      log.memberships().findLast((each) => each.index <= index) ?? snapshots.newest?.membership ?? founding
-    );
-  }
-
-  #beginVerifying({ path }: Making, promised: SnapshotSize): void {
+  *#make(making: Making, head: SnapshotHead): Task<void> {
+    const { clock, disk, replica } = this.#options;
+    const { keyspace } = replica.stateMachine;
+    const chunks = head.kind === undefined ? keyspaceChunks(keyspace) : checkpointChunks(keyspace);
+    let file: StateFile | null = null;
     try {
-      this.#verifyLater(new SnapshotReader(this.#options.disk, path), promised);
-    } catch (error) {
-      this.#failVerifying(error);
-    }
-  }
-
-  /** Reads the snapshot back, a slice a turn: nothing that it covers may be given up before. */
-  #verify(reader: SnapshotReader, promised: SnapshotSize): void {
-    if (this.#stopped || this.#making?.path !== reader.path) return reader.close();
-    try {
-      for (let bytes = 0; bytes < verifiedBytesPerTurn;) {
-        const chunk = reader.next();
-        if (chunk !== null) {
-          bytes += chunk.length;
-          continue;
-        }
-        reader.close();
-        const { sizeBytes, checksum } = reader.size;
-        if (sizeBytes === promised.sizeBytes && checksum === promised.checksum)
-          this.#adoptWhenDurable(reader.path, promised);
-        else this.#fail("the file differs from what was written");
-        return;
+      file = yield* writeStateFile({ clock, disk, keyspace, path: making.path, head, chunks });
+      // A snapshot must not know more than the log does after a power cut.
+      while (this.#storedIndex < making.toIndex) {
+        replica.syncSoon();
+        yield* callback<void>((done) => clock.after(syncPauseMs, done));
       }
+      file.keep();
+      this.#adopt(making, file.size);
     } catch (error) {
-      reader.close();
-      return this.#failVerifying(error);
+      if (file !== null || !(error instanceof DiskError || error instanceof StorageError)) throw error;
+      if (error instanceof StorageError) this.#fail(error.finding);
+      else this.#refused(error);
+    } finally {
+      file?.drop();
     }
-    this.#verifyLater(reader, promised);
-  }
-
-  /** A large one has left the system's memory by now, and a busy disk takes up to 200 ms for a read. */
-  #verifyLater(reader: SnapshotReader, promised: SnapshotSize): void {
-    const { clock } = this.#options;
-    reader.readAhead(verifiedBytesPerTurn, () =>
-      clock.after(verifyingPauseMs, () => this.#verify(reader, promised)),
-    );
-  }
-
-  #failVerifying(error: unknown): void {
-    if (!(error instanceof DiskError || error instanceof StorageError)) throw error;
-    this.#fail(error.message);
-  }
-
-  /** A snapshot must not know more than the log does after a power cut. */
-  #adoptWhenDurable(path: string, size: SnapshotSize): void {
-    const { clock, replica } = this.#options;
-    const making = this.#making;
-    if (this.#stopped || making?.path !== path) return;
-    if (this.#storedIndex >= making.toIndex) return this.#adopt(making, size);
-    replica.syncSoon();
-    clock.after(verifyingPauseMs, () => this.#adoptWhenDurable(path, size));
   }
 
   #adopt(making: Making, size: SnapshotSize): void {
@@ -358,6 +272,7 @@ export class Compactor {
 
   #shortenLog(making: Making, size: SnapshotSize): void {
     this.#isInDoubt = false;
+    this.#options.tiering.snapshotReplaced();
     this.#options.replica.log.dropBefore(this.#firstKept(this.#coveredIndex), (error, freedBytes) => {
       if (this.#goesOn(making, error)) this.#succeed(making, size, freedBytes);
     });
@@ -371,7 +286,7 @@ export class Compactor {
   }
 
   #succeed(making: Making, { sizeBytes }: SnapshotSize, freedBytes: number): void {
-    const { clock, logger, replica } = this.#options;
+    const { clock, files, logger, replica } = this.#options;
     this.#making = null;
     this.#holdsWrites = false;
     replica.stateMachine.savedRevision = making.revision;
@@ -381,7 +296,7 @@ export class Compactor {
     const tookSeconds = (clock.monotonicMs() - making.sinceMs) / 1000;
     this.#last = { tookSeconds, atSeconds: Math.floor(clock.wallMs() / 1000) };
     logger.notice(
-      `Compacted the log: the snapshot at index ${index} is ${megabytes(sizeBytes)} MB, ` +
+      `Compacted the log: the ${files.snapshots.newest?.kind ?? "snapshot"} at index ${index} is ${megabytes(sizeBytes)} MB, ` +
         `${megabytes(freedBytes)} MB of log freed, took ${tookSeconds.toFixed(1)} s`,
     );
     this.#answer(index, null);
@@ -391,7 +306,7 @@ export class Compactor {
   #firstKept(coveredIndex: LogIndex): LogIndex {
     const { config, replica, unarchivedIndex } = this.#options;
     const { log, isDiskFull } = replica;
-    const usual = log.firstIndexWithin(coveredIndex, this.#enoughBytes / keptBehindFraction);
+    const usual = log.firstIndexWithin(coveredIndex, this.triggers.enoughBytes / keptBehindFraction);
     const forFollowers = this.#firstKeptForFollowers(coveredIndex, usual);
     // Whatever followers need: a new leader assumes that they lack everything.
     this.#hasBacklog = unarchivedIndex() < usual && !isDiskFull && log.prepareError === null;
@@ -416,9 +331,14 @@ export class Compactor {
 
   #firstKeptForFollowers(coveredIndex: LogIndex, usual: LogIndex): LogIndex {
     const { neededIndex, replica } = this.#options;
-    const enoughBytes = this.#enoughBytes;
     if (neededIndex() >= usual) return usual;
-    return Math.max(neededIndex(), replica.log.firstIndexWithin(coveredIndex, enoughBytes * keptFactorMax));
+    // A follower takes as long for the snapshot that is made from a checkpoint as for any other.
+    const { keyspace } = replica.stateMachine;
+    const keptBytes = Math.max(
+      this.triggers.enoughBytes * keptFactorMax,
+      needsCheckpoint(keyspace) ? keyspace.dataBytes / 2 : 0,
+    );
+    return Math.max(neededIndex(), replica.log.firstIndexWithin(coveredIndex, keptBytes));
   }
 
   #fail(reason: string): void {

@@ -3,23 +3,27 @@
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
+import { StorageError } from "../../storage/errors.ts";
 import type { SnapshotSize, SnapshotWriter } from "../../storage/snapshots/snapshot-file.ts";
 import { pageGrowth } from "../../values/pages/page.ts";
 
 /** A snapshot, or an RDB file. */
 export type ChunkFile = Pick<SnapshotWriter, "add" | "close" | "end" | "isSyncDue" | "syncInBackground">;
 
+export type WriteFailure = DiskError | SnapshotFormatError | StorageError;
+
 export interface LiveSnapshotOptions {
   readonly clock: Clock;
   /** Between two entries. */
   readonly keyspace: Keyspace;
-  /** Of the keyspace as it is when the first is asked for. */
+  /** Of the keyspace as it is when the first is asked for. An empty one is left out. */
   readonly chunks: Generator<Uint8Array, void, undefined>;
   /** It is closed in the end. */
   readonly file: ChunkFile;
-  /** Called once, later, unless it is cancelled before: the file is whole and durable, or the disk refused. */
-  readonly done: (result: SnapshotSize | DiskError) => void;
+  /** Called once, later, unless it is cancelled before: the file is whole and durable, or the disk refused, or the chunks could not be made. */
+  readonly done: (result: SnapshotSize | WriteFailure) => void;
 }
 
 /** Between two steps. A piece takes about a third of a millisecond. */
@@ -76,12 +80,17 @@ export class LiveSnapshot {
       for (let left = pieces; left > 0 && !this.#writer.isSyncDue; left--) {
         const step = this.#chunks.next();
         if (step.done === true) return this.#finish();
-        this.#writer.add(step.value);
+        if (step.value.length > 0) this.#writer.add(step.value);
         keyspace.tier?.makeRoom();
         if (clock.monotonicMs() - beganMs >= stepMsMax) break;
       }
     } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
+      if (!(
+        error instanceof DiskError ||
+        error instanceof SnapshotFormatError ||
+        error instanceof StorageError
+      ))
+        throw error;
       return this.#end(error);
     }
     if (this.#writer.isSyncDue) this.#sync(this.#rest);
@@ -107,7 +116,7 @@ export class LiveSnapshot {
     });
   }
 
-  #end(result: SnapshotSize | DiskError): void {
+  #end(result: SnapshotSize | WriteFailure): void {
     this.cancel();
     this.#options.done(result);
   }

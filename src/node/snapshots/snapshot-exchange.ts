@@ -1,34 +1,30 @@
-// Snapshots between this node and others. As a leader it opens the one in force for whoever needs what the log no longer
-// holds. As a follower it stores what comes in, loads it beside the state at work, and only then lets the core decide:
+// Snapshots between this node and others. As a leader it sends a snapshot or a difference (snapshot-sources.ts) to whoever needs what the log
+// no longer holds. As a follower it stores what comes in, loads it beside the state at work, and only then lets the core decide:
 //
 //   chunks ──► file ──whole──► synced ──► loaded and verified ──► InstallSnapshot to the core ──► in the place of everything
 //                                                   └──► not wanted any more, or bad: the file goes, all stays as it was
 //
+// A difference is first merged with this node's keys into another file, which then takes the same steps.
+//
 // A node that has halted at a command (replica/apply-guard.ts) also takes a snapshot of entries that it has: for the state alone.
 
-import type { Clock } from "../../base/clock.ts";
-import type { Logger } from "../../base/logger.ts";
+import { callback, startTask, type Task } from "../../archive/task.ts";
 import { messageOf } from "../../base/message-of.ts";
-import type {
-  SnapshotHost,
-  SnapshotId,
-  SnapshotSink,
-  SnapshotSource,
-} from "../../peer/snapshots/snapshot-file.ts";
+import { mergedChunks } from "../../keyspace/snapshots/difference.ts";
+import type { SnapshotHost, SnapshotId, SnapshotSink } from "../../peer/snapshots/snapshot-file.ts";
 import type { Transport } from "../../peer/transport.ts";
 import type { Raft } from "../../raft/raft.ts";
-import type { InstallSnapshot, LogIndex, NodeId, Term } from "../../raft/types.ts";
-import { type Disk, DiskError, type DiskFile } from "../../storage/disk/disk.ts";
+import { type InstallSnapshot, levelOf, type LogIndex, type NodeId, type Term } from "../../raft/types.ts";
+import { DiskError, type DiskFile } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
-import type { SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
-import {
-  clusterProblem,
-  type SnapshotStore,
-  snapshotPointOf,
-} from "../../storage/snapshots/snapshot-store.ts";
+import { snapshotDamaged, SnapshotReader, type SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
+import { clusterProblem, snapshotPointOf } from "../../storage/snapshots/snapshot-store.ts";
 import type { Replica } from "../replica/replica.ts";
-import { type LoadedState, type LoadingOptions, loadState } from "../replica/state-loader.ts";
+import { type LoadedState, type Loading, loadState, type PrepareTier } from "../replica/state-loader.ts";
+import type { Tiering } from "../tier/tiering.ts";
 import type { Compactor } from "./compactor.ts";
+import { SnapshotSources, type SnapshotSourcesOptions } from "./snapshot-sources.ts";
+import { needsCheckpoint, type StateFile, writeStateFile } from "./state-file.ts";
 
 /** The member that sends and gets snapshots. */
 export interface ExchangingMember {
@@ -37,13 +33,10 @@ export interface ExchangingMember {
   readonly replica: Replica;
   readonly transport: Transport;
   readonly compactor: Compactor;
+  readonly tiering: Tiering;
 }
 
-export interface SnapshotExchangeOptions extends Pick<LoadingOptions, "prepare"> {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly disk: Disk;
-  readonly snapshots: SnapshotStore;
+export interface SnapshotExchangeOptions extends Omit<SnapshotSourcesOptions, "prepared"> {
   readonly member: ExchangingMember;
   /** Puts the file in the place of this node's log and snapshot, durably. */
   readonly install: (path: string, size: SnapshotSize) => void;
@@ -52,30 +45,37 @@ export interface SnapshotExchangeOptions extends Pick<LoadingOptions, "prepare">
 /** A snapshot that comes in, or has, and its file. */
 interface Incoming {
   readonly path: string;
-  readonly file: DiskFile;
+  readonly file: Pick<DiskFile, "close">;
+  /** Set if it was merged here. */
+  readonly merged?: StateFile;
 }
 
 /** The exchange of one member; see the file's header. */
 export class SnapshotExchange implements SnapshotHost {
+  readonly sources: SnapshotSources;
   readonly #options: SnapshotExchangeOptions;
-  #incoming: Incoming | null = null;
+  #incoming: (Incoming & { readonly file: DiskFile }) | null = null;
   #loading: { cancel(): void } | null = null;
   /** Snapshots of others put in force since the start. */
   received = 0;
+  /** Those of them that came as a difference. */
+  mergedCount = 0;
 
   constructor(options: SnapshotExchangeOptions) {
     this.#options = options;
+    this.sources = new SnapshotSources({ ...options, prepared: (to, term) => this.deliver({ to, term }) });
   }
 
   stop(): void {
     this.#loading?.cancel();
+    this.sources.stop();
   }
 
   // ── As a leader ─────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** The core wants `message.to` to have the newest snapshot; it says so again and again until it has one. */
   deliver({ to, term }: Pick<InstallSnapshot, "term" | "to">): void {
-    this.#options.member.transport.snapshotSender.deliver(to, term, () => this.#open());
+    this.#options.member.transport.snapshotSender.deliver(to, term, () => this.sources.take(to, term));
   }
 
   /**
@@ -84,30 +84,13 @@ export class SnapshotExchange implements SnapshotHost {
    */
   get neededIndex(): LogIndex {
     const { raft, transport } = this.#options.member;
-    let needed = Infinity;
+    let needed = this.sources.neededIndex;
     for (const { id } of transport.snapshotSender.deliveries) needed = Math.min(needed, id.index + 1);
     for (const { id, state, matchIndex } of raft.peers()) {
       const isInTouch = transport.statistics(id)?.state === "connected";
       if (isInTouch && state !== "snapshot") needed = Math.min(needed, matchIndex + 1);
     }
     return needed;
-  }
-
-  #open(): SnapshotSource | null {
-    const { snapshots } = this.#options;
-    const newest = snapshots.newest;
-    // Its checksum is known once this node has loaded it itself.
-    if (newest === null || newest.checksum === null) return null;
-    const { path, point, sizeBytes, checksum } = newest;
-    const file = this.#attempt(() => snapshots.openNewest());
-    if (file === null) return null;
-    return {
-      id: { index: point.index, term: point.term, sizeBytes, checksum },
-      read: (into, offset) => {
-        if (file.read(into, offset) < into.length) throw new DiskError("read", path, "EIO");
-      },
-      close: () => file.close(),
-    };
   }
 
   // ── As a follower ───────────────────────────────────────────────────────────────────────────────────────────────
@@ -138,8 +121,8 @@ export class SnapshotExchange implements SnapshotHost {
   }
 
   create(): SnapshotSink {
-    const { disk, snapshots } = this.#options;
-    const path = snapshots.newPath("received");
+    const { disk, files } = this.#options;
+    const path = files.snapshots.newPath("received");
     const file = disk.create(path, 0);
     const incoming = { path, file };
     this.#incoming = incoming;
@@ -151,16 +134,58 @@ export class SnapshotExchange implements SnapshotHost {
     if (incoming === null) return;
     incoming.file.syncInBackground((error) => {
       if (error !== null) return this.#giveUp(incoming, error);
-      this.#loading = loadState(this.#options, incoming.path, (outcome) => {
-        this.#loading = null;
-        if (outcome instanceof Error) this.#giveUp(incoming, outcome);
-        else {
-          this.#offer(incoming, outcome, { sizeBytes, checksum });
-          const { keyspace } = outcome;
-          if (keyspace !== this.#options.member.replica.stateMachine.keyspace) keyspace.tier?.close();
-        }
-      });
+      this.#incoming = null;
+      this.#loading = startTask(this.#use(incoming, { sizeBytes, checksum }));
     });
+  }
+
+  *#use(received: Incoming, receivedSize: SnapshotSize): Task<void> {
+    const { member } = this.#options;
+    let incoming = received;
+    let loading: Loading | null = null;
+    try {
+      incoming = (yield* this.#merged(received)) ?? received;
+      const prepare: PrepareTier = (keyspace, head) => member.tiering.prepare(keyspace, head);
+      const outcome = yield* callback<LoadedState | Error>((done) => {
+        loading = loadState({ ...this.#options, prepare }, incoming.path, done);
+      });
+      loading = null;
+      if (outcome instanceof Error) return this.#giveUp(incoming, outcome);
+      this.#offer(incoming, outcome, incoming.merged?.size ?? receivedSize);
+      if (outcome.keyspace !== member.replica.stateMachine.keyspace) outcome.keyspace.tier?.close();
+    } catch (error) {
+      if (incoming !== received || !(error instanceof DiskError || error instanceof StorageError))
+        throw error;
+      this.#giveUp(received, error);
+    } finally {
+      (loading as Loading | null)?.cancel();
+    }
+  }
+
+  /** Null unless the file is a difference. That is discarded once it has been merged. */
+  *#merged(received: Incoming): Task<Incoming | null> {
+    const { clock, disk, files, member } = this.#options;
+    const reader = new SnapshotReader(disk, received.path, true);
+    let path = "";
+    try {
+      const { kind, membership, owner, point } = reader.head;
+      if (kind === undefined) return null;
+      const { isLoaded, keyspace } = member.replica.stateMachine;
+      if (kind !== "difference" || !isLoaded)
+        throw snapshotDamaged(received.path, 0, `this node cannot use a ${kind} now`);
+      const isCheckpoint = needsCheckpoint(keyspace, levelOf(membership.membership));
+      const head = { point, membership, owner, ...(isCheckpoint && { kind: "checkpoint" as const }) };
+      const chunks = mergedChunks(reader, keyspace, isCheckpoint);
+      path = files.snapshots.newPath("merged");
+      const merged = yield* writeStateFile({ clock, disk, keyspace, path, head, chunks });
+      const result = { path, file: { close: () => undefined }, merged };
+      path = "";
+      this.#discard(received);
+      return result;
+    } finally {
+      reader.close();
+      if (path !== "") this.#attempt(() => disk.remove(path));
+    }
   }
 
   failed(error: unknown): void {
@@ -174,8 +199,8 @@ export class SnapshotExchange implements SnapshotHost {
 
   /** Lets the core decide, on behalf of the leader that asked last: it may have changed while the snapshot was loaded. */
   #offer(incoming: Incoming, state: LoadedState, size: SnapshotSize): void {
-    const { install, logger, member, snapshots } = this.#options;
-    const problem = clusterProblem(incoming.path, state.head, snapshots.clusterId);
+    const { files, logger, member } = this.#options;
+    const problem = clusterProblem(incoming.path, state.head, files.snapshots.clusterId);
     if (problem !== null) return this.#giveUp(incoming, problem);
     const receiver = member.transport.snapshotReceiver;
     const receipt = receiver.status;
@@ -186,12 +211,12 @@ export class SnapshotExchange implements SnapshotHost {
       ? this.#adopt(incoming, state, size)
       : member.replica.receiveSnapshot(
           { kind: "InstallSnapshot", from, to: member.id, term, snapshot },
-          { state, install: () => install(incoming.path, size) },
+          { state, install: () => this.#install(incoming, size) },
         );
     if (isInstalled) {
-      this.#incoming = null;
       incoming.file.close();
       this.received++;
+      if (incoming.merged !== undefined) this.mergedCount++;
       logger.notice(`Installed the leader's snapshot at index ${snapshot.index}`);
       receiver.installed();
     } else {
@@ -200,13 +225,21 @@ export class SnapshotExchange implements SnapshotHost {
     }
   }
 
+  #install({ merged, path }: Incoming, size: SnapshotSize): void {
+    merged?.keep();
+    this.#options.install(path, size);
+    this.#options.member.tiering.snapshotReplaced();
+  }
+
   /** Takes the snapshot as if this node had made it, and keeps the log, whose later entries it has acknowledged. False when the disk refuses. */
-  #adopt({ path }: Incoming, state: LoadedState, size: SnapshotSize): boolean {
-    const { member, snapshots } = this.#options;
+  #adopt({ merged, path }: Incoming, state: LoadedState, size: SnapshotSize): boolean {
+    const { files, member } = this.#options;
     const done = (error: DiskError | null): void => {
       if (error !== null) this.failed(error);
+      else if (member.compactor.making === null) member.tiering.snapshotReplaced();
     };
-    if (this.#attempt(() => snapshots.adopt(path, size, done)) === null) return false;
+    merged?.keep();
+    if (this.#attempt(() => files.snapshots.adopt(path, size, done)) === null) return false;
     member.replica.resumeFrom(state);
     return true;
   }
@@ -221,6 +254,7 @@ export class SnapshotExchange implements SnapshotHost {
 
   #discard(incoming: Incoming): void {
     if (this.#incoming === incoming) this.#incoming = null;
+    incoming.merged?.drop();
     this.#attempt(() => {
       incoming.file.close();
       this.#options.disk.remove(incoming.path);

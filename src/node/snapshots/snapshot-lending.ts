@@ -8,6 +8,7 @@
 // Bounds: few are lent at once, and only one is being made; an RDB file has no name while it is lent, so nothing is left of
 // it whatever happens.
 
+import { type RunningTask, startTask, type Task } from "../../archive/task.ts";
 import type { Clock } from "../../base/clock.ts";
 import { type Random, randomHex } from "../../base/random.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -16,10 +17,11 @@ import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";
 import type { SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
-import type { SnapshotFile } from "../../storage/snapshots/snapshot-store.ts";
 import { confirmState } from "../replica/read-barrier.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { Tiering } from "../tier/tiering.ts";
 import type { Compactor } from "./compactor.ts";
+import { type ExportedFile, exportNewest } from "./snapshot-export.ts";
 import { LiveSnapshot } from "./live-snapshot.ts";
 import { RdbFile } from "./rdb-file.ts";
 import { writeRdb } from "../../rdb/rdb-writer.ts";
@@ -35,6 +37,7 @@ export interface LendingMember {
   readonly waitRefusal: string;
   readonly replica: Replica;
   readonly compactor: Compactor;
+  readonly tiering: Pick<Tiering, "directory">;
   /** See followers/catch-up.ts. */
   readonly catchUp: { wait(done: (hasCaughtUp: boolean) => void): boolean };
 }
@@ -52,8 +55,10 @@ export interface SnapshotLendingOptions {
 type Done = (result: ExportedSnapshot | { readonly error: string }) => void;
 
 interface Loan {
-  readonly file: SnapshotFile;
+  readonly file: ExportedFile;
   usedAtMs: number;
+  /** Reads whose bytes are being made. */
+  readonly waiting: Set<() => void>;
 }
 
 /** Lent or being made. */
@@ -69,7 +74,7 @@ export class SnapshotLending {
   readonly #options: SnapshotLendingOptions;
   readonly #loans = new Map<string, Loan>();
   /** Those that are being made, or wait for it; the first one is at it. */
-  readonly #orders: { readonly format: SnapshotFormat; readonly done: Done }[] = [];
+  readonly #orders: { readonly format: SnapshotFormat; readonly done: Done; task?: RunningTask }[] = [];
   /** The RDB file that is being written. */
   #job: { readonly snapshot: LiveSnapshot; readonly path: string } | null = null;
   #isStopped = false;
@@ -81,6 +86,7 @@ export class SnapshotLending {
   stop(): void {
     this.#isStopped = true;
     this.#job?.snapshot.cancel();
+    this.#orders[0]?.task?.cancel();
     for (const { file } of this.#loans.values()) file.close();
     this.#loans.clear();
   }
@@ -90,6 +96,19 @@ export class SnapshotLending {
     if (this.#loans.size + this.#orders.length >= loansMax) return done({ error: errors.snapshotsLent });
     this.#orders.push({ format, done });
     if (this.#orders.length === 1) this.#begin();
+  }
+
+  /** Whether `read` can be called for these bytes now. If not, `ready` is called later, and this is to be asked again. */
+  isReadable(id: string, offset: number, count: number, ready: () => void): boolean {
+    const loan = this.#loans.get(id);
+    if (loan === undefined) return true;
+    loan.usedAtMs = this.#options.clock.monotonicMs();
+    const woken = (): void => {
+      if (loan.waiting.delete(ready)) ready();
+    };
+    if (loan.file.isReadable?.(offset, count, woken) !== false) return true;
+    loan.waiting.add(ready);
+    return false;
   }
 
   /** Up to `count` bytes from `offset` on, as a byte string; "" at the end. Null when it is not lent any more. */
@@ -110,8 +129,10 @@ export class SnapshotLending {
   /** The client needs it no more. False when it was not lent. */
   giveBack(id: string): boolean {
     const loan = this.#loans.get(id);
+    this.#loans.delete(id);
     loan?.file.close();
-    return this.#loans.delete(id);
+    for (const ready of loan?.waiting ?? []) ready();
+    return loan !== undefined;
   }
 
   /** A leader's snapshot has replaced the data: an RDB file that is being written begins again. */
@@ -130,7 +151,8 @@ export class SnapshotLending {
   tick(): void {
     if (this.#loans.size === 0) return;
     const idleSinceMs = this.#options.clock.monotonicMs() - idleMsMax;
-    for (const [id, { usedAtMs }] of this.#loans) if (usedAtMs < idleSinceMs) this.giveBack(id);
+    for (const [id, { usedAtMs, waiting }] of this.#loans)
+      if (usedAtMs < idleSinceMs && waiting.size === 0) this.giveBack(id);
   }
 
   // ── One order after the other ───────────────────────────────────────────────────────────────────────────────────
@@ -155,16 +177,30 @@ export class SnapshotLending {
 
   #make(): void {
     if (this.#orders[0]?.format === "rdb") return this.#writeRdb();
-    this.#options.member.compactor.request((error) => (error === null ? this.#made() : this.#end({ error })));
+    this.#options.member.compactor.request((error) => {
+      if (error !== null) return this.#end({ error });
+      // If it ends at once, the next order may have begun on return.
+      const order = this.#orders[0]!;
+      order.task = startTask(this.#export());
+    });
   }
 
   /** The snapshot in force covers what was asked for. */
-  #made(): void {
-    const { snapshots } = this.#options.files;
-    const { newest } = snapshots;
-    if (newest === null || newest.checksum === null) return this.#end({ error: errors.snapshotFailed });
-    const { sizeBytes, checksum, point } = newest;
-    this.#useDisk(() => this.#lend(snapshots.openNewest(), point.index, { sizeBytes, checksum }));
+  *#export(): Task<void> {
+    const { clock, files, member } = this.#options;
+    try {
+      const exported = yield* exportNewest({
+        clock,
+        snapshots: files.snapshots,
+        directory: member.tiering.directory,
+      });
+      if (exported === null) this.#end({ error: errors.snapshotFailed });
+      else this.#lend(exported.file, exported.point.index, exported.size);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      if (!error.leavesOpen) member.compactor.renew();
+      this.#fail(error.message);
+    }
   }
 
   #writeRdb(): void {
@@ -175,11 +211,10 @@ export class SnapshotLending {
     if (isWithinEntry) return void clock.after(withinEntryPauseMs, () => this.#writeRdb());
     this.#useDisk(() => {
       const path = files.snapshots.newPath("rdb");
-      const done = (result: SnapshotSize | DiskError): void => {
+      const done = (result: SnapshotSize | Error): void => {
         this.#job = null;
         this.#useDisk(() => {
-          if (!(result instanceof DiskError))
-            return this.#lend(openUnnamed(disk, path), appliedIndex, result);
+          if (!(result instanceof Error)) return this.#lend(openUnnamed(disk, path), appliedIndex, result);
           disk.remove(path);
           this.#fail(result.message);
         });
@@ -190,10 +225,10 @@ export class SnapshotLending {
     });
   }
 
-  #lend(file: SnapshotFile, index: number, size: SnapshotSize): void {
+  #lend(file: ExportedFile, index: number, size: SnapshotSize): void {
     const { clock, random } = this.#options;
     const id = randomHex(random, 16);
-    this.#loans.set(id, { file, usedAtMs: clock.monotonicMs() });
+    this.#loans.set(id, { file, usedAtMs: clock.monotonicMs(), waiting: new Set() });
     this.#end({ ...size, id, index });
   }
 
@@ -220,7 +255,7 @@ export class SnapshotLending {
 }
 
 /** Opens a file and takes its name away: it can be read as long as it is open, and nothing is left of it then. */
-function openUnnamed(disk: Disk, path: string): SnapshotFile {
+function openUnnamed(disk: Disk, path: string): ExportedFile {
   try {
     return disk.open(path);
   } finally {

@@ -16,6 +16,7 @@ import { bodyOf } from "../../storage/log/record.ts";
 import { dropsValuesOf, planForSkips, type Skip, skipsIn } from "../replica/skipped-commands.ts";
 import { StateLoader } from "../replica/state-loader.ts";
 import { StateMachine } from "../replica/state-machine.ts";
+import { storedSnapshot } from "./held-checkpoint.ts";
 
 /** Where a state stands in a node's files. */
 export interface StoredState {
@@ -81,7 +82,7 @@ export function* replayedState(
   let point: ChainPoint = chainStart;
   let membership: MembershipRecord = { index: 0, membership: founding ?? emptyMembership };
   if (previous !== null) {
-    const reader = new SnapshotReader(disk, previous);
+    const reader = storedSnapshot(disk, new SnapshotReader(disk, previous, true));
     const loader = new StateLoader(reader, dropsValuesOf(skips, reader.head.point.index));
     while (loader.step()) yield;
     machine.restore(loader.result);

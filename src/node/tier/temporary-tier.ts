@@ -22,7 +22,7 @@ export function useTemporaryTier({ budgetBytes, path }: TemporaryTier, failed: (
     disk: new SystemDisk(),
     path,
     temporaryPrefix,
-    failed,
+    failed: ({ error }) => failed(error),
   });
   const unused = new FinalizationRegistry<TierFiles["segments"]>((segments) => {
     for (const segment of [...segments.all]) segments.remove(segment);

@@ -1,23 +1,26 @@
 // Gives a member's keyspaces their tiers by the option `tier-memory`, and does the tier's background work.
 
 import type { Clock, Timer } from "../../base/clock.ts";
+import type { Sliced } from "../../base/slices.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { Tier } from "../../keyspace/tier/tier.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
+import type { SnapshotHead } from "../../storage/snapshots/snapshot-file.ts";
 import { TierCounters, TierDirectory } from "../../storage/tier/tier-directory.ts";
 import { TierFiles } from "../../storage/tier/tier-files.ts";
 import type { TierStatus } from "../status.ts";
+import { checkSegmentFiles, readManifest } from "./checkpoint-files.ts";
+import { Corruption, type CorruptionOptions } from "./corruption.ts";
 import { checkResidentLimit, residentLimitOf, type ResidentLimitOptions } from "./resident-limit.ts";
+import { Scrub } from "./scrub.ts";
 
-export interface TieringOptions extends ResidentLimitOptions {
+export interface TieringOptions extends ResidentLimitOptions, CorruptionOptions {
   readonly clock: Clock;
   readonly disk: Disk;
-  readonly files: Pick<NodeFiles, "tierPath">;
+  readonly files: Pick<NodeFiles, "snapshots" | "tierPath">;
   /** The one in use. */
   readonly keyspace: () => Keyspace;
-  /** A value cannot be read back. The process must end in this call. */
-  readonly failed: (error: Error) => void;
 }
 
 const sliceMs = 2;
@@ -28,25 +31,25 @@ const secondShare = 1 / 8;
 
 /** One for each member. */
 export class Tiering {
+  readonly directory: TierDirectory;
+  readonly scrub: Scrub;
   readonly #options: TieringOptions;
-  readonly #directory: TierDirectory;
+  readonly #corruption: Corruption;
   #timer: Timer | null = null;
   #isFailing = false;
   #isStopped = false;
 
   constructor(options: TieringOptions) {
-    const { config, files, logger } = options;
+    const { config, files } = options;
     this.#options = options;
-    this.#directory = new TierDirectory({
+    this.directory = new TierDirectory({
       ...options,
       path: files.tierPath,
-      failed(error) {
-        logger.warning(
-          "A value cannot be read from the tier. A restart rebuilds the tier from the snapshot and the log",
-        );
-        options.failed(error);
-      },
+      manifest: files.snapshots.newest?.manifest,
+      failed: (failure) => this.#corruption.found(failure),
     });
+    this.#corruption = new Corruption(options);
+    this.scrub = new Scrub(options.clock, config);
     for (const name of ["tier-memory", "tier-max-resident"] as const)
       config.onChange(name, () => this.poll());
   }
@@ -59,7 +62,7 @@ export class Tiering {
     const { failure, liveBytes, sizeBytes } = filesOf(tier).segments;
     const { bytes, count } = tier.cold;
     return {
-      ...this.#directory.counters,
+      ...this.directory.counters,
       budgetBytes: config.get("tier-memory"),
       memoryBytes: tier.memoryBytes,
       coldCount: count,
@@ -70,6 +73,8 @@ export class Tiering {
       largestStaying: tier.largestStaying,
       fileBytes: sizeBytes,
       deadBytes: Math.max(0, sizeBytes - liveBytes),
+      retainedBytes: this.directory.retainedBytes,
+      corruptPageCount: filesOf(tier).pages.corrupt.size,
       hits: Math.max(0, counters.accesses - counters.coldAccesses),
       misses: counters.coldAccesses,
       writeError: failure?.code ?? "",
@@ -77,14 +82,27 @@ export class Tiering {
   }
 
   resetCounters(): void {
-    this.#directory.counters = new TierCounters();
+    this.directory.counters = new TierCounters();
   }
 
-  /** For a keyspace that is about to be loaded. Whoever does not put it in use closes its tier. */
-  prepare(keyspace: Keyspace): void {
-    const budgetBytes = this.#options.config.get("tier-memory");
+  /** As `PrepareTier`. Whoever does not put the keyspace in use closes its tier. */
+  *prepare(keyspace: Keyspace, head: SnapshotHead): Sliced<Uint32Array[]> {
+    const { manifest } = head;
+    const budgetBytes = this.#options.config.get("tier-memory") || Infinity;
+    if (manifest === undefined && budgetBytes === Infinity) return [];
     const freeBytes = budgetBytes - (this.#options.keyspace().tier?.memoryBytes ?? 0);
-    if (budgetBytes > 0) this.#addTier(keyspace, Math.max(freeBytes, budgetBytes * secondShare));
+    const files = filesOf(this.#addTier(keyspace, Math.max(freeBytes, budgetBytes * secondShare)));
+    if (manifest === undefined) return [];
+    const pages = yield* readManifest(files, manifest, head);
+    checkSegmentFiles(files);
+    const numbers = [manifest, ...files.segments.all.map(({ number }) => number)];
+    if (this.directory.filesOf(manifest) !== null) this.directory.name(manifest, numbers);
+    return pages;
+  }
+
+  /** The snapshot or checkpoint in force is durably so: the files of any other are not needed. */
+  snapshotReplaced(): void {
+    this.directory.keepOnly(this.#options.files.snapshots.newest?.manifest);
   }
 
   /** To be called periodically, between commands. */
@@ -94,7 +112,10 @@ export class Tiering {
     if (this.#isStopped || (keyspace.tier === null && budgetBytes === Infinity)) return;
     const tier = keyspace.tier ?? this.#addTier(keyspace, budgetBytes);
     tier.budgetBytes = budgetBytes;
-    filesOf(tier).poll();
+    const files = filesOf(tier);
+    files.poll();
+    this.scrub.poll(files);
+    this.#corruption.poll(keyspace, files);
     this.#reportFailure(tier);
     checkResidentLimit(tier, this.#options);
     this.#timer ??= this.#options.clock.after(0, this.#work);
@@ -103,14 +124,15 @@ export class Tiering {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
+    this.#corruption.stop();
     this.#options.keyspace().tier?.close();
-    this.#directory.close();
+    this.directory.close();
   }
 
   #addTier(keyspace: Keyspace, budgetBytes: number): Tier {
     const wallMs = (): number => this.#options.clock.wallMs();
     return (keyspace.tier = new Tier(keyspace, {
-      store: new TierFiles(this.#directory),
+      store: new TierFiles(this.directory),
       budgetBytes,
       wallMs,
     }));
@@ -135,6 +157,7 @@ export class Tiering {
   }
 }
 
-function filesOf({ store }: Tier): TierFiles {
+/** A node's tiers have these for their store. */
+export function filesOf({ store }: Tier): TierFiles {
   return store as TierFiles;
 }

@@ -29,7 +29,9 @@ export class SnapshotDelivery implements DeliveryStatus {
   readonly to: NodeId;
   readonly term: Term;
   readonly id: SnapshotId;
-  readonly #source: SnapshotSource;
+  readonly source: SnapshotSource;
+  /** Called when the source has bytes that it did not have before. */
+  readable: () => void = () => undefined;
   readonly #options: TransportOptions;
   /** 0 before the first. */
   #run = 0;
@@ -46,7 +48,7 @@ export class SnapshotDelivery implements DeliveryStatus {
     this.to = to;
     this.term = term;
     this.id = source.id;
-    this.#source = source;
+    this.source = source;
     this.#options = options;
   }
 
@@ -78,7 +80,12 @@ export class SnapshotDelivery implements DeliveryStatus {
     this.deliveredBytes = offset;
     this.movedMs = nowMs;
     while (this.#underWay.length > 0 && this.#underWay[0]! <= offset) this.#underWay.shift();
-    while (this.#underWay.length < this.#options.snapshotChunksMax && this.#sendNext(link));
+    this.sendMore(link);
+  }
+
+  /** Sends as much as may be under way, unless a question is open. Throws what the source throws. */
+  sendMore(link: Link): void {
+    while (!this.#asking && this.#underWay.length < this.#options.snapshotChunksMax && this.#sendNext(link));
   }
 
   /** The follower has everything before `offset` and is busy: it will be asked again in a while. */
@@ -88,7 +95,7 @@ export class SnapshotDelivery implements DeliveryStatus {
   }
 
   close(): void {
-    this.#source.close();
+    this.source.close();
   }
 
   /** False when there is nothing left to send or no room for it. Throws what the source throws. */
@@ -103,9 +110,10 @@ export class SnapshotDelivery implements DeliveryStatus {
     const sizeBytes = Math.min(limit, this.id.sizeBytes - offset);
     if (sizeBytes <= 0 || !link.usable) return false;
     if (link.queuedBytes > 0 && link.queuedBytes + sizeBytes > bulkQueueBytesMax) return false;
+    if (this.source.isReadable?.(offset, sizeBytes, this.readable) === false) return false;
     // A buffer of its own: the link may hold on to it.
     const bytes = Buffer.allocUnsafeSlow(sizeBytes);
-    this.#source.read(bytes, offset);
+    this.source.read(bytes, offset);
     this.#send(link, offset, bytes);
     this.#nextOffset = offset + sizeBytes;
     this.#underWay.push(this.#nextOffset);

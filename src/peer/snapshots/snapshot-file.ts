@@ -30,6 +30,10 @@ export function describeSnapshot({ index, sizeBytes }: SnapshotId): string {
 /** An open snapshot file of the sender; stays readable until closed, also when the file is unlinked meanwhile. */
 export interface SnapshotSource {
   readonly id: SnapshotId;
+  /** Whether `read` can give these bytes now. If not, `ready` is called when that may have changed, unless it is closed before. */
+  isReadable?(offset: number, length: number, ready: () => void): boolean;
+  /** The follower could not use it. Without this, the host is told that its snapshot is in doubt. */
+  rejected?(): void;
   /** Fills all of `into` with the bytes from `offset` on. May throw what the disk says. */
   read(into: Uint8Array, offset: number): void;
   /** Does not throw. */

@@ -68,6 +68,7 @@ export class SnapshotSender {
     if (source === null) return;
     const delivery = new SnapshotDelivery(to, term, source, options);
     this.#deliveries.set(to, delivery);
+    delivery.readable = () => this.#proceed(delivery, null);
     logger.notice(`Node ${to} needs ${describeSnapshot(source.id)}`);
     this.#ask(delivery);
   }
@@ -124,19 +125,26 @@ export class SnapshotSender {
     if (link !== null) delivery.ask(link, ++this.#lastRun, this.#environment.clock.monotonicMs());
   }
 
-  #proceed(delivery: SnapshotDelivery, offset: number): void {
+  /** `offset` is null if the follower has said nothing new. */
+  #proceed(delivery: SnapshotDelivery, offset: number | null): void {
     const link = this.#linkTo(delivery.to);
     if (link === null) return;
     try {
-      delivery.proceed(link, offset, this.#environment.clock.monotonicMs());
+      if (offset === null) delivery.sendMore(link);
+      else delivery.proceed(link, offset, this.#environment.clock.monotonicMs());
     } catch (error) {
       this.#failed(delivery.to);
       this.#host.failed(error);
-      this.#host.doubted();
+      this.#doubt(delivery.source);
     }
   }
 
-  #ended({ to, id }: SnapshotDelivery, state: Exclude<ProgressState, "receiving" | "waiting">): void {
+  #doubt(source: SnapshotSource): void {
+    if (source.rejected === undefined) this.#host.doubted();
+    else source.rejected();
+  }
+
+  #ended({ to, id, source }: SnapshotDelivery, state: Exclude<ProgressState, "receiving" | "waiting">): void {
     const { logger } = this.#environment;
     const what = describeSnapshot(id);
     if (state === "installed") {
@@ -149,7 +157,7 @@ export class SnapshotSender {
     } else {
       logger.warning(`Node ${to} could not install ${what}; see that node's log file`);
       this.#failed(to);
-      this.#host.doubted();
+      this.#doubt(source);
     }
   }
 

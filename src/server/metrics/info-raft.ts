@@ -150,6 +150,7 @@ function snapshot({ snapshot: status }: RaftStatus): readonly Field[] {
     ["raft_snapshot_time_secs", status.tookSeconds],
     ["raft_snapshots_created", status.created],
     ["raft_snapshots_received", status.received],
+    ["raft_differences_received", status.mergedCount],
     ["raft_snapshot_in_progress", yesNo(status.inProgress !== null)],
     ["raft_snapshot_in_progress_last_idx", status.inProgress?.lastIndex ?? -1],
     ["raft_snapshot_in_progress_last_term", status.inProgress?.lastTerm ?? -1],

@@ -73,7 +73,7 @@ function readThrough(
   { disk, clusterId, load }: SnapshotCheckOptions,
   path: string,
 ): Omit<CheckedSnapshot, "isInstalling"> {
-  const reader = new SnapshotReader(disk, path);
+  const reader = new SnapshotReader(disk, path, true);
   const problem = clusterId === null ? null : clusterProblem(path, reader.head, clusterId);
   if (problem !== null) {
     reader.close();

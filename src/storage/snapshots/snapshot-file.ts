@@ -3,7 +3,7 @@
 //
 //   offset  size
 //        0     8  "vlotsnap"
-//        8     4  format version (1)
+//        8     4  format version: 1 for a snapshot, 2 for the other kinds
 //       12     4  zero
 //       16     8  index of the last entry that it covers
 //       24     8  term of that entry
@@ -14,16 +14,20 @@
 //      124     4  CRC-32 of all before
 //      128        chunks, back to back:   u32 length of the body, u32 CRC-32, body
 //                   the first one holds the configuration (membership-codec.ts), all others the state
+//                   in format 2, the second one has the kind: u8, and the number of a checkpoint's manifest: IEEE double
 //                   a length of 0 is the end of the file
 //
 // The checksum of a chunk covers its length and its body and goes on from that of the chunk before, the first from the
 // header's. So chunks that are missing, doubled or in the wrong order are found as surely as changed ones, and the last
 // checksum vouches for the whole. Nothing in the file belongs to the node that made it: any other takes it as it is.
+//
+// Format 2 came with feature level 16. Its kinds are of use to one node only: a checkpoint (keyspace/snapshots/references.ts), the manifest of
+// a checkpoint (storage/tier/manifest.ts), and a difference to a follower's state (keyspace/snapshots/difference.ts).
 
 import { assert } from "../../base/assert.ts";
-import { bytesOf } from "../../base/byte-strings.ts";
+import { bufferOf, bytesOf } from "../../base/byte-strings.ts";
 import type { MembershipRecord } from "../../raft/types.ts";
-import { type Disk, DiskError, type DiskFile } from "../disk/disk.ts";
+import { DiskError, type DiskFile } from "../disk/disk.ts";
 import { newerFormat, rejoinAdvice, StorageError } from "../errors.ts";
 import { decodeMembership, encodeMembership } from "../log/membership-codec.ts";
 import { type Owner, readOwner, writeOwner } from "../owner.ts";
@@ -32,6 +36,9 @@ import { getUint53, setUint53 } from "../uint53.ts";
 
 const magic = bytesOf("vlotsnap");
 const formatVersion = 1;
+const kindsVersion = 2;
+const kinds = ["checkpoint", "manifest", "difference"] as const;
+const kindChunkBytes = 9;
 const headerBytes = 128;
 const ownerOffset = 52;
 const crcOffset = 124;
@@ -51,7 +58,15 @@ export interface SnapshotHead {
   readonly membership: MembershipRecord;
   /** The cluster, and the node that made the snapshot. */
   readonly owner: Owner;
+  /** Missing for a snapshot. */
+  readonly kind?: (typeof kinds)[number];
+  /** Of a checkpoint: the number of its manifest among the files of the tier. */
+  readonly manifest?: number;
 }
+
+/** What a writer needs of its file, and a reader. */
+export type WrittenFile = Pick<DiskFile, "close" | "sync" | "syncInBackground" | "write">;
+export type ReadFile = Pick<DiskFile, "close" | "path" | "read" | "readInBackground" | "sizeBytes">;
 
 /** How large a whole snapshot is, and the CRC-32 of all its bytes. */
 export interface SnapshotSize {
@@ -68,7 +83,7 @@ const syncBytes = 1024 * 1024;
 
 /** Writes a new snapshot, chunk by chunk, in constant memory. Every call may throw DiskError. */
 export class SnapshotWriter {
-  readonly #file: DiskFile;
+  readonly #file: WrittenFile;
   /** As large as was needed so far, up to `writeBytes`. */
   #buffer = new Uint8Array(firstBytes);
   readonly #chunkHeader = new Uint8Array(chunkHeaderBytes);
@@ -80,12 +95,16 @@ export class SnapshotWriter {
   #chainCrc: number;
   #checksum = 0;
 
-  constructor(disk: Disk, path: string, { point, membership, owner }: SnapshotHead) {
+  constructor(
+    disk: { create(path: string, sizeBytes: number): WrittenFile },
+    path: string,
+    { point, membership, owner, kind, manifest = 0 }: SnapshotHead,
+  ) {
     this.#file = disk.create(path, 0);
     const header = new Uint8Array(headerBytes);
     const view = new DataView(header.buffer);
     header.set(magic);
-    view.setUint32(8, formatVersion, true);
+    view.setUint32(8, kind === undefined ? formatVersion : kindsVersion, true);
     setUint53(view, 16, point.index);
     setUint53(view, 24, point.term);
     view.setFloat64(32, point.stampMs, true);
@@ -96,6 +115,10 @@ export class SnapshotWriter {
     view.setUint32(crcOffset, this.#chainCrc, true);
     this.#put(header);
     this.write(encodeMembership(membership.membership));
+    if (kind === undefined) return;
+    const chunk = Buffer.alloc(kindChunkBytes, kinds.indexOf(kind));
+    chunk.writeDoubleLE(manifest, 1);
+    this.add(chunk);
   }
 
   /** Adds a chunk, which may be used again on return. */
@@ -182,7 +205,7 @@ const usualChunkBytesMax = 256 * 1024;
 /** Reads a snapshot chunk by chunk, in constant memory, and proves on the way that it is whole. */
 export class SnapshotReader {
   readonly head: SnapshotHead;
-  readonly #file: DiskFile;
+  readonly #file: ReadFile;
   readonly #chunkHeader = new Uint8Array(chunkHeaderBytes);
   /** As large as the longest chunk so far, up to `readBytes`. */
   #buffer = new Uint8Array(firstBytes);
@@ -194,8 +217,8 @@ export class SnapshotReader {
   #checksum: number;
   #ended = false;
 
-  /** Opens the snapshot at `path` and reads where it stands. Throws StorageError, or DiskError. */
-  constructor(disk: Disk, path: string) {
+  /** Opens the snapshot at `path` and reads where it stands. `mayBeOfAnyKind`: it may have format 2. Throws StorageError, or DiskError. */
+  constructor(disk: { open(path: string): ReadFile }, path: string, mayBeOfAnyKind: boolean = false) {
     this.#file = disk.open(path);
     try {
       const header = new Uint8Array(headerBytes);
@@ -206,7 +229,8 @@ export class SnapshotReader {
       if (!isWhole || Bun.hash.crc32(header.subarray(0, crcOffset)) !== this.#chainCrc)
         throw this.#damaged(0, "its header is invalid");
       const version = view.getUint32(8, true);
-      if (version !== formatVersion) throw newerFormat(path, 0, version);
+      if (version === kindsVersion && !mayBeOfAnyKind) throw notASnapshot(path);
+      if (version !== formatVersion && version !== kindsVersion) throw newerFormat(path, 0, version);
       this.#checksum = Bun.hash.crc32(header);
       const point = {
         index: getUint53(view, 16),
@@ -215,7 +239,12 @@ export class SnapshotReader {
         crc: view.getUint32(40, true),
       };
       const membership = this.#readMembership(getUint53(view, 44));
-      this.head = { point, membership, owner: readOwner(header, ownerOffset) };
+      this.head = {
+        point,
+        membership,
+        owner: readOwner(header, ownerOffset),
+        ...(version === kindsVersion && this.#readKind()),
+      };
     } catch (error) {
       this.#file.close();
       throw error;
@@ -305,9 +334,24 @@ export class SnapshotReader {
     return { index, membership };
   }
 
+  #readKind(): Pick<SnapshotHead, "kind" | "manifest"> {
+    const body = this.next();
+    const kind = body?.length === kindChunkBytes ? kinds[body[0]!] : undefined;
+    if (kind === undefined) throw this.#damaged(headerBytes, "its kind is not known");
+    return kind === "checkpoint" ? { kind, manifest: bufferOf(body!).readDoubleLE(1) } : { kind };
+  }
+
   #damaged(offset: number, finding: string): StorageError {
     return snapshotDamaged(this.path, offset, finding);
   }
+}
+
+function notASnapshot(path: string): StorageError {
+  return new StorageError(
+    "FOREIGN_FILE",
+    path,
+    `${path} is a checkpoint, or a part of one: its values are in the tier of its node. Make a backup with vlot backup, or use the node's whole directory.`,
+  );
 }
 
 /** The error for a snapshot that cannot be used. */

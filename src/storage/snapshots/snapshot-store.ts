@@ -14,7 +14,7 @@ import { StorageError } from "../errors.ts";
 import type { ChainPoint } from "../log/record.ts";
 import { RemovedFiles } from "../disk/removed-files.ts";
 import type { SnapshotHead, SnapshotSize } from "./snapshot-file.ts";
-import { snapshotDamaged, SnapshotReader } from "./snapshot-file.ts";
+import { type ReadFile, snapshotDamaged, SnapshotReader } from "./snapshot-file.ts";
 
 /** A snapshot under its final name. */
 export interface StoredSnapshot extends SnapshotHead {
@@ -127,13 +127,15 @@ export class SnapshotStore {
   }
 
   /** Opens the one in force. Its bytes stay as they are until it is closed, also when another has taken its place. */
-  openNewest(): SnapshotFile & Pick<DiskFile, "readInBackground"> {
+  openNewest(): ReadFile {
     assert(this.#newest !== null, "a snapshot to open");
     const file = this.#disk.open(this.#newest.path);
     const holding = this.#holding;
     holding.readers++;
     let isOpen = true;
     return {
+      path: file.path,
+      sizeBytes: file.sizeBytes,
       read: (into, offset) => file.read(into, offset),
       readInBackground: (into, offset, done) => file.readInBackground(into, offset, done),
       close: () => {
@@ -207,7 +209,7 @@ export class SnapshotStore {
   }
 
   #read(path: string): StoredSnapshot {
-    const reader = new SnapshotReader(this.#disk, path);
+    const reader = new SnapshotReader(this.#disk, path, true);
     const { head, sizeBytes } = reader;
     reader.close();
     const problem = clusterProblem(path, head, this.clusterId);

@@ -2,17 +2,19 @@
 // A segment that cannot be parsed stays until its pages are dead. Their checksums decide whether they can be used.
 
 import { failureOf } from "../disk/disk.ts";
-import { frameHeadBytes, frameLengthAt } from "./frames.ts";
+import { forEachFrame } from "./frames.ts";
 import type { Segment, Segments } from "./segments.ts";
 
 /** Moves the frame at `address` elsewhere if it is live. */
 export type MoveFrame = (address: number, frame: Buffer) => void;
 
 /** Dead bytes for each live one: from which on compaction runs in the background, and from which on whoever appends has to help. */
-const dueShare = 0.4;
-const overdueShare = 0.7;
+const dueShare = 0.7;
+const overdueShare = 0.9;
 /** In blocks: fewer dead bytes are not worth the work. */
 const deadBlocksMin = 4;
+/** Each checkpoint ends a segment, however small. Beyond this count, the smallest are moved. */
+const segmentCountMax = 256;
 
 /** One for each tier. */
 export class Compaction {
@@ -28,6 +30,7 @@ export class Compaction {
   /** The target of the background read whose result is wanted. */
   #reading: Buffer | null = null;
   #spare: Buffer | null = null;
+  #pauseCount = 0;
 
   constructor(segments: Segments, blockBytes: () => number, move: MoveFrame) {
     this.#segments = segments;
@@ -62,6 +65,13 @@ export class Compaction {
     }
   }
 
+  /** No page moves and no segment is removed until the returned function is called, once. */
+  pause(): () => void {
+    this.#pauseCount++;
+    this.#reading = null;
+    return () => void this.#pauseCount--;
+  }
+
   stop(): void {
     this.#reading = this.#segment = null;
   }
@@ -74,25 +84,29 @@ export class Compaction {
   /** The segment to read from next; null if there are too few dead bytes, or no space to move live ones to. */
   #segmentAbove(share: number): Segment | null {
     const segments = this.#segments;
+    if (this.#pauseCount > 0) return null;
     const isFull = segments.failure !== null;
+    const areTooMany = segments.all.length > segmentCountMax;
     if (this.#segment?.liveBytes === 0) this.stop();
-    const isDue = (): boolean => this.isEmptying || isFull || this.#hasDead(share);
+    const isDue = (): boolean => this.isEmptying || isFull || areTooMany || this.#hasDead(share);
     if (this.#segment === null || isFull || this.isEmptying)
       for (const dead of segments.all.filter(({ liveBytes }) => liveBytes === 0))
         if (dead.isLeaving || isDue()) segments.remove(dead);
     if (isFull || this.isEmptying) return null;
-    if (this.#segment === null && isDue()) this.#choose();
+    if (this.#segment === null && isDue())
+      this.#choose(areTooMany ? ({ liveBytes }) => liveBytes : liveShareOf);
     return this.#segment;
   }
 
-  #choose(): void {
+  /** Takes the segment with the lowest `rankOf`. */
+  #choose(rankOf: (segment: Segment) => number): void {
     const segments = this.#segments;
     let best: Segment | null = null;
     for (const segment of segments.all) {
       if (segment.isLeaving || (segment.unwritten.length > 0 && segment !== segments.current)) continue;
-      if (best === null || liveShareOf(segment) < liveShareOf(best)) best = segment;
+      if (best === null || rankOf(segment) < rankOf(best)) best = segment;
     }
-    if (best === null || liveShareOf(best) * (1 + dueShare) > 1) return;
+    if (best === null || (rankOf === liveShareOf && liveShareOf(best) * (1 + dueShare) > 1)) return;
     if (best === segments.current) segments.endSegment();
     if (best.unwritten.length > 0) return;
     best.isLeaving = true;
@@ -108,22 +122,14 @@ export class Compaction {
   }
 
   #moveFrames(segment: Segment, bytes: Buffer, count: number): void {
-    let at = 0;
-    this.#nextLength = 0;
-    while (at + frameHeadBytes <= count) {
-      const length = frameLengthAt(bytes, at);
-      if (at + length > count) {
-        this.#nextLength = length;
-        break;
-      }
-      const frame = bytes.subarray(at, at + length);
-      this.#move(segment.address + this.#offset + at, frame);
-      at += length;
-    }
-    this.#offset += at;
+    const first = segment.address + this.#offset;
+    const { nextLength, parsedBytes } = forEachFrame(bytes.subarray(0, count), (at, frame) =>
+      this.#move(first + at, frame),
+    );
+    this.#nextLength = nextLength;
+    this.#offset += parsedBytes;
     this.#spare = bytes;
-    const leftBytes = segment.sizeBytes - this.#offset;
-    if (count < bytes.length || leftBytes < Math.max(frameHeadBytes, this.#nextLength)) this.#segment = null;
+    if (count < bytes.length || this.#offset + nextLength > segment.sizeBytes) this.#segment = null;
   }
 }
 

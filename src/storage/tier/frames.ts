@@ -1,4 +1,4 @@
-// One page in a file of the tier. Only compaction reads the head. The checksum is kept in memory, so it also detects a read from a wrong
+// One page in a file of the tier. Only compaction and the scrub read the head. The checksum is kept elsewhere, so it also detects a read from a wrong
 // place.
 //
 //   0 number of the page: 4   4 length of its bytes: 4   8 the bytes
@@ -12,9 +12,17 @@ export function fillFrame(frame: Buffer, number: number, bytes: Uint8Array): voi
   frame.set(bytes, frameHeadBytes);
 }
 
-/** Of the frame whose head is at `offset`. */
-export function frameLengthAt(bytes: Buffer, offset: number): number {
-  return frameHeadBytes + bytes.readUInt32LE(offset + 4);
+/** Visits the whole frames with which `bytes` begin. `nextLength` is what has to be read at least for the next one. */
+export function forEachFrame(
+  bytes: Buffer,
+  visit: (offset: number, frame: Buffer) => void,
+): { readonly parsedBytes: number; readonly nextLength: number } {
+  for (let at = 0; ;) {
+    const length = frameHeadBytes + (at + frameHeadBytes <= bytes.length ? bytes.readUInt32LE(at + 4) : 0);
+    if (at + length > bytes.length) return { parsedBytes: at, nextLength: length };
+    visit(at, bytes.subarray(at, at + length));
+    at += length;
+  }
 }
 
 /** Of the page in a frame. */

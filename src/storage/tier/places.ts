@@ -27,17 +27,23 @@ export class Places {
   #fresh = 1;
   #free = 0;
 
+  /** No higher number is in use. */
+  get numberMax(): number {
+    return this.#fresh - 1;
+  }
+
   /** A number for a place that is set next. It has one user. */
   add(): number {
     const number = this.#free === 0 ? this.#fresh++ : this.#free;
     if (this.#free !== 0) this.#free = this.#addresses[number >>> chunkShift]![number & chunkMask]!;
-    if (number >>> chunkShift === this.#addresses.length) {
-      this.#addresses.push(new Float64Array(chunkMask + 1));
-      this.#words.push(new Uint32Array((chunkMask + 1) * wordsPerPlace));
-    }
-    this.count++;
-    this.#wordsOf(number)[wordOf(number, usersAt)] = 1;
-    return number;
+    return this.#use(number);
+  }
+
+  /** As `add`, for a given number above `numberMax`. */
+  addAs(number: number): void {
+    this.#use(number);
+    for (; this.#fresh < number; this.#fresh++) this.#setFree(this.#fresh);
+    this.#fresh++;
   }
 
   set(number: number, { address, checksum, length }: Place): void {
@@ -70,14 +76,28 @@ export class Places {
   release(number: number): Place | null {
     if (--this.#wordsOf(number)[wordOf(number, usersAt)]! > 0) return null;
     const place = this.get(number);
-    this.#addresses[number >>> chunkShift]![number & chunkMask] = this.#free;
-    this.#free = number;
+    this.#setFree(number);
     if (--this.count > 0 || this.#addresses.length === 1) return place;
     this.#addresses = [];
     this.#words = [];
     this.#fresh = 1;
     this.#free = 0;
     return place;
+  }
+
+  #use(number: number): number {
+    while (number >>> chunkShift >= this.#addresses.length) {
+      this.#addresses.push(new Float64Array(chunkMask + 1));
+      this.#words.push(new Uint32Array((chunkMask + 1) * wordsPerPlace));
+    }
+    this.count++;
+    this.#wordsOf(number)[wordOf(number, usersAt)] = 1;
+    return number;
+  }
+
+  #setFree(number: number): void {
+    this.#addresses[number >>> chunkShift]![number & chunkMask] = this.#free;
+    this.#free = number;
   }
 
   #wordsOf(number: number): Uint32Array {

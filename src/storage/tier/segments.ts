@@ -1,7 +1,8 @@
 // The files of a tier as one range of addresses, which only grows. Each file, a segment, holds a part of the range. Appended bytes are
-// gathered in a block, and are read from there until the block is written. Nothing is synced: no later process reads these files.
+// gathered in a block, and are read from there until the block is written. A segment is synced, and complete, before a checkpoint names it.
 
 import { type DiskError, type DiskFile, failureOf } from "../disk/disk.ts";
+import type { NamedSegment } from "./manifest.ts";
 import type { TierDirectory } from "./tier-directory.ts";
 
 interface Block {
@@ -17,20 +18,32 @@ const blocksPerSegmentMin = 4;
 const segmentBytesMax = 1024 * 1024 * 1024;
 /** A new segment takes this share of the live bytes, so that the number of open files grows slowly. */
 const segmentShare = 1 / 16;
+/** A sync begins when so much has been written. One of a whole segment would hold up the log's. */
+const unsyncedBytesMax = 8 * 1024 * 1024;
 
 /** One file. */
 export class Segment {
+  /** Of its file. */
+  readonly number: number;
+  readonly path: string;
   readonly address: number;
   sizeBytes = 0;
   /** Of the pages that have a user. */
   liveBytes = 0;
   /** Compaction has begun. */
   isLeaving = false;
-  /** Null until the first block is written. */
+  /** Null until the first block is written, once the segment is removed, and if its file is missing. */
   file: DiskFile | null = null;
   readonly unwritten: Block[] = [];
+  /** Written, and not known to be on the disk. */
+  unsyncedBytes = 0;
+  isSyncing = false;
+  /** It is complete and synced, and has been read back. */
+  isDurable = false;
 
-  constructor(address: number) {
+  constructor(number: number, path: string, address: number) {
+    this.number = number;
+    this.path = path;
     this.address = address;
   }
 
@@ -84,6 +97,34 @@ export class Segments {
     return block.bytes.subarray(block.length - length, block.length);
   }
 
+  /** Adds a segment of a checkpoint behind the others. Throws DiskError, but not for a file that is lost. */
+  restore({ address, number, sizeBytes }: NamedSegment): void {
+    const directory = this.#directory;
+    const segment = new Segment(number, directory.pathOf(number), address);
+    directory.retain(number);
+    this.all.push(segment);
+    segment.sizeBytes = sizeBytes;
+    segment.isDurable = true;
+    this.sizeBytes += sizeBytes;
+    this.#end = address + sizeBytes;
+    const error = failureOf(() => (segment.file = directory.open(number)));
+    if (error?.leavesOpen === true) throw error;
+  }
+
+  /** Syncs what has been written; no sync is under way. Any failure but a lack of descriptors ends the process. */
+  sync(segment: Segment, done: (error: DiskError | null) => void): void {
+    const { unsyncedBytes } = segment;
+    segment.isSyncing = true;
+    segment.file!.syncInBackground((error) => {
+      segment.isSyncing = false;
+      if (error === null) segment.unsyncedBytes -= unsyncedBytes;
+      // The system may have dropped the bytes, and another sync would not tell.
+      else if (segment.file !== null && error.code !== "EMFILE" && error.code !== "ENFILE")
+        this.#directory.options.failed({ error, isNamed: false, isFatal: true });
+      done(error);
+    }, true);
+  }
+
   /** Null if its segment has been removed. */
   segmentOf(address: number): Segment | null {
     const { all } = this;
@@ -123,15 +164,17 @@ export class Segments {
     segment.unwritten.length = 0;
     this.#failed = this.#failed.filter((block) => block.segment !== segment);
     if (segment === this.current) this.current = this.#open = null;
-    if (segment.file !== null) this.#directory.remove(segment.file);
     segment.file = null;
+    this.#directory.release(segment.number);
   }
 
   #newBlock(length: number): Block {
     const blockBytes = this.#blockBytes();
     const wantedBytes = Math.max(blocksPerSegmentMin * blockBytes, this.liveBytes * segmentShare);
-    if (this.current === null || this.current.sizeBytes >= Math.min(wantedBytes, segmentBytesMax))
-      this.all.push((this.current = new Segment(this.#end)));
+    if (this.current === null || this.current.sizeBytes >= Math.min(wantedBytes, segmentBytesMax)) {
+      const number = this.#directory.newNumber();
+      this.all.push((this.current = new Segment(number, this.#directory.pathOf(number), this.#end)));
+    }
     const size = Math.max(length, blockBytes);
     const spare = size === blockBytes ? this.#spares.pop() : undefined;
     const bytes = spare?.length === size ? spare : Buffer.allocUnsafeSlow(size);
@@ -160,7 +203,7 @@ export class Segments {
   #writeNow(block: Block): DiskError | null {
     const { address, bytes, length, segment } = block;
     const error = failureOf(() => {
-      segment.file ??= this.#directory.create();
+      segment.file ??= this.#directory.create(segment.number);
       segment.file.write(bytes.subarray(0, length), address - segment.address);
     });
     return this.#ended(block, error);
@@ -168,11 +211,16 @@ export class Segments {
 
   #ended(block: Block, error: DiskError | null): DiskError | null {
     if (error !== null) return (this.failure = error);
-    const { unwritten } = block.segment;
+    const { segment } = block;
+    const { unwritten } = segment;
     unwritten.splice(unwritten.indexOf(block), 1);
     if (block.bytes.length === this.#blockBytes() && this.#spares.length < backgroundWritesMax)
       this.#spares.push(block.bytes);
     this.#directory.counters.writtenBytes += block.length;
+    segment.unsyncedBytes += block.length;
+    const isTemporary = this.#directory.options.temporaryPrefix !== undefined;
+    if (segment.unsyncedBytes >= unsyncedBytesMax && !segment.isSyncing && !isTemporary)
+      this.sync(segment, () => undefined);
     return null;
   }
 }

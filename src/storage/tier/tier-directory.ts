@@ -1,8 +1,18 @@
-// Where the tiers of one process create their files, and what they count together.
+// The files of a node's tiers, and what the tiers count together. A file has a number for its name, and is a segment or the manifest of a
+// checkpoint (manifest.ts). It is removed when it has no user, and no checkpoint that a start may find names it.
 
 import type { Clock } from "../../base/clock.ts";
 import { type Disk, DiskError, type DiskFile, failureOf } from "../disk/disk.ts";
 import { RemovedFiles } from "../disk/removed-files.ts";
+
+/** What has gone wrong with a file. */
+export interface TierFailure {
+  readonly error: DiskError;
+  /** A checkpoint names the file, so a restart does not repair it. */
+  readonly isNamed: boolean;
+  /** The node cannot continue, and the process must end in the call: a command may be half applied. */
+  readonly isFatal: boolean;
+}
 
 export interface TierDirectoryOptions {
   readonly clock: Pick<Clock, "after" | "monotonicMs">;
@@ -10,8 +20,15 @@ export interface TierDirectoryOptions {
   readonly path: string;
   /** For a directory that has other files too: each file gets this prefix, and loses its name at once, so none outlives the process. */
   readonly temporaryPrefix?: string;
-  /** A value cannot be read back. The process must end in this call: a command may be half applied. */
-  readonly failed: (error: DiskError) => void;
+  /** The manifest of the checkpoint in force, if there is one. */
+  readonly manifest?: number | undefined;
+  readonly failed: (failure: TierFailure) => void;
+}
+
+interface KnownFile {
+  /** Null while it is not open, or does not exist. */
+  file: DiskFile | null;
+  userCount: number;
 }
 
 /** Faster than a busy tier writes. */
@@ -27,26 +44,59 @@ export class TierCounters {
   /** Of values for snapshots, indexes, migrations and the like. */
   scanReads = 0;
   writtenBytes = 0;
+  scrubbedBytes = 0;
 }
 
-/** A directory without a `temporaryPrefix` is emptied at first. */
+/** Without a `manifest` or a `temporaryPrefix`, the directory is emptied at first. */
 export class TierDirectory {
   readonly options: TierDirectoryOptions;
   counters = new TierCounters();
+  readonly #known = new Map<number, KnownFile>();
+  /** By the number of a manifest: its files, itself included. */
+  readonly #named = new Map<number, ReadonlySet<number>>();
   readonly #removed = new RemovedFiles();
-  #fileCount = 0;
+  #lastNumber = 0;
   #isFreeing = false;
 
+  /** Throws DiskError. */
   constructor(options: TierDirectoryOptions) {
-    const { disk, path, temporaryPrefix } = options;
+    const { disk, manifest, path, temporaryPrefix } = options;
     this.options = options;
-    if (temporaryPrefix === undefined) failureOf(() => disk.list(path).length > 0 && disk.remove(path));
+    if (manifest !== undefined) this.#keepAllFor(manifest);
+    else if (temporaryPrefix === undefined) failureOf(() => disk.list(path).length > 0 && disk.remove(path));
   }
 
-  /** Throws DiskError. */
-  create(): DiskFile {
+  /** Until the manifest has been read, it may name any file. */
+  #keepAllFor(manifest: number): void {
+    const { disk, path } = this.options;
+    const numbers = new Set([manifest, ...disk.list(path).map(Number).filter(Number.isSafeInteger)]);
+    for (const number of numbers) this.#known.set(number, { file: null, userCount: 0 });
+    this.#named.set(manifest, numbers);
+    this.#lastNumber = numbers.values().reduce((highest, number) => Math.max(highest, number));
+  }
+
+  /** The size of the segments that only checkpoints still need. */
+  get retainedBytes(): number {
+    let bytes = 0;
+    for (const [number, { file, userCount }] of this.#known)
+      if (userCount === 0 && !this.#named.has(number)) bytes += file?.sizeBytes ?? 0;
+    return bytes;
+  }
+
+  pathOf(number: number): string {
+    return `${this.options.path}/${this.options.temporaryPrefix ?? ""}${number}`;
+  }
+
+  /** The number for a file that does not exist yet. It has one user. */
+  newNumber(): number {
+    this.#known.set(++this.#lastNumber, { file: null, userCount: 1 });
+    return this.#lastNumber;
+  }
+
+  /** Creates the file, which stays open as long as it is kept. Throws DiskError. */
+  create(number: number): DiskFile {
     const { disk, path, temporaryPrefix } = this.options;
-    const name = `${path}/${temporaryPrefix ?? ""}${++this.#fileCount}`;
+    const name = this.pathOf(number);
     let file: DiskFile;
     try {
       file = disk.create(name, 0);
@@ -55,20 +105,66 @@ export class TierDirectory {
       disk.makeDirectory(path);
       file = disk.create(name, 0);
     }
+    this.#known.get(number)!.file = file;
     if (temporaryPrefix !== undefined) disk.remove(name);
     return file;
   }
 
-  /** Its space is freed in the background. */
-  remove(file: DiskFile): void {
-    if (this.options.temporaryPrefix !== undefined) return file.close();
-    this.#removed.add(file);
-    failureOf(() => this.options.disk.remove(file.path));
-    if (!this.#isFreeing) this.#free();
+  /** As `create`, for a file that exists and is kept. */
+  open(number: number): DiskFile {
+    return (this.#known.get(number)!.file ??= this.options.disk.open(this.pathOf(number)));
   }
 
+  retain(number: number): void {
+    this.#known.getOrInsert(number, { file: null, userCount: 0 }).userCount++;
+  }
+
+  release(number: number): void {
+    const known = this.#known.get(number);
+    if (known !== undefined && --known.userCount === 0) this.#removeUnlessNeeded(number);
+  }
+
+  /** A start may find the checkpoint with this manifest from now on. `numbers` are all its files. */
+  name(manifest: number, numbers: readonly number[]): void {
+    this.#named.set(manifest, new Set(numbers));
+    this.#removeUnneeded();
+  }
+
+  /** A start can find no other checkpoint any more; none at all without a `manifest`. */
+  keepOnly(manifest: number | undefined): void {
+    for (const other of this.#named.keys()) if (other !== manifest) this.#named.delete(other);
+    this.#removeUnneeded();
+  }
+
+  /** What `name` was given for a checkpoint that is still kept; null for any other. */
+  filesOf(manifest: number): ReadonlySet<number> | null {
+    return this.#named.get(manifest) ?? null;
+  }
+
+  isNamed(number: number): boolean {
+    return this.#named.values().some((numbers) => numbers.has(number));
+  }
+
+  /** Closes all files. None is removed from now on. */
   close(): void {
+    for (const { file } of this.#known.values()) file?.close();
+    this.#known.clear();
     this.#removed.close();
+  }
+
+  #removeUnneeded(): void {
+    for (const number of this.#known.keys()) this.#removeUnlessNeeded(number);
+  }
+
+  /** Its space is freed in the background. */
+  #removeUnlessNeeded(number: number): void {
+    const { file, userCount } = this.#known.get(number)!;
+    if (userCount > 0 || this.isNamed(number)) return;
+    this.#known.delete(number);
+    if (this.options.temporaryPrefix !== undefined) return file?.close();
+    if (file !== null) this.#removed.add(file);
+    failureOf(() => this.options.disk.remove(this.pathOf(number)));
+    if (!this.#isFreeing) this.#free();
   }
 
   readonly #free = (): void => {

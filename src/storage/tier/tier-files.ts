@@ -1,14 +1,17 @@
 // The pages of one tier on disk: appended, read back with their checksums, and moved by compaction. It knows a page only as bytes with a
 // number. A small value that is stored whole is a page too.
 
-import { assert } from "../../base/assert.ts";
-import { DiskError, failureOf } from "../disk/disk.ts";
+import { bufferOf } from "../../base/byte-strings.ts";
+import { type DiskError, failureOf } from "../disk/disk.ts";
 import { Compaction } from "./compaction.ts";
 import { Fetches, type FetchState, type FetchWait } from "./fetches.ts";
-import { checksumOf, fillFrame, frameHeadBytes, numberIn } from "./frames.ts";
-import { Places } from "./places.ts";
+import { checksumOf, fillFrame, frameHeadBytes } from "./frames.ts";
+import { forEachPlace, segmentsIn } from "./manifest.ts";
+import type { Place } from "./places.ts";
+import { SegmentCheck } from "./segment-check.ts";
 import { type Segment, Segments } from "./segments.ts";
-import type { TierDirectory } from "./tier-directory.ts";
+import { StoredPages } from "./stored-pages.ts";
+import type { TierDirectory, TierFailure } from "./tier-directory.ts";
 
 const blockBytesMin = 256;
 const blockBytesMax = 1024 * 1024;
@@ -21,27 +24,34 @@ const readBufferBytesMax = 16 * 1024 * 1024;
 
 /** Implements `TierStore` of the keyspace. */
 export class TierFiles {
+  readonly directory: TierDirectory;
   readonly segments: Segments;
-  readonly #directory: TierDirectory;
-  readonly #places = new Places();
+  readonly pages: StoredPages;
+  readonly compaction: Compaction;
+  readonly #failed: (failure: TierFailure) => void;
   readonly #fetches: Fetches;
-  readonly #compaction: Compaction;
   #blockBytes = blockBytesMax;
   #appendedBytes = 0;
   #readBuffer = Buffer.alloc(0);
 
-  constructor(directory: TierDirectory) {
+  /** If `failed` returns, a page that cannot be read is a DiskError. */
+  constructor(directory: TierDirectory, failed: (failure: TierFailure) => void = directory.options.failed) {
     const blockBytes = (): number => this.#blockBytes;
-    this.#directory = directory;
+    this.directory = directory;
+    this.#failed = failed;
     this.segments = new Segments(directory, blockBytes);
+    this.pages = new StoredPages(this.segments, ({ number }, error) => {
+      const isNamed = directory.isNamed(number);
+      failed({ error, isNamed, isFatal: !isNamed });
+    });
     this.#fetches = new Fetches(directory);
-    this.#compaction = new Compaction(this.segments, blockBytes, (address, frame) =>
-      this.#move(address, frame),
+    this.compaction = new Compaction(this.segments, blockBytes, (address, frame) =>
+      this.pages.move(address, frame),
     );
   }
 
   get count(): number {
-    return this.#places.count;
+    return this.pages.places.count;
   }
 
   get canAppend(): boolean {
@@ -52,108 +62,113 @@ export class TierFiles {
     return this.#fetches.isBusy;
   }
 
+  /** Fills an empty store from the chunks of a manifest, with a pause after each. Returns the pages, which have one user each. */
+  *restore(manifest: { next(): Uint8Array | null }): Generator<void, Uint32Array[], void> {
+    const numbers: Uint32Array[] = [];
+    for (const named of segmentsIn(bufferOf(manifest.next()!))) this.segments.restore(named);
+    for (let chunk = manifest.next(); chunk !== null; chunk = manifest.next()) {
+      const found: number[] = [];
+      forEachPlace(bufferOf(chunk), (number, place) => {
+        this.pages.places.addAs(number);
+        this.pages.put(number, place);
+        found.push(number);
+      });
+      numbers.push(Uint32Array.from(found));
+      yield;
+    }
+    return numbers;
+  }
+
   setBudget(bytes: number): void {
     this.#blockBytes = Math.min(blockBytesMax, Math.max(blockBytesMin, Math.floor(bytes / blocksPerBudget)));
-    this.#compaction.isEmptying = bytes === Infinity;
+    this.compaction.isEmptying = bytes === Infinity;
   }
 
   add(bytes: Uint8Array): number {
-    const number = this.#places.add();
+    const number = this.pages.places.add();
     const address = this.segments.end;
     const { length } = bytes;
     fillFrame(this.segments.append(frameHeadBytes + length), number, bytes);
-    this.#places.set(number, { address, length, checksum: checksumOf(bytes) });
-    this.segments.countLive(address, frameHeadBytes + length);
+    this.pages.put(number, { address, length, checksum: checksumOf(bytes) });
     this.#appendedBytes += frameHeadBytes + length;
     return number;
   }
 
   has(number: number, bytes: Uint8Array): boolean {
-    const { checksum, length } = this.#places.get(number);
+    const { checksum, length } = this.pages.places.get(number);
     return length === bytes.length && checksum === checksumOf(bytes);
   }
 
+  checksumOf(number: number): number {
+    return this.pages.places.get(number).checksum;
+  }
+
   usersOf(number: number): number {
-    return this.#places.usersOf(number);
+    return this.pages.places.usersOf(number);
   }
 
   retain(number: number): void {
-    this.#places.retain(number);
+    this.pages.places.retain(number);
   }
 
   release(number: number): void {
-    const place = this.#places.release(number);
-    if (place !== null) this.segments.countLive(place.address, -frameHeadBytes - place.length);
+    this.pages.release(number);
   }
 
   read(number: number, isScan: boolean): Buffer {
-    const place = this.#places.get(number);
-    const address = place.address + frameHeadBytes;
-    const segment = this.#segmentOf(place.address);
+    const place = this.pages.places.get(number);
+    const segment = this.pages.segmentOf(place.address);
     const bytes =
       segment.unwrittenAt(place.address, frameHeadBytes + place.length)?.subarray(frameHeadBytes) ??
-      this.#fetches.take(address) ??
-      this.#readNow(segment, address, place.length, isScan);
+      this.#fetches.take(place.address + frameHeadBytes) ??
+      this.#readNow(segment, place, isScan);
     if (checksumOf(bytes) === place.checksum) return bytes;
-    return this.#fail(corrupt(segment.file?.path ?? this.#directory.options.path));
+    return this.#fail(segment, this.pages.corruptAt(place.address));
   }
 
   prefetch(number: number, wait: FetchWait): FetchState {
-    const { address, length } = this.#places.get(number);
-    const segment = this.#segmentOf(address);
+    const { address, length } = this.pages.places.get(number);
+    const segment = this.pages.segmentOf(address);
     if (length === 0 || segment.unwrittenAt(address, length) !== null) return "ready";
-    return this.#fetches.begin(segment, address + frameHeadBytes, length, wait);
+    return segment.file === null
+      ? "refused"
+      : this.#fetches.begin(segment, address + frameHeadBytes, length, wait);
   }
 
   keepUp(): void {
     const bytes = this.#appendedBytes;
     if (bytes < this.#blockBytes) return;
     this.#appendedBytes = 0;
-    this.#compaction.catchUp(bytes * compactedPerAppended);
-    this.#compaction.poll();
+    this.compaction.catchUp(bytes * compactedPerAppended);
+    this.compaction.poll();
+  }
+
+  /** Starts a `SegmentCheck`. */
+  check(segment: Segment, pauseMs: number, done: () => void): SegmentCheck {
+    const { clock } = this.directory.options;
+    return new SegmentCheck(segment, { blockBytes: blockBytesMax, clock, done, pages: this.pages, pauseMs });
   }
 
   /** The periodic work. */
   poll(): void {
     this.#fetches.dropUnused();
-    this.#compaction.poll();
+    this.compaction.poll();
     this.segments.retry();
   }
 
   close(): void {
-    this.#compaction.stop();
+    this.compaction.stop();
     for (const segment of [...this.segments.all]) this.segments.remove(segment);
   }
 
-  /** Appends a frame again, unless its page is dead or has moved. */
-  #move(address: number, frame: Buffer): void {
-    const number = numberIn(frame);
-    const place = this.#places.usersOf(number) === 0 ? null : this.#places.get(number);
-    if (place?.address !== address || frameHeadBytes + place.length !== frame.length) return;
-    const to = this.segments.end;
-    this.segments.append(frame.length).set(frame);
-    this.#places.set(number, { ...place, address: to });
-    this.segments.countLive(to, frame.length);
-    this.segments.countLive(address, -frame.length);
-  }
-
-  #segmentOf(address: number): Segment {
-    const segment = this.segments.segmentOf(address);
-    assert(segment !== null, "a page in a segment that exists");
-    return segment;
-  }
-
-  #readNow(segment: Segment, address: number, length: number, isScan: boolean): Buffer {
-    const { counters, options } = this.#directory;
+  #readNow(segment: Segment, { address, length }: Place, isScan: boolean): Buffer {
+    const { counters, options } = this.directory;
     const buffer = this.#readBuffer.length < length ? Buffer.allocUnsafeSlow(length) : this.#readBuffer;
     if (length <= readBufferBytesMax) this.#readBuffer = buffer;
     const bytes = buffer.subarray(0, length);
-    const file = segment.file!;
     const startMs = options.clock.monotonicMs();
-    const error = failureOf(() => {
-      if (file.read(bytes, address - segment.address) < length) throw corrupt(file.path);
-    });
-    if (error !== null) this.#fail(error);
+    const error = failureOf(() => this.pages.readInto(bytes, address));
+    if (error !== null) this.#fail(segment, error);
     if (isScan) counters.scanReads++;
     else {
       counters.reads++;
@@ -163,12 +178,8 @@ export class TierFiles {
     return bytes;
   }
 
-  #fail(error: DiskError): never {
-    this.#directory.options.failed(error);
+  #fail({ number }: Segment, error: DiskError): never {
+    this.#failed({ error, isNamed: this.directory.isNamed(number), isFatal: true });
     throw error;
   }
-}
-
-function corrupt(path: string): DiskError {
-  return new DiskError("verify a value in", path, "EBADMSG");
 }

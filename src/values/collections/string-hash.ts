@@ -21,12 +21,12 @@ export function hashSeed(): number {
 }
 
 /** 32 bits, signed. */
-export function hashOf(text: ByteString): number {
-  if (typeof text !== "string") return hashOfBytes(text.bytes, text.from, text.from + text.length);
-  return seededHashOf(text, seed);
+export function hashOf(text: ByteString, from: number = seed): number {
+  if (typeof text !== "string") return hashOfBytes(text.bytes, text.from, text.from + text.length, from);
+  return seededHashOf(text, from);
 }
 
-/** For a table that outlives the process, and keeps the seed that it began with. */
+/** A table that outlives the process keeps the seed that it began with. Changing the result would make its file useless. */
 export function seededHashOf(text: string, from: number): number {
   let hash = from ^ text.length;
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), fnvPrime);
@@ -34,8 +34,8 @@ export function seededHashOf(text: string, from: number): number {
 }
 
 /** The hash of the text whose chars are the bytes in `[from, to)`. */
-export function hashOfBytes(bytes: Uint8Array, from: number, to: number): number {
-  let hash = seed ^ (to - from);
+export function hashOfBytes(bytes: Uint8Array, from: number, to: number, ownSeed: number): number {
+  let hash = ownSeed ^ (to - from);
   for (let at = from; at < to; at++) hash = Math.imul(hash ^ bytes[at]!, fnvPrime);
   return finished(hash);
 }

@@ -17,7 +17,7 @@ import { PageTable } from "../pages/page-table.ts";
 import { tableBytes, tableElementBytes } from "./data-size.ts";
 import { HashIndex } from "./hash-index.ts";
 import type { TextOutput } from "./listpack-entry.ts";
-import { hashOf } from "./string-hash.ts";
+import { hashOf, hashSeed } from "./string-hash.ts";
 import { TextBlocks } from "./text-blocks.ts";
 import { recordLarge } from "./text-limits.ts";
 
@@ -57,6 +57,8 @@ export class StringTable {
   readonly #index: HashIndex;
   readonly #rows: PageTable<Int32Array>;
   #size = 0;
+  /** That of the process which has built the index. */
+  #seed = hashSeed();
   /** The rows below this position have yet to be checked for texts in sparse blocks. */
   #unsettled = 0;
 
@@ -79,6 +81,8 @@ export class StringTable {
     });
     table.#size = reader.double("size");
     table.#unsettled = reader.double("position");
+    table.#seed = reader.double("seed");
+    if (table.texts.isLarge) recordLarge(true);
     return table;
   }
 
@@ -145,7 +149,7 @@ export class StringTable {
 
   /** The position of the string at `address`, which is inside. */
   positionOfAddress(address: number): number {
-    const hash = this.texts.hashAt(address);
+    const hash = this.texts.hashAt(address, this.#seed);
     const slots = this.#index.segmentFor(hash).read();
     const mask = slots.length - 2;
     let at = (hash << 1) & mask;
@@ -155,7 +159,7 @@ export class StringTable {
 
   /** -1 when `text` is not inside. */
   positionOf(text: ByteString): number {
-    return this.#find(text, hashOf(text));
+    return this.#find(text, hashOf(text, this.#seed));
   }
 
   /** Whether so many more strings may come, with their values of so many bytes in all. */
@@ -168,7 +172,7 @@ export class StringTable {
    * table is too full, and is as it was.
    */
   add(text: ByteString, value: ByteString = ""): number {
-    const hash = hashOf(text);
+    const hash = hashOf(text, this.#seed);
     const found = this.#find(text, hash);
     if (found >= 0) return found;
     if (this.texts.isLarge) recordLarge(this.texts.acceptsOneMore(this.#size + 1));
@@ -220,7 +224,7 @@ export class StringTable {
 
   /** See `Forkable.prefetch`. Returns the position at which `text` most likely is; -1 if it is not inside, or that is not known yet. */
   prefetch(text: string, request: PageRequest): number {
-    const hash = hashOf(text);
+    const hash = hashOf(text, this.#seed);
     const segment = this.#index.segmentFor(hash);
     if (!request(segment)) return -1;
     const slots = segment.read();
@@ -244,6 +248,7 @@ export class StringTable {
     const parts = { texts: this.texts.fork(), index: this.#index.fork(), rows: this.#rows.fork() };
     const fork = new StringTable(this.#companion, parts);
     fork.#size = this.#size;
+    fork.#seed = this.#seed;
     fork.#unsettled = this.#unsettled;
     return fork;
   }
@@ -254,6 +259,7 @@ export class StringTable {
     this.#rows.write(writer);
     writer.number(this.#size);
     writer.number(this.#unsettled);
+    writer.number(this.#seed);
   }
 
   #find(text: ByteString, hash: number): number {

@@ -161,11 +161,11 @@ export class TextBlocks {
   }
 
   /** The hash by `hashOf` of the text. */
-  hashAt(address: number): number {
+  hashAt(address: number, seed: number): number {
     const block = this.#blockOf(address);
     const at = offsetOf(address);
-    if (block[at] === longHead) return hashOf(this.#textIn(block, at));
-    return hashOfBytes(block, startOfChars(block, at), endOfText(block, at));
+    if (block[at] === longHead) return hashOf(this.#textIn(block, at), seed);
+    return hashOfBytes(block, startOfChars(block, at), endOfText(block, at), seed);
   }
 
   isText(address: number, text: ByteString): boolean {

@@ -3,7 +3,7 @@
 // place of the log on every node.
 
 import type { HeapItem } from "../../base/heap.ts";
-import type { PageRequest, SharedPart } from "../pages/forkable.ts";
+import type { PageRequest, SharedPart, TableReader, TableWriter } from "../pages/forkable.ts";
 import { SortedSetValue } from "../sorted-set/sorted-set-value.ts";
 
 /** The expiry times of one hash's fields. */
@@ -19,6 +19,18 @@ export class FieldDeadlines implements HeapItem {
 
   constructor(fields: SortedSetValue = new SortedSetValue()) {
     this.#fields = fields;
+  }
+
+  /** Reads what `writeTables` wrote. */
+  static readTables(reader: TableReader): FieldDeadlines {
+    if (reader.double("count of TTLs") === 0) return new FieldDeadlines();
+    const hasPages = reader.double("whether they have pages") === 1;
+    const fields = hasPages
+      ? SortedSetValue.readTables(reader)
+      : (SortedSetValue.read(reader).next().value as SortedSetValue);
+    const deadlines = new FieldDeadlines(fields);
+    deadlines.#earliestMs = reader.double("expiry time");
+    return deadlines;
   }
 
   get size(): number {
@@ -59,6 +71,16 @@ export class FieldDeadlines implements HeapItem {
   /** See `Forkable.prefetch`. */
   prefetch(field: string, request: PageRequest): void {
     this.#fields.prefetch("member", field, request);
+  }
+
+  writeTables(writer: TableWriter): void {
+    const fields = this.#fields;
+    writer.number(fields.size);
+    if (fields.size === 0) return;
+    writer.number(fields.pagedBytes > 0 ? 1 : 0);
+    if (fields.pagedBytes > 0) fields.writeTables(writer);
+    else for (const _ of fields.write(writer));
+    writer.number(this.#earliestMs);
   }
 
   fork(): FieldDeadlines {

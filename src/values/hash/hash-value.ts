@@ -235,13 +235,14 @@ export class HashValue implements Packable {
   writeTables(writer: TableWriter): void {
     this.#table!.writeTables(writer);
     writer.number(this.#deadlines === null ? 0 : 1);
+    this.#deadlines?.writeTables(writer);
   }
 
   /** Reads what `writeTables` wrote. */
   static readTables(reader: TableReader): HashValue {
     const hash = new HashValue(null);
     hash.#table = StringTable.readTables(reader, "value");
-    if (reader.double("whether it has had TTLs") === 1) hash.#deadlines = new FieldDeadlines();
+    if (reader.double("whether it has had TTLs") === 1) hash.#deadlines = FieldDeadlines.readTables(reader);
     return hash;
   }
 

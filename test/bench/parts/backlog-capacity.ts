@@ -3,11 +3,10 @@
 
 import { backlogJourney } from "../../support/backlog-journey.ts";
 import { Backlog } from "../../support/backlogs.ts";
-import type { VlotProcess } from "../../support/vlot-process.ts";
+import { measuredPhases } from "./measured-phases.ts";
 import type { Options, Report } from "./options.ts";
 import { newPlace, remove } from "./servers.ts";
 import { digits, table } from "./table.ts";
-import { ownMemoryBytes } from "./usage.ts";
 
 const backlogBytes = Number(process.env["BACKLOG_MEGABYTES"] ?? 2048) * 2 ** 20;
 const elementBytes = 1024;
@@ -21,31 +20,12 @@ export async function backlogCapacity({ builds }: Options): Promise<Report> {
     [["hash"], backlogBytes / 2],
   ] as const) {
     const place = newPlace();
-    const phase = async (
-      name: string,
-      nodes: readonly VlotProcess[],
-      work: () => Promise<void>,
-    ): Promise<void> => {
-      const startMs = performance.now();
-      const peaks = nodes.map(() => 0);
-      const sampler = setInterval(() => {
-        for (const [at, node] of nodes.entries())
-          peaks[at] = Math.max(peaks[at]!, (node.isRunning && ownMemoryBytes(node.pid)) || 0);
-      }, 20);
-      await work().finally(() => clearInterval(sampler));
-      rows.push([
-        `${types.join(" and ")}: ${name}`,
-        (performance.now() - startMs) / 1000,
-        Math.max(...peaks) / 1e6,
-      ]);
-      console.error(rows.at(-1)!.join(" "), peaks.map((each) => Math.round(each / 1e6)).join(" "));
-    };
     await backlogJourney(place, {
       backlogs: types.map((type) => new Backlog(type, elementBytes)),
       count: bytes / elementBytes,
       options: { executable: builds[0]!.path, flags },
       patienceMs: 1_800_000,
-      phase,
+      phase: measuredPhases(rows, `${types.join(" and ")}: `),
     }).finally(() => remove(place));
   }
   return {

@@ -49,6 +49,10 @@ export const sections = {
   tier: "data ten times tier-memory beside no tier, and beside bare reads; status 1 when a limit is missed",
   "tier-capacity":
     "4 GB of all types with tier-memory 256mb, through a snapshot and a restart; status 1 above 600 MB of memory, or for a wrong byte",
+  checkpoints:
+    "a restart, a checkpoint and overwrites with 4 GB and tier-memory 64mb; status 1 when a limit is missed",
+  "checkpoint-capacity":
+    "three nodes with 4 GB each through a rolling restart, a catch-up, a new member and a backup; status 1 for an error or a wrong byte",
   snapshots:
     "the memory of a snapshot beside a busy collection of five million elements, and its longest stall with many keys",
   backlog:

@@ -85,7 +85,7 @@ test.each([true, false])("the files stay in proportion under overwrites; backgro
     const at = random.below(1000);
     h.runArgs(["SET", `k${at}`, valueOf(at, ++rounds[at])]);
     if (hasTurns) disk.completeAllSyncs();
-    expect(files.segments.sizeBytes).toBeLessThan((hasTurns ? 1.5 : 2) * tier.cold.bytes);
+    expect(files.segments.sizeBytes).toBeLessThan((hasTurns ? 1.8 : 2) * tier.cold.bytes);
   }
   for (const [at, round] of rounds.entries()) expect(run("GET", `k${at}`)).toBe(`"${valueOf(at, round)}"`);
 });

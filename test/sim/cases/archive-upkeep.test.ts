@@ -172,6 +172,23 @@ test("a snapshot is due after a day with writes, and not after a day without", (
   expect([23, 2, 25].map(countAfter)).toEqual([1, 2, 2]);
 });
 
+test("large data get a daily snapshot only once the log is slow to restore, or they have shrunk", () => {
+  const { world, write, catchUp, history } = archivingWorld({ ...fast, "log-max-file-size": "64mb" });
+  const newestSizeAfterDay = (): number => {
+    catchUp();
+    for (const machine of world.machines) machine.wallOffsetMs += 25 * 60 * minuteMs;
+    world.run(minuteMs + 500);
+    return history().catalog.snapshots.at(-1).sizeBytes;
+  };
+  world.expectCall("n1", ["SETRANGE", "large", "12000000", "x"], /^\d+$/);
+  const sizeBytes = newestSizeAfterDay();
+  expect(sizeBytes).toBeGreaterThan(12e6);
+  write(1);
+  expect(newestSizeAfterDay()).toBe(sizeBytes);
+  world.expectCall("n1", ["DEL", "large"], /^1$/);
+  expect(newestSizeAfterDay()).toBeLessThan(10_000);
+});
+
 test("after a change of key, the new key alone restores the newest state, and both restore all", () => {
   const { world, store, write, status, catchUp, history, restoredCount } = archivingWorld(fast);
   const rings = [

@@ -118,8 +118,9 @@ test("a node that gets a snapshot loads it within its budget, and frees the file
   const { disk } = world.machine("n2");
   const { fileBytes, memoryBytes } = statusOf(world, "n2");
   expect([member.exchange.received > 0, memoryBytes <= 8192]).toEqual([true, true]);
+  const manifestBytes = disk.sizeOf(`${tierPath}/${member.snapshots.newest.manifest}`);
   expect([...disk.files(tierPath).values()].reduce((sum, { length }) => sum + length, 0)).toBeLessThanOrEqual(
-    fileBytes,
+    fileBytes + manifestBytes,
   );
   expect(stateDigest(nodeOf(world, "n2").keyspace)).toBe(stateDigest(nodeOf(world, "n3").keyspace));
 });

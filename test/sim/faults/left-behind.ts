@@ -17,6 +17,10 @@ const pipeBytesMin = 4096;
 
 /** Brings that about. Ends with the node, which is back, or with null when it did not come about. */
 export function* leftBehind(context: FaultContext): Generator<Wait, VirtualMachine | null, string | null> {
+  // The victim will miss the removal of a key that is older than an unchanged one.
+  const { leader } = context.world;
+  if (leader !== undefined) yield ask(leader, "MSET", "removed", "", `kept:${context.world.time.nowMs}`, "");
+  yield { kind: "pause", forMs: context.swarm.electionTimeoutMs / 4 };
   const victim = yield* found(context, () => dispensable(context));
   if (victim === null) return null;
   const known = victim.process?.node.raftStatus().log.commitIndex ?? 0;
@@ -79,6 +83,7 @@ function* outgrown(
   // Each takes a segment of its own; the last one makes the next snapshots small again.
   for (const value of [filling, filling, ""])
     if (leader !== null && !context.isOver) yield ask(leader, "SET", "filling", value);
+  if (leader !== null) yield ask(leader, "DEL", "removed");
   if (leader !== null) yield ask(leader, "RAFT.DEBUG", "COMPACT");
   const firstIndex = yield* found(context, () => {
     const index = leader?.process?.node.member?.raft.firstIndex ?? 0;

@@ -4,14 +4,18 @@
 
 import type { ClusterMember } from "../../../src/node/cluster-member.ts";
 import { type LoadedState, StateLoader } from "../../../src/node/replica/state-loader.ts";
+import { storedSnapshot } from "../../../src/node/snapshots/held-checkpoint.ts";
 import type { LogIndex, NodeId } from "../../../src/raft/types.ts";
-import type { Disk } from "../../../src/storage/disk/disk.ts";
+import { type Disk, DiskError } from "../../../src/storage/disk/disk.ts";
 import { StorageError } from "../../../src/storage/errors.ts";
 import { SnapshotReader } from "../../../src/storage/snapshots/snapshot-file.ts";
 import { snapshotPointOf, type StoredSnapshot } from "../../../src/storage/snapshots/snapshot-store.ts";
 import { MemoryDisk } from "../../storage/memory-disk.ts";
+import { dataPath } from "../world/virtual-process.ts";
 import type { ClusterRecord } from "./cluster-record.ts";
 import { Violation } from "./violation.ts";
+
+const tierPath = `${dataPath}/node/tier`;
 
 export interface SnapshotWatchOptions {
   readonly name: string;
@@ -23,6 +27,7 @@ export interface SnapshotWatchOptions {
 export class SnapshotWatch {
   readonly #options: SnapshotWatchOptions;
   #path = "";
+  #manifest: number | undefined;
   #coveredIndex: LogIndex = 0;
 
   constructor(options: SnapshotWatchOptions) {
@@ -37,7 +42,8 @@ export class SnapshotWatch {
   /** Looks at the snapshot in force, if it is another than the last time, and at what the log has behind it. */
   look({ snapshots, replica }: ClusterMember): void {
     const { newest } = snapshots;
-    if (newest !== null && newest.path !== this.#path) this.#lookAt(newest);
+    if (newest !== null && (newest.path !== this.#path || newest.manifest !== this.#manifest))
+      this.#lookAt(newest);
     const { firstIndex } = replica.log;
     if (firstIndex <= this.#coveredIndex + 1) return;
     throw new Violation(
@@ -48,7 +54,7 @@ export class SnapshotWatch {
 
   #lookAt({ path, point, ...head }: StoredSnapshot): void {
     const { name, id, cluster } = this.#options;
-    if (point.index <= this.#coveredIndex)
+    if (point.index <= this.#coveredIndex && path !== this.#path)
       throw new Violation(
         9,
         `${name} goes back from the snapshot at ${this.#coveredIndex} to that at ${point.index}`,
@@ -59,6 +65,7 @@ export class SnapshotWatch {
     if (loaded !== null) cluster.reference.compareSnapshot(loaded, name);
     cluster.noteSnapshot(id, point.index, head.owner.nodeId);
     this.#path = path;
+    this.#manifest = head.manifest;
     this.#coveredIndex = point.index;
   }
 
@@ -68,27 +75,31 @@ export class SnapshotWatch {
     const bytes = disk.durable(path);
     if (bytes === null) throw new Violation(9, `${name} relies on ${path}, whose name is not on the disk`);
     try {
-      return loadedFrom(diskWith(path, bytes), path);
+      const tierPaths = disk.durableNames(tierPath).map((file) => `${tierPath}/${file}`);
+      return loadedFrom(durableCopy(disk, [path, ...tierPaths]), path);
     } catch (error) {
-      if (!(error instanceof StorageError)) throw error;
+      if (!(error instanceof StorageError || error instanceof DiskError)) throw error;
       if (cluster.damaged.has(id)) return null;
-      throw new Violation(9, `${name} relies on ${path}, which is not whole on the disk: ${error.finding}`);
+      const finding = error instanceof StorageError ? error.finding : error.message;
+      throw new Violation(9, `${name} relies on ${path}, which is not whole on the disk: ${finding}`);
     }
   }
 }
 
-/** The state in the snapshot at `path`. Throws StorageError, or DiskError. */
+/** The state in the snapshot or checkpoint at `path`. Throws StorageError, or DiskError. */
 export function loadedFrom(disk: Disk, path: string): LoadedState {
-  const loader = new StateLoader(new SnapshotReader(disk, path));
+  const loader = new StateLoader(storedSnapshot(disk, new SnapshotReader(disk, path, true)));
   while (loader.step());
   return loader.result;
 }
 
-/** A disk with one file. */
-function diskWith(path: string, bytes: Uint8Array): Disk {
+/** A disk with what is durable of some files. */
+function durableCopy(original: MemoryDisk, paths: readonly string[]): Disk {
   const disk = new MemoryDisk();
-  disk.makeDirectory(path.slice(0, path.lastIndexOf("/")));
-  disk.create(path, 0).close();
-  disk.replace(path, bytes);
+  for (const path of paths) {
+    disk.makeDirectory(path.slice(0, path.lastIndexOf("/")));
+    disk.create(path, 0).close();
+    disk.replace(path, original.durable(path)!);
+  }
   return disk;
 }

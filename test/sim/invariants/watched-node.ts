@@ -331,9 +331,9 @@ export class WatchedNode {
         9,
         `${this.name} goes back from the state after entry ${this.#appliedIndex} to ${appliedIndex}`,
       );
-    if (this.#process.hasDamagedTier) return;
-    // Otherwise the walk would write pages, and could meet a power cut outside the node's steps.
     const { tier } = stateMachine.keyspace;
+    if (this.#process.hasDamagedTier || (tier !== null && this.cluster.damaged.has(this.id))) return;
+    // Otherwise the walk would write pages, and could meet a power cut outside the node's steps.
     if (tier !== null) tier.pages.limitBytes = Infinity;
     reference.compare(stateMachine, this.name);
     this.#appliedIndex = appliedIndex;

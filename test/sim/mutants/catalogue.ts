@@ -509,9 +509,9 @@ const snapshots: readonly Mutant[] = [
     summary: "a snapshot has the configuration of the one before it",
     edits: [
       {
-        file: "node/snapshots/compactor.ts",
-        find: "membership: this.#membershipAt(index)",
-        replace: "membership: files.snapshots.newest?.membership ?? this.#membershipAt(index)",
+        file: "node/snapshots/snapshot-head.ts",
+        find: "membership: membershipAt(replica, files, index)",
+        replace: "membership: files.snapshots.newest?.membership ?? membershipAt(replica, files, index)",
       },
     ],
   },

@@ -1,4 +1,4 @@
-// Planted bugs of the tier, and of pages.
+// Planted bugs of the tier, of checkpoints and differences, and of pages.
 
 import type { Mutant } from "./mutant.ts";
 
@@ -19,9 +19,9 @@ export const tiers: readonly Mutant[] = [
     summary: "compaction of the tier takes a dead page for the one that has its number now",
     edits: [
       {
-        file: "storage/tier/tier-files.ts",
-        find: "place?.address !== address || frameHeadBytes + place.length !== frame.length",
-        replace: "place === null",
+        file: "storage/tier/stored-pages.ts",
+        find: "!this.checkFrame(address, frame) || this.corrupt.has(number)",
+        replace: "this.places.usersOf(number) === 0",
       },
     ],
   },
@@ -38,6 +38,39 @@ export const tiers: readonly Mutant[] = [
         file: "storage/tier/tier-files.ts",
         find: "length === bytes.length && checksum === checksumOf(bytes)",
         replace: "true",
+      },
+    ],
+  },
+  {
+    name: "segment-not-synced",
+    summary: "a checkpoint names a segment that has not been synced",
+    edits: [
+      {
+        file: "node/snapshots/state-file.ts",
+        find: "segment.unsyncedBytes === 0",
+        replace: "segment.unsyncedBytes >= 0",
+      },
+    ],
+  },
+  {
+    name: "segment-deleted-early",
+    summary: "compaction deletes a segment that the checkpoint in force still needs",
+    edits: [
+      {
+        file: "storage/tier/tier-directory.ts",
+        find: "userCount > 0 || this.isNamed(number)",
+        replace: "userCount > 0 || this.#named.has(number)",
+      },
+    ],
+  },
+  {
+    name: "removed-key-survives",
+    summary: "a follower that catches up by a difference keeps a key that the leader has removed",
+    edits: [
+      {
+        file: "keyspace/snapshots/difference.ts",
+        find: "if (key.sequence < sequence) hasher.countSkipped();",
+        replace: "if (key.sequence < sequence) yield key;",
       },
     ],
   },

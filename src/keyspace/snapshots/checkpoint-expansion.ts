@@ -1,0 +1,101 @@
+// Makes the chunks of a snapshot from those of a checkpoint, by reading what it refers to. The same checkpoint always gives the same chunks.
+
+import type { PartWriter } from "../../values/collections/collection.ts";
+import { freeValue, pagesOf } from "../../values/pages/forkable.ts";
+import type { Page } from "../../values/pages/page.ts";
+import { stringForms } from "../../values/string/record.ts";
+import type { WrittenKey } from "../key-entry.ts";
+import type { ColdValue } from "../records/cold-records.ts";
+import { PageCache } from "../tier/page-cache.ts";
+import type { FetchWait, TierStore } from "../tier/tier-store.ts";
+import { decodeColdTables, repeatItems } from "../tier/value-codec.ts";
+import { type ChunkSource, type DecodedKey, DecodedKeys } from "./decoded-keys.ts";
+import { DetachedKey, type KeyHead } from "./references.ts";
+import { damaged } from "./snapshot-chunk.ts";
+import type { Chunks, Keys } from "./snapshot-writer.ts";
+
+/** Values of so many bytes are read in parallel, and so many pages behind one that is needed. */
+const fetchedBytesMax = 4 * 1024 * 1024;
+const fetchedPagesMax = 16;
+/** For the pages of the value at hand. */
+const cachedBytesMax = 16 * 1024 * 1024;
+
+/** `store` has the checkpoint's pages. With `readsAhead`, the chunks pause while values are read in the background. */
+export function* expandedChunks(checkpoint: ChunkSource, store: TierStore, readsAhead: boolean): Chunks {
+  const decoded = new DecodedKeys(checkpoint, null);
+  const expansion = new Expansion(decoded, store, readsAhead);
+  for (const chunk of decoded.rewritten((dbIndex) => expansion.keysOf(dbIndex), false)) {
+    yield chunk;
+    expansion.pages.freeRetired();
+  }
+}
+
+class Expansion {
+  readonly pages: PageCache;
+  readonly #decoded: DecodedKeys;
+  readonly #store: TierStore;
+  readonly #readsAhead: boolean;
+  /** How many of the next keys have had their values read ahead. */
+  #fetchedCount = 0;
+  /** For each page of the value at hand, the next one of its table. */
+  readonly #following = new Map<Page, Page>();
+
+  constructor(decoded: DecodedKeys, store: TierStore, readsAhead: boolean) {
+    this.#decoded = decoded;
+    this.#store = store;
+    this.#readsAhead = readsAhead;
+    this.pages = new PageCache(store, (page) => (this.#fetchBehind(page), false));
+    this.pages.limitBytes = cachedBytesMax;
+  }
+
+  *keysOf(dbIndex: number): Keys {
+    for (const key of this.#decoded.of(dbIndex)) {
+      if (key !== null && this.#readsAhead && this.#fetchedCount-- === 0)
+        for (const wait = this.#fetchFrom(key); wait.pendingCount > 0;) yield null;
+      const reference = key?.reference ?? null;
+      if (key === null) yield null;
+      else if (reference === null) yield new DetachedKey(key.stored, key.stored.value);
+      else if (reference.kind === "unchanged") throw damaged("it is a difference");
+      else if (reference.kind === "tables") yield* this.#paged(key.stored, reference.form, reference.bytes);
+      else if (!reference.cold.hasPages) yield this.#whole(key.stored, reference.cold);
+      else yield* this.#paged(key.stored, reference.cold.form, this.#store.read(reference.cold.stored, true));
+    }
+  }
+
+  #fetchFrom(first: DecodedKey): FetchWait {
+    const wait = { pendingCount: 0, bytes: 0, done: () => undefined };
+    for (const { reference } of [first, ...this.#decoded.upcoming()]) {
+      if (wait.bytes >= fetchedBytesMax) break;
+      if (reference?.kind === "cold") this.#store.prefetch(reference.cold.stored, wait);
+      this.#fetchedCount++;
+    }
+    return wait;
+  }
+
+  #fetchBehind(page: Page): void {
+    let next = this.#following.get(page);
+    for (let left = fetchedPagesMax; left > 0 && next !== undefined; left--, next = this.#following.get(next))
+      this.pages.readAhead(next);
+  }
+
+  #whole(head: KeyHead, { form, stored }: ColdValue): WrittenKey {
+    const bytes = this.#store.read(stored, true);
+    if (form === stringForms.text) return new DetachedKey(head, "", bytes);
+    return new DetachedKey(head, "", { form, write: (writer: PartWriter) => repeatItems(bytes, writer) });
+  }
+
+  *#paged(head: KeyHead, form: number, tables: Buffer): Keys {
+    const value = decodeColdTables(form, tables, this.pages);
+    try {
+      let last: Page | null = null;
+      for (const page of this.#readsAhead ? pagesOf(value) : []) {
+        if (last !== null) this.#following.set(last, page);
+        last = page;
+      }
+      yield new DetachedKey(head, value);
+    } finally {
+      this.#following.clear();
+      freeValue(value);
+    }
+  }
+}

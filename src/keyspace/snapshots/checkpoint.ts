@@ -1,0 +1,113 @@
+// Writes and loads the keys of a checkpoint: a snapshot that refers to the cold values and pages in the tier (references.ts). The pages that
+// it refers to must not be freed before its manifest is written.
+
+import { attachValue, freeValue, pagesOf } from "../../values/pages/forkable.ts";
+import { pagedBytesMin } from "../../values/pages/page-sizes.ts";
+import { recordOf } from "../../values/table.ts";
+import type { Keyspace } from "../keyspace.ts";
+import type { ObjectValue } from "../records/key-records.ts";
+import type { Tier } from "../tier/tier.ts";
+import { decodeColdTables, storedPagesIn, ValueEncoder } from "../tier/value-codec.ts";
+import { stateParts } from "./part-table.ts";
+import { DetachedKey, type Reference, referringKey } from "./references.ts";
+import { damaged } from "./snapshot-chunk.ts";
+import { type LoadingKey, restoreKey } from "./snapshot-loader.ts";
+import { type Chunks, chunksOfState, type Keys } from "./snapshot-writer.ts";
+
+/** Between two pauses: the bytes of pages that are stored, of which each that is looked at counts a few; and tables that are read. */
+const storedBytesPerStep = 256 * 1024;
+const lookedAtBytes = 64;
+const tablesPerStep = 32;
+
+/** As `keyspaceChunks`, for a keyspace with a tier. */
+export function checkpointChunks(keyspace: Keyspace): Chunks {
+  return chunksOfState(keyspace, stateParts, (keys) => withReferences(keys, keyspace.tier!));
+}
+
+/** The keys as a checkpoint has them. The pages of their values are written to `tier`, unless it has them. */
+export function* withReferences(keys: Keys, tier: Tier): Keys {
+  const encoder = new ValueEncoder();
+  for (const key of keys) {
+    const cold = key?.cold ?? null;
+    const object = key?.seenObject ?? null;
+    if (cold !== null) yield referringKey(key!, { kind: "cold", cold });
+    else if (object === null || object.pagedBytes < pagedBytesMin) yield key;
+    else {
+      const head = new DetachedKey(key!, "");
+      yield referringKey(head, yield* storedTables(object.fork(), tier, encoder));
+    }
+  }
+}
+
+/** Stores the pages of `fork`, and frees it. */
+function* storedTables(
+  fork: ObjectValue,
+  { pages, store }: Tier,
+  encoder: ValueEncoder,
+): Generator<null, Reference, void> {
+  try {
+    attachValue(fork, pages);
+    let bytes = 0;
+    for (const page of pagesOf(fork)) {
+      bytes += page.stored === 0 ? page.length : lookedAtBytes;
+      pages.store(page);
+      if (bytes < storedBytesPerStep) continue;
+      bytes = 0;
+      store.keepUp();
+      yield null;
+    }
+    const form = recordOf(fork).snapshot.formOf(fork);
+    return { kind: "tables", form, bytes: encoder.encodeTables(fork, (page) => pages.store(page)) };
+  } finally {
+    freeValue(fork);
+  }
+}
+
+/** Loads the keys that have references. Each page of the manifest has one user for the checkpoint, until the tier has found out which are needed. */
+export class CheckpointLoader {
+  readonly #keyspace: Keyspace;
+  readonly #tier: Tier;
+  /** The pages with the tables of cold values. The users that these tables are have yet to be counted. */
+  readonly #tables = new Set<number>();
+
+  constructor(keyspace: Keyspace) {
+    this.#keyspace = keyspace;
+    this.#tier = keyspace.tier!;
+  }
+
+  /** For `KeyspaceLoader.referred`. */
+  readonly restore = (loading: LoadingKey, reference: Reference): void => {
+    const tier = this.#tier;
+    if (reference.kind === "unchanged") throw damaged("it is a difference");
+    const numbers = reference.kind === "cold" ? [reference.cold.stored] : storedPagesIn(reference.bytes);
+    if (numbers.some((number) => tier.store.usersOf(number) === 0))
+      throw damaged("its manifest lacks a page");
+    if (reference.kind === "tables")
+      return restoreKey(loading, decodeColdTables(reference.form, reference.bytes, tier.pages));
+    restoreKey(loading, 0);
+    const tiered = this.#keyspace.db(loading.database.index).tieredIn(tier);
+    tiered.share(tiered.keys.table.rowOf(loading.key.key), reference.cold);
+    if (reference.cold.hasPages) this.#tables.add(reference.cold.stored);
+  };
+
+  /** All keys are loaded; `numbers` are the pages of the manifest. */
+  finish(numbers: Uint32Array[]): void {
+    this.#tier.settleLater(this.#settle(numbers));
+  }
+
+  *#settle(numbers: Uint32Array[]): Generator<void, void, void> {
+    const tier = this.#tier;
+    const { store } = tier;
+    let count = 0;
+    for (const stored of this.#tables) {
+      const bytes = store.read(stored, true);
+      for (const page of storedPagesIn(bytes)) store.retain(page);
+      tier.releaseTables(stored, bytes);
+      if (++count % tablesPerStep === 0) yield;
+    }
+    for (let some = numbers.pop(); some !== undefined; some = numbers.pop()) {
+      for (const number of some) if (!this.#tables.has(number)) store.release(number);
+      yield;
+    }
+  }
+}

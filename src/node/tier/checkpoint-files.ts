@@ -1,0 +1,78 @@
+// Opens the files of a checkpoint in the tier, and says what is wrong with them.
+
+import { escapedBytes } from "../../base/byte-strings.ts";
+import type { Sliced } from "../../base/slices.ts";
+import { DiskError } from "../../storage/disk/disk.ts";
+import { rejoinAdvice, StorageError } from "../../storage/errors.ts";
+import { type ReadFile, type SnapshotHead, SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
+import type { TierFiles } from "../../storage/tier/tier-files.ts";
+
+const shownKeyBytesMax = 128;
+const shownKeysMax = 100;
+
+/** Reads a file from its start. Closing the reader leaves the file open. */
+export function readerOf(file: ReadFile): SnapshotReader {
+  const shared: ReadFile = {
+    path: file.path,
+    sizeBytes: file.sizeBytes,
+    read: (into, offset) => file.read(into, offset),
+    readInBackground: (into, offset, done) => file.readInBackground(into, offset, done),
+    close: () => undefined,
+  };
+  return new SnapshotReader({ open: () => shared }, file.path, true);
+}
+
+/** As `TierFiles.restore`, for the checkpoint with that head. Throws StorageError or DiskError. */
+export function* readManifest(
+  store: TierFiles,
+  manifest: number,
+  { point }: SnapshotHead,
+): Sliced<Uint32Array[]> {
+  const path = store.directory.pathOf(manifest);
+  let file: ReadFile;
+  try {
+    file = store.directory.open(manifest);
+  } catch (error) {
+    throw error instanceof DiskError && !error.leavesOpen
+      ? lostFile(path, `cannot be opened (${error.code})`)
+      : error;
+  }
+  const reader = readerOf(file);
+  const { head } = reader;
+  if (head.kind !== "manifest" || head.point.index !== point.index || head.point.crc !== point.crc)
+    throw lostFile(path, "is not its manifest");
+  return yield* store.restore(reader);
+}
+
+/** Throws StorageError if a segment that the manifest names is missing or too short. */
+export function checkSegmentFiles({ segments }: TierFiles): void {
+  for (const { file, path, sizeBytes } of segments.all)
+    if ((file?.sizeBytes ?? -1) < sizeBytes)
+      throw lostFile(path, file === null ? "cannot be opened" : "is truncated");
+}
+
+function lostFile(path: string, finding: string): StorageError {
+  const text = `the checkpoint needs ${path}, which ${finding}; vlot check names the keys that this concerns. ${rejoinAdvice}`;
+  return new StorageError("SNAPSHOT_DAMAGED", path, text);
+}
+
+/** For values of a checkpoint that cannot be read back. `keys` are from `keyText`; null if they are not known. */
+export function corruptValues({ message, path }: DiskError, keys: readonly string[] | null): StorageError {
+  const names = keys === null ? "vlot check names their keys" : `the keys are ${keysText(keys)}`;
+  return new StorageError(
+    "SNAPSHOT_DAMAGED",
+    path,
+    `values of the checkpoint are corrupt (${message}); ${names}. ${rejoinAdvice}`,
+  );
+}
+
+/** A key as a message names it. */
+export function keyText(dbIndex: number, key: string): string {
+  return `"${escapedBytes(key, shownKeyBytesMax)}" in database ${dbIndex}`;
+}
+
+/** A list of what `keyText` returns. */
+export function keysText(keys: readonly string[]): string {
+  const more = keys.length > shownKeysMax ? `, and ${keys.length - shownKeysMax} more` : "";
+  return keys.slice(0, shownKeysMax).join(", ") + more;
+}

@@ -1,0 +1,165 @@
+// Checkpoints on real files: values of every type in another process, the stored format, the subcommands, and a held upgrade.
+
+import { expect } from "bun:test";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { checkpointJourney } from "../../support/checkpoint-journey.ts";
+import { Cluster } from "../../support/cluster.ts";
+import { executableOf, vlotExecutable } from "../../support/executable.ts";
+import { foundedNode } from "../../support/founded-node.ts";
+import { releasedCommits } from "../../support/history.ts";
+import { long } from "../../support/long-tests.ts";
+import { checkMixed, inBatches, tierFigure, writeMixed } from "../../support/mixed-values.ts";
+import { pagedCalls, pagedWrites } from "../../support/paged-values.ts";
+import { runVlot } from "../../support/run-vlot.ts";
+import { scenario } from "../../support/scenario.ts";
+import { until } from "../../support/until.ts";
+import { scenarioFrom } from "../../support/upgrade-scenario.ts";
+
+/** The directory of a node with `pagedWrites` in a checkpoint of format 2. It is written if it is missing, and never again. */
+const storedPath = join(import.meta.dir, "../../recorded/checkpoint-2.json.zst");
+const tier = ["--tier-memory", "16kb"];
+
+async function filledNode(place, prefix, flags, nodeCount = 1) {
+  const node = await (await Cluster.form(place, nodeCount, { flags, prefix })).leader();
+  const client = await node.connect();
+  await client.askAll(pagedWrites);
+  await until("a snapshot", async () => (await client.ask("SAVE")) === "OK");
+  return node;
+}
+
+async function answersOf(node) {
+  await until("its data", async () => (await node.field("state")) === "up");
+  return (await node.connect()).askAll(pagedCalls);
+}
+
+function filesBelow(directory) {
+  const names = readdirSync(directory, { recursive: true });
+  return names.filter((name) => statSync(join(directory, name)).isFile());
+}
+
+scenario(
+  "values of every type work after a start from a new checkpoint, and from a stored one",
+  60,
+  async (place) => {
+    const expected = await answersOf(await filledNode(place, "plain", []));
+    expect(expected.filter((answer) => answer instanceof Error)).toEqual([]);
+    const node = await filledNode(place, "tiered", tier);
+    expect(node.log).toContain("the checkpoint at index");
+    await node.kill();
+    if (!existsSync(storedPath)) {
+      const files = filesBelow(`${node.directory}/node`).map((name) => [
+        name,
+        readFileSync(`${node.directory}/node/${name}`, "latin1"),
+      ]);
+      writeFileSync(storedPath, Bun.zstdCompressSync(JSON.stringify(files), { level: 19 }));
+    }
+    await node.start();
+    expect(await answersOf(node)).toEqual(expected);
+
+    const [stored] = (await Cluster.start(place, 1, { flags: tier, prefix: "stored" })).nodes;
+    await stored.kill();
+    for (const [name, text] of JSON.parse(Bun.zstdDecompressSync(readFileSync(storedPath)).toString())) {
+      mkdirSync(dirname(`${stored.directory}/node/${name}`), { recursive: true });
+      writeFileSync(`${stored.directory}/node/${name}`, text, "latin1");
+    }
+    await stored.start();
+    expect(await answersOf(stored)).toEqual(expected);
+  },
+);
+
+scenario(
+  "backup, check, restore and recover read a checkpoint, and check names a corrupt key",
+  60,
+  async (place) => {
+    const node = await filledNode(place, "", tier, 2);
+    const digest = await node.ask("DEBUG", "DIGEST");
+    expect((await runVlot(place, ["backup", node.address, "all.vlot"])).status).toBe(0);
+    const restored = await foundedNode(place, "restored", ["restore", "all.vlot"]);
+    expect(await restored.ask("DEBUG", "DIGEST")).toBe(digest);
+    await node.kill();
+    expect((await runVlot(place, ["check", node.directory])).status).toBe(0);
+    const copy = await foundedNode(place, "copy", ["restore", node.directory]);
+    expect(await copy.ask("DEBUG", "DIGEST")).toBe(digest);
+
+    const [checkpoint] = readdirSync(`${node.directory}/node/snapshots`);
+    const refused = await runVlot(place, [
+      "restore",
+      `${node.directory}/node/snapshots/${checkpoint}`,
+      "--dir",
+      "other",
+    ]);
+    expect(refused.errors).toContain("is a checkpoint");
+
+    expect(
+      (await runVlot(place, ["recover", "--dir", node.directory, "--force-new-cluster", "--yes"])).status,
+    ).toBe(0);
+    await node.start();
+    await until("its data", async () => (await node.field("state")) === "up");
+    expect(await node.ask("DEBUG", "DIGEST")).toBe(digest);
+    await until(
+      "a checkpoint",
+      async () => (await node.ask("SAVE")) === "OK" && tierFigure(await node.connect(), "cold_values"),
+    );
+    await node.ask("SET", "last", "1");
+    await until("a checkpoint", async () => (await node.ask("SAVE")) === "OK");
+    await node.kill();
+
+    const value = "name:3".padEnd(70, ".").repeat(9);
+    for (const name of readdirSync(`${node.directory}/node/tier`)) {
+      const path = `${node.directory}/node/tier/${name}`;
+      writeFileSync(path, readFileSync(path, "latin1").replace(value, value.toUpperCase()), "latin1");
+    }
+    const { errors, output, status } = await runVlot(place, ["check", node.directory]);
+    expect([status, output + errors]).toEqual([
+      4,
+      expect.stringContaining('the keys are "string:3" in database 0.'),
+    ]);
+  },
+);
+
+long(scenario)(
+  "three nodes go through a rolling restart, a catch-up, a new member and a backup",
+  180,
+  async (place) => {
+    const flags = ["--tier-memory", "1mb", "--log-max-file-size", "2mb", "--follower-mode", "standalone"];
+    const { cluster } = await checkpointJourney(place, {
+      keyCount: 3000,
+      options: { flags },
+      patienceMs: 60_000,
+      phase: (_name, _nodes, work) => work(),
+    });
+    expect(new Set(await cluster.digests()).size).toBe(1);
+  },
+);
+
+long(scenarioFrom(releasedCommits.level15))(
+  "an upgrade with tiers that is held at level 15 is rolled back",
+  120,
+  async (place) => {
+    const old = executableOf(releasedCommits.level15);
+    const flags = ["--tier-memory", "256kb", "--max-feature-level", "15", "--follower-mode", "standalone"];
+    const cluster = await Cluster.form(place, 3, { executable: old, flags });
+    const rounds = new Uint8Array(200);
+    for (const [round, executable] of [vlotExecutable(), old, vlotExecutable()].entries()) {
+      const client = await (await cluster.leader()).connect();
+      for (const keys of inBatches(rounds.length)) await writeMixed(client, keys, rounds.fill(round));
+      await cluster.settled();
+      for (const node of cluster.nodes) {
+        await until("a snapshot", async () => (await node.ask("SAVE")) === "OK");
+        await node.stop();
+        node.executable = executable;
+        await node.start();
+        await cluster.settled();
+        for (const keys of inBatches(rounds.length)) await checkMixed(await node.connect(), keys, rounds);
+      }
+    }
+    const [node] = cluster.nodes;
+    expect(node.log).not.toContain("creating a checkpoint");
+    for (const each of cluster.nodes) await each.ask("CONFIG", "SET", "max-feature-level", "0");
+    await until(
+      "a checkpoint",
+      async () => (await node.ask("SAVE"), node.log.includes("the checkpoint at index")),
+    );
+  },
+);

@@ -1,0 +1,50 @@
+// One large value and some small ones of each type, and reads that use their indexes.
+
+const names = Array.from({ length: 600 }, (_, at) => `name:${at}`.padEnd(70, "."));
+const pairs = names.flatMap((name, at) => [String(at), name]);
+const farMs = "7000000000000";
+
+export const pagedWrites = [
+  ["RPUSH", "list", ...names],
+  ["SADD", "set", ...names],
+  ["ZADD", "zset", ...pairs],
+  ["HSET", "hash", ...pairs],
+  ["HSET", "expiring", ...pairs],
+  ["HPEXPIREAT", "expiring", farMs, "FIELDS", "300", ...names.slice(300).map((_, at) => String(at))],
+  ...names.map((name, at) => ["XADD", "stream", `${at + 1}-1`, "field", name]),
+  ["XGROUP", "CREATE", "stream", "group", "0"],
+  ["XREADGROUP", "GROUP", "group", "consumer", "COUNT", "200", "STREAMS", "stream", ">"],
+  ["BF.INSERT", "bloom", "CAPACITY", "40000", "ITEMS", ...names],
+  ["SETRANGE", "bitmap", "50000", "bits"],
+  ["JSON.SET", "json", "$", JSON.stringify(names)],
+  ["FT.SUGADD", "suggestions", names[0], "1"],
+  ...names.slice(0, 20).flatMap((name, at) => [
+    ["SET", `string:${at}`, name.repeat(9), "PXAT", farMs],
+    ["HSET", `small:${at}`, "a", name.slice(20), "b", name.slice(10)],
+    ["INCRBY", `integer:${at}`, String(at)],
+  ]),
+];
+
+/** None depends on the time, and each changes or reads an element by its name. */
+export const pagedCalls = [
+  ["LINDEX", "list", "333"],
+  ["SMISMEMBER", "set", ...names, "other"],
+  ["SADD", "set", names[7], "other"],
+  ["ZMSCORE", "zset", ...names],
+  ["ZINCRBY", "zset", "1000", names[5]],
+  ["ZRANK", "zset", names[444]],
+  ["HMGET", "hash", "0", "599", "600"],
+  ["HDEL", "hash", "17"],
+  ["HPEXPIRETIME", "expiring", "FIELDS", "3", "0", "299", "300"],
+  ["XRANGE", "stream", "500", "501"],
+  ["XPENDING", "stream", "group"],
+  ["XACK", "stream", "group", "100-1", "300-1"],
+  ["BF.MEXISTS", "bloom", names[9], "other"],
+  ["GETRANGE", "bitmap", "49999", "50010"],
+  ["JSON.GET", "json", "$[599]"],
+  ["FT.SUGGET", "suggestions", "name"],
+  ["MGET", "string:3", "integer:3"],
+  ["PEXPIRETIME", "string:19"],
+  ["HGETALL", "small:4"],
+  ...["list", "set", "zset", "hash", "expiring"].map((key) => ["DEBUG", "DIGEST-VALUE", key]),
+];

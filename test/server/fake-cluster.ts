@@ -139,6 +139,10 @@ export class FakeCluster implements ClusterPort, StatusSource {
     this.#take(`lend ${format}`, (error) => done(error === null ? lent : { error }));
   }
 
+  isSnapshotReadable(): boolean {
+    return true;
+  }
+
   readSnapshot(id: string, offset: number, count: number): string | null {
     return id === "rdb" || id === "snapshot" ? id.slice(offset, offset + count) : null;
   }

@@ -143,7 +143,7 @@ describe("a snapshot file", () => {
     write(disk, small);
     const bytes = disk.contents(path).slice();
     const view = new DataView(bytes.buffer);
-    view.setUint32(8, 2, true);
+    view.setUint32(8, 3, true);
     view.setUint32(124, Bun.hash.crc32(bytes.subarray(0, 124)), true);
     disk.replace(path, bytes);
     expect(codeOf(() => read(disk))).toBe("NEWER_FORMAT");

@@ -121,7 +121,13 @@ class Pass {
   }
 }
 
-/** Reads go forward. One that goes back further than `keptBytes` waits for a new pass to get there. */
+/** A range of the file: `[from, to)`. */
+interface Range {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Reads go forward. One that goes back further than `keptBytes` waits for a new pass to get there. Those that wait are served in their order. */
 class ExpandedFile implements ExportedFile {
   readonly #clock: Clock;
   readonly #held: HeldCheckpoint;
@@ -130,10 +136,9 @@ class ExpandedFile implements ExportedFile {
   #pass: Pass | null = null;
   /** Consecutive parts of the file. */
   readonly #blocks: { readonly offset: number; readonly bytes: Buffer }[] = [];
-  /** The range that was asked for last. */
-  #from = 0;
-  #to = 0;
-  #waiting: (() => void)[] = [];
+  /** What was read last. */
+  #last: Range = { from: 0, to: 0 };
+  readonly #waiting = new Map<() => void, Range>();
   #timer: Timer | null = null;
   #failure: DiskError | null = null;
 
@@ -146,14 +151,12 @@ class ExpandedFile implements ExportedFile {
 
   isReadable(offset: number, length: number, ready: () => void): boolean {
     if (this.#failure !== null || offset >= this.#sizeBytes) return true;
-    this.#from = offset;
-    this.#to = Math.min(offset + length, this.#sizeBytes);
-    if (offset < (this.#blocks[0]?.offset ?? this.#pass?.madeBytes ?? 0)) this.#endPass();
-    this.#dropOld();
+    const range = this.#rangeOf(offset, length);
     this.#timer ??= this.#clock.after(0, this.#work);
-    if (this.#hasRange) return true;
-    this.#waiting.push(ready);
-    return false;
+    const isReadable = this.#has(range);
+    if (isReadable) this.#last = range;
+    else this.#waiting.set(ready, range);
+    return isReadable;
   }
 
   read(into: Uint8Array, offset: number): number {
@@ -172,40 +175,50 @@ class ExpandedFile implements ExportedFile {
       if (this.isReadable(offset, into.length, attempt))
         done(this.#failure === null ? this.read(into, offset) : 0);
     };
-    this.#waiting.push(attempt);
+    this.#waiting.set(attempt, this.#rangeOf(offset, into.length));
     this.#timer ??= this.#clock.after(0, this.#work);
   }
 
   close(): void {
     this.#timer?.cancel();
-    this.#waiting = [];
+    this.#waiting.clear();
     this.#endPass();
     this.#held.close();
     this.#failure ??= new DiskError("read", this.#path, "EBADF");
   }
 
-  get #hasRange(): boolean {
-    return this.#to <= (this.#pass?.madeBytes ?? 0);
+  #rangeOf(offset: number, length: number): Range {
+    return { from: offset, to: Math.min(offset + length, this.#sizeBytes) };
+  }
+
+  #has({ from, to }: Range): boolean {
+    return from >= (this.#blocks[0]?.offset ?? 0) && to <= (this.#pass?.madeBytes ?? 0);
   }
 
   readonly #work = (): void => {
-    let isDone = true;
-    try {
-      this.#pass ??= new Pass(this.#held, (bytes, offset) =>
-        this.#blocks.push({ offset, bytes: Buffer.from(bytes) }),
-      );
-      isDone = this.#pass.slice(this.#clock, this.#to + aheadBytes);
-      this.#dropOld();
-    } catch (error) {
-      this.#failure = readError(error, this.#path);
-    }
-    this.#timer = isDone ? null : this.#clock.after(1, this.#work);
-    if (this.#hasRange || this.#failure !== null) for (const ready of this.#waiting.splice(0)) ready();
+    const isDone = this.#failure !== null || this.#make(this.#waiting.values().next().value ?? this.#last);
+    this.#timer = null;
+    for (const [ready, range] of [...this.#waiting])
+      if ((this.#failure !== null || this.#has(range)) && this.#waiting.delete(ready)) ready();
+    if (this.#failure === null && (!isDone || this.#waiting.size > 0))
+      this.#timer ??= this.#clock.after(1, this.#work);
   };
 
-  #dropOld(): void {
+  /** One slice. True once the range and what is read ahead of it are made. */
+  #make({ from, to }: Range): boolean {
     const blocks = this.#blocks;
-    while (blocks.length > 1 && blocks[1]!.offset <= this.#from - keptBytes) freeBytes(blocks.shift()!.bytes);
+    if (from < (blocks[0]?.offset ?? 0)) this.#endPass();
+    try {
+      this.#pass ??= new Pass(this.#held, (bytes, offset) =>
+        blocks.push({ offset, bytes: Buffer.from(bytes) }),
+      );
+      return this.#pass.slice(this.#clock, to + aheadBytes);
+    } catch (error) {
+      this.#failure = readError(error, this.#path);
+      return true;
+    } finally {
+      while (blocks.length > 1 && blocks[1]!.offset <= from - keptBytes) freeBytes(blocks.shift()!.bytes);
+    }
   }
 
   #endPass(): void {

@@ -50,7 +50,8 @@ scenario(
   "values far larger than a file of the log are kept by all nodes, also when these are killed",
   60,
   async (place) => {
-    const cluster = await Cluster.form(place, 3);
+    // A leader that is still loading after the restart may hand over.
+    const cluster = await Cluster.form(place, 3, { flags: ["--follower-proxy", "yes"] });
     const leader = await cluster.leader();
     const sizes = [megabyte - 200, megabyte, megabyte + 1, 5 * megabyte, 17 * megabyte];
     const client = await leader.connect(30_000);

@@ -163,3 +163,18 @@ long(scenarioFrom(releasedCommits.level15))(
     );
   },
 );
+
+long(scenario)("several connections read distant parts of one export", 120, async (place) => {
+  const node = await (await Cluster.form(place, 1, { flags: ["--tier-memory", "1mb"] })).leader();
+  const client = await node.connect(60_000);
+  for (const keys of inBatches(4000)) await writeMixed(client, keys, new Uint8Array(4000));
+  const [id, , sizeBytes, checksum] = await client.ask("RAFT.SNAPSHOT", "CREATE");
+  const count = 2 ** 20;
+  const offsets = Array.from({ length: Math.ceil(sizeBytes / count) }, (_, at) => at * count);
+  const read = async (some) =>
+    (await node.connect(60_000)).askAll(
+      some.map((offset) => ["RAFT.SNAPSHOT", "READ", id, String(offset), String(count)]),
+    );
+  const [last, first] = await Promise.all([read(offsets.slice(-3)), read(offsets.slice(0, -3))]);
+  expect(Bun.hash.crc32(Buffer.from([...first, ...last].join(""), "latin1"))).toBe(checksum);
+});

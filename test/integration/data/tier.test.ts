@@ -1,7 +1,7 @@
 // Nodes and subcommands whose data are several times `tier-memory`, on real files.
 
 import { expect } from "bun:test";
-import { appendFileSync, readdirSync, rmSync, truncateSync } from "node:fs";
+import { appendFileSync, readdirSync, truncateSync } from "node:fs";
 import { backlogJourney } from "../../support/backlog-journey.ts";
 import { Backlog } from "../../support/backlogs.ts";
 import { Cluster } from "../../support/cluster.ts";
@@ -60,10 +60,11 @@ long(scenario)(
 );
 
 scenario(
-  "damaged tier files lose nothing, and backups are restored and imported within a budget",
+  "damaged tier files that no checkpoint names lose nothing, and backups are restored and imported within a budget",
   120,
   async (place) => {
-    const node = await (await Cluster.form(place, 1, { flags: tier })).leader();
+    const flags = [...tier, "--log-max-file-size", "0"];
+    const node = await (await Cluster.form(place, 1, { flags })).leader();
     const path = `${node.directory}/node/tier`;
     const rounds = new Uint8Array(keyCount);
     const client = await node.connect();
@@ -71,20 +72,17 @@ scenario(
     const state = await stateOf(node);
     for (const name of readdirSync(path)) truncateSync(`${path}/${name}`, 100);
     await expect(checkAll(node, rounds)).rejects.toThrow(/connection/i);
-    expect([await node.exited, node.log]).toEqual([
-      6,
-      expect.stringContaining("cannot be read from the tier"),
-    ]);
+    expect([await node.exited, node.log]).toEqual([6, expect.stringContaining("The tier cannot be read")]);
     await node.start();
     await until("its data", async () => (await node.field("state")) === "up");
-    rmSync(path, { recursive: true });
     await checkAll(node, rounds);
 
-    for (const [command, file, ...flags] of [
+    await node.ask("CONFIG", "SET", "log-max-file-size", "64mb");
+    for (const [command, file, ...options] of [
       ["restore", "all.vlot"],
       ["import", "all.rdb", "--rdb"],
     ]) {
-      expect((await runVlot(place, ["backup", node.address, file, ...flags])).status).toBe(0);
+      expect((await runVlot(place, ["backup", node.address, file, ...options])).status).toBe(0);
       expect((await runVlot(place, ["check", file], { VLOT_TIER_MEMORY: "256kb" })).status).toBe(0);
       const copy = await foundedNode(place, command, [command, file, ...tier]);
       expect((await stateOf(copy))[0]).toBe(state[0]);

@@ -13,7 +13,7 @@ test("texts of every length come back with their values, and only they are found
   const addresses = all.map((text, at) => texts.add(text, all[all.length - 1 - at]!));
   for (const [at, address] of addresses.entries()) {
     expect([texts.textAt(address), texts.valueAt(address)]).toEqual([all[at]!, all[all.length - 1 - at]!]);
-    expect(texts.hashAt(address)).toBe(hashOf(all[at]!));
+    expect(texts.hashAt(address, 7)).toBe(hashOf(all[at]!, 7));
     const written: string[] = [];
     const output = {
       bulk: (text: string) => void written.push(text),

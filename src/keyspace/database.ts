@@ -375,15 +375,17 @@ export class Database {
    * Adds `key` as it was when a snapshot was taken, deadline included, without a revision of its own. Its sequence is above
    * `lastSequence`. False when its name is stored already.
    */
-  restore(stored: StoredKey, accessedMs: number): boolean {
+  restore(stored: StoredKey, accessedMs: number, cold: ColdValue | null = null): boolean {
     const keys = this.#keys;
     const { key, value, expireAtMs } = stored;
     if (keys.table.rowOf(key) !== 0) return false;
     this.#lastSequence = stored.sequence;
     this.#markUsed();
     const row = keys.rows.add(stored.version, stored.sequence, accessedMs);
-    keys.place(row, key, value, true);
-    keys.records.packText(row);
+    if (cold === null) {
+      keys.place(row, key, value, true);
+      keys.records.packText(row);
+    } else keys.placeCold(row, key, cold);
     if (stored.rawEncoded) keys.records.setRaw(row, true);
     if (expireAtMs !== 0) keys.deadlines.push(row, expireAtMs);
     if (typeof value === "object") keys.hashExpiries.update(new KeyEntry(keys, row, key));

@@ -133,11 +133,23 @@ export class KeyRecords implements CollectionStore {
   /** Gives a row without one its record. `mayPack`: nobody uses the value any more. */
   create(row: number, name: ByteString, value: NewValue, mayPack = false): void {
     const isLong = name.length > nameBytesMax;
+    this.#countName(row, name, isLong);
+    const record = this.#write(row, isLong ? isApart : name.length, value, mayPack);
+    if (!isLong) writeBytes(this.#blocks.bytes[record >>> placeBits]!, this.#nameFrom(record), name);
+  }
+
+  /** As `create`, with a value that is in the tier. */
+  createCold(row: number, name: ByteString, cold: ColdValue): void {
+    const isLong = name.length > nameBytesMax;
+    this.#countName(row, name, isLong);
+    const record = this.cold.add(row, (isLong ? isApart : name.length) << nameShift, cold);
+    if (!isLong) writeBytes(this.#blocks.bytes[record >>> placeBits]!, this.#nameFrom(record), name);
+  }
+
+  #countName(row: number, name: ByteString, isLong: boolean): void {
     if (isLong) this.#longNames.set(row, asString(name));
     this.#recordBytes += keyBytes + name.length;
     this.#keyBytes += keyBytes + name.length;
-    const record = this.#write(row, isLong ? isApart : name.length, value, mayPack);
-    if (!isLong) writeBytes(this.#blocks.bytes[record >>> placeBits]!, this.#nameFrom(record), name);
   }
 
   /** Gives the key another value, which is not raw. */

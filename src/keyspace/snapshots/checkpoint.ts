@@ -79,16 +79,21 @@ export class CheckpointLoader {
   readonly restore = (loading: LoadingKey, reference: Reference): void => {
     const tier = this.#tier;
     if (reference.kind === "unchanged") throw damaged("it is a difference");
-    const numbers = reference.kind === "cold" ? [reference.cold.stored] : storedPagesIn(reference.bytes);
-    if (numbers.some((number) => tier.store.usersOf(number) === 0))
-      throw damaged("its manifest lacks a page");
-    if (reference.kind === "tables")
+    if (reference.kind === "tables") {
+      for (const number of storedPagesIn(reference.bytes)) this.#requirePage(number);
       return restoreKey(loading, decodeColdTables(reference.form, reference.bytes, tier.pages));
-    restoreKey(loading, 0);
-    const tiered = this.#keyspace.db(loading.database.index).tieredIn(tier);
-    tiered.share(tiered.keys.table.rowOf(loading.key.key), reference.cold);
-    if (reference.cold.hasPages) this.#tables.add(reference.cold.stored);
+    }
+    const { cold } = reference;
+    const database = this.#keyspace.db(loading.database.index);
+    this.#requirePage(cold.stored);
+    database.tieredIn(tier);
+    if (!database.restore(loading.key, loading.accessedMs, cold)) throw damaged("duplicate key");
+    if (cold.hasPages) this.#tables.add(cold.stored);
   };
+
+  #requirePage(number: number): void {
+    if (this.#tier.store.usersOf(number) === 0) throw damaged("its manifest lacks a page");
+  }
 
   /** All keys are loaded; `numbers` are the pages of the manifest. */
   finish(numbers: Uint32Array[]): void {

@@ -9,6 +9,7 @@
 
 import type { ByteString } from "../../base/byte-range.ts";
 import { expiryBytes } from "../../values/collections/data-size.ts";
+import type { ColdValue } from "../records/cold-records.ts";
 import type { KeyRows } from "../records/key-rows.ts";
 import { OpenCollections } from "../records/open-collections.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
@@ -94,6 +95,14 @@ export class KeyStore {
   /** Gives a new row, whose sequence is above all others, its name and value. Nobody else has the name. `mayPack`: nobody uses the value any more. */
   place(row: number, key: ByteString, value: NewValue, mayPack = false): void {
     this.records.create(row, key, value, mayPack);
+    this.table.add(key, row);
+    this.order.append(row);
+  }
+
+  /** As `place`, for a value that the tier of this store has. */
+  placeCold(row: number, key: ByteString, cold: ColdValue): void {
+    this.tiered!.addUser(cold);
+    this.records.createCold(row, key, cold);
     this.table.add(key, row);
     this.order.append(row);
   }

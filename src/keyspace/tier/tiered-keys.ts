@@ -126,9 +126,14 @@ export class TieredKeys implements ColdValues {
 
   /** Gives the key the cold value of another. */
   share(row: number, cold: ColdValue): void {
+    this.addUser(cold);
+    this.keys.records.setCold(row, cold);
+  }
+
+  /** One more key is about to have this value. */
+  addUser(cold: ColdValue): void {
     this.coldCount++;
     this.tier.store.retain(cold.stored);
-    this.keys.records.setCold(row, cold);
   }
 
   load(row: number): void {

@@ -52,6 +52,29 @@ for (const [hot, own] of ["ab", "ba"])
     ]);
   });
 
+test("a script with an undeclared key keeps its locks alive between rounds, so no other client is refused", () => {
+  const { whole } = new StandaloneWorld([2, 1, 1], {
+    settings: { ...settings, "leader-wait-timeout": "300" },
+  });
+  for (const machine of whole.machines)
+    machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: 2, backgroundMsMax: 22, loopMsMax: 22 };
+  const replies = [];
+  const untilMs = whole.time.nowMs + 1000;
+  let openCount = 80;
+  const repeat = (client, at) => {
+    if (whole.time.nowMs > untilMs) return void openCount--;
+    const shared = `{${"abc"[(at % 7) % 3]}}shared${at % 7}`;
+    const third =
+      at % 5 > 0 ? ["INCR", shared] : ["EVAL", "return redis.call('INCR', '' .. ARGV[1])", "0", shared];
+    for (const args of [["MULTI"], ["INCR", "{b}hot"], ["INCR", `{${"abc"[(at >> 2) % 3]}}own${at}`], third])
+      client.send(args, () => undefined);
+    client.send(["EXEC"], (reply) => (replies.push(reply), repeat(client, at)));
+  };
+  for (let at = 0; at < openCount; at++) repeat(whole.connect(whole.machines[at % 4].name), at);
+  whole.runUntil("all replies", () => openCount === 0);
+  expect([replies.length > 100, replies.filter(({ kind }) => kind !== "array")]).toEqual([true, []]);
+});
+
 test("commands that cannot commit together wait for many times leader-wait-timeout", () => {
   const world = worldWithSyncs(25);
   const count = 60;

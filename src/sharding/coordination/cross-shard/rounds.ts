@@ -8,6 +8,7 @@ import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import type { Needs } from "../../entries/cross-shard/messages.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { roundId } from "../../state/transaction-ids.ts";
+import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
 import { abortOn, type Session } from "./session.ts";
 
 export const roundsMax = 1000;
@@ -31,7 +32,8 @@ export class Rounds {
   #series = "";
   #number = 0;
   /** The last round, and the shards on which it still has locks. */
-  #kept: { readonly id: string; readonly shardIds: Set<ShardId> } | null = null;
+  #kept: { readonly id: string; readonly shardIds: Set<ShardId>; readonly renewal: LockRenewal } | null =
+    null;
   #lastRoundMs = 0;
   #patience = 1;
   #dropCount = 0;
@@ -80,10 +82,15 @@ export class Rounds {
     this.#kept?.shardIds.delete(shardId);
   }
 
-  /** The round cannot commit any more, and keeps its locks. It has taken `tookMs`, and ends at `clockMs` of the shards. */
+  /** The round cannot commit any more, and keeps its locks. It has taken `tookMs` without its longest wait for a shard, and ends at `clockMs` of the shards. */
   keep(id: string, shardIds: Iterable<ShardId>, tookMs: number, clockMs: number): void {
     this.release();
-    this.#kept = { id, shardIds: new Set(shardIds) };
+    this.#kept = {
+      id,
+      shardIds: new Set(shardIds),
+      renewal: new LockRenewal(this.#session, id, new RenewalPace()),
+    };
+    for (const shardId of this.#kept.shardIds) this.#kept.renewal.add(shardId, []);
     this.#lastRoundMs = tookMs;
     if (this.#number > sameTimeFrom) this.atMs ||= clockMs;
   }
@@ -95,6 +102,7 @@ export class Rounds {
   /** Releases the locks that the last round still has. */
   release(): void {
     if (this.#kept !== null) abortOn(this.#session, this.#kept.shardIds, this.#kept.id, 0);
+    this.#kept?.renewal.stop();
     this.#kept = null;
   }
 }

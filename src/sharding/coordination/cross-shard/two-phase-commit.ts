@@ -69,6 +69,8 @@ export class TwoPhaseCommit {
   readonly #giveUpAtMs: number | null;
   /** What this attempt has added to `Findings.waitedMs`. */
   #waitedMs = 0;
+  /** For one PREPARE. That is mostly the time in a lock queue, which a later round passes. */
+  #longestWaitMs = 0;
   /** The shards that may hold locks. */
   readonly #asked = new Set<ShardId>();
   readonly #renewal: LockRenewal;
@@ -114,6 +116,7 @@ export class TwoPhaseCommit {
       if (failure !== null) return failure;
       const waitedMs = session.clock.monotonicMs() - sentMs;
       this.#waitedMs += waitedMs;
+      this.#longestWaitMs = Math.max(this.#longestWaitMs, waitedMs);
       this.#findings.waitedMs += waitedMs;
     }
     return null;
@@ -401,8 +404,9 @@ export class TwoPhaseCommit {
     const { session } = this.#attempt;
     const { clockMs, rounds } = this.#findings;
     this.#renewal.stop();
+    const tookMs = session.clock.monotonicMs() - this.#startedMs - this.#longestWaitMs;
     if (result !== "next") abortOn(session, this.#asked, this.#id, clockMs);
-    else rounds!.keep(this.#id, this.#asked, session.clock.monotonicMs() - this.#startedMs, clockMs);
+    else rounds!.keep(this.#id, this.#asked, tookMs, clockMs);
     return result;
   }
 

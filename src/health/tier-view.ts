@@ -81,7 +81,7 @@ export function tierFinding({ address, tier }: NodeView): Finding | null {
   if (tier.corruptPageCount > 0)
     return found(
       "risk",
-      `has corrupt values in its tier (${tier.corruptPageCount} pages), and stops when one is read`,
+      `has corrupt values in its tier, and stops when one is read (tier_corrupt_pages: ${tier.corruptPageCount})`,
       "Its log names the keys. Delete or overwrite them and run BGSAVE, or restore a backup. Then replace the disk.",
     );
   if (writeError !== "")

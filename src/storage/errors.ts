@@ -60,7 +60,7 @@ export class StorageError extends Error {
 
   /** What was found, and where, without the way out. */
   get finding(): string {
-    return this.message.replace(` ${rejoinAdvice}`, "");
+    return this.message.replace(` ${rejoinAdvice}`, "").replace(` ${checkpointAdvice}`, "");
   }
 }
 
@@ -100,6 +100,11 @@ const foreignCodes: readonly StorageErrorCode[] = [
 ];
 
 /** The way out that every damage shares; the other members still hold what this node lost. */
+/** For values and files of a checkpoint. */
+export const checkpointAdvice =
+  "A member of a cluster gets the data from the others when it is restarted after finding this itself, unless repair is off. " +
+  "On a single node, put a missing file back; or start it, delete or overwrite the keys, and run BGSAVE; or restore a backup.";
+
 export const rejoinAdvice =
   "The other nodes still have the data: remove this node from the cluster (RAFT.NODE REMOVE), move its directory away " +
   "and join again with an empty one.";

@@ -30,6 +30,8 @@ import {
   longTextBytesMin,
   longTextKind,
   nameBytesMax,
+  nameFieldOf,
+  nameFrom,
   nameLengthOf,
   nameMask,
   nameShift,
@@ -43,6 +45,7 @@ import {
   textShift,
   valueBytesIn,
 } from "./record-layout.ts";
+import { copyOfPacked, copyPackedBytes, textIn } from "./record-contents.ts";
 import { StringBuffer } from "../../values/string/string-buffer.ts";
 import {
   copiedBytesMax,
@@ -132,24 +135,19 @@ export class KeyRecords implements CollectionStore {
 
   /** Gives a row without one its record. `mayPack`: nobody uses the value any more. */
   create(row: number, name: ByteString, value: NewValue, mayPack = false): void {
-    const isLong = name.length > nameBytesMax;
-    this.#countName(row, name, isLong);
-    const record = this.#write(row, isLong ? isApart : name.length, value, mayPack);
-    if (!isLong) writeBytes(this.#blocks.bytes[record >>> placeBits]!, this.#nameFrom(record), name);
+    this.#addName(row, name, this.#write(row, nameFieldOf(name), value, mayPack));
   }
 
   /** As `create`, with a value that is in the tier. */
   createCold(row: number, name: ByteString, cold: ColdValue): void {
-    const isLong = name.length > nameBytesMax;
-    this.#countName(row, name, isLong);
-    const record = this.cold.add(row, (isLong ? isApart : name.length) << nameShift, cold);
-    if (!isLong) writeBytes(this.#blocks.bytes[record >>> placeBits]!, this.#nameFrom(record), name);
+    this.#addName(row, name, this.cold.add(row, nameFieldOf(name) << nameShift, cold));
   }
 
-  #countName(row: number, name: ByteString, isLong: boolean): void {
-    if (isLong) this.#longNames.set(row, asString(name));
+  #addName(row: number, name: ByteString, record: number): void {
     this.#recordBytes += keyBytes + name.length;
     this.#keyBytes += keyBytes + name.length;
+    if (name.length > nameBytesMax) this.#longNames.set(row, asString(name));
+    else writeBytes(this.#blocks.bytes[record >>> placeBits]!, nameFrom(record, this.#headOf(record)), name);
   }
 
   /** Gives the key another value, which is not raw. */
@@ -209,14 +207,17 @@ export class KeyRecords implements CollectionStore {
     const { length } = name;
     if (((this.#headOf(record) >>> nameShift) & nameMask) !== length || length === isApart)
       return length > nameBytesMax && this.#longNames.get(row) === asString(name);
-    return commonBytes(this.#blocks.bytes[record >>> placeBits]!, this.#nameFrom(record), name) === length;
+    return (
+      commonBytes(this.#blocks.bytes[record >>> placeBits]!, nameFrom(record, this.#headOf(record)), name) ===
+      length
+    );
   }
 
   nameOf(row: number): string {
     const record = this.rows.recordOf(row);
     const length = (this.#headOf(record) >>> nameShift) & nameMask;
     if (length === isApart) return this.#longNames.get(row)!;
-    const from = this.#nameFrom(record);
+    const from = nameFrom(record, this.#headOf(record));
     return this.#blocks.bytes[record >>> placeBits]!.latin1Slice(from, from + length);
   }
 
@@ -225,7 +226,7 @@ export class KeyRecords implements CollectionStore {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
     if (kind === objectKind) return this.#objects.use(this.#objectPlaceOf(record));
-    if (kind === textKind) return this.#textOf(record);
+    if (kind === textKind) return textIn(this.#blocks, record);
     if (kind === integerKind)
       return this.#blocks.doubles[record >>> placeBits]![((record & placeMask) << 1) + 1]!;
     if (kind === longTextKind) return this.#unpackText(record);
@@ -242,7 +243,7 @@ export class KeyRecords implements CollectionStore {
     if (kind === longTextKind) return this.#packedTexts.textOf(this.#objectPlaceOf(record));
     if (kind === coldKind) return this.cold.values!.copyOf(row);
     if (!isPackedKind(kind)) return this.valueOf(row);
-    return this.#open.slotOfRow(this, row)?.value ?? this.#copyOfPacked(record, kind);
+    return this.#open.slotOfRow(this, row)?.value ?? copyOfPacked(this.#blocks, record, kind);
   }
 
   /** The value if it is a packed long text, valid until the key changes; null for any other. */
@@ -299,7 +300,7 @@ export class KeyRecords implements CollectionStore {
     const record = this.rows.recordOf(row);
     const length = (this.#headOf(record) >>> nameShift) & nameMask;
     if (length === isApart) return output.bulk(this.nameOf(row));
-    const from = this.#nameFrom(record);
+    const from = nameFrom(record, this.#headOf(record));
     output.bulkSlice(this.#blocks.bytes[record >>> placeBits]!, from, from + length);
   }
 
@@ -410,7 +411,7 @@ export class KeyRecords implements CollectionStore {
       this.#rewrite(row, value, true);
       return isPackedKind(this.#headOf(this.rows.recordOf(row)) & kindMask);
     }
-    const from = this.#nameFrom(record) + nameLengthOf(head);
+    const from = nameFrom(record, this.#headOf(record)) + nameLengthOf(head);
     packed.copy(this.#blocks.bytes[record >>> placeBits]!, from, 0, dataBytes);
     this.#recordBytes += dataBytes - (head >>> textShift);
     const words = this.#blocks.words[record >>> placeBits]!;
@@ -508,10 +509,10 @@ export class KeyRecords implements CollectionStore {
 
   /** Copies the name of `old` to `record`, and frees `old`. */
   #moveName(old: number, record: number): void {
-    const from = this.#nameFrom(old);
+    const from = nameFrom(old, this.#headOf(old));
     this.#blocks.bytes[old >>> placeBits]!.copy(
       this.#blocks.bytes[record >>> placeBits]!,
-      this.#nameFrom(record),
+      nameFrom(record, this.#headOf(record)),
       from,
       from + nameLengthOf(this.#headOf(old)),
     );
@@ -574,38 +575,12 @@ export class KeyRecords implements CollectionStore {
     if (open !== null) return open.value;
     const slot = this.#open.take();
     if (slot === null) {
-      const value = this.#copyOfPacked(record, form);
+      const value = copyOfPacked(this.#blocks, record, form);
       this.#rewrite(row, value);
       return value;
     }
-    const length = this.#copyPackedBytes(record, slot.bytes);
+    const length = copyPackedBytes(this.#blocks, record, slot.bytes);
     slot.attach(this, row, length);
     return slot.load(classOfForm(form), length, form);
-  }
-
-  /** Where in its block the name of a record begins. */
-  #nameFrom(record: number): number {
-    const hasNumber = (this.#headOf(record) & kindMask) >= integerKind;
-    return ((record & placeMask) << 4) + (hasNumber ? headBytes + numberBytes : headBytes);
-  }
-
-  #textOf(record: number): string {
-    const head = this.#headOf(record);
-    const from = ((record & placeMask) << 4) + headBytes + nameLengthOf(head);
-    return this.#blocks.bytes[record >>> placeBits]!.latin1Slice(from, from + (head >>> textShift));
-  }
-
-  #copyOfPacked(record: number, form: number): Packable {
-    const bytes = Buffer.allocUnsafeSlow(this.#headOf(record) >>> textShift);
-    const value = new (classOfForm(form))();
-    value.load(bytes, this.#copyPackedBytes(record, bytes), form);
-    return value;
-  }
-
-  /** Returns their count. */
-  #copyPackedBytes(record: number, target: Buffer): number {
-    const head = this.#headOf(record);
-    const from = ((record & placeMask) << 4) + headBytes + nameLengthOf(head);
-    return this.#blocks.bytes[record >>> placeBits]!.copy(target, 0, from, from + (head >>> textShift));
   }
 }

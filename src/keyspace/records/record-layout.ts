@@ -9,6 +9,7 @@
 import { ByteRange, type ByteString } from "../../base/byte-range.ts";
 import { isPacked, type Packable, packedFormMax } from "../../values/collections/packed-collection.ts";
 import { integerBytes } from "../../values/collections/data-size.ts";
+import { placeMask } from "./blocks.ts";
 import { classFor, placeBytesMax } from "./size-classes.ts";
 import type { NewValue, Value } from "../../values/value.ts";
 
@@ -74,4 +75,16 @@ export function textLengthOf(nameLength: number, value: NewValue): number {
 /** Whether the value is a string that is no integer and no buffer. */
 export function isNewText(value: NewValue): value is ByteString {
   return typeof value === "string" || value instanceof ByteRange;
+}
+
+/** What the head of a record has as the length of this name. */
+export function nameFieldOf({ length }: ByteString): number {
+  return length > nameBytesMax ? isApart : length;
+}
+
+/** Where in its block the name of a record with this head begins. */
+export function nameFrom(record: number, head: number): number {
+  return (
+    ((record & placeMask) << 4) + ((head & kindMask) >= integerKind ? headBytes + numberBytes : headBytes)
+  );
 }

@@ -6,6 +6,7 @@
 //   a replay is slow      the entries since the last one have taken longer to apply than the next will take to write
 //   the data have shrunk  to half, or the segments that only the checkpoint needs take a quarter as much as the live ones
 //   the tier was changed  a node with a tier has a snapshot, or one without has a checkpoint
+//   a file was deleted    that the checkpoint needs, once compaction has moved its pages
 
 import type { Config } from "../../config/config.ts";
 import type { LogIndex } from "../../raft/types.ts";
@@ -82,6 +83,8 @@ export class SnapshotTriggers {
       return needsCheckpoint(keyspace) && newest.sizeBytes > bytesMin + 2 * keyspace.residentBytes;
     if (!keyspace.hasColdValues) return true;
     const { directory, segments } = filesOf(tier!);
+    if (directory.lacksNamedFile)
+      return segments.all.every(({ liveBytes, number }) => liveBytes === 0 || !directory.isMissing(number));
     return directory.retainedBytes > Math.max(bytesMin, segments.liveBytes * retainedShareMax);
   }
 

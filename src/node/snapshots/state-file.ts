@@ -12,7 +12,8 @@ import { rulesAt } from "../../base/level-rules.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import type { Chunks } from "../../keyspace/snapshots/snapshot-writer.ts";
-import { type Disk, DiskError } from "../../storage/disk/disk.ts";
+import type { Disk, DiskError } from "../../storage/disk/disk.ts";
+import { StorageError } from "../../storage/errors.ts";
 import {
   snapshotDamaged,
   type SnapshotHead,
@@ -79,6 +80,7 @@ function* writeCheckpoint(options: StateFileOptions, files: TierFiles): Task<Sta
     for (const { number } of segments) directory.retain(number);
     numbers.push(...segments.map(({ number }) => number));
     for (const segment of segments) yield* makeDurable(options.clock, files, segment);
+    requireFiles(files, segments);
     options.disk.makeDirectory(directory.options.path);
     const head = { ...options.head, kind: "manifest" } as const;
     yield* writeVerified({
@@ -114,9 +116,19 @@ function* makeDurable(clock: Clock, files: TierFiles, segment: Segment): Task<vo
     segment.unsyncedBytes === 0
       ? null
       : yield* callback<DiskError | null>((done) => segments.sync(segment, done));
-  if (error !== null) throw error;
+  if (error !== null) {
+    requireFiles(files, [segment]);
+    throw error;
+  }
   yield* callback<void>((done) => files.check(segment, 0, done));
   segment.isDurable = true;
+}
+
+/** Throws StorageError if one has been deleted from outside. Compaction then moves its pages. */
+function requireFiles({ directory }: TierFiles, segments: readonly Segment[]): void {
+  directory.findMissing();
+  const { path } = segments.find(({ number }) => directory.isMissing(number)) ?? {};
+  if (path !== undefined) throw new StorageError("SNAPSHOT_DAMAGED", path, `${path} has been deleted`);
 }
 
 function* writeVerified(options: StateFileOptions): Task<SnapshotSize> {

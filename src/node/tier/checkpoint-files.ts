@@ -3,7 +3,7 @@
 import { escapedBytes } from "../../base/byte-strings.ts";
 import type { Sliced } from "../../base/slices.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
-import { rejoinAdvice, StorageError } from "../../storage/errors.ts";
+import { checkpointAdvice, StorageError } from "../../storage/errors.ts";
 import { type ReadFile, type SnapshotHead, SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import type { TierFiles } from "../../storage/tier/tier-files.ts";
 
@@ -52,7 +52,7 @@ export function checkSegmentFiles({ segments }: TierFiles): void {
 }
 
 function lostFile(path: string, finding: string): StorageError {
-  const text = `the checkpoint needs ${path}, which ${finding}; vlot check names the keys that this concerns. ${rejoinAdvice}`;
+  const text = `the checkpoint needs ${path}, which ${finding}; vlot check names the keys that this concerns. ${checkpointAdvice}`;
   return new StorageError("SNAPSHOT_DAMAGED", path, text);
 }
 
@@ -62,7 +62,7 @@ export function corruptValues({ message, path }: DiskError, keys: readonly strin
   return new StorageError(
     "SNAPSHOT_DAMAGED",
     path,
-    `values of the checkpoint are corrupt (${message}); ${names}. ${rejoinAdvice}`,
+    `values of the checkpoint are corrupt (${message}); ${names}. ${checkpointAdvice}`,
   );
 }
 

@@ -10,14 +10,14 @@ const blockBytes = 1024 * 1024;
 
 /** One for each member. */
 export class Scrub {
-  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #clock: Pick<Clock, "after" | "monotonicMs">;
   readonly #config: Config;
   /** The segments from this address on have yet to be read in this pass; null between two passes. */
   #nextAddress: number | null = null;
   #beganMs = -Infinity;
   #isReading = false;
 
-  constructor(clock: Pick<Clock, "monotonicMs">, config: Config) {
+  constructor(clock: Pick<Clock, "after" | "monotonicMs">, config: Config) {
     this.#clock = clock;
     this.#config = config;
   }
@@ -44,9 +44,13 @@ export class Scrub {
     this.#nextAddress = segment === undefined ? null : segment.address + segment.sizeBytes;
     if (segment === undefined) return;
     this.#isReading = true;
-    files.check(segment, blockBytes / Math.max(bytesPerMsMin, sizeBytes / intervalMs), () => {
+    const bytesPerMs = Math.max(bytesPerMsMin, sizeBytes / intervalMs);
+    files.check(segment, blockBytes / bytesPerMs, () => {
       this.#isReading = false;
       files.directory.counters.scrubbedBytes += segment.sizeBytes;
+      // An idle node polls rarely.
+      if (segment.file !== null)
+        this.#clock.after((segment.sizeBytes % blockBytes) / bytesPerMs, () => this.poll(files));
     });
   }
 }

@@ -24,6 +24,7 @@ export interface TieringOptions extends ResidentLimitOptions, CorruptionOptions 
 }
 
 const sliceMs = 2;
+const listingIntervalMs = 1000;
 /** For simulations, whose clock stands still during a slice. */
 const stepsPerSliceMax = 16;
 /** A keyspace that is loaded beside the one in use gets at least this share of the budget. */
@@ -36,6 +37,8 @@ export class Tiering {
   readonly #options: TieringOptions;
   readonly #corruption: Corruption;
   #timer: Timer | null = null;
+  /** On the monotonic clock. */
+  #listedMs = 0;
   #isFailing = false;
   #isStopped = false;
 
@@ -113,6 +116,7 @@ export class Tiering {
     const tier = keyspace.tier ?? this.#addTier(keyspace, budgetBytes);
     tier.budgetBytes = budgetBytes;
     const files = filesOf(tier);
+    this.#findMissing();
     files.poll();
     this.scrub.poll(files);
     this.#corruption.poll(keyspace, files);
@@ -127,6 +131,16 @@ export class Tiering {
     this.#corruption.stop();
     this.#options.keyspace().tier?.close();
     this.directory.close();
+  }
+
+  #findMissing(): void {
+    const { clock, logger } = this.#options;
+    if (clock.monotonicMs() < this.#listedMs + listingIntervalMs) return;
+    this.#listedMs = clock.monotonicMs();
+    for (const path of this.directory.findMissing())
+      logger.warning(
+        `${path} has been deleted. Its values are being written again; do not stop this node before its next checkpoint`,
+      );
   }
 
   #addTier(keyspace: Keyspace, budgetBytes: number): Tier {

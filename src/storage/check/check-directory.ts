@@ -12,6 +12,7 @@ import { checkLog, type CheckedLog } from "./check-log.ts";
 import {
   type CheckedSnapshot,
   checkSnapshots,
+  namedSnapshotIndex,
   type SnapshotLoad,
   verifyChecksums,
 } from "./check-snapshots.ts";
@@ -149,7 +150,8 @@ class DirectoryCheck {
       { disk, directory: snapshotsPath(path), clusterId, securedIndex, load: this.#load },
       findings,
     );
-    const coveredIndex = snapshot?.point.index ?? 0;
+    // The log before a corrupt snapshot is not missing.
+    const coveredIndex = snapshot?.point.index ?? namedSnapshotIndex(disk, snapshotsPath(path));
     const logOptions = { disk, directory: `${path}/${logName}`, owner, securedIndex, coveredIndex };
     const log = snapshot?.isInstalling === true ? null : checkLog(logOptions, findings);
     if (log !== null && snapshot !== null) {

@@ -3,7 +3,7 @@
 
 import type { LogIndex, MembershipRecord } from "../../raft/types.ts";
 import type { Findings } from "./check-finding.ts";
-import type { Disk } from "../disk/disk.ts";
+import { type Disk, failureOf } from "../disk/disk.ts";
 import type { ChainPoint } from "../log/record.ts";
 import { SnapshotReader } from "../snapshots/snapshot-file.ts";
 import {
@@ -67,6 +67,13 @@ export function checkSnapshots(options: SnapshotCheckOptions, findings: Findings
       "installation of the leader's snapshot was interrupted: will be completed",
     );
   return { ...checked, isInstalling };
+}
+
+/** The highest index that a file there has in its name; 0 if there is none. */
+export function namedSnapshotIndex(disk: Disk, directory: string): LogIndex {
+  let names: string[] = [];
+  failureOf(() => (names = disk.list(directory)));
+  return Math.max(0, ...names.map((name) => snapshotIndexOfName(name) ?? 0));
 }
 
 function readThrough(

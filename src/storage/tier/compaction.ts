@@ -93,7 +93,9 @@ export class Compaction {
       for (const dead of segments.all.filter(({ liveBytes }) => liveBytes === 0))
         if (dead.isLeaving || isDue()) segments.remove(dead);
     if (isFull || this.isEmptying) return null;
-    if (this.#segment === null && isDue())
+    const missing = this.#segment === null ? segments.missing : undefined;
+    if (missing !== undefined) this.#begin(missing);
+    else if (this.#segment === null && isDue())
       this.#choose(areTooMany ? ({ liveBytes }) => liveBytes : liveShareOf);
     return this.#segment;
   }
@@ -107,10 +109,15 @@ export class Compaction {
       if (best === null || rankOf(segment) < rankOf(best)) best = segment;
     }
     if (best === null || (rankOf === liveShareOf && liveShareOf(best) * (1 + dueShare) > 1)) return;
-    if (best === segments.current) segments.endSegment();
-    if (best.unwritten.length > 0) return;
-    best.isLeaving = true;
-    this.#segment = best;
+    this.#begin(best);
+  }
+
+  #begin(segment: Segment): void {
+    const segments = this.#segments;
+    if (segment === segments.current) segments.endSegment();
+    if (segment.unwritten.length > 0) return;
+    segment.isLeaving = true;
+    this.#segment = segment;
     this.#offset = this.#nextLength = 0;
   }
 

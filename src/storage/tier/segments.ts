@@ -21,6 +21,9 @@ const segmentShare = 1 / 16;
 /** A sync begins when so much has been written. One of a whole segment would hold up the log's. */
 const unsyncedBytesMax = 8 * 1024 * 1024;
 
+/** With these, a sync has not begun: descriptors are lacking, or the file has been deleted. */
+const unopenedCodes: ReadonlySet<string> = new Set(["EMFILE", "ENFILE", "ENOENT", "ESTALE"]);
+
 /** One file. */
 export class Segment {
   /** Of its file. */
@@ -111,7 +114,7 @@ export class Segments {
     if (error?.leavesOpen === true) throw error;
   }
 
-  /** Syncs what has been written; no sync is under way. Any failure but a lack of descriptors ends the process. */
+  /** Syncs what has been written; no sync is under way. A failure of the sync itself ends the process. */
   sync(segment: Segment, done: (error: DiskError | null) => void): void {
     const { unsyncedBytes } = segment;
     segment.isSyncing = true;
@@ -119,10 +122,15 @@ export class Segments {
       segment.isSyncing = false;
       if (error === null) segment.unsyncedBytes -= unsyncedBytes;
       // The system may have dropped the bytes, and another sync would not tell.
-      else if (segment.file !== null && error.code !== "EMFILE" && error.code !== "ENFILE")
+      else if (segment.file !== null && !unopenedCodes.has(error.code))
         this.#directory.options.failed({ error, isNamed: false, isFatal: true });
       done(error);
     }, true);
+  }
+
+  /** One whose file has been deleted from outside, and whose pages have yet to be moved. */
+  get missing(): Segment | undefined {
+    return this.all.find(({ isLeaving, number }) => !isLeaving && this.#directory.isMissing(number));
   }
 
   /** Null if its segment has been removed. */

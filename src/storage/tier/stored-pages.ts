@@ -94,9 +94,9 @@ export class StoredPages implements CheckedPages {
 
   /** Fills `bytes` with those of the frame at `address`. Throws DiskError. */
   readInto(bytes: Buffer, address: number): void {
-    const { address: first, file } = this.segmentOf(address);
-    if ((file?.read(bytes, address + frameHeadBytes - first) ?? -1) < bytes.length)
-      throw this.corruptAt(address);
+    const { address: first, file, path } = this.segmentOf(address);
+    if (file === null) throw new DiskError("open", path, "ENOENT");
+    if (file.read(bytes, address + frameHeadBytes - first) < bytes.length) throw this.corruptAt(address);
   }
 
   segmentOf(address: number): Segment {
@@ -106,7 +106,7 @@ export class StoredPages implements CheckedPages {
   }
 
   corruptAt(address: number): DiskError {
-    return new DiskError("verify a value in", this.segmentOf(address).path, "EBADMSG");
+    return new DiskError("verify the checksum of a value in", this.segmentOf(address).path, "EBADMSG");
   }
 
   #report(number: number, error: DiskError): void {

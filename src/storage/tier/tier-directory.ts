@@ -29,6 +29,8 @@ interface KnownFile {
   /** Null while it is not open, or does not exist. */
   file: DiskFile | null;
   userCount: number;
+  /** Somebody else has deleted it. It can still be read if it is open. */
+  isMissing?: true;
 }
 
 /** Faster than a busy tier writes. */
@@ -143,6 +145,31 @@ export class TierDirectory {
 
   isNamed(number: number): boolean {
     return this.#named.values().some((numbers) => numbers.has(number));
+  }
+
+  /** Looks for open or named files that have been deleted from outside. Returns the paths of those that are new. */
+  findMissing(): string[] {
+    const { disk, path } = this.options;
+    const found: string[] = [];
+    failureOf(() => {
+      const names = new Set(disk.list(path).map(Number));
+      for (const [number, known] of this.#known) {
+        if (known.isMissing || names.has(number) || (known.file === null && !this.isNamed(number))) continue;
+        known.isMissing = true;
+        found.push(this.pathOf(number));
+      }
+    });
+    return found;
+  }
+
+  /** As of the last `findMissing`. */
+  isMissing(number: number): boolean {
+    return this.#known.get(number)?.isMissing === true;
+  }
+
+  /** A start would fail. */
+  get lacksNamedFile(): boolean {
+    return this.#known.entries().some(([number, { isMissing }]) => isMissing && this.isNamed(number));
   }
 
   /** Closes all files. None is removed from now on. */

@@ -102,6 +102,18 @@ test("a start deletes the files that no checkpoint names", () => {
   expect(machine.disk.list(tierPath)).toEqual(before);
 });
 
+test("files that are deleted under a running node are written again", () => {
+  const world = checkpointWorld(1, { settings: { "log-max-file-size": "1mb" } });
+  const [machine] = world.machines;
+  overwrite(world, 1, 5);
+  machine.disk.remove(tierPath);
+  const talk = new Talk(world, "n1");
+  expect(talk.ask("SAVE")[0]).toStartWith("-");
+  world.run(10_000);
+  restart(world, machine);
+  expect(allValues(world, "n1")).toEqual(valuesOf(1, 5));
+});
+
 test("after FLUSHALL, the checkpoint and its segments are replaced at once", () => {
   const world = checkpointWorld(1, { settings: { "log-max-file-size": "4kb" } });
   new Talk(world, "n1").ask("FLUSHALL");

@@ -68,7 +68,7 @@ scenario(
   },
 );
 
-scenario(
+long(scenario)(
   "backup, check, restore and recover read a checkpoint, and check names a corrupt key",
   60,
   async (place) => {

@@ -63,8 +63,10 @@ function falseSnapshots(seed: number): Counts {
     world.time.runUntil(world.time.nowMs + random.below(30));
     states.look(world);
     for (const machine of world.running) {
-      // The one in force, one that comes in, and one that is made.
-      expect(machine.disk.list(snapshotsPath).length).toBeLessThanOrEqual(3);
+      // The one in force, one that comes in, and one that is made; and a difference for each of the other members.
+      const names = machine.disk.list(snapshotsPath);
+      const differenceCount = names.filter((name) => name.startsWith("difference-")).length;
+      expect([names.length - differenceCount <= 3, differenceCount <= 3]).toEqual([true, true]);
       if (machine.process !== null) received.set(machine.process, receivedBy(machine));
     }
   }

@@ -71,11 +71,14 @@ export class LoggedOutcomes implements PassedWrites {
     this.#ownReply.protocol = client.requester.reply.protocol;
     const { state, clock } = this.#options;
     const nowMs = clock.wallMs();
+    // A read behind a returned request has to see it, once that has been sent again.
+    const firstReturned =
+      client.returnedCount === 0 ? Infinity : client.outstanding.findIndex(({ returned }) => returned);
     for (; client.seenCount < client.outstanding.length; client.seenCount++) {
       const earlier = client.outstanding[client.seenCount] as Outstanding;
       if (earlier.requestId === requestId) break;
       // It was sent before the write and must not see it: what is there now is what it may be answered with.
-      if (earlier.request.isWrite || client.returnedCount > 0 || earlier.waiterId !== 0) continue;
+      if (earlier.request.isWrite || client.seenCount >= firstReturned || earlier.waiterId !== 0) continue;
       if (state.isLocked(earlier.request)) continue;
       const waiterId = state.read(earlier.request, this.#ownReply, { nowMs, noTouch: true });
       const reply = this.#ownReply.takeAll();

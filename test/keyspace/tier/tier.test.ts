@@ -161,7 +161,7 @@ test("any changed byte of a frame is either harmless or ends the process", () =>
     disk.damage(`${tierPath}/1`, offset, 0x10);
     // The head is only for compaction.
     if (offset < 8) expect(run("GET", "k0")).toBe(`"${valueOf(0)}"`);
-    else expect(() => run("GET", "k0")).toThrow("cannot verify a value in /tier/1");
+    else expect(() => run("GET", "k0")).toThrow("cannot verify the checksum of a value in /tier/1");
     expect(failures.length).toBe(offset < 8 ? 0 : 1);
   }
 });

@@ -93,7 +93,7 @@ test.each(["n1", "n2"])(
 
 testHistories(
   "each pipelined transaction runs once and in order while leaders change",
-  sized({ quick: 3, long: 12 }),
+  sized({ quick: 7, long: 12 }),
   (seed) => {
     const random = new SeededRandom(seed);
     const world = clusterOf(seed);

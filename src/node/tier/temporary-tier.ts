@@ -24,12 +24,10 @@ export function useTemporaryTier({ budgetBytes, path }: TemporaryTier, failed: (
     temporaryPrefix,
     failed: ({ error }) => failed(error),
   });
-  const unused = new FinalizationRegistry<TierFiles["segments"]>((segments) => {
-    for (const segment of [...segments.all]) segments.remove(segment);
-  });
+  const unused = new FinalizationRegistry<TierFiles>((store) => store.close());
   setTierOfNewKeyspaces((keyspace) => {
     const store = new TierFiles(directory);
-    unused.register(keyspace, store.segments);
+    unused.register(keyspace, store);
     return new Tier(keyspace, { store, budgetBytes, wallMs: () => 0 });
   });
 }

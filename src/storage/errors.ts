@@ -99,12 +99,12 @@ const foreignCodes: readonly StorageErrorCode[] = [
   "NEWER_FORMAT",
 ];
 
-/** The way out that every damage shares; the other members still hold what this node lost. */
 /** For values and files of a checkpoint. */
 export const checkpointAdvice =
   "A member of a cluster gets the data from the others when it is restarted after finding this itself, unless repair is off. " +
   "On a single node, put a missing file back; or start it, delete or overwrite the keys, and run BGSAVE; or restore a backup.";
 
+/** The way out that every damage shares; the other members still hold what this node lost. */
 export const rejoinAdvice =
   "The other nodes still have the data: remove this node from the cluster (RAFT.NODE REMOVE), move its directory away " +
   "and join again with an empty one.";

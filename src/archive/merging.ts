@@ -2,12 +2,12 @@
 // A merged object is stored before the objects in it are removed, and those are removed only on a later pass, so that a restore
 // which has just listed them usually still finds them.
 
+import type { Task } from "../base/task.ts";
 import { ArchiveError } from "./archive-error.ts";
 import { type ArchivedEntry, checkLink, packRecords, unpackRecords } from "./log-objects.ts";
 import { checksumOf } from "../storage/log/record.ts";
 import { type LogObject, logName } from "./object-names.ts";
 import { objectBytesMax, type ShardArchive } from "./shard-archive.ts";
-import type { Task } from "./task.ts";
 
 /** Short periods in a long one. */
 export const periodsPerHour = 60;

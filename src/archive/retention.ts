@@ -1,10 +1,10 @@
 // Which objects no restore within the retention period needs. A restore to the start of the period begins with the newest snapshot
 // from before it. That snapshot and everything after it stay, so the newest chain always does.
 
+import type { Task } from "../base/task.ts";
 import type { Catalog } from "./catalog.ts";
 import { logFolder, partsFolder, snapshotName, type SnapshotObject } from "./object-names.ts";
 import type { ShardArchive } from "./shard-archive.ts";
-import type { Task } from "./task.ts";
 
 /** The snapshot with which a restore to `sinceMs` begins; undefined if all are newer. */
 export function oldestNeeded(snapshots: Catalog["snapshots"], sinceMs: number): SnapshotObject | undefined {

@@ -100,7 +100,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   "sharding/coordination": {
     rooms: [
       ...belowEngine,
-      ...["engine", "sharding/entries", "search", "commands", "raft", "peer", "archive/task.ts"],
+      ...["engine", "sharding/entries", "search", "commands", "raft", "peer"],
       ...["node/requests", "node/replica", "node/followers", "node/configured.ts"],
     ],
     modules: [],

@@ -6,7 +6,7 @@
 
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { Position } from "../../archive/catalog.ts";
-import type { Task } from "../../archive/task.ts";
+import type { Task } from "../../base/task.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
 import type { ReplayedState } from "../../node/snapshots/stored-state.ts";

@@ -8,7 +8,7 @@ import { Catalog } from "../../archive/catalog.ts";
 import { noKey } from "../../archive/key-ring.ts";
 import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import { folderName, type LogObject, type SnapshotObject } from "../../archive/object-names.ts";
-import { immediately, type Task } from "../../archive/task.ts";
+import { immediately, type Task } from "../../base/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { checkDirectory, type CheckedNode } from "../../storage/check/check-directory.ts";
 import { nodeName } from "../../storage/data-directory.ts";

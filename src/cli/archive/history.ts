@@ -4,7 +4,7 @@ import { ArchiveError } from "../../archive/archive-error.ts";
 import type { Catalog } from "../../archive/catalog.ts";
 import { type ArchivedEntry, checkLink } from "../../archive/log-objects.ts";
 import type { IndexRange, LogObject, SnapshotObject } from "../../archive/object-names.ts";
-import type { Task } from "../../archive/task.ts";
+import type { Task } from "../../base/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 import { checksumOf } from "../../storage/log/record.ts";

@@ -3,7 +3,7 @@
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import type { SnapshotObject } from "../../archive/object-names.ts";
-import type { Task } from "../../archive/task.ts";
+import type { Task } from "../../base/task.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { planForSkips, type Skip, skipsIn } from "../../node/replica/skipped-commands.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";

@@ -10,7 +10,7 @@
 import type { Catalog } from "../../archive/catalog.ts";
 import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import { folderName, type SnapshotObject } from "../../archive/object-names.ts";
-import type { Task } from "../../archive/task.ts";
+import type { Task } from "../../base/task.ts";
 import { Shard } from "../../sharding/state/shard.ts";
 import type { ShardId } from "../../sharding/state/slot-table.ts";
 import { rangesOf } from "../../sharding/state/slots.ts";

@@ -2,7 +2,7 @@
 
 import { ArchiveError } from "../../archive/archive-error.ts";
 import { folderName } from "../../archive/object-names.ts";
-import type { Task } from "../../archive/task.ts";
+import type { Task } from "../../base/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { OutgoingMigration } from "../../sharding/state/migration.ts";
 import type { Shard } from "../../sharding/state/shard.ts";

@@ -11,7 +11,7 @@ import {
   startName,
   type SnapshotObject,
 } from "../../archive/object-names.ts";
-import type { Task } from "../../archive/task.ts";
+import type { Task } from "../../base/task.ts";
 import { stateDigest } from "../../keyspace/snapshots/snapshot.ts";
 import type { ArchivedHistory } from "./archived-history.ts";
 import { isMissing, missingError, prefetchCount } from "./history.ts";

@@ -6,7 +6,7 @@ import type { Catalog } from "../../archive/catalog.ts";
 import { merge, mergeGroups, periodsPerHour } from "../../archive/merging.ts";
 import { logName, type SnapshotObject } from "../../archive/object-names.ts";
 import { namesBefore, oldestNeeded } from "../../archive/retention.ts";
-import type { Task } from "../../archive/task.ts";
+import type { Task } from "../../base/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { Alarm, type ArchivingContext, minuteMsOf, retried } from "./archiving-context.ts";
 import type { LogUploader } from "./log-uploader.ts";

@@ -3,7 +3,7 @@
 
 import { folderName } from "../../archive/object-names.ts";
 import { ShardArchive } from "../../archive/shard-archive.ts";
-import { type RunningTask, startTask, type Task } from "../../archive/task.ts";
+import { type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { isPledged, noShardedCluster } from "../../sharding/state/sharded-cluster.ts";
 import { LogDamagedError } from "../../storage/errors.ts";

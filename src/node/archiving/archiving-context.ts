@@ -2,10 +2,10 @@
 
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { Archive, ShardArchive } from "../../archive/shard-archive.ts";
-import { callback, type Task } from "../../archive/task.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Random } from "../../base/random.ts";
+import { callback, type Task } from "../../base/task.ts";
 import type { Config } from "../../config/config.ts";
 import { StoreError } from "../../object-store/object-store.ts";
 import type { LogIndex } from "../../raft/types.ts";

@@ -6,8 +6,8 @@ import type { Catalog } from "../../archive/catalog.ts";
 import { packRecords } from "../../archive/log-objects.ts";
 import { gapName, type LogObject, logName, startName } from "../../archive/object-names.ts";
 import { objectBytesMax } from "../../archive/shard-archive.ts";
-import type { Task } from "../../archive/task.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
+import type { Task } from "../../base/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { Alarm, type ArchivingContext, retried, snapshotCovering } from "./archiving-context.ts";
 

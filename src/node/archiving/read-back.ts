@@ -12,7 +12,7 @@ import {
   type SnapshotObject,
 } from "../../archive/object-names.ts";
 import { objectBytesMax, type ShardArchive } from "../../archive/shard-archive.ts";
-import type { Task } from "../../archive/task.ts";
+import type { Task } from "../../base/task.ts";
 
 /** The leader's check. Large objects are downloaded once. */
 export class ReadBack {

@@ -1,6 +1,6 @@
 // Decodes a snapshot before it is archived: its checksums do not show a value that no version can load.
 
-import { callback, type Task } from "../../archive/task.ts";
+import { callback, type Task } from "../../base/task.ts";
 import { stateParts } from "../../keyspace/snapshots/part-table.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { keyLoader } from "../../keyspace/snapshots/snapshot-loader.ts";

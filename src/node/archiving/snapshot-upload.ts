@@ -2,9 +2,9 @@
 
 import { partName, snapshotName, type SnapshotObject } from "../../archive/object-names.ts";
 import { objectBytesMax } from "../../archive/shard-archive.ts";
-import { callback, type Task } from "../../archive/task.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import { randomHex } from "../../base/random.ts";
+import { callback, type Task } from "../../base/task.ts";
 import { stateParts } from "../../keyspace/snapshots/part-table.ts";
 import { keyLoader } from "../../keyspace/snapshots/snapshot-loader.ts";
 import type { LogIndex } from "../../raft/types.ts";

@@ -2,7 +2,7 @@
 // failover, and so that a wrong key or directory on this node is reported before it becomes leader.
 
 import { ArchiveError } from "../../archive/archive-error.ts";
-import type { Task } from "../../archive/task.ts";
+import type { Task } from "../../base/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { type Alarm, type ArchivingContext, minuteMsOf, retried } from "./archiving-context.ts";
 import { checkAccess } from "./read-back.ts";

@@ -4,10 +4,10 @@
 // there, by the versions of the keys. A file whose entry is not in this node's log may have versions that were given to other changes
 // since, and is not used.
 
-import { type RunningTask, startTask, type Task } from "../../archive/task.ts";
 import { escapedBytes } from "../../base/byte-strings.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
+import { type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { IndexContents } from "../../search/index-contents.ts";
 import { IndexFileError, type IndexFileHead } from "../../search/index-file.ts";
 import type { Indexes } from "../../search/indexes.ts";

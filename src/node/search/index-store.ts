@@ -1,8 +1,8 @@
 // The directory with the files of a node's indexes (search/index-file.ts), one for each index. They are read and written in chunks, between
 // other work. Nothing here is needed after a crash: a file that is incomplete has another name, and one that is corrupt fails its checksum.
 
-import { callback, type Task } from "../../archive/task.ts";
 import type { Clock } from "../../base/clock.ts";
+import { callback, type Task } from "../../base/task.ts";
 import type { IndexContents } from "../../search/index-contents.ts";
 import {
   corrupt,

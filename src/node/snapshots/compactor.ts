@@ -14,9 +14,9 @@
 // three times: the one in force, the next, and one that comes in; plus one for each follower that is being sent an older one,
 // and those that clients read (snapshot-lending.ts). Sizes are looked at with each tick: what is written between two comes on top.
 
-import { callback, type RunningTask, startTask, type Task } from "../../archive/task.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
+import { callback, type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { Config } from "../../config/config.ts";
 import { checkpointChunks } from "../../keyspace/snapshots/checkpoint.ts";
 import { keyspaceChunks } from "../../keyspace/snapshots/snapshot.ts";

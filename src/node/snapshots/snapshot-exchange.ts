@@ -8,8 +8,8 @@
 //
 // A node that has halted at a command (replica/apply-guard.ts) also takes a snapshot of entries that it has: for the state alone.
 
-import { callback, startTask, type Task } from "../../archive/task.ts";
 import { messageOf } from "../../base/message-of.ts";
+import { callback, startTask, type Task } from "../../base/task.ts";
 import { mergedChunks } from "../../keyspace/snapshots/difference.ts";
 import type { SnapshotHost, SnapshotId, SnapshotSink } from "../../peer/snapshots/snapshot-file.ts";
 import type { Transport } from "../../peer/transport.ts";

@@ -1,10 +1,10 @@
 // The snapshot in force as a file that others read: a follower, a backup, or the archive. A checkpoint never leaves its node, and no snapshot
 // of it is stored. Its bytes are made twice: once for their size and checksum, which every receiver is told first, and then as they are read.
 
-import { callback, type Task } from "../../archive/task.ts";
 import { assert } from "../../base/assert.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
+import { callback, type Task } from "../../base/task.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import type { Chunks } from "../../keyspace/snapshots/snapshot-writer.ts";
 import type { ChainPoint } from "../../storage/log/record.ts";

@@ -8,10 +8,10 @@
 // Bounds: few are lent at once, and only one is being made; an RDB file has no name while it is lent, so nothing is left of
 // it whatever happens.
 
-import { type RunningTask, startTask, type Task } from "../../archive/task.ts";
 import type { Clock } from "../../base/clock.ts";
 import { type Random, randomHex } from "../../base/random.ts";
 import type { Logger } from "../../base/logger.ts";
+import { type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";

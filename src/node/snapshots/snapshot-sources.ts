@@ -2,8 +2,8 @@
 // that and its own state (keyspace/snapshots/difference.ts). It sends the whole snapshot in force if the follower has no data, if the
 // difference is nearly as large, or if the follower could not use the last one.
 
-import { callback, type RunningTask, startTask, type Task } from "../../archive/task.ts";
 import type { Logger } from "../../base/logger.ts";
+import { callback, type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { Config } from "../../config/config.ts";
 import { differenceChunks } from "../../keyspace/snapshots/difference.ts";
 import type { Chunks } from "../../keyspace/snapshots/snapshot-writer.ts";

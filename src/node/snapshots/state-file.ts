@@ -6,9 +6,9 @@
 //
 // Only then may the file get the name of a snapshot. The files that it needs are kept from step 2 on.
 
-import { callback, type Task } from "../../archive/task.ts";
 import type { Clock } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
+import { callback, type Task } from "../../base/task.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import type { Chunks } from "../../keyspace/snapshots/snapshot-writer.ts";

@@ -4,7 +4,7 @@
 import { Catalog } from "../../../src/archive/catalog.ts";
 import { noKey } from "../../../src/archive/key-ring.ts";
 import { parseLogName, parseSnapshotName } from "../../../src/archive/object-names.ts";
-import { startTask } from "../../../src/archive/task.ts";
+import { startTask } from "../../../src/base/task.ts";
 import { StoreError } from "../../../src/object-store/object-store.ts";
 
 /** A promise whose callbacks run at once, in virtual time. */

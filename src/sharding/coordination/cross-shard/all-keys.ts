@@ -1,7 +1,7 @@
 // SCAN, DBSIZE and RANDOMKEY over all shards, outside transactions: without locks or log entries. Each slot is read once, linearizably,
 // at whichever shard serves it then. Different slots are read at different moments, which is why KEYS is a transaction instead.
 
-import type { Task } from "../../../archive/task.ts";
+import type { Task } from "../../../base/task.ts";
 import { bulkReply, errorReply, integerReply, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
 import { keysArgs, type KeysResult, keysResultOf } from "../../../commands/keys/shard-counts.ts";
 import {

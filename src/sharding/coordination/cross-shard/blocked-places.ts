@@ -1,9 +1,9 @@
 // The places of one blocked command among the blocked clients of its keys, one on each shard. A place lasts until its shard signals, so a
 // command keeps it while it takes a look at the other shards. Commands that take nothing, and all below feature level 16, only ask for a signal.
 
-import { callback, type Task } from "../../../archive/task.ts";
 import type { Timer } from "../../../base/clock.ts";
 import { randomHex } from "../../../base/random.ts";
+import { callback, type Task } from "../../../base/task.ts";
 import { awaitArgs, type Awaited } from "../../../commands/waiting/await.ts";
 import { releaseArgs, reserveArgs } from "../../../commands/waiting/reservations.ts";
 import { integerReply } from "../../../engine/slots/encoded-replies.ts";

@@ -1,7 +1,7 @@
 // Pops and stream reads on several shards, with or without a timeout. The command runs as a transaction, in which it cannot block. While it
 // finds nothing, the coordinator waits for a signal from any of the shards (blocked-places.ts), and tries again.
 
-import type { Task } from "../../../archive/task.ts";
+import type { Task } from "../../../base/task.ts";
 import { featureLevel } from "../../../base/version.ts";
 import { type Awaited, lastIdCommand } from "../../../commands/waiting/await.ts";
 import { readiness, readyCommand } from "../../../commands/waiting/reservations.ts";

@@ -2,8 +2,8 @@
 // leader's queue for a hot key has at most one attempt of each node, however many clients there are. The waiting has no time limit: an
 // attempt that needs a shard which does not answer leaves the queue, and waits outside of it.
 
-import { callback, type Task } from "../../../archive/task.ts";
 import type { Clock } from "../../../base/clock.ts";
+import { callback, type Task } from "../../../base/task.ts";
 import type { Plan } from "../../entries/cross-shard/plan.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import type { AttemptResult } from "./attempt.ts";

@@ -1,8 +1,8 @@
 // Takes the commands of this node's clients that use several shards, and answers each of them as one server would.
 
-import { startTask, type Task } from "../../../archive/task.ts";
 import { bytesOf } from "../../../base/byte-strings.ts";
 import { rulesAt } from "../../../base/level-rules.ts";
+import { startTask, type Task } from "../../../base/task.ts";
 import { readsIndirectly, type ReportedCall } from "../../../engine/call-report.ts";
 import { errorReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
 import { foundCalls, isTransaction, namedKeysOf } from "../../../engine/slots/footprint.ts";

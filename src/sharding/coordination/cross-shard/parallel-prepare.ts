@@ -2,8 +2,8 @@
 // locks in any order and so can deadlock. A transaction that has some locks and waits too long for the rest therefore gives up, and its
 // node locks shards one after another for a while.
 
-import { callback, type Task } from "../../../archive/task.ts";
 import type { Timer } from "../../../base/clock.ts";
+import { callback, type Task } from "../../../base/task.ts";
 import { send, type Session } from "./session.ts";
 import type { ShardCall, ShardReply } from "../shard-calls.ts";
 

@@ -2,7 +2,7 @@
 // that have the same user and protocol, and need no further shard, share a transaction, one at a time, so they do not wait for each other's locks. Series
 // that only read first try a read without locks. What cannot be done this way is handed back, to be sent shard after shard.
 
-import { callback, startTask, type Task } from "../../../archive/task.ts";
+import { callback, startTask, type Task } from "../../../base/task.ts";
 import { unconditional } from "../../../engine/slots/conditions.ts";
 import { type FoundCall, idOfKey } from "../../../engine/slots/footprint.ts";
 import { type Plan, type Share, shareOf, sortedShares } from "../../entries/cross-shard/plan.ts";

@@ -2,7 +2,7 @@
 // about a part that has not been renewed for long; a home notifies the participants of a commit that has not been forgotten for long. This is
 // safe if the coordinator is only slow: its transaction is aborted and retried, or finished for it.
 
-import { callback, startTask, type Task } from "../../../archive/task.ts";
+import { callback, startTask, type Task } from "../../../base/task.ts";
 import {
   finishArgs,
   forgetArgs,

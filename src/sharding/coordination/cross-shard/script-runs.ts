@@ -1,7 +1,7 @@
 // Runs a script where its keys are. While they are all on one shard, that is one log entry. If it lacks a key there, it has done nothing, and
 // is run again as if that key were declared.
 
-import type { Task } from "../../../archive/task.ts";
+import type { Task } from "../../../base/task.ts";
 import { errorReply } from "../../../engine/slots/encoded-replies.ts";
 import { type FoundCall, idOfKey } from "../../../engine/slots/footprint.ts";
 import { keysLackedBy } from "../../../engine/slots/missing-keys.ts";

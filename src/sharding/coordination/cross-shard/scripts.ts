@@ -1,7 +1,7 @@
 // Makes the shards' script caches act as one: a script exists if any shard has it. Before an EVALSHA goes to a shard that is not known to
 // have its script, the script is copied there. That covers scripts that came by EVAL, and shards that were added later.
 
-import type { Task } from "../../../archive/task.ts";
+import type { Task } from "../../../base/task.ts";
 import { errorReply, isErrorReply, textIn } from "../../../engine/slots/encoded-replies.ts";
 import { mergeScriptExists } from "../../../commands/scripting/scripts.ts";
 import type { InnerCall } from "../../../engine/transactions/codec.ts";

@@ -1,10 +1,10 @@
 // Commands that read an index, over all shards: without locks or log entries. Each slot is read once, linearizably, at whichever shard
 // serves it then. Different shards are read at different moments.
 
-import { callback, type Task } from "../../../archive/task.ts";
 import { Budget } from "../../../base/budget.ts";
 import type { Sliced } from "../../../base/slices.ts";
 import { rulesAt } from "../../../base/level-rules.ts";
+import { callback, type Task } from "../../../base/task.ts";
 import { budgetLimitsOf } from "../../../engine/limits/command-budget.ts";
 import { byteStringOf } from "../../../base/byte-strings.ts";
 import { errorReply } from "../../../engine/slots/encoded-replies.ts";

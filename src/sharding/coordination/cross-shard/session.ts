@@ -1,7 +1,7 @@
 // What the steps of one client's cross-shard command share: the client, and the calls to the shards.
 
-import { callback, type Task } from "../../../archive/task.ts";
 import { type LevelRules, rulesAt } from "../../../base/level-rules.ts";
+import { callback, type Task } from "../../../base/task.ts";
 import type { ReportedCall } from "../../../engine/call-report.ts";
 import { textsIn } from "../../../engine/slots/encoded-replies.ts";
 import type { Layout } from "../../../engine/slots/splits.ts";

@@ -1,7 +1,7 @@
 // A script is rolled back on several shards only if all of them are known to have feature level 16. A shard that has just been added tells
 // its level a moment later, and a script waits for that. A shard below level 14 never tells it, and is recognized by answering meanwhile.
 
-import type { Task } from "../../../archive/task.ts";
+import type { Task } from "../../../base/task.ts";
 import { validateArgs } from "../../entries/cross-shard/reads.ts";
 import { levelOfShard } from "../../state/remote-levels.ts";
 import { isTransient } from "../shard-calls.ts";

@@ -1,7 +1,7 @@
 // A command on all keys covers the slots that have an owner. A node learns a slot's first owner only by gossip, after that shard may have
 // acknowledged writes to the slot. So while some slots seem to have no owner, the command first asks all shards whether they serve any.
 
-import type { Task } from "../../../archive/task.ts";
+import type { Task } from "../../../base/task.ts";
 import { isErrorReply } from "../../../engine/slots/encoded-replies.ts";
 import { keysArgs, keysResultOf } from "../../../commands/keys/shard-counts.ts";
 import { afterRefusal } from "./attempt.ts";

@@ -1,7 +1,7 @@
 // SORT with BY or GET patterns, whose keys may be on any shard. It finds them in rounds, like a script. Below feature level 16 the elements
 // are read first, which tells those keys. Then the command runs as a transaction on all of them, unless the sorted key has changed in between.
 
-import type { Task } from "../../../archive/task.ts";
+import type { Task } from "../../../base/task.ts";
 import {
   elementsIn,
   errorReply,

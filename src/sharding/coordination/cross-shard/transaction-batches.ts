@@ -1,7 +1,7 @@
 // Transactions that wait for the same keys commit together: the one whose turn has come runs those behind it too, in their order and each
 // with its own reply and its own limit on work. If that fails without having changed anything, each runs alone.
 
-import type { Task } from "../../../archive/task.ts";
+import type { Task } from "../../../base/task.ts";
 import { CallReport, type ReportedCall, reportMessage } from "../../../engine/call-report.ts";
 import { elementsIn, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
 import { isScript } from "../../../engine/slots/named-keys.ts";

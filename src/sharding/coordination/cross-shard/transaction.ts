@@ -1,7 +1,7 @@
 // Runs a transaction on whichever shards have its keys, attempt after attempt: a client never sees a retry. Only the time in which a shard
 // is unavailable counts towards `leader-wait-timeout`, and not the time in which other transactions have the locks.
 
-import type { Task } from "../../../archive/task.ts";
+import type { Task } from "../../../base/task.ts";
 import { elementsIn, errorReply, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
 import { type FoundCall, isScript, namedKeysOf } from "../../../engine/slots/footprint.ts";
 import { keysLackedBy, prefixToPin } from "../../../engine/slots/missing-keys.ts";

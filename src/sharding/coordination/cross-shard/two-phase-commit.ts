@@ -1,9 +1,9 @@
 // The coordinator's side of one attempt to commit a transaction. It keeps no essential state: if this node dies at any point, the
 // participants ask the home (resolver.ts).
 
-import { callback, startTask, type Task } from "../../../archive/task.ts";
 import { literalPrefixOf } from "../../../base/glob.ts";
 import { randomHex } from "../../../base/random.ts";
+import { callback, startTask, type Task } from "../../../base/task.ts";
 import type { Verdict } from "../../../engine/slots/conditions.ts";
 import { errorReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
 import { foundCalls, idOfKey } from "../../../engine/slots/footprint.ts";

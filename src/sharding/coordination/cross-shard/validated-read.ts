@@ -1,7 +1,7 @@
 // A read of several shards without locks or log entries. Each shard is read, and then asked whether its keys have changed. If none has,
 // all the values existed together at the moment between the two rounds.
 
-import type { Task } from "../../../archive/task.ts";
+import type { Task } from "../../../base/task.ts";
 import { integerReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
 import { readArgs, readResultOf, validateArgs } from "../../entries/cross-shard/reads.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf } from "./attempt.ts";

@@ -1,12 +1,13 @@
 // The objects of one shard in an archive: listing them, and reading and writing their contents.
 
-import { awaited, type Task } from "../base/task.ts";
+import type { Task } from "../base/task.ts";
 import type { ObjectStore } from "../object-store/object-store.ts";
 import type { LogIndex } from "../raft/types.ts";
 import { Catalog } from "./catalog.ts";
 import { seal, unseal } from "./envelope.ts";
 import type { KeyRing } from "./key-ring.ts";
 import { boundaryName, logFolder, snapshotsFolder } from "./object-names.ts";
+import { awaited } from "./task-promises.ts";
 
 /** A store, and what it takes to read and write an archive in it. */
 export interface Archive {

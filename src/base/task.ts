@@ -7,8 +7,6 @@ type Wait = (resume: () => void) => void;
 /** Use `yield*` where an async function would use `await`. */
 export type Task<Result> = Generator<Wait, Result, void>;
 
-type Outcome<Result> = { readonly value: Result } | { readonly error: unknown };
-
 export interface RunningTask {
   /** The task does not continue; its `finally` blocks run. */
   cancel(): void;
@@ -23,18 +21,6 @@ export function* callback<Result>(begin: (done: (value: Result) => void) => void
       resume();
     });
   return values[0] as Result;
-}
-
-/** The value of `promise`; throws what it rejects with. */
-export function* awaited<Result>(promise: PromiseLike<Result>): Task<Result> {
-  const outcome = yield* callback<Outcome<Result>>((done) => {
-    promise.then(
-      (value) => done({ value }),
-      (error: unknown) => done({ error }),
-    );
-  });
-  if ("error" in outcome) throw outcome.error;
-  return outcome.value;
 }
 
 /** Runs `task` up to its first wait, and the rest from callbacks. What it throws reaches the caller of that callback. */
@@ -62,20 +48,6 @@ export function startTask(task: Task<void>): RunningTask {
       if (!isRunning) task.return();
     },
   };
-}
-
-/** Runs `task` for a caller that uses promises. */
-export function promiseOf<Result>(task: Task<Result>): Promise<Result> {
-  const { promise, resolve, reject } = Promise.withResolvers<Result>();
-  function* settle(): Task<void> {
-    try {
-      resolve(yield* task);
-    } catch (error) {
-      reject(error);
-    }
-  }
-  startTask(settle());
-  return promise;
 }
 
 /** A task that has its result already. */

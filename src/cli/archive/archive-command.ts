@@ -4,7 +4,7 @@ import type { ArchiveError } from "../../archive/archive-error.ts";
 import type { Position } from "../../archive/catalog.ts";
 import { noKey } from "../../archive/key-ring.ts";
 import { namesBefore, oldestNeeded } from "../../archive/retention.ts";
-import { promiseOf } from "../../base/task.ts";
+import { promiseOf } from "../../archive/task-promises.ts";
 import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
 import { Config } from "../../config/config.ts";
 import { intMax } from "../../config/option.ts";

@@ -11,7 +11,8 @@ import {
   type SnapshotObject,
 } from "../../archive/object-names.ts";
 import { type Archive, objectBytesMax, ShardArchive } from "../../archive/shard-archive.ts";
-import { awaited, type Task } from "../../base/task.ts";
+import { awaited } from "../../archive/task-promises.ts";
+import type { Task } from "../../base/task.ts";
 import type { StoredObject } from "../../object-store/object-store.ts";
 import { type History, prefetchCount, type SnapshotDestination } from "./history.ts";
 

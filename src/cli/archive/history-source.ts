@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { Position } from "../../archive/catalog.ts";
 import { type ArchiveSettings, openArchive } from "../../archive/open-archive.ts";
-import { promiseOf } from "../../base/task.ts";
+import { promiseOf } from "../../archive/task-promises.ts";
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
 import { fillRandom } from "../../platform/system-random.ts";
 import { isStoreUrl } from "../../object-store/open-store.ts";

@@ -1,7 +1,7 @@
 // `vlot log`: lists the commands in an archive or in a stopped node's log, so that an operator can find an accident.
 
 import type { ArchivedEntry } from "../../archive/log-objects.ts";
-import { promiseOf } from "../../base/task.ts";
+import { promiseOf } from "../../archive/task-promises.ts";
 import { allCommands } from "../../commands/all-commands.ts";
 import { CommandTable } from "../../engine/table.ts";
 import { ConfigError, damagedExitStatus, usageExitStatus } from "../../config/config-error.ts";

@@ -1,7 +1,7 @@
 // The part of `vlot restore` that reads an archive or a stopped node's directory: `--at`, `--to-index`, and what it tells the operator.
 
 import { ArchiveError } from "../../archive/archive-error.ts";
-import { promiseOf } from "../../base/task.ts";
+import { promiseOf } from "../../archive/task-promises.ts";
 import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
 import type { ReplayedState } from "../../node/snapshots/stored-state.ts";
 import { systemClock } from "../../platform/system-clock.ts";

@@ -5,7 +5,7 @@ import { redisVersion } from "../base/version.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import { defaultUserName } from "../engine/permissions/user.ts";
-import type { Command, LocalCommand } from "../engine/command.ts";
+import { type Command, localCommand } from "../engine/command.ts";
 import type { LocalContext } from "../engine/context.ts";
 import { readDatabaseIndex } from "./database-index.ts";
 import { writeModules } from "./server/built-in-modules.ts";
@@ -19,43 +19,19 @@ export function isPrintableName(name: string): boolean {
   return true;
 }
 
-const hello: LocalCommand = {
+const hello = localCommand({
   name: "hello",
   summary: "Chooses RESP2 or RESP3, optionally logs in, and describes the server.",
   since: "6.0.0",
   history: [["6.2.0", "Without a version tells about the connection and keeps its protocol."]],
   group: "connection",
-  complexity: "O(1)",
-  arity: -1,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   needsConnection: "for-state",
-  keySpecs: [],
-  arguments: [
-    {
-      name: "arguments",
-      type: "block",
-      optional: true,
-      arguments: [
-        { name: "protover", type: "integer" },
-        {
-          name: "auth",
-          type: "block",
-          token: "AUTH",
-          optional: true,
-          arguments: [
-            { name: "username", type: "string" },
-            { name: "password", type: "string" },
-          ],
-        },
-        { name: "clientname", type: "string", token: "SETNAME", optional: true },
-      ],
-    },
-  ],
-  scope: "local",
+  syntax: "arguments=[protover:int [AUTH <username password>] [SETNAME clientname]]",
   readsReplicated: (_context, args) => args.some((arg) => arg.toLowerCase() === "auth"),
   isSecret: (args, at) => args.slice(Math.max(2, at - 2), at).some((arg) => arg.toLowerCase() === "auth"),
   run: runHello,
-};
+});
 
 function runHello(context: LocalContext, args: readonly string[]): void {
   const { reply, client } = context;
@@ -114,22 +90,16 @@ function writeHello(context: LocalContext): void {
   writeModules(reply);
 }
 
-const auth: LocalCommand = {
+const auth = localCommand({
   name: "auth",
   summary: "Logs in as a user, by default as the user named default.",
   since: "1.0.0",
   history: [["6.0.0", "Takes a user's name before the password."]],
   group: "connection",
   complexity: "O(L+P) to hash a password of L bytes and compare it with the user's P hashes",
-  arity: -2,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   needsConnection: "for-state",
-  keySpecs: [],
-  arguments: [
-    { name: "username", type: "string", since: "6.0.0", optional: true },
-    { name: "password", type: "string" },
-  ],
-  scope: "local",
+  syntax: "[username]@6.0.0 password",
   // The links between nodes must not depend on a leader.
   readsReplicated: ({ server }, args) =>
     !server.access.isClusterLogin(args.length === 2 ? defaultUserName : args[1]!, args.at(-1)!),
@@ -147,20 +117,16 @@ const auth: LocalCommand = {
     if (isLoggedIn) reply.ok();
     else reply.error(errors.wrongPass);
   },
-};
+});
 
-const ping: LocalCommand = {
+const ping = localCommand({
   name: "ping",
   summary: "Replies with PONG, or with its argument.",
   since: "1.0.0",
   group: "connection",
-  complexity: "O(1)",
-  arity: -1,
   flags: ["fast"],
-  keySpecs: [],
-  arguments: [{ name: "message", type: "string", optional: true }],
+  syntax: "[message]",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  scope: "local",
   isAllowedForSubscribers: true,
   runInScript: ({ reply }, [, message]) =>
     message === undefined ? reply.simple("PONG") : reply.bulk(message),
@@ -175,58 +141,45 @@ const ping: LocalCommand = {
     if (args.length === 2) reply.bulk(args[1] as string);
     else reply.simple("PONG");
   },
-};
+});
 
-const echo: LocalCommand = {
+const echo = localCommand({
   name: "echo",
   summary: "Replies with its argument.",
   since: "1.0.0",
   group: "connection",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["loading", "stale", "fast"],
-  keySpecs: [],
-  arguments: [{ name: "message", type: "string" }],
-  scope: "local",
+  syntax: "message",
   runInScript: ({ reply }, [, message = ""]) => reply.bulk(message),
   run({ reply }, args) {
     reply.bulk(args[1] as string);
   },
-};
+});
 
-const quit: LocalCommand = {
+const quit = localCommand({
   name: "quit",
   summary: "Replies OK and disconnects.",
+  arity: -1,
   since: "1.0.0",
   deprecated: { since: "7.2.0", replacedBy: "closing the connection" },
   group: "connection",
-  complexity: "O(1)",
-  arity: -1,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   needsConnection: "for-state",
-  keySpecs: [],
-  arguments: [],
-  scope: "local",
   isAllowedForSubscribers: true,
   controlsTransaction: true,
   run({ reply, client }) {
     reply.ok();
     client.closeAfterReplies();
   },
-};
+});
 
-const reset: LocalCommand = {
+const reset = localCommand({
   name: "reset",
   summary: "Puts the connection back into the state of a new one.",
   since: "6.2.0",
   group: "connection",
-  complexity: "O(1)",
-  arity: 1,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   needsConnection: "for-state",
-  keySpecs: [],
-  arguments: [],
-  scope: "local",
   isAllowedForSubscribers: true,
   controlsTransaction: true,
   run({ client }) {
@@ -234,20 +187,16 @@ const reset: LocalCommand = {
     // The client may have another reply by now than the one that this command began with.
     client.reply.simple("RESET");
   },
-};
+});
 
-const select: LocalCommand = {
+const select = localCommand({
   name: "select",
   summary: "Chooses the database for this connection's next commands.",
   since: "1.0.0",
   group: "connection",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["loading", "stale", "fast"],
   needsConnection: "for-state",
-  keySpecs: [],
-  arguments: [{ name: "index", type: "integer" }],
-  scope: "local",
+  syntax: "index:int",
   selectedDatabase([, text = ""]) {
     const index = readDatabaseIndex(text);
     return typeof index === "string" ? null : index;
@@ -266,6 +215,6 @@ const select: LocalCommand = {
     client.dbIndex = index;
     reply.ok();
   },
-};
+});
 
 export const connectionCommands: readonly Command[] = [auth, echo, hello, ping, quit, reset, select];

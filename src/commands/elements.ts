@@ -6,18 +6,13 @@ import { int64Max, parseInteger } from "../base/numbers/parse-integer.ts";
 import type { Collection } from "../values/collections/collection.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import type { Reply } from "../resp/reply.ts";
-import type { ArgumentSpec } from "../engine/command.ts";
 import type { DataContext } from "../engine/context.ts";
 import { distinctPicks, type Positioned, repeatedPicks, repeatedPicksMax, stepFrom } from "./positions.ts";
 import { parseCursor, readScanOptions } from "./scan-arguments.ts";
 import { findCollection, readCollection } from "./typed-entry.ts";
 
 /** What such a command takes behind the key. */
-export const walkArguments: readonly ArgumentSpec[] = [
-  { name: "cursor", type: "integer" },
-  { name: "pattern", type: "pattern", token: "MATCH", optional: true },
-  { name: "count", type: "integer", token: "COUNT", optional: true },
-];
+export const walkArguments = "cursor:int [MATCH pattern] [COUNT count:int]";
 
 export interface WalkedElements<Value> {
   readonly type: new () => Value;

@@ -3,7 +3,7 @@
 
 import { assert } from "../base/assert.ts";
 import { wrap } from "../base/wrap.ts";
-import type { CommandFacts, LocalCommand } from "../engine/command.ts";
+import { type CommandFacts, type LocalCommand, localCommand } from "../engine/command.ts";
 import type { LocalContext } from "../engine/context.ts";
 import type { Reply } from "../resp/reply.ts";
 import { syntaxOf } from "./syntax.ts";
@@ -28,24 +28,19 @@ const syntaxMargin = 8;
 
 /** The subcommand HELP of a container. */
 export function helpSubcommand({ container, since = "5.0.0", ...facts }: HelpFacts): LocalCommand {
-  return {
+  return localCommand({
     ...facts,
-    name: helpName,
+    name: `${container}|${helpName}`,
     summary: helpSummary,
     since,
-    complexity: "O(1)",
-    arity: 2,
     flags: ["loading", "stale"],
-    keySpecs: [],
-    arguments: [],
-    scope: "local",
     run({ commands, reply }: LocalContext): void {
       const parent = commands.find(container);
       assert(parent?.scope === "container", `a container named ${container}`);
       const alone = parent.runAlone === undefined ? [] : [{ ...parent, name: "" }];
       writeHelp(reply, container, [...alone, ...parent.subcommands]);
     },
-  };
+  });
 }
 
 /** Lists the topics by name, with HELP last. The empty name stands for the command without a subcommand. */

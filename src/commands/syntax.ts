@@ -1,6 +1,6 @@
 // The syntax of a command in the notation of Redis' manual, from its declared arguments.
 
-import type { ArgumentSpec } from "../engine/command.ts";
+import type { ArgumentSpec } from "../engine/syntax-line.ts";
 
 /** A longer argument that can be repeated is written once, followed by `[...]`. */
 const repeatedLengthMax = 100;

@@ -3,13 +3,16 @@
 // commands in one array; commands/all-commands.ts lists the families. Adding a command touches one file.
 
 import type { Arguments } from "../base/argument-views.ts";
+import { assert } from "../base/assert.ts";
 import type { LevelRules } from "../base/level-rules.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { LocalContext, DataContext } from "./context.ts";
+import { type KeyDeclaration, keyRangeOf, type KeySpec, keySpecsOf } from "./key-specs.ts";
 import type { Work } from "./limits/work.ts";
 import type { ReplicaHandshake } from "./ports/redis-replicas.ts";
 import type { ShardFacts } from "./shard-facts.ts";
 import type { Remainder } from "./ports/continuation.ts";
+import { type ArgumentSpec, hasFixedLength, parseSyntax, wordCountMin } from "./syntax-line.ts";
 
 /** Redis' command flags, by the names COMMAND INFO prints and in its order. */
 export const commandFlags = [
@@ -60,66 +63,11 @@ export type CommandGroup =
   | "suggestion"
   | "transactions";
 
-/** Redis' key specifications (7.0): where the search begins, how keys are found from there, what happens to them. */
-export interface KeySpec {
-  /** What the flags do not say. */
-  readonly notes?: string;
-  readonly flags: readonly string[];
-  /** With the flag `variable_flags`: the access of a call whose options need less than `flags` say; else null. */
-  flagsOf?(args: readonly string[]): readonly string[] | null;
-  readonly beginSearch:
-    | {
-        readonly kind: "index";
-        readonly index: number;
-        /** Whether a key stands there, where other arguments may say that none does. */
-        readonly isUsed?: (args: readonly string[]) => boolean;
-      }
-    | {
-        readonly kind: "keyword";
-        readonly keyword: string;
-        readonly startFrom: number;
-        /** Where the keyword stands, -1 when it does not: for a command in which a name before it may be the same word. */
-        readonly find?: (args: readonly string[]) => number;
-      }
-    | { readonly kind: "unknown" };
-  readonly findKeys:
-    | {
-        readonly kind: "range";
-        /** Relative to the first key; -1 is the last argument, -2 the one before. */
-        readonly lastKey: number;
-        readonly step: number;
-        readonly limit: number;
-      }
-    | {
-        readonly kind: "keynum";
-        readonly keyNumberIndex: number;
-        readonly firstKey: number;
-        readonly step: number;
-      }
-    | {
-        readonly kind: "unknown";
-        /** Positions of the keys, where the arguments tell them but no specification can; else they are in the data. */
-        readonly positions?: (args: readonly string[]) => readonly number[];
-      };
-}
-
-/** One argument as COMMAND DOCS describes it. */
-export interface ArgumentSpec {
-  readonly name: string;
-  readonly type:
-    "string" | "integer" | "double" | "key" | "pattern" | "unix-time" | "pure-token" | "oneof" | "block";
-  readonly token?: string;
-  readonly since?: string;
-  readonly optional?: true;
-  readonly multiple?: true;
-  readonly multipleToken?: true;
-  readonly keySpecIndex?: number;
-  readonly arguments?: readonly ArgumentSpec[];
-}
-
 export interface CommandFacts {
   /** Lower case; a subcommand's own word only (`info`, not `client|info`). */
   readonly name: string;
+  /** For a subcommand: the name of its container. */
+  readonly container?: string | undefined;
   readonly summary: string;
   /** The Redis version that brought it, or vlot's for our own. */
   readonly since: string;
@@ -328,6 +276,65 @@ export interface ContainerCommand extends CommandFacts {
 
 export type RunnableCommand = DataCommand | LocalCommand;
 export type Command = RunnableCommand | ContainerCommand;
+
+/** What the source says about a command. The remaining facts are derived from it. */
+export type Declaration<Of extends Command> = Omit<Of, keyof DeclaredFacts | DerivedFact> & DeclaredFacts;
+
+type DerivedFact = "arguments" | "container" | "keySpecs";
+
+interface DeclaredFacts {
+  /** Lower case; `client|info` for a subcommand. */
+  readonly name: string;
+  /** Its arguments, in the notation of syntax-line.ts. */
+  readonly syntax?: string;
+  /** One for each key specification that the syntax refers to. */
+  readonly keys?: readonly KeyDeclaration[];
+  /** Only where Redis' arity does not follow from the syntax. */
+  readonly arity?: number;
+  /** Without `movablekeys`, which follows from the keys. */
+  readonly flags?: readonly Exclude<CommandFlag, "movablekeys">[];
+  /** O(1) when left out. */
+  readonly complexity?: string;
+  /** Keeps a finished command from being spread into a declaration, which would inherit its arity. */
+  readonly scope?: never;
+}
+
+/** Completes the declaration of a data command. Throws if it is malformed. */
+export function dataCommand(declaration: Declaration<DataCommand>): DataCommand {
+  return { ...withDerivedFacts(declaration), scope: "data" };
+}
+
+/** Completes the declaration of a local command. Throws if it is malformed. */
+export function localCommand(declaration: Declaration<LocalCommand>): LocalCommand {
+  return { ...withDerivedFacts(declaration), scope: "local" };
+}
+
+/** Completes the declaration of a container. Throws if a subcommand is declared for another container. */
+export function containerCommand(declaration: Declaration<ContainerCommand>): ContainerCommand {
+  const { name, subcommands, runAlone } = declaration;
+  for (const subcommand of subcommands)
+    assert(subcommand.container === name, `a subcommand to be declared as ${name}|${subcommand.name}`);
+  const defaults = { arity: runAlone === undefined ? -2 : -1, complexity: "See each subcommand." };
+  return { ...withDerivedFacts({ ...defaults, ...declaration }), scope: "container" };
+}
+
+function withDerivedFacts<Declared extends DeclaredFacts>(declaration: Declared) {
+  const { name, syntax = "", keys = [], arity, flags = [], complexity = "O(1)", ...others } = declaration;
+  const words = name.split("|");
+  const specs = parseSyntax(syntax);
+  const keySpecs = keySpecsOf(name, keys, specs);
+  const count = words.length + wordCountMin(specs);
+  return {
+    ...others,
+    name: words.at(-1)!,
+    container: words.at(-2),
+    complexity,
+    arity: arity ?? (specs.every(hasFixedLength) ? count : -count),
+    flags: keyRangeOf(keySpecs).movable ? [...flags, "movablekeys" as const] : flags,
+    keySpecs,
+    arguments: specs,
+  };
+}
 
 /** Whether scripts can call the command. */
 export function isForScripts({ flags, group }: CommandFacts): boolean {

@@ -2,7 +2,8 @@
 // GETKEYS. Reads only facts; knows no command by name.
 
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
-import type { CommandFacts, KeySpec } from "./command.ts";
+import type { CommandFacts } from "./command.ts";
+import type { KeySpec } from "./key-specs.ts";
 
 const none: readonly number[] = [];
 const firstArgument: readonly number[] = [1];

@@ -1,7 +1,8 @@
 // The arguments of a call with the names that the command's syntax gives them. It is a guess that checks nothing, and is only for work
 // that may be wrong, such as prefetching.
 
-import type { ArgumentSpec, CommandFacts } from "./command.ts";
+import type { CommandFacts } from "./command.ts";
+import type { ArgumentSpec } from "./syntax-line.ts";
 
 type Named = [name: string, text: string];
 

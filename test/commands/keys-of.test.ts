@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../src/base/assert.ts";
-import type { CommandFacts, KeySpec } from "../../src/engine/command.ts";
+import type { CommandFacts } from "../../src/engine/command.ts";
+import type { KeySpec } from "../../src/engine/key-specs.ts";
 import { oneKey, keyRange, keyRangeWithStep } from "../../src/engine/key-specs.ts";
 import { hasHiddenKeys, keysOf } from "../../src/engine/keys-of.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";

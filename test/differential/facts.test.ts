@@ -3,7 +3,9 @@
 import { expect, test } from "bun:test";
 import { crossShardLevel, guaranteesLevel } from "../../src/base/version.ts";
 import { crossShardCommands } from "../../src/commands/raft/cross-shard.ts";
-import type { ArgumentSpec, Command, CommandFacts, KeySpec } from "../../src/engine/command.ts";
+import type { Command, CommandFacts } from "../../src/engine/command.ts";
+import type { KeySpec } from "../../src/engine/key-specs.ts";
+import type { ArgumentSpec } from "../../src/engine/syntax-line.ts";
 import { categoriesOf } from "../../src/engine/permissions/categories.ts";
 import { keysOf } from "../../src/engine/keys-of.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";

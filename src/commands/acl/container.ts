@@ -2,7 +2,7 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, containerCommand, type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
 import { userDefinitionCommands } from "./definition.ts";
@@ -11,15 +11,12 @@ import { userInspectionCommands } from "./inspection.ts";
 
 const generatedBitsMax = 4096;
 
-const genPass: LocalCommand = {
+const genPass = localCommand({
   ...aclFacts,
-  name: "genpass",
+  name: "acl|genpass",
   summary: "Returns a random password in hexadecimal, by default of 256 bits.",
   since: "6.0.0",
-  complexity: "O(1)",
-  arity: -2,
-  arguments: [{ name: "bits", type: "integer", optional: true }],
-  scope: "local",
+  syntax: "[bits:int]",
   run({ reply, server }, args) {
     if (args.length > 3) return reply.error(errorFor.subcommandSyntax("ACL", args[1] as string));
     const bits = parseSafeInteger(args[2] ?? "256");
@@ -27,33 +24,21 @@ const genPass: LocalCommand = {
     if (bits < 1 || bits > generatedBitsMax) return reply.error(errors.generatedPasswordBits);
     reply.bulk(server.access.randomDigits(Math.ceil(bits / 4)));
   },
-};
+});
 
 /** Entries that LOG shows when nobody says how many. */
 const shownEntries = 10;
 
-const log: LocalCommand = {
+const log = localCommand({
   ...aclAdminFacts,
-  name: "log",
+  name: "acl|log",
   summary: "Returns or clears this node's record of denied commands and failed logins.",
   since: "6.0.0",
   history: [["7.2.0", "Shows the number of an entry, and when it was made and last changed."]],
   complexity: "O(N) with N log entries returned or cleared",
-  arity: -2,
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      optional: true,
-      arguments: [
-        { name: "count", type: "integer" },
-        { name: "reset", type: "pure-token", token: "RESET" },
-      ],
-    },
-  ],
-  scope: "local",
+  syntax: "operation=[count:int | RESET]",
   run: runLog,
-};
+});
 
 function runLog({ reply, server }: LocalContext, args: readonly string[]): void {
   const { denials } = server.access;
@@ -94,33 +79,23 @@ function runLog({ reply, server }: LocalContext, args: readonly string[]): void 
 
 /** LOAD or SAVE: users are in the log and in snapshots, not in a file of one node. */
 function fileCommand(name: string, summary: string): LocalCommand {
-  return {
+  return localCommand({
     ...aclAdminFacts,
-    name,
+    name: `acl|${name}`,
     summary,
     since: "6.0.0",
-    complexity: "O(1)",
-    arity: 2,
-    arguments: [],
-    scope: "local",
     run: ({ reply }) => reply.error(errors.noAclFile),
-  };
+  });
 }
 
 const help = helpSubcommand({ container: "acl", group: "server", since: "6.0.0" });
 
 export const aclCommands: readonly Command[] = [
-  {
+  containerCommand({
     name: "acl",
     summary: "Manages users and their permissions.",
     since: "6.0.0",
     group: "server",
-    complexity: "See each subcommand.",
-    arity: -2,
-    flags: [],
-    keySpecs: [],
-    arguments: [],
-    scope: "container",
     isSecret: (args, at) => at > 1 && args[1]!.toLowerCase() === "setuser",
     subcommands: [
       ...userDefinitionCommands,
@@ -131,5 +106,5 @@ export const aclCommands: readonly Command[] = [
       log,
       fileCommand("save", "Returns an error: there is no ACL file to write."),
     ],
-  },
+  }),
 ];

@@ -10,7 +10,7 @@ import { levelOfCategory } from "../../engine/permissions/categories.ts";
 import { oldestLevel, redis8Level } from "../../base/version.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { DataCommand, Forwarded } from "../../engine/command.ts";
+import { type DataCommand, dataCommand, type Forwarded } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { isErrorReply } from "../../engine/slots/encoded-replies.ts";
 import { aclAdminFacts } from "./facts.ts";
@@ -18,9 +18,9 @@ import { passwordHash } from "../../engine/permissions/password.ts";
 import { defaultUserName, userNameProblem } from "../../engine/permissions/user.ts";
 import { usersOf } from "../../engine/permissions/users.ts";
 
-const setUser: DataCommand = {
+const setUser = dataCommand({
   ...aclAdminFacts,
-  name: "setuser",
+  name: "acl|setuser",
   summary: "Applies rules to a user, which is created if it does not exist.",
   since: "6.0.0",
   history: [
@@ -28,13 +28,8 @@ const setUser: DataCommand = {
     ["7.0.0", "Takes selectors, and patterns of keys that may only be read or only be written."],
   ],
   complexity: "O(N) with N rules, counting those that the user already has",
-  arity: -3,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  arguments: [
-    { name: "username", type: "string" },
-    { name: "rule", type: "string", optional: true, multiple: true },
-  ],
-  scope: "data",
+  syntax: "username [rule...]",
   isLogged: true,
   effects: "none",
   isAwaitedHere: true,
@@ -58,7 +53,7 @@ const setUser: DataCommand = {
     definitions.set("user", name, user.keptText);
     reply.ok();
   },
-};
+});
 
 /** It differs from that of any earlier user of the name, and is the same on all shards that run the command in one transaction. */
 function creationOf(context: DataContext, name: string): string {
@@ -92,16 +87,14 @@ function withHashedPasswords(args: readonly string[]): readonly string[] {
   });
 }
 
-const delUser: DataCommand = {
+const delUser = dataCommand({
   ...aclAdminFacts,
-  name: "deluser",
+  name: "acl|deluser",
   summary: "Removes users on all nodes, and disconnects their clients.",
   since: "6.0.0",
   complexity: "O(N) with N names; each node then checks its connections",
-  arity: -3,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  arguments: [{ name: "username", type: "string", multiple: true }],
-  scope: "data",
+  syntax: "username...",
   isLogged: true,
   effects: "none",
   isAwaitedHere: true,
@@ -114,7 +107,7 @@ const delUser: DataCommand = {
     for (const name of names) if (keyspace.definitions.delete("user", name)) deleted++;
     reply.integer(deleted);
   },
-};
+});
 
 /** The client gets its reply when all shards have the users with these `names`. */
 function answeredWhenPushed(args: readonly string[], names: readonly string[]): Forwarded {

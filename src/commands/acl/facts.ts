@@ -4,7 +4,6 @@
 export const aclFacts = {
   group: "server",
   flags: ["noscript", "loading", "stale"],
-  keySpecs: [],
 } as const;
 
 /** Spread into those that show or change what users may do. */

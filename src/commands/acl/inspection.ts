@@ -3,7 +3,7 @@
 
 import type { Reply } from "../../resp/reply.ts";
 import { errorFor } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { categoriesOf, categoryNames } from "../../engine/permissions/categories.ts";
 import { fullName } from "../introspection/describe.ts";
@@ -14,9 +14,9 @@ import type { Selector } from "../../engine/permissions/selector.ts";
 
 const userFacts = { ...aclAdminFacts, readsReplicated: (): boolean => true } as const;
 
-const getUser: LocalCommand = {
+const getUser = localCommand({
   ...userFacts,
-  name: "getuser",
+  name: "acl|getuser",
   summary: "Returns a user's flags, password hashes and permissions.",
   since: "6.0.0",
   history: [
@@ -24,9 +24,7 @@ const getUser: LocalCommand = {
     ["7.0.0", "Shows selectors, and patterns of keys and channels as rules."],
   ],
   complexity: "O(N) with N rules of that user",
-  arity: 3,
-  arguments: [{ name: "username", type: "string" }],
-  scope: "local",
+  syntax: "username",
   run({ reply, server }, args) {
     const user = server.access.user(args[2] as string);
     if (user === undefined) return reply.nil();
@@ -46,7 +44,7 @@ const getUser: LocalCommand = {
       writeSelector(reply, selector);
     }
   },
-};
+});
 
 /** Three names with their texts. */
 function writeSelector(reply: Reply, selector: Selector): void {
@@ -58,61 +56,49 @@ function writeSelector(reply: Reply, selector: Selector): void {
   reply.bulk(selector.channelsText);
 }
 
-const list: LocalCommand = {
+const list = localCommand({
   ...userFacts,
-  name: "list",
+  name: "acl|list",
   summary: "Returns each user with its rules, one on each line.",
   since: "6.0.0",
   complexity: "O(N) with N rules of all users",
-  arity: 2,
-  arguments: [],
-  scope: "local",
   run({ reply, server }) {
     const { users } = server.access;
     reply.array(users.length);
     for (const user of users) reply.bulk(`user ${user.name} ${user.listedText}`);
   },
-};
+});
 
-const users: LocalCommand = {
+const users = localCommand({
   ...userFacts,
-  name: "users",
+  name: "acl|users",
   summary: "Returns the names of the users.",
   since: "6.0.0",
   complexity: "O(N) with N users",
-  arity: 2,
-  arguments: [],
-  scope: "local",
   run({ reply, server }) {
     const all = server.access.users;
     reply.array(all.length);
     for (const { name } of all) reply.bulk(name);
   },
-};
+});
 
-const whoAmI: LocalCommand = {
+const whoAmI = localCommand({
   ...aclFacts,
-  name: "whoami",
+  name: "acl|whoami",
   summary: "Returns the user that this connection is logged in as.",
   since: "6.0.0",
-  complexity: "O(1)",
-  arity: 2,
-  arguments: [],
-  scope: "local",
   run({ reply, client }) {
     reply.bulk(client.user);
   },
-};
+});
 
-const cat: LocalCommand = {
+const cat = localCommand({
   ...aclFacts,
-  name: "cat",
+  name: "acl|cat",
   summary: "Returns the names of all categories, or of the commands in one.",
   since: "6.0.0",
   complexity: "O(1) without a category; with one, a pass over the command table",
-  arity: -2,
-  arguments: [{ name: "category", type: "string", optional: true }],
-  scope: "local",
+  syntax: "[category]",
   run(context, args) {
     const { reply } = context;
     if (args.length > 3) return reply.error(errorFor.subcommandSyntax("ACL", args[1] as string));
@@ -124,7 +110,7 @@ const cat: LocalCommand = {
     reply.array(names.length);
     for (const name of names) reply.bulk(name);
   },
-};
+});
 
 /** Full names. */
 function commandsIn({ commands }: LocalContext, category: string): readonly string[] {
@@ -139,21 +125,15 @@ function commandsIn({ commands }: LocalContext, category: string): readonly stri
   return names;
 }
 
-const dryRun: LocalCommand = {
+const dryRun = localCommand({
   ...userFacts,
-  name: "dryrun",
+  name: "acl|dryrun",
   summary: "Tells whether a user would be allowed to run a command.",
   since: "7.0.0",
   complexity: "O(1).",
-  arity: -4,
-  arguments: [
-    { name: "username", type: "string" },
-    { name: "command", type: "string" },
-    { name: "arg", type: "string", optional: true, multiple: true },
-  ],
-  scope: "local",
+  syntax: "username command [arg...]",
   run: runDryRun,
-};
+});
 
 function runDryRun({ reply, server, cluster, commands }: LocalContext, args: readonly string[]): void {
   const user = server.access.user(args[2] as string);

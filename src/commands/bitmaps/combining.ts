@@ -6,46 +6,27 @@ import { StringBuffer } from "../../values/string/string-buffer.ts";
 import { lengthOf, type StringValue } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { keyRange, oneKey } from "../../engine/key-specs.ts";
 import { keepBytes, readString } from "../strings/string-value.ts";
 import { combinesBits } from "../costs/strings.ts";
 
-const bitop = {
+const bitop = dataCommand({
   name: "bitop",
-  scope: "data",
   event: "set",
   summary: "Combines strings bit by bit, stores the result and returns its length in bytes.",
   since: "2.6.0",
   group: "bitmap",
   complexity: "O(N) with N the bytes of all strings",
-  arity: -4,
   flags: ["write", "denyoom"],
   effects: addCombination,
   work: combinesBits,
-  keySpecs: [oneKey(2, "OW", "update"), keyRange(3, -1, "RO", "access")],
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      arguments: [
-        { name: "and", type: "pure-token", token: "AND" },
-        { name: "or", type: "pure-token", token: "OR" },
-        { name: "xor", type: "pure-token", token: "XOR" },
-        { name: "not", type: "pure-token", token: "NOT" },
-        { name: "diff", type: "pure-token", token: "DIFF", since: "8.2.0" },
-        { name: "diff1", type: "pure-token", token: "DIFF1", since: "8.2.0" },
-        { name: "andor", type: "pure-token", token: "ANDOR", since: "8.2.0" },
-        { name: "one", type: "pure-token", token: "ONE", since: "8.2.0" },
-      ],
-    },
-    { name: "destkey", type: "key", keySpecIndex: 0 },
-    { name: "key", type: "key", multiple: true, keySpecIndex: 1 },
-  ],
+  keys: ["OW update", "RO access"],
+  syntax: `operation=<AND | OR | XOR | NOT | DIFF@8.2.0 | DIFF1@8.2.0 | ANDOR@8.2.0 | ONE@8.2.0>
+    destkey:key key...`,
   stores: "copy",
   run: combine,
-} as const satisfies DataCommand;
+});
 
 export const bitCombinationCommands: readonly Command[] = [bitop];
 

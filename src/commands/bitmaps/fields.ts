@@ -6,86 +6,35 @@ import { editableBytes } from "../../values/string/string-bytes.ts";
 import type { StringBuffer } from "../../values/string/string-buffer.ts";
 import { lengthOf } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { Growth } from "../../engine/shard-facts.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findString, isStringEntry, keepBytes, readString } from "../strings/string-value.ts";
 import { editsString } from "../costs/strings.ts";
 import { type FieldOperation, readFieldOperations } from "./field-operations.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const encoding: ArgumentSpec = { name: "encoding", type: "string" };
-const offset: ArgumentSpec = { name: "offset", type: "integer" };
-const get: ArgumentSpec = { name: "get-block", type: "block", token: "GET", arguments: [encoding, offset] };
-
-const bitfield = {
+const bitfield = dataCommand({
   name: "bitfield",
-  scope: "data",
   event: "setbit",
   summary: "Reads, sets and counts up integers of any width in a string.",
   since: "3.2.0",
   group: "bitmap",
   complexity: "O(1) for each operation",
-  arity: -2,
   flags: ["write", "denyoom"],
   effects: addWrittenFields,
   work: editsString,
-  keySpecs: [
+  keys: [
     {
-      ...oneKey(1, "RW", "access", "update", "variable_flags"),
+      flags: "RW access update variable_flags",
       notes: "With `GET` alone nothing is written.",
       flagsOf: (args) =>
         args.slice(2).some((arg) => ["set", "incrby"].includes(arg.toLowerCase())) ? null : ["RO", "access"],
     },
   ],
-  arguments: [
-    key,
-    {
-      name: "operation",
-      type: "oneof",
-      optional: true,
-      multiple: true,
-      arguments: [
-        get,
-        {
-          name: "write",
-          type: "block",
-          arguments: [
-            {
-              name: "overflow-block",
-              type: "oneof",
-              token: "OVERFLOW",
-              optional: true,
-              arguments: [
-                { name: "wrap", type: "pure-token", token: "WRAP" },
-                { name: "sat", type: "pure-token", token: "SAT" },
-                { name: "fail", type: "pure-token", token: "FAIL" },
-              ],
-            },
-            {
-              name: "write-operation",
-              type: "oneof",
-              arguments: [
-                {
-                  name: "set-block",
-                  type: "block",
-                  token: "SET",
-                  arguments: [encoding, offset, { name: "value", type: "integer" }],
-                },
-                {
-                  name: "incrby-block",
-                  type: "block",
-                  token: "INCRBY",
-                  arguments: [encoding, offset, { name: "increment", type: "integer" }],
-                },
-              ],
-            },
-          ],
-        },
-      ],
-    },
-  ],
+  syntax: `key operation=[GET get-block=<encoding offset:int> |
+    write=<[OVERFLOW overflow-block=<WRAP | SAT | FAIL>]
+    write-operation=<SET set-block=<encoding offset:int value:int> |
+    INCRBY incrby-block=<encoding offset:int increment:int>>>]...`,
   addedBytes: paddingBytesOf,
   run(context, args) {
     const operations = readFieldOperations(args);
@@ -93,27 +42,25 @@ const bitfield = {
     if (operations.every(({ kind }) => kind === "get")) readFields(context, args, operations);
     else writeFields(context, args, operations);
   },
-} as const satisfies DataCommand;
+});
 
-const bitfieldRo = {
+const bitfieldRo = dataCommand({
   name: "bitfield_ro",
-  scope: "data",
   summary: "Reads integers of any width in a string.",
   since: "6.0.0",
   group: "bitmap",
   complexity: "O(1) for each operation",
-  arity: -2,
   flags: ["readonly", "fast"],
   work: editsString,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, { ...get, optional: true, multiple: true, multipleToken: true }],
+  keys: ["RO access"],
+  syntax: "key [GET get-block=<encoding offset:int>]...",
   run(context, args) {
     const operations = readFieldOperations(args);
     if (typeof operations === "string") return context.reply.error(operations);
     if (operations.some(({ kind }) => kind !== "get")) return context.reply.error(errors.bitfieldReadOnly);
     readFields(context, args, operations);
   },
-} as const satisfies DataCommand;
+});
 
 /** An offset follows the subcommand and the type. With # it counts fields of that type. */
 function paddingBytesOf(args: readonly string[], _argumentBytes: number, { zerosOf }: Growth): number {

@@ -6,30 +6,14 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { byteAt, piecesOf } from "../../values/string/string-bytes.ts";
 import { lengthOf, type StringValue } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { fromStart } from "../strings/ranges.ts";
 import { readString } from "../strings/string-value.ts";
 import { countsBits, findsBit } from "../costs/strings.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const start: ArgumentSpec = { name: "start", type: "integer" };
-const end: ArgumentSpec = { name: "end", type: "integer" };
-const unit: ArgumentSpec = {
-  name: "unit",
-  type: "oneof",
-  since: "7.0.0",
-  optional: true,
-  arguments: [
-    { name: "byte", type: "pure-token", token: "BYTE" },
-    { name: "bit", type: "pure-token", token: "BIT" },
-  ],
-};
-
-const bitcount = {
+const bitcount = dataCommand({
   name: "bitcount",
-  scope: "data",
   summary: "Counts the bits of a string, or of a range of it, that are set.",
   since: "2.6.0",
   history: [
@@ -38,46 +22,26 @@ const bitcount = {
   ],
   group: "bitmap",
   complexity: "O(N) with N the bytes of the range",
-  arity: -2,
   flags: ["readonly"],
   work: countsBits,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [
-    key,
-    {
-      name: "range",
-      type: "block",
-      optional: true,
-      arguments: [start, { name: "end-unit-block", type: "block", optional: true, arguments: [end, unit] }],
-    },
-  ],
+  keys: ["RO access"],
+  syntax: "key range=[start:int end-unit-block=[end:int unit=[BYTE | BIT]@7.0.0]]",
   run: countInRange,
-} as const satisfies DataCommand;
+});
 
-const bitpos = {
+const bitpos = dataCommand({
   name: "bitpos",
-  scope: "data",
   summary: "Returns the position of the first bit of a string, or of a range of it, that is set or clear.",
   since: "2.8.7",
   history: [["7.0.0", "Takes `BYTE` and `BIT`."]],
   group: "bitmap",
   complexity: "O(N) with N the bytes of the range",
-  arity: -3,
   flags: ["readonly"],
   work: findsBit,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [
-    key,
-    { name: "bit", type: "integer" },
-    {
-      name: "range",
-      type: "block",
-      optional: true,
-      arguments: [start, { name: "end-unit-block", type: "block", optional: true, arguments: [end, unit] }],
-    },
-  ],
+  keys: ["RO access"],
+  syntax: "key bit:int range=[start:int end-unit-block=[end:int unit=[BYTE | BIT]@7.0.0]]",
   run: findInRange,
-} as const satisfies DataCommand;
+});
 
 export const bitSearchCommands: readonly Command[] = [bitcount, bitpos];
 

@@ -4,46 +4,36 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { byteAt, editableBytes } from "../../values/string/string-bytes.ts";
 import { lengthOf } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findString, keepBytes, readString } from "../strings/string-value.ts";
 import { editsString, readsPart } from "../costs/strings.ts";
 import { parseBitOffset } from "./bit-offset.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const offset: ArgumentSpec = { name: "offset", type: "integer" };
-
-const setbit = {
+const setbit = dataCommand({
   name: "setbit",
-  scope: "data",
   summary:
     "Sets a bit of a string to 0 or 1 and returns what it was; the string grows with zero bits as far as that takes.",
   since: "2.2.0",
   group: "bitmap",
-  complexity: "O(1)",
-  arity: 4,
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: editsString,
-  keySpecs: [oneKey(1, "RW", "access", "update")],
-  arguments: [key, offset, { name: "value", type: "integer" }],
+  keys: ["RW access update"],
+  syntax: "key offset:int value:int",
   addedBytes: (args, _argumentBytes, { zerosOf }) => zerosOf((Number(args[2]) || 0) / 8),
   run: setBit,
-} as const satisfies DataCommand;
+});
 
-const getbit = {
+const getbit = dataCommand({
   name: "getbit",
-  scope: "data",
   summary: "Returns a bit of a string, 0 behind its end.",
   since: "2.2.0",
   group: "bitmap",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["readonly", "fast"],
   work: readsPart,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, offset],
+  keys: ["RO access"],
+  syntax: "key offset:int",
   run(context, args) {
     const { reply } = context;
     const at = parseBitOffset(args[2] ?? "");
@@ -54,7 +44,7 @@ const getbit = {
     const byte = byteAt(typeof value === "number" ? String(value) : value, Math.floor(at / 8));
     reply.integer((byte >>> (7 - (at % 8))) & 1);
   },
-} as const satisfies DataCommand;
+});
 
 export const singleBitCommands: readonly Command[] = [setbit, getbit];
 

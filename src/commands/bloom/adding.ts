@@ -1,34 +1,24 @@
 // BF.RESERVE, BF.ADD, BF.MADD and BF.INSERT: creating a filter and adding items.
 
-import type { DataCommand } from "../../engine/command.ts";
+import type { DataCommand, Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { Growth } from "../../engine/shard-facts.ts";
 import { BloomFilter } from "../../values/bloom/bloom-filter.ts";
 import { bitBytesOf, filterBytesMax, nextShape, optionBits, type Shape } from "../../values/bloom/sizing.ts";
 import { findCollection, keepCollection } from "../typed-entry.ts";
 import { defaults, headerOf, type Insertion, readInsertion, readReservation } from "./creation-options.ts";
-import { bloomCommand, checkSize, item, key, newFilter } from "./definition.ts";
+import { bloomCommand, checkSize, newFilter } from "./definition.ts";
 import { bloomErrors } from "./errors.ts";
 
 const flags = ["write", "denyoom"] as const;
 const complexity = "O(K) per item, with K bit positions in all sub-filters";
-const expansion = { name: "expansion", type: "integer", token: "EXPANSION", optional: true } as const;
-const nonScaling = { name: "nonscaling", type: "pure-token", token: "NONSCALING", optional: true } as const;
 
 const reserve = bloomCommand({
   name: "bf.reserve",
   summary: "Creates an empty Bloom filter.",
-  complexity: "O(1)",
-  arity: -4,
   flags,
   categories: ["fast"],
-  arguments: [
-    key,
-    { name: "error_rate", type: "double" },
-    { name: "capacity", type: "integer" },
-    expansion,
-    nonScaling,
-  ],
+  syntax: "key error_rate:double capacity:int [EXPANSION expansion:int] [NONSCALING]",
   addedBytes(args, _argumentBytes, growth) {
     const creation = readReservation(args);
     return typeof creation === "string" ? 0 : bytesAddedBy({ creation, items: [] }, growth);
@@ -51,33 +41,22 @@ const add = bloomCommand({
   name: "bf.add",
   summary:
     "Records one item in a Bloom filter, and tells whether it was new. A missing key gets a filter with the default parameters.",
-  arity: 3,
-  arguments: [key, item],
+  syntax: "key item",
   ...adding(withDefaults, false),
 });
 
 const addMany = bloomCommand({
   name: "bf.madd",
   summary: "Adds items to a Bloom filter; creates the key if need be.",
-  arity: -3,
-  arguments: [key, { ...item, multiple: true }],
+  syntax: "key item...",
   ...adding(withDefaults, true),
 });
 
 const insert = bloomCommand({
   name: "bf.insert",
   summary: "Adds items to a Bloom filter; creates the key with the given parameters if need be.",
-  arity: -4,
-  arguments: [
-    key,
-    { name: "capacity", type: "integer", token: "CAPACITY", optional: true },
-    { name: "error", type: "double", token: "ERROR", optional: true },
-    expansion,
-    { name: "nocreate", type: "pure-token", token: "NOCREATE", optional: true },
-    nonScaling,
-    { name: "items", type: "pure-token", token: "ITEMS" },
-    { ...item, multiple: true },
-  ],
+  syntax: `key [CAPACITY capacity:int] [ERROR error:double] [EXPANSION expansion:int] [NOCREATE]
+    [NONSCALING] items=ITEMS item...`,
   ...adding(readInsertion, true),
 });
 
@@ -90,7 +69,7 @@ function withDefaults(args: readonly string[]): Insertion {
 function adding(
   read: (args: readonly string[]) => Insertion | string,
   repliesWithArray: boolean,
-): Required<Pick<DataCommand, "addedBytes" | "complexity" | "flags" | "run">> {
+): Required<Pick<Declaration<DataCommand>, "addedBytes" | "complexity" | "flags" | "run">> {
   return {
     flags,
     complexity,

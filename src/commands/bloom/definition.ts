@@ -3,9 +3,8 @@
 import { BudgetError } from "../../base/budget.ts";
 import { copiedByte, scannedByte } from "../../base/step-costs.ts";
 import { guaranteesLevel } from "../../base/version.ts";
-import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import { type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { checkMemoryFor } from "../../engine/limits/memory-guard.ts";
 import { plainWith, type Work } from "../../engine/limits/work.ts";
 import { BloomFilter, dataBytesFor, stepsPerSubFilter } from "../../values/bloom/bloom-filter.ts";
@@ -13,15 +12,9 @@ import { bitBytesOf, filterBytesMax, type Header } from "../../values/bloom/sizi
 import { readCollection } from "../typed-entry.ts";
 import { bloomErrors } from "./errors.ts";
 
-export const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-export const item: ArgumentSpec = { name: "item", type: "string" };
-
 /** What is not the same for all of them. */
-type BloomCommand = Pick<
-  DataCommand,
-  "arguments" | "arity" | "complexity" | "flags" | "name" | "run" | "summary"
-> &
-  Partial<Pick<DataCommand, "addedBytes" | "categories" | "since">>;
+type BloomCommand = Pick<Declaration<DataCommand>, "name" | "run" | "summary"> &
+  Partial<Declaration<DataCommand>>;
 
 /** An item is hashed twice, and the bits that it visits are counted by the budget. New bits are charged as if they were allocated at once. */
 const work: Work = plainWith({
@@ -40,17 +33,16 @@ const work: Work = plainWith({
 
 /** The whole definition. A write that has changed its key does the same on a Redis replica, because vlot's own limits refuse it as a whole. */
 export function bloomCommand(facts: BloomCommand): DataCommand {
-  const isWrite = facts.flags.includes("write");
-  return {
-    scope: "data",
+  const isWrite = facts.flags?.includes("write");
+  return dataCommand({
     group: "bf",
     since: "1.0.0",
     level: guaranteesLevel,
-    keySpecs: [isWrite ? oneKey(1, "RW", "insert") : oneKey(1, "RO", "access")],
+    keys: [isWrite ? "RW insert" : "RO access"],
     work,
     ...(isWrite && { effects: "as-called" }),
     ...facts,
-  };
+  });
 }
 
 /** For a command that only reads; null after an error reply, also without the key. */

@@ -8,7 +8,7 @@ import { BloomFilter } from "../../values/bloom/bloom-filter.ts";
 import { itemCountOf } from "../../values/bloom/header.ts";
 import { bitBytesOf, optionBits } from "../../values/bloom/sizing.ts";
 import { holds, readCollection } from "../typed-entry.ts";
-import { bloomCommand, existingFilter, item, key } from "./definition.ts";
+import { bloomCommand, existingFilter } from "./definition.ts";
 import { bloomErrors } from "./errors.ts";
 
 const flags = ["readonly", "fast"] as const;
@@ -41,9 +41,8 @@ const exists = bloomCommand({
   name: "bf.exists",
   summary: "Returns whether an item may have been added to a Bloom filter.",
   complexity: perItem,
-  arity: 3,
   flags,
-  arguments: [key, item],
+  syntax: "key item",
   run: (context, args) => context.reply.boolean(lookUp(context, args)[0]!),
 });
 
@@ -51,9 +50,8 @@ const existMany = bloomCommand({
   name: "bf.mexists",
   summary: "Returns for each item whether it may have been added to a Bloom filter.",
   complexity: perItem,
-  arity: -3,
   flags,
-  arguments: [key, { ...item, multiple: true }],
+  syntax: "key item...",
   run(context, args) {
     const found = lookUp(context, args);
     context.reply.array(found.length);
@@ -66,9 +64,8 @@ const card = bloomCommand({
   summary: "Returns how many items a Bloom filter has taken as new.",
   since: "2.4.4",
   complexity: perSubFilter,
-  arity: 2,
   flags,
-  arguments: [key],
+  syntax: "key",
   run(context, args) {
     const entry = readCollection(context, args[1]!, BloomFilter);
     if (entry === null) return;
@@ -81,17 +78,8 @@ const info = bloomCommand({
   name: "bf.info",
   summary: "Returns the capacity, size and other figures of a Bloom filter.",
   complexity: perSubFilter,
-  arity: -2,
   flags,
-  arguments: [
-    key,
-    {
-      name: "single_value",
-      type: "oneof",
-      optional: true,
-      arguments: infoFields.map(([token]) => ({ name: token.toLowerCase(), type: "pure-token", token })),
-    },
-  ],
+  syntax: "key single_value=[CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION]",
   run(context, args) {
     const { budget, reply } = context;
     if (args.length > 3) return reply.error(errorFor.wrongArity("bf.info"));
@@ -117,9 +105,8 @@ const debug = bloomCommand({
   name: "bf.debug",
   summary: "Describes each sub-filter of a Bloom filter.",
   complexity: perSubFilter,
-  arity: 2,
   flags,
-  arguments: [key],
+  syntax: "key",
   run(context, args) {
     const { budget, reply } = context;
     const filter = existingFilter(context, args[1]!);

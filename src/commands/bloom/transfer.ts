@@ -1,7 +1,7 @@
 // BF.SCANDUMP and BF.LOADCHUNK: a filter in chunks that vlot and RedisBloom load (values/bloom/chunks.ts).
 
 import { bytesOf } from "../../base/byte-strings.ts";
-import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { BloomFilter } from "../../values/bloom/bloom-filter.ts";
 import { chunkAfter, headerIterator, placeOfByte } from "../../values/bloom/chunks.ts";
@@ -9,10 +9,9 @@ import { decodeHeader, encodeHeader } from "../../values/bloom/header.ts";
 import { bitBytesOf, isSound } from "../../values/bloom/sizing.ts";
 import { findCollection } from "../typed-entry.ts";
 import { integerOf } from "./creation-options.ts";
-import { bloomCommand, existingFilter, key, newFilter } from "./definition.ts";
+import { bloomCommand, existingFilter, newFilter } from "./definition.ts";
 import { bloomErrors } from "./errors.ts";
 
-const iteratorArgument: ArgumentSpec = { name: "iterator", type: "integer" };
 const complexity = "O(N) with N bytes in the chunk";
 const stepsPerSubFilterInHeader = 150;
 
@@ -20,10 +19,9 @@ const scanDump = bloomCommand({
   name: "bf.scandump",
   summary: "Returns the next chunk of a Bloom filter for BF.LOADCHUNK.",
   complexity,
-  arity: 3,
   // Not "fast" as in RedisBloom: a reply may have 16 MB.
   flags: ["readonly"],
-  arguments: [key, iteratorArgument],
+  syntax: "key iterator:int",
   run(context, args) {
     const { budget, reply } = context;
     const filter = existingFilter(context, args[1]!);
@@ -42,9 +40,8 @@ const loadChunk = bloomCommand({
   name: "bf.loadchunk",
   summary: "Creates a Bloom filter from the first chunk of BF.SCANDUMP, or fills it with a later one.",
   complexity,
-  arity: 4,
   flags: ["write", "denyoom"],
-  arguments: [key, iteratorArgument, { name: "data", type: "string" }],
+  syntax: "key iterator:int data",
   addedBytes(args) {
     const header = integerOf(args[2]!) === headerIterator ? decodeHeader(args[3]!) : null;
     return header === null ? 0 : bitBytesOf(header);

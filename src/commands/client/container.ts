@@ -1,6 +1,6 @@
 // CLIENT: the container, its help, and the list of what it holds.
 
-import type { Command } from "../../engine/command.ts";
+import { type Command, containerCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import { clientHoldingCommands } from "./holding.ts";
 import { clientIdentityCommands } from "./identity.ts";
@@ -11,17 +11,11 @@ import { clientTrackingCommands } from "./tracking.ts";
 const help = helpSubcommand({ container: "client", group: "connection" });
 
 export const clientCommands: readonly Command[] = [
-  {
+  containerCommand({
     name: "client",
     summary: "Inspects and controls the connections to this node.",
     since: "2.4.0",
     group: "connection",
-    complexity: "See each subcommand.",
-    arity: -2,
-    flags: [],
-    keySpecs: [],
-    arguments: [],
-    scope: "container",
     subcommands: [
       ...clientIdentityCommands,
       ...clientModeCommands,
@@ -30,5 +24,5 @@ export const clientCommands: readonly Command[] = [
       ...clientHoldingCommands,
       help,
     ],
-  },
+  }),
 ];

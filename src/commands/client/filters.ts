@@ -5,7 +5,6 @@ import type { ClientPort, ClientType } from "../../engine/ports/client-port.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { valkeyErrorFor } from "../../resp/valkey-errors.ts";
-import type { ArgumentSpec } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 
 export type ClientFilter = (client: ClientPort) => boolean;
@@ -183,38 +182,11 @@ function shownField(client: ClientPort, field: "age" | "idle" | "flags"): string
   return shown?.slice(field.length + 1) ?? "";
 }
 
-/** The values of TYPE. */
-export const typeTokens: readonly ArgumentSpec[] = [
-  { name: "normal", type: "pure-token", token: "NORMAL" },
-  { name: "master", type: "pure-token", token: "MASTER" },
-  { name: "replica", type: "pure-token", token: "REPLICA" },
-  { name: "pubsub", type: "pure-token", token: "PUBSUB" },
-];
-
-function valkeyFilter(name: string, type: "string" | "integer", token = name.toUpperCase()): ArgumentSpec {
-  return { name, type, token, since: "9.0.0", optional: true };
-}
-
 /** The filters that Valkey 9 adds to both commands, for COMMAND DOCS. */
-export const valkeyFilterArguments: readonly ArgumentSpec[] = [
-  valkeyFilter("name", "string"),
-  valkeyFilter("idle", "integer"),
-  ...["flags", "lib-name", "lib-ver"].map((name) => valkeyFilter(name, "string")),
-  valkeyFilter("db", "integer"),
-  ...["capa", "ip"].map((name) => valkeyFilter(name, "string")),
-  {
-    name: "not-client-type",
-    type: "oneof",
-    token: "NOT-TYPE",
-    since: "9.0.0",
-    optional: true,
-    arguments: typeTokens,
-  },
-  { ...valkeyFilter("not-client-id", "integer", "NOT-ID"), multiple: true },
-  valkeyFilter("not-username", "string", "NOT-USER"),
-  ...["addr", "laddr", "name", "flags", "lib-name", "lib-ver"].map((name) =>
-    valkeyFilter(`not-${name}`, "string"),
-  ),
-  valkeyFilter("not-db", "integer"),
-  ...["not-capa", "not-ip"].map((name) => valkeyFilter(name, "string")),
-];
+export const valkeyFilterArguments = `[NAME name]@9.0.0 [IDLE idle:int]@9.0.0 [FLAGS flags]@9.0.0
+    [LIB-NAME lib-name]@9.0.0 [LIB-VER lib-ver]@9.0.0 [DB db:int]@9.0.0 [CAPA capa]@9.0.0 [IP ip]@9.0.0
+    [NOT-TYPE not-client-type=<NORMAL | MASTER | REPLICA | PUBSUB>]@9.0.0
+    [NOT-ID not-client-id:int...]@9.0.0 [NOT-USER not-username]@9.0.0 [NOT-ADDR not-addr]@9.0.0
+    [NOT-LADDR not-laddr]@9.0.0 [NOT-NAME not-name]@9.0.0 [NOT-FLAGS not-flags]@9.0.0
+    [NOT-LIB-NAME not-lib-name]@9.0.0 [NOT-LIB-VER not-lib-ver]@9.0.0 [NOT-DB not-db:int]@9.0.0
+    [NOT-CAPA not-capa]@9.0.0 [NOT-IP not-ip]@9.0.0`;

@@ -3,35 +3,21 @@
 
 import { parseInt64, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type Declaration, type LocalCommand, localCommand } from "../../engine/command.ts";
 
 const facts = {
-  scope: "local",
   group: "connection",
   flags: ["noscript", "loading", "stale"],
-  keySpecs: [],
-} as const satisfies Partial<LocalCommand>;
+} as const satisfies Partial<Declaration<LocalCommand>>;
 
-const unblock: LocalCommand = {
+const unblock = localCommand({
   ...facts,
-  name: "unblock",
+  name: "client|unblock",
   summary: "Ends another client's blocking command, with a timeout or an error.",
   since: "5.0.0",
   complexity: "O(1) to find the client, plus the keys that it waits for",
-  arity: -3,
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [
-    { name: "client-id", type: "integer" },
-    {
-      name: "unblock-type",
-      type: "oneof",
-      optional: true,
-      arguments: [
-        { name: "timeout", type: "pure-token", token: "TIMEOUT" },
-        { name: "error", type: "pure-token", token: "ERROR" },
-      ],
-    },
-  ],
+  syntax: "client-id:int unblock-type=[TIMEOUT | ERROR]",
   run({ reply, client, server }, args) {
     if (args.length > 4) return reply.error(errorFor.subcommandSyntax("client", args[1] ?? ""));
     const how = (args[3] ?? "timeout").toLowerCase();
@@ -45,30 +31,16 @@ const unblock: LocalCommand = {
       later.answer((answer) => answer.integer(hasWaited ? 1 : 0)),
     );
   },
-};
+});
 
-const pause: LocalCommand = {
+const pause = localCommand({
   ...facts,
-  name: "pause",
+  name: "client|pause",
   summary: "Holds all commands, or only the writes, of this node's clients for some milliseconds.",
   since: "3.0.0",
   history: [["6.2.0", "Takes `WRITE` and `ALL`."]],
-  complexity: "O(1)",
-  arity: -3,
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [
-    { name: "timeout", type: "integer" },
-    {
-      name: "mode",
-      type: "oneof",
-      since: "6.2.0",
-      optional: true,
-      arguments: [
-        { name: "write", type: "pure-token", token: "WRITE" },
-        { name: "all", type: "pure-token", token: "ALL" },
-      ],
-    },
-  ],
+  syntax: "timeout:int mode=[WRITE | ALL]@6.2.0",
   run({ reply, server }, args) {
     if (args.length > 4) return reply.error(errorFor.subcommandSyntax("client", args[1] ?? ""));
     const mode = (args[3] ?? "all").toLowerCase();
@@ -79,21 +51,19 @@ const pause: LocalCommand = {
     server.pauseClients(Number(milliseconds), mode);
     reply.ok();
   },
-};
+});
 
-const unpause: LocalCommand = {
+const unpause = localCommand({
   ...facts,
-  name: "unpause",
+  name: "client|unpause",
   summary: "Ends CLIENT PAUSE on this node.",
   since: "6.2.0",
   complexity: "O(N) with N held clients, whose commands then run",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [],
   run({ reply, server }) {
     server.resumeClients();
     reply.ok();
   },
-};
+});
 
 export const clientHoldingCommands: readonly LocalCommand[] = [pause, unblock, unpause];

@@ -1,16 +1,7 @@
 // How a connection wants to be treated: CLIENT REPLY, NO-EVICT, NO-TOUCH.
 
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, LocalCommand } from "../../engine/command.ts";
-
-const onOff: ArgumentSpec = {
-  name: "enabled",
-  type: "oneof",
-  arguments: [
-    { name: "on", type: "pure-token", token: "ON" },
-    { name: "off", type: "pure-token", token: "OFF" },
-  ],
-};
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 
 /** The value of ON and OFF in any case, undefined for another word. */
 function switchOf(word: string): boolean | undefined {
@@ -19,28 +10,14 @@ function switchOf(word: string): boolean | undefined {
   return lower === "off" ? false : undefined;
 }
 
-const reply: LocalCommand = {
-  name: "reply",
+const reply = localCommand({
+  name: "client|reply",
   summary: "Turns replies on or off, or leaves out the next one.",
   since: "3.2.0",
   group: "connection",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["noscript", "loading", "stale"],
   needsConnection: "for-state",
-  keySpecs: [],
-  arguments: [
-    {
-      name: "action",
-      type: "oneof",
-      arguments: [
-        { name: "on", type: "pure-token", token: "ON" },
-        { name: "off", type: "pure-token", token: "OFF" },
-        { name: "skip", type: "pure-token", token: "SKIP" },
-      ],
-    },
-  ],
-  scope: "local",
+  syntax: "action=<ON | OFF | SKIP>",
   run(context, args) {
     const { client } = context;
     // Within a transaction a SKIP before this command still concerns what comes after EXEC.
@@ -61,44 +38,36 @@ const reply: LocalCommand = {
         context.reply.error(errors.syntax);
     }
   },
-};
+});
 
-const noEvict: LocalCommand = {
-  name: "no-evict",
+const noEvict = localCommand({
+  name: "client|no-evict",
   summary: "Exempts this connection from maxmemory-clients, or ends the exemption.",
   since: "7.0.0",
   group: "connection",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["admin", "noscript", "loading", "stale"],
-  keySpecs: [],
-  arguments: [onOff],
-  scope: "local",
+  syntax: "enabled=<ON | OFF>",
   run(context, args) {
     const on = switchOf(args[2] as string);
     if (on === undefined) return context.reply.error(errors.syntax);
     context.client.noEvict = on;
     context.reply.ok();
   },
-};
+});
 
-const noTouch: LocalCommand = {
-  name: "no-touch",
+const noTouch = localCommand({
+  name: "client|no-touch",
   summary: "Sets whether this connection's commands count as accesses for eviction.",
   since: "7.2.0",
   group: "connection",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["noscript", "loading", "stale"],
-  keySpecs: [],
-  arguments: [onOff],
-  scope: "local",
+  syntax: "enabled=<ON | OFF>",
   run(context, args) {
     const on = switchOf(args[2] as string);
     if (on === undefined) return context.reply.error(errors.syntax);
     context.client.noTouch = on;
     context.reply.ok();
   },
-};
+});
 
 export const clientModeCommands: readonly LocalCommand[] = [noEvict, noTouch, reply];

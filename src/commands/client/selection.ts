@@ -3,23 +3,12 @@
 import { parseInt64 } from "../../base/numbers/parse-integer.ts";
 import type { ClientPort } from "../../engine/ports/client-port.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { filteredClients, isFilterName, typeTokens, valkeyFilterArguments } from "./filters.ts";
+import { filteredClients, isFilterName, valkeyFilterArguments } from "./filters.ts";
 
-const skipMe: ArgumentSpec = {
-  name: "skipme",
-  type: "oneof",
-  token: "SKIPME",
-  optional: true,
-  arguments: [
-    { name: "yes", type: "pure-token", token: "YES" },
-    { name: "no", type: "pure-token", token: "NO" },
-  ],
-};
-
-const list: LocalCommand = {
-  name: "list",
+const list = localCommand({
+  name: "client|list",
   summary: "Describes the clients of this node, one on each line.",
   since: "2.4.0",
   history: [
@@ -36,30 +25,13 @@ const list: LocalCommand = {
   ],
   group: "connection",
   complexity: "O(N) with N clients connected to this node",
-  arity: -2,
   flags: ["admin", "noscript", "loading", "stale"],
-  keySpecs: [],
-  arguments: [
-    {
-      name: "client-type",
-      type: "oneof",
-      token: "TYPE",
-      since: "5.0.0",
-      optional: true,
-      arguments: typeTokens,
-    },
-    { name: "client-id", type: "integer", token: "ID", since: "6.2.0", optional: true, multiple: true },
-    { name: "username", type: "string", token: "USER", since: "8.1.0", optional: true },
-    { name: "addr", type: "string", token: "ADDR", since: "8.1.0", optional: true },
-    { name: "laddr", type: "string", token: "LADDR", since: "8.1.0", optional: true },
-    { ...skipMe, since: "8.1.0" },
-    { name: "maxage", type: "integer", token: "MAXAGE", since: "8.1.0", optional: true },
-    ...valkeyFilterArguments,
-  ],
+  syntax: `[TYPE client-type=<NORMAL | MASTER | REPLICA | PUBSUB>]@5.0.0 [ID client-id:int...]@6.2.0
+    [USER username]@8.1.0 [ADDR addr]@8.1.0 [LADDR laddr]@8.1.0 [SKIPME <YES | NO>]@8.1.0
+    [MAXAGE maxage:int]@8.1.0 ${valkeyFilterArguments}`,
   tips: ["nondeterministic_output"],
-  scope: "local",
   run: runList,
-};
+});
 
 function runList(context: LocalContext, args: readonly string[]): void {
   const isByIds = args.length > 3 && args[2]!.toLowerCase() === "id" && !args.slice(3).some(isFilterName);
@@ -82,8 +54,8 @@ function clientsByIds({ server }: LocalContext, ids: readonly string[]): ClientP
   return listed;
 }
 
-const kill: LocalCommand = {
-  name: "kill",
+const kill = localCommand({
+  name: "client|kill",
   summary: "Disconnects the clients of this node that match the filters.",
   since: "2.4.0",
   history: [
@@ -95,41 +67,18 @@ const kill: LocalCommand = {
   ],
   group: "connection",
   complexity: "O(N) with N clients connected to this node",
-  arity: -3,
   flags: ["admin", "noscript", "loading", "stale"],
-  keySpecs: [],
-  arguments: [
-    {
-      name: "filter",
-      type: "oneof",
-      arguments: [
-        { name: "old-format", type: "string" },
-        {
-          name: "new-format",
-          type: "oneof",
-          multiple: true,
-          arguments: [
-            { name: "client-id", type: "integer", token: "ID", since: "2.8.12", optional: true },
-            {
-              name: "client-type",
-              type: "oneof",
-              token: "TYPE",
-              since: "2.8.12",
-              optional: true,
-              arguments: typeTokens,
-            },
-            { name: "username", type: "string", token: "USER", optional: true },
-            { name: "addr", type: "string", token: "ADDR", optional: true },
-            { name: "laddr", type: "string", token: "LADDR", since: "6.2.0", optional: true },
-            skipMe,
-            { name: "maxage", type: "integer", token: "MAXAGE", since: "7.4.0", optional: true },
-            ...valkeyFilterArguments,
-          ],
-        },
-      ],
-    },
-  ],
-  scope: "local",
+  arity: -3,
+  syntax: `filter=<old-format | new-format=<[ID client-id:int]@2.8.12 |
+    [TYPE client-type=<NORMAL | MASTER | REPLICA | PUBSUB>]@2.8.12 | [USER username] | [ADDR addr] |
+    [LADDR laddr]@6.2.0 | [SKIPME <YES | NO>] | [MAXAGE maxage:int]@7.4.0 | [NAME name]@9.0.0 |
+    [IDLE idle:int]@9.0.0 | [FLAGS flags]@9.0.0 | [LIB-NAME lib-name]@9.0.0 | [LIB-VER lib-ver]@9.0.0 |
+    [DB db:int]@9.0.0 | [CAPA capa]@9.0.0 | [IP ip]@9.0.0 |
+    [NOT-TYPE not-client-type=<NORMAL | MASTER | REPLICA | PUBSUB>]@9.0.0 |
+    [NOT-ID not-client-id:int...]@9.0.0 | [NOT-USER not-username]@9.0.0 | [NOT-ADDR not-addr]@9.0.0 |
+    [NOT-LADDR not-laddr]@9.0.0 | [NOT-NAME not-name]@9.0.0 | [NOT-FLAGS not-flags]@9.0.0 |
+    [NOT-LIB-NAME not-lib-name]@9.0.0 | [NOT-LIB-VER not-lib-ver]@9.0.0 | [NOT-DB not-db:int]@9.0.0 |
+    [NOT-CAPA not-capa]@9.0.0 | [NOT-IP not-ip]@9.0.0>...>`,
   run(context, args) {
     const oldForm = args.length === 3;
     const matching = filteredClients(context, oldForm ? args.toSpliced(2, 0, "ADDR") : args, !oldForm);
@@ -143,6 +92,6 @@ const kill: LocalCommand = {
     else if (matching.length === 0) context.reply.error(errors.noSuchClient);
     else context.reply.ok();
   },
-};
+});
 
 export const clientSelectionCommands: readonly LocalCommand[] = [kill, list];

@@ -4,43 +4,18 @@
 import { parseInt64 } from "../../base/numbers/parse-integer.ts";
 import type { TrackingPort, TrackingOptions } from "../../engine/ports/client-port.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 
-const tracking: LocalCommand = {
-  name: "tracking",
+const tracking = localCommand({
+  name: "client|tracking",
   summary: "Enables or disables invalidation messages for client-side caching.",
   since: "6.0.0",
   group: "connection",
   complexity: "O(1); with `BCAST`, O(P log P) to check P prefixes for overlaps",
-  arity: -3,
   flags: ["noscript", "loading", "stale"],
   needsConnection: "for-state",
-  keySpecs: [],
-  arguments: [
-    {
-      name: "status",
-      type: "oneof",
-      arguments: [
-        { name: "on", type: "pure-token", token: "ON" },
-        { name: "off", type: "pure-token", token: "OFF" },
-      ],
-    },
-    { name: "client-id", type: "integer", token: "REDIRECT", optional: true },
-    {
-      name: "prefix",
-      type: "string",
-      token: "PREFIX",
-      optional: true,
-      multiple: true,
-      multipleToken: true,
-    },
-    { name: "bcast", type: "pure-token", token: "BCAST", optional: true },
-    { name: "optin", type: "pure-token", token: "OPTIN", optional: true },
-    { name: "optout", type: "pure-token", token: "OPTOUT", optional: true },
-    { name: "noloop", type: "pure-token", token: "NOLOOP", optional: true },
-  ],
-  scope: "local",
+  syntax: "status=<ON | OFF> [REDIRECT client-id:int] [PREFIX prefix]... [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
   // BCAST is about keys that the client has not read.
   coversOneShard: (args, { spansShards }) =>
     !spansShards && args.some((word, at) => /^bcast$/i.test(word) && !/^prefix$/i.test(args[at - 1] ?? "")),
@@ -58,29 +33,16 @@ const tracking: LocalCommand = {
     }
     reply.ok();
   },
-};
+});
 
-const caching: LocalCommand = {
-  name: "caching",
+const caching = localCommand({
+  name: "client|caching",
   summary: "Says whether the answer of the next command will be cached.",
   since: "6.0.0",
   group: "connection",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["noscript", "loading", "stale"],
   needsConnection: "for-state",
-  keySpecs: [],
-  arguments: [
-    {
-      name: "mode",
-      type: "oneof",
-      arguments: [
-        { name: "yes", type: "pure-token", token: "YES" },
-        { name: "no", type: "pure-token", token: "NO" },
-      ],
-    },
-  ],
-  scope: "local",
+  syntax: "mode=<YES | NO>",
   run({ client, reply }, args) {
     const tracked = client.inbox.tracking;
     if (tracked === null) return reply.error(errors.cachingWithoutTracking);
@@ -91,36 +53,26 @@ const caching: LocalCommand = {
     tracked.isCachingGiven = true;
     reply.ok();
   },
-};
+});
 
-const getRedir: LocalCommand = {
-  name: "getredir",
+const getRedir = localCommand({
+  name: "client|getredir",
   summary:
     "Returns the ID of the client that receives this connection's invalidations: 0 for none, -1 without tracking.",
   since: "6.0.0",
   group: "connection",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["noscript", "loading", "stale"],
-  keySpecs: [],
-  arguments: [],
-  scope: "local",
   run({ client, reply }) {
     reply.integer(client.inbox.tracking?.redirectId ?? -1);
   },
-};
+});
 
-const trackingInfo: LocalCommand = {
-  name: "trackinginfo",
+const trackingInfo = localCommand({
+  name: "client|trackinginfo",
   summary: "Tells how tracking is set up for this connection.",
   since: "6.2.0",
   group: "connection",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["noscript", "loading", "stale"],
-  keySpecs: [],
-  arguments: [],
-  scope: "local",
   run({ client, reply }) {
     const flags = flagsOf(client.inbox.tracking);
     const prefixes = client.inbox.tracking?.prefixes ?? [];
@@ -134,7 +86,7 @@ const trackingInfo: LocalCommand = {
     reply.array(prefixes.length);
     for (const prefix of prefixes) reply.bulk(prefix);
   },
-};
+});
 
 export const clientTrackingCommands: readonly LocalCommand[] = [caching, getRedir, tracking, trackingInfo];
 

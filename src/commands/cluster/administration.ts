@@ -4,27 +4,16 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { steeringFacts } from "./members.ts";
 import { refuse } from "./refused.ts";
 
-const failover: LocalCommand = {
+const failover = localCommand({
   ...steeringFacts,
-  name: "failover",
+  name: "cluster|failover",
   summary: "Makes this node the leader; with FORCE, even if the current leader is unreachable.",
-  arity: -2,
-  arguments: [
-    {
-      name: "options",
-      type: "oneof",
-      optional: true,
-      arguments: [
-        { name: "force", type: "pure-token", token: "FORCE" },
-        { name: "takeover", type: "pure-token", token: "TAKEOVER" },
-      ],
-    },
-  ],
+  syntax: "options=[FORCE | TAKEOVER]",
   isAllowedForNodes: true,
   run(context, args) {
     const { reply, client, cluster } = context;
@@ -49,25 +38,24 @@ const failover: LocalCommand = {
     if (!members.some(({ leader }) => leader)) return reply.error(errors.failoverWithoutMaster);
     cluster.calls.askLeader(["RAFT.TRANSFER_LEADER", String(cluster.nodeId)], outcomeLater(client));
   },
-};
+});
 
-const saveConfig: LocalCommand = {
+const saveConfig = localCommand({
   ...steeringFacts,
-  name: "saveconfig",
+  name: "cluster|saveconfig",
   summary: "Confirms that the cluster's configuration is on disk: it always is, as part of the log.",
   run(context) {
     const error = context.cluster.stateError();
     if (error === null) context.reply.ok();
     else context.reply.error(error);
   },
-};
+});
 
-const setConfigEpoch: LocalCommand = {
+const setConfigEpoch = localCommand({
   ...steeringFacts,
-  name: "set-config-epoch",
+  name: "cluster|set-config-epoch",
   summary: "Has no effect, since each slot has its own epoch; accepted on a node that knows no other nodes.",
-  arity: 3,
-  arguments: [{ name: "config-epoch", type: "integer" }],
+  syntax: "config-epoch:int",
   run({ reply, cluster }, args) {
     const epoch = parseSafeInteger(args[2] ?? "");
     const others = cluster.keyspace?.shard?.remoteShards.size ?? 0;
@@ -76,6 +64,6 @@ const setConfigEpoch: LocalCommand = {
     else if (cluster.slots().length + others > 1) reply.error(shardErrors.epochTooLate);
     else reply.ok();
   },
-};
+});
 
 export const clusterAdministrationCommands: readonly LocalCommand[] = [failover, saveConfig, setConfigEpoch];

@@ -2,27 +2,22 @@
 // answer its reads from the data that they have, which may be a little old (node/followers/stale-reads.ts).
 
 import type { Reply } from "../../resp/reply.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type Declaration, type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 
 /** One of them. */
 function connectionMode(
-  facts: Pick<LocalCommand, "name" | "summary" | "flags" | "marksClusterClient">,
+  facts: Pick<Declaration<LocalCommand>, "name" | "summary" | "flags" | "marksClusterClient">,
   run: (context: LocalContext, reply: Reply) => void,
 ): LocalCommand {
-  return {
+  return localCommand({
     ...facts,
     since: "3.0.0",
     group: "cluster",
-    complexity: "O(1)",
-    arity: 1,
     categories: ["connection"],
-    keySpecs: [],
-    arguments: [],
-    scope: "local",
     needsConnection: "for-state",
     run: (context) => run(context, context.reply),
-  };
+  });
 }
 
 // No slot ever migrates here, so there is no redirect that ASKING could follow; it is harmless, as in Redis.

@@ -3,7 +3,7 @@
 
 import { toolClientName } from "../../base/tool-client-name.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, containerCommand, type LocalCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import { clusterAdministrationCommands } from "./administration.ts";
 import { leavingCommands } from "./leaving.ts";
@@ -48,17 +48,11 @@ function whereEnabled(command: LocalCommand): LocalCommand {
 }
 
 export const clusterCommands: readonly Command[] = [
-  {
+  containerCommand({
     name: "cluster",
     summary: "Shows and changes the nodes, shards and slots of the cluster.",
     since: "3.0.0",
     group: "cluster",
-    complexity: "See each subcommand.",
-    arity: -2,
-    flags: [],
-    keySpecs: [],
-    arguments: [],
-    scope: "container",
     subcommands: [
       ...[
         ...clusterAdministrationCommands,
@@ -78,6 +72,6 @@ export const clusterCommands: readonly Command[] = [
       ...pinningCommands,
       ...prefixPinningCommands,
     ],
-  },
+  }),
   ...connectionModeCommands.map(whereEnabled),
 ];

@@ -6,12 +6,12 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressParts, type RemoteShard } from "../../sharding/state/remote-shard.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import { isAlone, mayLeave, noShardedCluster } from "../../sharding/state/sharded-cluster.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { shardedClusterCommand } from "../../sharding/entries/sharded-cluster-entries.ts";
-import { memberNamed, nodeIdArgument, steeringFacts } from "./members.ts";
+import { memberNamed, steeringFacts } from "./members.ts";
 import { nameIn, nodeName, shardIdOf } from "../../sharding/state/views/node-view.ts";
 
 type Done = (error: string | null) => void;
@@ -40,13 +40,12 @@ function remoteNodeNamed({ keyspace }: ClusterPort, name: string): RemoteNode | 
   return { shardId, shard: found, nodeId: node?.id };
 }
 
-const forget: LocalCommand = {
+const forget = localCommand({
   ...steeringFacts,
-  name: "forget",
+  name: "cluster|forget",
   summary:
     "Permanently removes another node from the cluster; removing the master of a shard without slots removes the shard.",
-  arity: 3,
-  arguments: nodeIdArgument,
+  syntax: "node-id",
   run(context, args) {
     const { reply, client, cluster } = context;
     const name = args[2] as string;
@@ -65,7 +64,7 @@ const forget: LocalCommand = {
     if (cluster.leading) cluster.membership.administration.removeNode(member.id, done);
     else cluster.calls.askLeader(["RAFT.NODE", "REMOVE", String(member.id)], done);
   },
-};
+});
 
 function isGone({ cluster }: LocalContext, name: string): boolean {
   const wanted = name.toLowerCase();
@@ -114,12 +113,11 @@ function recordShardLeft(cluster: ClusterPort, shardId: string, done: Done): voi
   cluster.calls.ask({ args, dbIndex: 0 }, (answer) => done(answer.kind === "error" ? answer.text : null));
 }
 
-const replicate: LocalCommand = {
+const replicate = localCommand({
   ...steeringFacts,
-  name: "replicate",
+  name: "cluster|replicate",
   summary: "Makes this node, which must have no slots of its own, a replica in the shard of another node.",
-  arity: 3,
-  arguments: nodeIdArgument,
+  syntax: "node-id",
   run(context, args) {
     const { reply, client, cluster } = context;
     const name = args[2] as string;
@@ -137,7 +135,7 @@ const replicate: LocalCommand = {
     else if (member !== master) reply.error(errors.replicateReplica);
     else reply.ok();
   },
-};
+});
 
 /** Leaves this shard, which has other nodes or is not needed, and joins another one. */
 function replicateIn(context: LocalContext, target: RemoteShard, done: Done): void {
@@ -174,24 +172,13 @@ function leaveOthers(cluster: ClusterPort, shard: Shard, done: Done): void {
   }
 }
 
-const reset: LocalCommand = {
+const reset = localCommand({
   ...steeringFacts,
-  name: "reset",
+  name: "cluster|reset",
   summary:
     "Removes this node from its cluster and resets it; a shard's last node must have no slots and no keys.",
-  arity: -2,
   flags: ["admin", "noscript", "stale"],
-  arguments: [
-    {
-      name: "hard_soft",
-      type: "oneof",
-      optional: true,
-      arguments: [
-        { name: "hard", type: "pure-token", token: "HARD" },
-        { name: "soft", type: "pure-token", token: "SOFT" },
-      ],
-    },
-  ],
+  syntax: "hard_soft=[HARD | SOFT]",
   run({ reply, client, cluster }, args) {
     const word = args[2]?.toLowerCase() ?? "soft";
     if (args.length > 3 || (word !== "soft" && word !== "hard")) return reply.error(errors.syntax);
@@ -211,6 +198,6 @@ const reset: LocalCommand = {
       failure === null ? cluster.membership.leave(done) : done(failure),
     );
   },
-};
+});
 
 export const leavingCommands: readonly LocalCommand[] = [forget, replicate, reset];

@@ -6,7 +6,7 @@ import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { Address } from "../../config/option.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { introductionEntry, introductionIn, introductionOf } from "../raft/introduction.ts";
@@ -21,17 +21,12 @@ const retriesMax = 250;
 /** A refusal that rests on two nodes' gossip is final only after this many heartbeats, because an idle node may be two heartbeats behind. */
 const heartbeatsBehind = 2.5;
 
-const meet: LocalCommand = {
+const meet = localCommand({
   ...steeringFacts,
-  name: "meet",
+  name: "cluster|meet",
   summary: "Joins another cluster, which owns different slots or has no keys, to form a sharded cluster.",
   history: [["4.0.0", "Takes the port of the cluster's bus."]],
-  arity: -4,
-  arguments: [
-    { name: "ip", type: "string" },
-    { name: "port", type: "integer" },
-    { name: "cluster-bus-port", type: "integer", optional: true },
-  ],
+  syntax: "ip port:int [cluster-bus-port:int]",
   isAllowedForNodes: true,
   run(context, args) {
     const { reply, client, cluster } = context;
@@ -43,7 +38,7 @@ const meet: LocalCommand = {
     if (error !== null) return reply.error(error);
     meetUntilDone(context, { host, port }, outcomeLater(client));
   },
-};
+});
 
 /** Merges this cluster and the one at `address`, retrying after transient errors; `done` is called once. */
 export function meetUntilDone(

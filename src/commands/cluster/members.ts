@@ -9,18 +9,11 @@ import { shardsAround, type ShardView } from "../../sharding/state/views/shard-v
 export const clusterFacts = {
   group: "cluster",
   since: "3.0.0",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["stale"],
-  keySpecs: [],
-  arguments: [],
-  scope: "local",
 } as const;
 
 /** The same for those that steer the cluster. */
 export const steeringFacts = { ...clusterFacts, flags: ["admin", "stale", "no_async_loading"] } as const;
-
-export const nodeIdArgument = [{ name: "node-id", type: "string" }] as const;
 
 /** The members, the one to show as master first; empty after an error reply when there is no cluster yet. */
 export function membersOf(context: LocalContext): readonly ClusterNodeView[] {

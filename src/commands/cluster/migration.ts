@@ -7,7 +7,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressParts } from "../../sharding/state/remote-shard.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import { formatSlots, type SlotRange, slotsOf } from "../../sharding/state/slots.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { migrationEntryCommand } from "../../sharding/entries/migration-entries.ts";
@@ -40,36 +40,14 @@ const states: Readonly<Record<JobPhase, string>> = {
   done: "completed",
 };
 
-const idArgument = { name: "task-id", type: "string", token: "ID" } as const;
-const allArgument = { name: "all", type: "pure-token", token: "ALL" } as const;
-
-const migration: LocalCommand = {
+const migration = localCommand({
   ...steeringFacts,
-  name: "migration",
+  name: "cluster|migration",
   summary: "Starts, inspects or cancels the migration of slots from another shard to this shard.",
   since: "8.4.0",
   complexity: "O(N) with N slots in the ranges; the keys migrate in the background",
-  arity: -4,
-  arguments: [
-    {
-      name: "subcommand",
-      type: "oneof",
-      arguments: [
-        {
-          name: "import",
-          type: "block",
-          token: "IMPORT",
-          multiple: true,
-          arguments: [
-            { name: "start-slot", type: "integer" },
-            { name: "end-slot", type: "integer" },
-          ],
-        },
-        { name: "cancel", type: "oneof", token: "CANCEL", arguments: [idArgument, allArgument] },
-        { name: "status", type: "oneof", token: "STATUS", arguments: [idArgument, allArgument] },
-      ],
-    },
-  ],
+  syntax: `subcommand=<IMPORT <start-slot:int end-slot:int>... | CANCEL <ID task-id | ALL> |
+    STATUS <ID task-id | ALL>>`,
   run(context, args) {
     const { reply, cluster, server } = context;
     const [, , word = "", which = "", id = ""] = args;
@@ -87,7 +65,7 @@ const migration: LocalCommand = {
     reply.array(tasks.length);
     for (const task of tasks) describe(reply, cluster, task);
   },
-};
+});
 
 const wrongArity = errorFor.wrongArity("cluster|migration");
 

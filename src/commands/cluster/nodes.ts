@@ -1,16 +1,16 @@
 // The nodes of the cluster one by one: CLUSTER NODES and what looks at some of them or at the links between them.
 
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { CommandFacts, LocalCommand } from "../../engine/command.ts";
+import { type CommandFacts, type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { clusterFacts, memberNamed, membersOf, nodeIdArgument, shardsOf } from "./members.ts";
+import { clusterFacts, memberNamed, membersOf, shardsOf } from "./members.ts";
 import type { ShardView } from "../../sharding/state/views/shard-views.ts";
 import { type ClusterNodeView, nameIn, nodeName } from "../../sharding/state/views/node-view.ts";
 
-const nodes: LocalCommand = {
+const nodes = localCommand({
   ...clusterFacts,
-  name: "nodes",
+  name: "cluster|nodes",
   summary: "Describes each node on one line, with its address, role and slots.",
   complexity: "O(N+R) with N nodes and R slot ranges in all shards",
   tips: ["nondeterministic_output"],
@@ -23,7 +23,7 @@ const nodes: LocalCommand = {
       for (const node of shard.nodes) text += `${describeNode(context.cluster, shard, node)}\n`;
     context.reply.verbatim("txt", text);
   },
-};
+});
 
 /** What a node without cluster would be in one of its own: whoever is to form one names its nodes before. Null for any other. */
 function freshShard({ client, cluster }: LocalContext): readonly ShardView[] | null {
@@ -56,14 +56,13 @@ function describeNode({ currentTerm }: ClusterPort, shard: ShardView, member: Cl
 
 /** CLUSTER REPLICAS under one of its two names. */
 function replicasCommand(facts: Pick<CommandFacts, "name" | "since" | "deprecated">): LocalCommand {
-  return {
+  return localCommand({
     ...clusterFacts,
     ...facts,
     summary: "Lists the nodes that replicate a master, each as in CLUSTER NODES.",
     complexity: "O(N) with N nodes in all shards",
-    arity: 3,
     flags: ["admin", "stale"],
-    arguments: nodeIdArgument,
+    syntax: "node-id",
     tips: ["nondeterministic_output"],
     run(context, args) {
       const { reply, cluster } = context;
@@ -79,24 +78,23 @@ function replicasCommand(facts: Pick<CommandFacts, "name" | "since" | "deprecate
       reply.array(others.length);
       for (const replica of others) reply.bulk(describeNode(cluster, shard, replica));
     },
-  };
+  });
 }
 
-const replicas = replicasCommand({ name: "replicas", since: "5.0.0" });
+const replicas = replicasCommand({ name: "cluster|replicas", since: "5.0.0" });
 const slaves = replicasCommand({
-  name: "slaves",
+  name: "cluster|slaves",
   since: "3.0.0",
   deprecated: { since: "5.0.0", replacedBy: "`CLUSTER REPLICAS`" },
 });
 
-const countFailureReports: LocalCommand = {
+const countFailureReports = localCommand({
   ...clusterFacts,
-  name: "count-failure-reports",
+  name: "cluster|count-failure-reports",
   summary:
     "Returns 1 if this node cannot reach the given node, otherwise 0; nodes do not exchange failure reports.",
-  arity: 3,
   flags: ["admin", "stale"],
-  arguments: nodeIdArgument,
+  syntax: "node-id",
   tips: ["nondeterministic_output"],
   run(context, args) {
     const named = memberNamed(context, args[2] as string);
@@ -104,11 +102,11 @@ const countFailureReports: LocalCommand = {
     const { myself, connected } = named.member;
     context.reply.integer(myself || connected ? 0 : 1);
   },
-};
+});
 
-const links: LocalCommand = {
+const links = localCommand({
   ...clusterFacts,
-  name: "links",
+  name: "cluster|links",
   summary: "Lists this node's links to other nodes, with the size of each send buffer.",
   since: "7.0.0",
   complexity: "O(N) with N members of this node's shard",
@@ -134,6 +132,6 @@ const links: LocalCommand = {
       reply.integer(queuedBytes);
     }
   },
-};
+});
 
 export const nodeCommands: readonly LocalCommand[] = [countFailureReports, links, nodes, replicas, slaves];

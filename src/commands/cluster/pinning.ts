@@ -8,7 +8,13 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { isPinned, pinnedSlot, toggled } from "../../sharding/state/pins.ts";
-import type { DataCommand, LocalCommand } from "../../engine/command.ts";
+import {
+  type DataCommand,
+  dataCommand,
+  type Declaration,
+  type LocalCommand,
+  localCommand,
+} from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { type Conditional, unlessOneObjects } from "../../engine/slots/conditions.ts";
 import type { FoundCall } from "../../engine/slots/named-keys.ts";
@@ -18,41 +24,38 @@ import { clusterFacts } from "./members.ts";
 import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 
 const changeFacts = {
-  scope: "data",
   since: "0.12.0",
   group: "cluster",
   complexity: "O(N) with N blocked clients",
-  arity: 3,
   flags: ["write", "admin", "noscript", "no_multi"],
   level: crossShardLevel,
   usesAllKeys: true,
-  keySpecs: [],
-  arguments: [{ name: "index", type: "integer" }],
-} as const satisfies Partial<DataCommand>;
+  syntax: "index:int",
+} as const satisfies Partial<Declaration<DataCommand>>;
 
-const pin: DataCommand = {
+const pin = dataCommand({
   ...changeFacts,
-  name: "pindb",
+  name: "cluster|pindb",
   effects: "none",
   summary: "Puts all keys of a database into one slot, and so on one shard.",
   changesAllShards: true,
   conditional: checkedOnAllShards,
   run: (context, args) => change(context, args[2]!, true),
-};
+});
 
-const unpin: DataCommand = {
+const unpin = dataCommand({
   ...changeFacts,
-  name: "unpindb",
+  name: "cluster|unpindb",
   effects: "none",
   summary: "Lets the keys of a pinned database spread over all slots again.",
   changesAllShards: true,
   conditional: checkedOnAllShards,
   run: (context, args) => change(context, args[2]!, false),
-};
+});
 
-const list: LocalCommand = {
+const list = localCommand({
   ...clusterFacts,
-  name: "pinneddbs",
+  name: "cluster|pinneddbs",
   since: "0.12.0",
   summary: "Returns the number and the slot of each pinned database.",
   readsReplicated: () => true,
@@ -65,12 +68,12 @@ const list: LocalCommand = {
       reply.integer(pinnedSlot(index));
     }
   },
-};
+});
 
 export const pinningCommands: readonly (DataCommand | LocalCommand)[] = [pin, unpin, list];
 
 /** `RAFT.PINCHECK pindb|unpindb index` */
-export const pinCheckCommand: DataCommand = {
+export const pinCheckCommand = dataCommand({
   ...changeFacts,
   name: "raft.pincheck",
   summary: "Internal: tells whether this shard lets a database be pinned or unpinned.",
@@ -78,14 +81,14 @@ export const pinCheckCommand: DataCommand = {
   complexity: "O(N) with N slots",
   flags: ["noscript", "no_multi"],
   internal: true,
-  arguments: [{ name: "word", type: "string" }, ...changeFacts.arguments],
+  syntax: "word index:int",
   run({ keyspace, reply }, [, word, indexText = ""]) {
     const dbIndex = pinnableIndex(indexText);
     const refusal = typeof dbIndex === "string" ? dbIndex : refusalOf(keyspace, dbIndex, word === pin.name);
     if (refusal === null) reply.ok();
     else reply.error(refusal);
   },
-};
+});
 
 function checkedOnAllShards({ command, args }: FoundCall, layout: Layout): Conditional {
   return unlessOneObjects(

@@ -8,7 +8,13 @@
 import { keySlot } from "../../base/key-slot.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import { guaranteesLevel } from "../../base/version.ts";
-import type { DataCommand, LocalCommand } from "../../engine/command.ts";
+import {
+  type DataCommand,
+  dataCommand,
+  type Declaration,
+  type LocalCommand,
+  localCommand,
+} from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { answerWith, type Conditional, runInstead, type Verdict } from "../../engine/slots/conditions.ts";
 import { errorReply, isErrorReply, textsIn } from "../../engine/slots/encoded-replies.ts";
@@ -43,41 +49,40 @@ const plannedShare = 0.75;
 const noSlot = 0xffff;
 
 const changeFacts = {
-  scope: "data",
   since: "0.15.0",
   group: "cluster",
   complexity: "O(N) with N keys in all databases",
-  arity: -3,
   flags: ["write", "admin", "noscript", "no_multi"],
   level: guaranteesLevel,
   usesAllKeys: true,
-  keySpecs: [],
-  arguments: [{ name: "prefix", type: "string" }],
-} as const satisfies Partial<DataCommand>;
+  syntax: "prefix",
+} as const satisfies Partial<Declaration<DataCommand>>;
 
-const pin: DataCommand = {
+const pin = dataCommand({
   ...changeFacts,
-  name: "pinprefix",
+  name: "cluster|pinprefix",
   effects: "none",
   summary: "Puts all keys that begin with a prefix into one slot, and so on one shard.",
+  arity: -3,
   changesAllShards: true,
   conditional: movingKeys,
   run: (context, args) => change(context, args, true),
-};
+});
 
-const unpin: DataCommand = {
+const unpin = dataCommand({
   ...changeFacts,
-  name: "unpinprefix",
+  name: "cluster|unpinprefix",
   effects: "none",
   summary: "Lets the keys of a pinned prefix spread over all slots again.",
+  arity: -3,
   changesAllShards: true,
   conditional: movingKeys,
   run: (context, args) => change(context, args, false),
-};
+});
 
-const list: LocalCommand = {
+const list = localCommand({
   ...clusterFacts,
-  name: "pinnedprefixes",
+  name: "cluster|pinnedprefixes",
   since: "0.15.0",
   summary: "Returns each pinned prefix with its slot.",
   readsReplicated: () => true,
@@ -90,7 +95,7 @@ const list: LocalCommand = {
       reply.integer(slot);
     }
   },
-};
+});
 
 export const prefixPinningCommands: readonly (DataCommand | LocalCommand)[] = [pin, unpin, list];
 
@@ -107,15 +112,14 @@ interface Offer {
 }
 
 /** `RAFT.PREFIXCHECK pinprefix|unpinprefix prefix` */
-export const prefixCheckCommand: DataCommand = {
+export const prefixCheckCommand = dataCommand({
   ...changeFacts,
   name: "raft.prefixcheck",
   summary: "Internal: returns the keys that a shard may have to give up when a prefix is pinned or unpinned.",
   group: "raft",
-  arity: 3,
   flags: ["noscript", "no_multi"],
   internal: true,
-  arguments: [{ name: "word", type: "string" }, ...changeFacts.arguments],
+  syntax: "word prefix",
   run({ keyspace, reply }, [, word, prefix = ""]) {
     const { pins, shard } = keyspace;
     const isWanted = word === pin.name;
@@ -132,7 +136,7 @@ export const prefixCheckCommand: DataCommand = {
       writer.list(largeSlotsOf(keyspace, leaving), ({ bytes, slot }) => writer.number(slot).number(bytes));
     answerTexts(reply, writer.texts);
   },
-};
+});
 
 function readOffer(reply: string): Offer {
   const reader = new TextReader(textsIn(reply));

@@ -2,7 +2,7 @@
 // with the reason, so that a script made for Redis Cluster says what it stumbled over.
 
 import { errorFor } from "../../resp/errors.ts";
-import type { ArgumentSpec, LocalCommand } from "../../engine/command.ts";
+import { type Declaration, type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { steeringFacts } from "./members.ts";
 
@@ -10,43 +10,27 @@ const slotsAreOwned = "a slot cannot be unassigned; migrate it with CLUSTER SETS
 const epochIsTerm = "the epoch is the Raft term, which only elections increase";
 
 export const refusedClusterCommands: readonly LocalCommand[] = [
-  { ...refusedCommand("bumpepoch", 2, epochIsTerm), tips: ["nondeterministic_output"] },
-  refusedCommand("delslots", -3, slotsAreOwned, [slotArgument("slot")]),
-  refusedCommand("delslotsrange", -4, slotsAreOwned, [slotRanges()]),
-  refusedCommand("flushslots", 2, slotsAreOwned),
+  refusedCommand("bumpepoch", epochIsTerm, { tips: ["nondeterministic_output"] }),
+  refusedCommand("delslots", slotsAreOwned, { syntax: "slot:int..." }),
+  refusedCommand("delslotsrange", slotsAreOwned, { syntax: "range=<start-slot:int end-slot:int>..." }),
+  refusedCommand("flushslots", slotsAreOwned),
 ];
 
 function refusedCommand(
   name: string,
-  arity: number,
   why: string,
-  args: readonly ArgumentSpec[] = [],
+  facts: Partial<Declaration<LocalCommand>> = {},
 ): LocalCommand {
-  return {
+  return localCommand({
     ...steeringFacts,
-    name,
+    ...facts,
+    name: `cluster|${name}`,
     summary: `Not supported: ${why}.`,
-    arity,
-    arguments: args,
     run: (context) => refuse(context, name, why),
-  };
+  });
 }
 
 /** Answers that `subcommand` has no place here, and why. */
 export function refuse({ reply }: LocalContext, subcommand: string, why: string): void {
   reply.error(errorFor.notInRaft(`CLUSTER ${subcommand.toUpperCase()}`, why));
-}
-
-function slotArgument(name: string): ArgumentSpec {
-  return { name, type: "integer", multiple: true };
-}
-
-function slotRanges(): ArgumentSpec {
-  const ends = ["start-slot", "end-slot"] as const;
-  return {
-    name: "range",
-    type: "block",
-    multiple: true,
-    arguments: ends.map((name) => ({ name, type: "integer" })),
-  };
 }

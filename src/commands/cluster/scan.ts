@@ -3,34 +3,26 @@
 import { matchesGlob } from "../../base/glob.ts";
 import { redis8Level } from "../../base/version.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
+import { keyRange } from "../../engine/key-specs.ts";
 import { scansSlots } from "../costs/scans.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { cursorAtSlot, cursorText } from "./scan-cursor.ts";
 import { planScan, stepOf } from "./scan-step.ts";
 
-const clusterScan = {
+const clusterScan = dataCommand({
   name: "clusterscan",
   usesAllKeys: true,
-  scope: "data",
   summary: "Iterates over the keys of all shards; the cursor is routed like a key.",
   since: "9.1.0",
   group: "cluster",
   complexity:
     "O(log N + COUNT) a step with N keys in the database; for a single slot, O(M log M) with M keys in it",
-  arity: -2,
   flags: ["readonly"],
   categories: ["keyspace"],
   work: scansSlots,
   level: redis8Level,
-  keySpecs: [oneKey(1, "not_key")],
-  arguments: [
-    { name: "cursor", type: "string" },
-    { name: "match-pattern", type: "pattern", token: "MATCH", optional: true },
-    { name: "count", type: "integer", token: "COUNT", optional: true },
-    { name: "type", type: "string", token: "TYPE", optional: true },
-    { name: "slot", type: "integer", token: "SLOT", optional: true },
-  ],
+  keys: [{ ...keyRange(1, 0), flags: "not_key" }],
+  syntax: "cursor [MATCH match-pattern:pattern] [COUNT count:int] [TYPE type] [SLOT slot:int]",
   tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
   routedBy: (args) => (args[1] === "0" ? undefined : args[1]),
   run({ budget, reply, keyspace, db }, args) {
@@ -52,7 +44,7 @@ const clusterScan = {
         : cursorText(plan.run.first, plan.fingerprint, step.cursor);
     answerStep(reply, cursor, names);
   },
-} as const satisfies DataCommand;
+});
 
 export const clusterScanCommands: readonly Command[] = [clusterScan];
 

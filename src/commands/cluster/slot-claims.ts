@@ -7,7 +7,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressParts } from "../../sharding/state/remote-shard.ts";
 import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../sharding/state/slots.ts";
 import { bootstrapShardOf, isBootstrapShard, isPledged } from "../../sharding/state/sharded-cluster.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { gossipArgs } from "../../sharding/entries/shard-entries.ts";
@@ -19,13 +19,12 @@ type Done = (error: string | null) => void;
 /** How often a node that has just bootstrapped its cluster is polled. */
 const pollMs = 2;
 
-const addSlots: LocalCommand = {
+const addSlots = localCommand({
   ...steeringFacts,
-  name: "addslots",
+  name: "cluster|addslots",
   summary: "Assigns unowned slots to this node's shard; bootstraps a cluster if the node has none.",
   complexity: "O(N) with N slots to assign",
-  arity: -3,
-  arguments: [{ name: "slot", type: "integer", multiple: true }],
+  syntax: "slot:int...",
   run(context, args) {
     const words = args.slice(2);
     add(
@@ -33,31 +32,20 @@ const addSlots: LocalCommand = {
       words.flatMap((word) => [word, word]),
     );
   },
-};
+});
 
-const addSlotsRange: LocalCommand = {
+const addSlotsRange = localCommand({
   ...steeringFacts,
-  name: "addslotsrange",
+  name: "cluster|addslotsrange",
   summary: "Assigns ranges of unowned slots, as CLUSTER ADDSLOTS does.",
   since: "7.0.0",
   complexity: "O(N) with N slots in the ranges",
-  arity: -4,
-  arguments: [
-    {
-      name: "range",
-      type: "block",
-      multiple: true,
-      arguments: [
-        { name: "start-slot", type: "integer" },
-        { name: "end-slot", type: "integer" },
-      ],
-    },
-  ],
+  syntax: "range=<start-slot:int end-slot:int>...",
   run(context, args) {
     if (args.length % 2 === 1) context.reply.error(errorFor.wrongArity("cluster|addslotsrange"));
     else add(context, args.slice(2));
   },
-};
+});
 
 /** `words` are the first and the last slot of each range. */
 function add(context: LocalContext, words: readonly string[]): void {

@@ -2,30 +2,28 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import { noPins, slotOfName } from "../../sharding/state/pins.ts";
 import { clusterFacts } from "./members.ts";
 import { slotCount } from "../../sharding/state/slots.ts";
 
-const slotOfKey: LocalCommand = {
+const slotOfKey = localCommand({
   ...clusterFacts,
-  name: "keyslot",
+  name: "cluster|keyslot",
   summary: "Computes the slot that a key belongs to.",
   complexity: "O(N) with N bytes of the key's name",
-  arity: 3,
-  arguments: [{ name: "key", type: "string" }],
+  syntax: "key:string",
   run({ cluster, reply }, args) {
     reply.integer(slotOfName(cluster.keyspace?.pins ?? noPins, args[2] as string));
   },
-};
+});
 
-const countKeysInSlot: LocalCommand = {
+const countKeysInSlot = localCommand({
   ...clusterFacts,
-  name: "countkeysinslot",
+  name: "cluster|countkeysinslot",
   summary: "Counts the keys of the selected database that this node holds in a slot.",
   complexity: "O(N) with N keys in that slot; other slots are not read",
-  arity: 3,
-  arguments: [{ name: "slot", type: "integer" }],
+  syntax: "slot:int",
   run({ reply, client, cluster }, args) {
     const slot = parseInteger(args[2] as string);
     if (slot === null) return reply.error(errors.notAnInteger);
@@ -34,18 +32,14 @@ const countKeysInSlot: LocalCommand = {
     if (error !== null) return reply.error(error);
     reply.integer(cluster.keyspace?.db(client.dbIndex).bySlot().countIn(Number(slot)) ?? 0);
   },
-};
+});
 
-const getKeysInSlot: LocalCommand = {
+const getKeysInSlot = localCommand({
   ...clusterFacts,
-  name: "getkeysinslot",
+  name: "cluster|getkeysinslot",
   summary: "Returns names of keys of the selected database that this node holds in a slot.",
   complexity: "O(N) with N keys in that slot at most; other slots are not read",
-  arity: 4,
-  arguments: [
-    { name: "slot", type: "integer" },
-    { name: "count", type: "integer" },
-  ],
+  syntax: "slot:int count:int",
   tips: ["nondeterministic_output"],
   run({ reply, client, cluster }, args) {
     const slot = parseInteger(args[2] as string);
@@ -62,6 +56,6 @@ const getKeysInSlot: LocalCommand = {
     reply.array(found.length);
     for (const { key } of found) reply.bulk(key);
   },
-};
+});
 
 export const slotKeyCommands: readonly LocalCommand[] = [countKeysInSlot, getKeysInSlot, slotOfKey];

@@ -14,7 +14,7 @@ import {
   type SlotRange,
   slotsOf,
 } from "../../sharding/state/slots.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
@@ -39,40 +39,21 @@ const migrationIdDigits = 40;
 /** How often a migration is polled for a client that waits for it. */
 const pollMs = 20;
 
-const migrateSlots: LocalCommand = {
+const migrateSlots = localCommand({
   ...steeringFacts,
-  name: "migrateslots",
+  name: "cluster|migrateslots",
   summary: "Starts migrating slots from this shard to other shards.",
   since: "9.0.0",
   complexity: "O(N) with N slots in the ranges; the keys migrate in the background",
   arity: -4,
-  arguments: [
-    {
-      name: "migration",
-      type: "block",
-      multiple: true,
-      arguments: [
-        {
-          name: "ranges",
-          type: "block",
-          token: "SLOTSRANGE",
-          multiple: true,
-          arguments: [
-            { name: "start-slot", type: "integer" },
-            { name: "end-slot", type: "integer" },
-          ],
-        },
-        { name: "node-id", type: "string", token: "NODE" },
-      ],
-    },
-  ],
+  syntax: "migration=<SLOTSRANGE ranges=<start-slot:int end-slot:int>... NODE node-id>...",
   isAllowedForNodes: true,
   run(context, args) {
     const jobs = jobsIn(args.slice(2));
     if (typeof jobs === "string") return context.reply.error(jobs);
     begin(context, jobs, outcomeLater);
   },
-};
+});
 
 /** Writes the beginning of all jobs into the log of this shard; errors are answered at once. */
 function begin(
@@ -172,9 +153,9 @@ const states: Readonly<Record<JobPhase, string>> = {
   done: "success",
 };
 
-const getSlotMigrations: LocalCommand = {
+const getSlotMigrations = localCommand({
   ...steeringFacts,
-  name: "getslotmigrations",
+  name: "cluster|getslotmigrations",
   summary: "Lists this shard's incoming and outgoing slot migrations, finished ones last.",
   since: "9.0.0",
   complexity: "O(N) with N migrations",
@@ -208,11 +189,11 @@ const getSlotMigrations: LocalCommand = {
       }
     }
   },
-};
+});
 
-const cancelSlotMigrations: LocalCommand = {
+const cancelSlotMigrations = localCommand({
   ...steeringFacts,
-  name: "cancelslotmigrations",
+  name: "cluster|cancelslotmigrations",
   summary: "Cancels the outgoing slot migrations that the target shard has not yet accepted.",
   since: "9.0.0",
   complexity: "O(N) with N migrations",
@@ -232,27 +213,14 @@ const cancelSlotMigrations: LocalCommand = {
       });
     }
   },
-};
+});
 
-const setSlot: LocalCommand = {
+const setSlot = localCommand({
   ...steeringFacts,
-  name: "setslot",
+  name: "cluster|setslot",
   summary: "Moves a slot, with its keys, to the shard of a node, and answers when that is done.",
   complexity: "O(N) with N bytes of data in the slot, copied in the background while the client waits",
-  arity: -4,
-  arguments: [
-    { name: "slot", type: "integer" },
-    {
-      name: "subcommand",
-      type: "oneof",
-      arguments: [
-        { name: "importing", type: "string", token: "IMPORTING" },
-        { name: "migrating", type: "string", token: "MIGRATING" },
-        { name: "node", type: "string", token: "NODE" },
-        { name: "stable", type: "pure-token", token: "STABLE" },
-      ],
-    },
-  ],
+  syntax: "slot:int subcommand=<IMPORTING importing | MIGRATING migrating | NODE node | STABLE>",
   run(context, args) {
     const { reply, cluster, server } = context;
     const slot = parseSafeInteger(args[2] ?? "") ?? -1;
@@ -277,7 +245,7 @@ const setSlot: LocalCommand = {
     };
     beginAnywhere(context, { slots: [{ first: slot, last: slot }], node, id }, laterOf);
   },
-};
+});
 
 function ownerOf({ keyspace }: ClusterPort, slot: number): string | undefined {
   return keyspace?.shard?.table.ownerOf(slot);

@@ -6,56 +6,22 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { valkeyErrorFor, valkeyErrors } from "../../resp/valkey-errors.ts";
 import { slotCount, type SlotRange, slotsOf } from "../../sharding/state/slots.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { parseSlot } from "./scan-cursor.ts";
 import { clusterFacts } from "./members.ts";
 
-const slotStats: LocalCommand = {
+const slotStats = localCommand({
   ...clusterFacts,
-  name: "slot-stats",
+  name: "cluster|slot-stats",
   summary:
     "Returns the number of keys and the traffic of slots, for a range of them or for those that rank first.",
   since: "8.2.0",
   level: redis8Level,
   complexity: "O(N) with N keys in the slots that are looked at",
-  arity: -4,
   flags: ["loading", "stale"],
-  arguments: [
-    {
-      name: "filter",
-      type: "oneof",
-      arguments: [
-        {
-          name: "slotsrange",
-          type: "block",
-          token: "SLOTSRANGE",
-          arguments: [
-            { name: "start-slot", type: "integer" },
-            { name: "end-slot", type: "integer" },
-          ],
-        },
-        {
-          name: "orderby",
-          type: "block",
-          token: "ORDERBY",
-          arguments: [
-            { name: "metric", type: "string" },
-            { name: "limit", type: "integer", token: "LIMIT", optional: true },
-            {
-              name: "order",
-              type: "oneof",
-              optional: true,
-              arguments: [
-                { name: "asc", type: "pure-token", token: "ASC" },
-                { name: "desc", type: "pure-token", token: "DESC" },
-              ],
-            },
-          ],
-        },
-      ],
-    },
-  ],
+  syntax: `filter=<SLOTSRANGE <start-slot:int end-slot:int> |
+    ORDERBY <metric [LIMIT limit:int] order=[ASC | DESC]>>`,
   tips: ["nondeterministic_output", "request_policy:all_shards"],
   run(context, args) {
     const { reply, cluster } = context;
@@ -80,7 +46,7 @@ const slotStats: LocalCommand = {
       }
     }
   },
-};
+});
 
 export const slotStatsCommands: readonly LocalCommand[] = [slotStats];
 

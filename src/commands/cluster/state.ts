@@ -1,15 +1,15 @@
 // The state of the cluster and the names of this node and its shard.
 
 import { errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { clusterFacts } from "./members.ts";
 import { nameIn, shardIdOf } from "../../sharding/state/views/node-view.ts";
 import { clusterFields } from "../../sharding/state/views/cluster-info.ts";
 
-const info: LocalCommand = {
+const info = localCommand({
   ...clusterFacts,
-  name: "info",
+  name: "cluster|info",
   summary: "Tells whether the cluster serves, and counts its slots and nodes.",
   tips: ["nondeterministic_output"],
   run({ cluster, reply }) {
@@ -20,22 +20,22 @@ const info: LocalCommand = {
         .join(""),
     );
   },
-};
+});
 
-const myId: LocalCommand = {
+const myId = localCommand({
   ...clusterFacts,
-  name: "myid",
+  name: "cluster|myid",
   summary: "Returns this node's id in the form that CLUSTER NODES shows.",
   run: (context) => writeName(context, (id, nodeId) => nameIn(id, nodeId)),
-};
+});
 
-const myShardId: LocalCommand = {
+const myShardId = localCommand({
   ...clusterFacts,
-  name: "myshardid",
+  name: "cluster|myshardid",
   summary: "Returns the ID of the shard that a node belongs to, the same on all nodes.",
   since: "7.2.0",
   run: (context) => writeName(context, (id) => nameIn(id, 0)),
-};
+});
 
 /** A node without cluster has the names that it would have in one of its own. */
 function writeName(

@@ -1,15 +1,15 @@
 // The cluster in the two forms from which clients learn where to send what: CLUSTER SLOTS and CLUSTER SHARDS. Neither is
 // ever empty: a client that is shown no node drops all its connections or gives up.
 
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { clusterFacts, shardsOf } from "./members.ts";
 import { type ClusterNodeView, nameIn } from "../../sharding/state/views/node-view.ts";
 
-const slots: LocalCommand = {
+const slots = localCommand({
   ...clusterFacts,
-  name: "slots",
+  name: "cluster|slots",
   summary: "Lists the ranges of slots, each with the nodes that have it.",
   deprecated: { since: "7.0.0", replacedBy: "`CLUSTER SHARDS`" },
   history: [
@@ -36,7 +36,7 @@ const slots: LocalCommand = {
       }
     }
   },
-};
+});
 
 function writeSlotNode(context: LocalContext, name: string, member: ClusterNodeView): void {
   const { reply } = context;
@@ -52,9 +52,9 @@ function writeSlotNode(context: LocalContext, name: string, member: ClusterNodeV
   reply.bulk(member.host);
 }
 
-const shards: LocalCommand = {
+const shards = localCommand({
   ...clusterFacts,
-  name: "shards",
+  name: "cluster|shards",
   summary: "Lists the shards, each with its slots and nodes.",
   since: "7.0.0",
   complexity: "O(N+R) with N nodes and R slot ranges in all shards",
@@ -79,7 +79,7 @@ const shards: LocalCommand = {
       for (const [at, node] of nodes.entries()) writeShardNode(context, nameIn(id, node.id), node, at === 0);
     }
   },
-};
+});
 
 function writeShardNode(
   context: LocalContext,

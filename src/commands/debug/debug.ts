@@ -7,15 +7,19 @@ import { dumpOf } from "../../rdb/dump.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
-import { type ArgumentSpec, type Command, type LocalCommand, unlessSpanning } from "../../engine/command.ts";
+import { type Command, localCommand, unlessSpanning } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { helpSummary, type HelpTopic, writeHelp } from "../help.ts";
+import { helpSummary, writeHelp } from "../help.ts";
 import { populate } from "./populate.ts";
 import { sampleReplies } from "./protocol-samples.ts";
+import { parseSyntax } from "../../engine/syntax-line.ts";
 import { digestOfAll, digestOfValue } from "./redis-digest.ts";
 
 /** One subcommand. */
-interface Tool extends HelpTopic {
+interface Tool {
+  readonly name: string;
+  readonly summary: string;
+  readonly syntax?: string;
   /** Counts of arguments, the two words included. */
   readonly countMin: number;
   readonly countMax: number;
@@ -34,13 +38,10 @@ const overData =
     else run(context, args);
   };
 
-const key: ArgumentSpec = { name: "key", type: "key" };
-
 const toolList: readonly Tool[] = [
   {
     name: "digest",
     summary: "Returns a hash of all data on this node. Identical data give the same hash in Redis.",
-    arguments: [],
     countMin: 2,
     countMax: 2,
     run: overData(answerDigest),
@@ -48,7 +49,7 @@ const toolList: readonly Tool[] = [
   {
     name: "digest-value",
     summary: "Returns a hash of each key's value on this node.",
-    arguments: [{ ...key, multiple: true }],
+    syntax: "key...",
     countMin: 2,
     countMax: Infinity,
     run: overData(answerValueDigests),
@@ -56,7 +57,7 @@ const toolList: readonly Tool[] = [
   {
     name: "error",
     summary: "Sends the text back as an error reply.",
-    arguments: [{ name: "text", type: "string" }],
+    syntax: "text",
     countMin: 3,
     countMax: 3,
     run: ({ reply }, args) => reply.error(args[2] as string),
@@ -64,15 +65,19 @@ const toolList: readonly Tool[] = [
   {
     name: "help",
     summary: helpSummary,
-    arguments: [],
     countMin: 2,
     countMax: 2,
-    run: ({ reply }) => writeHelp(reply, "debug", toolList),
+    run: ({ reply }) =>
+      writeHelp(
+        reply,
+        "debug",
+        toolList.map((tool) => ({ ...tool, arguments: parseSyntax(tool.syntax ?? "") })),
+      ),
   },
   {
     name: "object",
     summary: "Returns a key's encoding, serialized size and idle time on this node.",
-    arguments: [key],
+    syntax: "key",
     countMin: 3,
     countMax: 4,
     run: overData(describeObject),
@@ -80,11 +85,7 @@ const toolList: readonly Tool[] = [
   {
     name: "populate",
     summary: "Writes numbered string keys for tests, and leaves those that exist as they are.",
-    arguments: [
-      { name: "count", type: "integer" },
-      { name: "prefix", type: "string", optional: true },
-      { name: "size", type: "integer", optional: true },
-    ],
+    syntax: "count:int [prefix] [size:int]",
     countMin: 3,
     countMax: 5,
     run: overData(populate),
@@ -92,17 +93,8 @@ const toolList: readonly Tool[] = [
   {
     name: "protocol",
     summary: "Sends a sample reply of one RESP type, to test a client's parser.",
-    arguments: [
-      {
-        name: "type",
-        type: "oneof",
-        arguments: [...sampleReplies.keys()].map((name) => ({
-          name,
-          type: "pure-token",
-          token: name.toUpperCase(),
-        })),
-      },
-    ],
+    syntax: `type=<STRING | INTEGER | DOUBLE | BIGNUM | NULL | ARRAY | SET | MAP | ATTRIB | PUSH |
+    VERBATIM | TRUE | FALSE>`,
     countMin: 3,
     countMax: 3,
     run: answerSample,
@@ -110,7 +102,6 @@ const toolList: readonly Tool[] = [
   {
     name: "reload",
     summary: "Creates a snapshot of all data, and verifies it on disk.",
-    arguments: [],
     countMin: 2,
     countMax: Infinity,
     run: reload,
@@ -118,7 +109,7 @@ const toolList: readonly Tool[] = [
   {
     name: "set-active-expire",
     summary: "Accepts 1 and refuses 0: expiry cannot be turned off.",
-    arguments: [{ name: "enabled", type: "integer" }],
+    syntax: "enabled:int",
     countMin: 3,
     countMax: 3,
     run: setActiveExpire,
@@ -127,7 +118,7 @@ const toolList: readonly Tool[] = [
     name: "sleep",
     summary:
       "Delays this client's reply; the seconds may have a fraction. The node continues to serve other clients.",
-    arguments: [{ name: "seconds", type: "double" }],
+    syntax: "seconds:double",
     countMin: 3,
     countMax: 3,
     run: sleep,
@@ -135,21 +126,15 @@ const toolList: readonly Tool[] = [
 ];
 const tools: ReadonlyMap<string, Tool> = new Map(toolList.map((tool) => [tool.name, tool]));
 
-const debug: LocalCommand = {
+const debug = localCommand({
   name: "debug",
-  scope: "local",
   summary: "Shows digests and details of this node's data, and has tools for tests.",
   since: "1.0.0",
   internal: true,
   group: "server",
   complexity: "See each subcommand.",
-  arity: -2,
   flags: ["admin", "noscript", "loading", "stale"],
-  keySpecs: [],
-  arguments: [
-    { name: "subcommand", type: "string" },
-    { name: "argument", type: "string", optional: true, multiple: true },
-  ],
+  syntax: "subcommand [argument...]",
   coversOneShard: (args, client) => args[1]?.toLowerCase() === "populate" && unlessSpanning(args, client),
   run(context, args) {
     const word = args[1] as string;
@@ -159,7 +144,7 @@ const debug: LocalCommand = {
     }
     tool.run(context, args);
   },
-};
+});
 
 export const debugCommands: readonly Command[] = [debug];
 

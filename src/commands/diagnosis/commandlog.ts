@@ -4,7 +4,7 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { redis8Level } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import { valkeyErrors } from "../../resp/valkey-errors.ts";
-import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, containerCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
 import type { SlowLogPort } from "../../engine/ports/diagnosis-ports.ts";
@@ -14,29 +14,18 @@ const facts = {
   group: "server",
   since: "8.1.0",
   level: redis8Level,
-  keySpecs: [],
-  scope: "local",
   flags: ["admin", "loading", "stale"],
 } as const;
 
-const type: ArgumentSpec = {
-  name: "type",
-  type: "oneof",
-  arguments: [
-    { name: "slow", type: "pure-token", token: "SLOW" },
-    { name: "large-request", type: "pure-token", token: "LARGE-REQUEST" },
-    { name: "large-reply", type: "pure-token", token: "LARGE-REPLY" },
-  ],
-};
+const type = "type=<SLOW | LARGE-REQUEST | LARGE-REPLY>";
 
-const get: LocalCommand = {
+const get = localCommand({
   ...facts,
-  name: "get",
+  name: "commandlog|get",
   summary:
     "Returns the newest commands of a log, each with its duration or size, its arguments and its client.",
   complexity: "O(N) with N commands returned",
-  arity: 4,
-  arguments: [{ name: "count", type: "integer" }, type],
+  syntax: `count:int ${type}`,
   tips: ["request_policy:all_nodes", "nondeterministic_output"],
   run(context, args) {
     const count = parseInteger(args[2]!);
@@ -44,29 +33,25 @@ const get: LocalCommand = {
     const log = logOf(context, args[3]!);
     if (log !== null) answerCalls(context.reply, log, Number(count));
   },
-};
+});
 
-const len: LocalCommand = {
+const len = localCommand({
   ...facts,
-  name: "len",
+  name: "commandlog|len",
   summary: "Returns how many commands a log has.",
-  complexity: "O(1)",
-  arity: 3,
-  arguments: [type],
+  syntax: type,
   tips: ["request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"],
   run(context, args) {
     const log = logOf(context, args[2]!);
     if (log !== null) context.reply.integer(log.length);
   },
-};
+});
 
-const reset: LocalCommand = {
+const reset = localCommand({
   ...facts,
-  name: "reset",
+  name: "commandlog|reset",
   summary: "Empties a log.",
-  complexity: "O(1)",
-  arity: 3,
-  arguments: [type],
+  syntax: type,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run(context, args) {
     const log = logOf(context, args[2]!);
@@ -74,22 +59,18 @@ const reset: LocalCommand = {
     log.clear();
     context.reply.ok();
   },
-};
+});
 
 const help = helpSubcommand({ container: "commandlog", group: "server", since: facts.since });
 
 export const commandLogCommands: readonly Command[] = [
-  {
+  containerCommand({
     ...facts,
     name: "commandlog",
-    scope: "container",
     summary: "Reads and clears this node's logs of slow and large commands.",
-    complexity: "See each subcommand.",
-    arity: -2,
     flags: [],
-    arguments: [],
     subcommands: [get, len, reset, help],
-  },
+  }),
 ];
 
 /** Null after an error was answered. */

@@ -1,7 +1,7 @@
 // LATENCY: when something held up this node, and how long each command takes.
 
 import { errorFor } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, containerCommand, localCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import { latencyFindings } from "./latency-findings.ts";
 import { latencyGraph } from "./latency-graph.ts";
@@ -9,20 +9,15 @@ import { latencyGraph } from "./latency-graph.ts";
 const facts = {
   group: "server",
   since: "2.8.13",
-  keySpecs: [],
-  scope: "local",
   flags: ["admin", "noscript", "loading", "stale"],
-  complexity: "O(1)",
 } as const;
 
 const tips = ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"];
 
-const doctor: LocalCommand = {
+const doctor = localCommand({
   ...facts,
-  name: "doctor",
+  name: "latency|doctor",
   summary: "Explains in text which events have delayed this node, and what usually helps.",
-  arity: 2,
-  arguments: [],
   tips,
   run({ reply, server, config }) {
     const thresholdMs = config.get("latency-monitor-threshold");
@@ -30,14 +25,13 @@ const doctor: LocalCommand = {
     const findings = latencyFindings(server.latency.events, { thresholdMs, loggedMicros });
     reply.verbatim("txt", `${findings.join("\n")}\n`);
   },
-};
+});
 
-const graph: LocalCommand = {
+const graph = localCommand({
   ...facts,
-  name: "graph",
+  name: "latency|graph",
   summary: "Draws the samples of an event as a text chart.",
-  arity: 3,
-  arguments: [{ name: "event", type: "string" }],
+  syntax: "event",
   tips,
   run({ reply, server }, args) {
     const name = args[2] as string;
@@ -45,14 +39,13 @@ const graph: LocalCommand = {
     if (event === undefined) return reply.error(errorFor.noLatencySamples(name));
     reply.verbatim("txt", latencyGraph(event, Math.floor(server.wallMs() / 1000)));
   },
-};
+});
 
-const history: LocalCommand = {
+const history = localCommand({
   ...facts,
-  name: "history",
+  name: "latency|history",
   summary: "Returns the timestamp and latency in milliseconds of each sample of an event.",
-  arity: 3,
-  arguments: [{ name: "event", type: "string" }],
+  syntax: "event",
   tips,
   run({ reply, server }, args) {
     const samples = server.latency.find(args[2] as string)?.samples ?? [];
@@ -63,14 +56,12 @@ const history: LocalCommand = {
       reply.integer(ms);
     }
   },
-};
+});
 
-const latest: LocalCommand = {
+const latest = localCommand({
   ...facts,
-  name: "latest",
+  name: "latency|latest",
   summary: "Returns the latest sample and the maximum latency of each event.",
-  arity: 2,
-  arguments: [],
   tips,
   run({ reply, server }) {
     const { events } = server.latency;
@@ -84,28 +75,26 @@ const latest: LocalCommand = {
       reply.integer(maxMs);
     }
   },
-};
+});
 
-const reset: LocalCommand = {
+const reset = localCommand({
   ...facts,
-  name: "reset",
+  name: "latency|reset",
   summary: "Resets the latency samples of events and returns the number of events reset.",
-  arity: -2,
-  arguments: [{ name: "event", type: "string", optional: true, multiple: true }],
+  syntax: "[event...]",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run({ reply, server }, args) {
     reply.integer(server.latency.reset(args.slice(2)));
   },
-};
+});
 
-const histogram: LocalCommand = {
+const histogram = localCommand({
   ...facts,
-  name: "histogram",
+  name: "latency|histogram",
   summary: "Returns the cumulative latency distribution of commands, in microseconds.",
   since: "7.0.0",
   complexity: "O(N) with N commands that were called",
-  arity: -2,
-  arguments: [{ name: "command", type: "string", optional: true, multiple: true }],
+  syntax: "[command...]",
   tips,
   run({ reply, server }, args) {
     const all = server.commandDurations();
@@ -127,7 +116,7 @@ const histogram: LocalCommand = {
       }
     }
   },
-};
+});
 
 /** `config` means all its subcommands, `config|get` that one. */
 function isMeant(word: string, name: string): boolean {
@@ -138,17 +127,11 @@ function isMeant(word: string, name: string): boolean {
 const help = helpSubcommand({ container: "latency", group: "server", since: "2.8.13" });
 
 export const latencyCommands: readonly Command[] = [
-  {
+  containerCommand({
     name: "latency",
-    scope: "container",
     summary: "Reports what has delayed this node, and how long commands take.",
     since: "2.8.13",
     group: "server",
-    complexity: "See each subcommand.",
-    arity: -2,
-    flags: [],
-    keySpecs: [],
-    arguments: [],
     subcommands: [doctor, graph, history, latest, reset, histogram, help],
-  },
+  }),
 ];

@@ -3,29 +3,26 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, containerCommand, localCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import type { SlowLogPort } from "../../engine/ports/diagnosis-ports.ts";
 
 const facts = {
   group: "server",
-  keySpecs: [],
-  scope: "local",
   flags: ["admin", "loading", "stale"],
 } as const;
 
 const countByDefault = 10;
 
-const get: LocalCommand = {
+const get = localCommand({
   ...facts,
-  name: "get",
+  name: "slowlog|get",
   summary:
     "Returns the newest slow log entries, each with its duration, arguments and client: 10 by default, all for -1.",
   since: "2.2.12",
   history: [["4.0.0", "Names the client: its address and its name."]],
   complexity: "O(N) with N commands returned",
-  arity: -2,
-  arguments: [{ name: "count", type: "integer", optional: true }],
+  syntax: "[count:int]",
   tips: ["request_policy:all_nodes", "nondeterministic_output"],
   run({ reply, server }, args) {
     if (args.length > 3) return reply.error(errorFor.subcommandSyntax("slowlog", args[1] as string));
@@ -33,7 +30,7 @@ const get: LocalCommand = {
     if (count === null || count < -1) return reply.error(errors.slowLogCountInvalid);
     answerCalls(reply, server.slowLog, count);
   },
-};
+});
 
 /** The newest `count` calls of a log; all for -1. */
 export function answerCalls(reply: Reply, log: SlowLogPort, count: number): void {
@@ -51,49 +48,38 @@ export function answerCalls(reply: Reply, log: SlowLogPort, count: number): void
   }
 }
 
-const len: LocalCommand = {
+const len = localCommand({
   ...facts,
-  name: "len",
+  name: "slowlog|len",
   summary: "Returns how many slow commands are kept.",
   since: "2.2.12",
-  complexity: "O(1)",
-  arity: 2,
-  arguments: [],
   tips: ["request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"],
   run({ reply, server }) {
     reply.integer(server.slowLog.length);
   },
-};
+});
 
-const reset: LocalCommand = {
+const reset = localCommand({
   ...facts,
-  name: "reset",
+  name: "slowlog|reset",
   summary: "Clears the slow log.",
   since: "2.2.12",
   complexity: "O(N) with N commands kept",
-  arity: 2,
-  arguments: [],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run({ reply, server }) {
     server.slowLog.clear();
     reply.ok();
   },
-};
+});
 
 const help = helpSubcommand({ container: "slowlog", group: "server", since: "6.2.0" });
 
 export const slowLogCommands: readonly Command[] = [
-  {
+  containerCommand({
     name: "slowlog",
-    scope: "container",
     summary: "Reads and clears this node's record of slow commands.",
     since: "2.2.12",
     group: "server",
-    complexity: "See each subcommand.",
-    arity: -2,
-    flags: [],
-    keySpecs: [],
-    arguments: [],
     subcommands: [get, len, reset, help],
-  },
+  }),
 ];

@@ -11,7 +11,7 @@ import { isOutOfMemory } from "../../keyspace/memory-limit.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { feedErrors } from "../../resp/feed-errors.ts";
 import { indirectDenial } from "../../engine/call-report.ts";
-import type { DataCommand } from "../../engine/command.ts";
+import { type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { pinErrors } from "../../resp/pin-errors.ts";
 import { globCost } from "../costs/glob.ts";
@@ -30,29 +30,20 @@ const defaultLength = 100_000;
 const lengthLimit = 100_000_000;
 
 const facts = {
-  scope: "data",
   since: "0.13.0",
   group: "server",
-  complexity: "O(1)",
   flags: ["write", "noscript", "no_multi"],
   level: effectsLevel,
   usesAllKeys: true,
-  keySpecs: [],
-} as const satisfies Partial<DataCommand>;
+} as const satisfies Partial<Declaration<DataCommand>>;
 
-const create: DataCommand = {
+const create = dataCommand({
   ...facts,
-  name: "create",
+  name: "changefeed|create",
   summary: "Creates a change feed, which appends each change of matching keys to a stream.",
-  arity: -3,
   effects: "none",
   categories: ["dangerous"],
-  arguments: [
-    { name: "stream", type: "string" },
-    { name: "pattern", type: "pattern", token: "MATCH", optional: true },
-    { name: "length", type: "integer", token: "MAXLEN", optional: true },
-    { name: "values", type: "pure-token", token: "VALUES", optional: true },
-  ],
+  syntax: "stream [MATCH pattern] [MAXLEN length:int] [VALUES]",
   changesAllShards: true,
   conditional: checkedOnAllShards,
   run(context, args) {
@@ -68,16 +59,15 @@ const create: DataCommand = {
     feedWriter.createStream(keyspace.feeds.get(definition.name)!);
     reply.ok();
   },
-};
+});
 
-const drop: DataCommand = {
+const drop = dataCommand({
   ...facts,
-  name: "drop",
+  name: "changefeed|drop",
   summary: "Ends a change feed. Its streams remain as ordinary keys.",
-  arity: 3,
   effects: "none",
   categories: ["dangerous"],
-  arguments: [{ name: "stream", type: "string" }],
+  syntax: "stream",
   changesAllShards: true,
   conditional: checkedOnAllShards,
   run(context, args) {
@@ -87,23 +77,19 @@ const drop: DataCommand = {
     context.keyspace.definitions.delete("feed", args[2]!);
     context.reply.ok();
   },
-};
+});
 
 export const feedDefinitionCommands: readonly DataCommand[] = [create, drop];
 
 /** `RAFT.FEEDCHECK create|drop stream [option …]` */
-export const feedCheckCommand: DataCommand = {
+export const feedCheckCommand = dataCommand({
   ...facts,
   name: "raft.feedcheck",
   summary: "Internal: tells whether this shard lets a change feed be created or dropped.",
   group: "raft",
-  arity: -3,
   flags: ["noscript", "no_multi"],
   internal: true,
-  arguments: [
-    { name: "word", type: "string" },
-    { name: "argument", type: "string", multiple: true },
-  ],
+  syntax: "word argument...",
   run(context, args) {
     const { level } = context.keyspace;
     const refusal = !rulesAt(level).hasFeeds
@@ -112,7 +98,7 @@ export const feedCheckCommand: DataCommand = {
     if (refusal === null) context.reply.ok();
     else context.reply.error(refusal);
   },
-};
+});
 
 /** Whether the call creates or drops a feed whose keys or streams the user may not use. */
 export function isFeedChangeDenied(

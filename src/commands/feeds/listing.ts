@@ -11,7 +11,7 @@ import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { formatSlots, parseSlots, rangesOf, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
 import { idText, minStreamId } from "../../values/stream/stream-id.ts";
-import type { DataCommand, LocalCommand } from "../../engine/command.ts";
+import { dataCommand, localCommand } from "../../engine/command.ts";
 import { textsIn } from "../../engine/slots/encoded-replies.ts";
 import { answerTexts, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
 import { TextReader, TextWriter } from "../../engine/slots/text-lists.ts";
@@ -33,19 +33,15 @@ interface ShardReport {
   readonly feeds: readonly { name: string; text: string; streams: readonly ListedStream[] }[];
 }
 
-export const feedListCommand: LocalCommand = {
-  name: "list",
-  scope: "local",
+export const feedListCommand = localCommand({
+  name: "changefeed|list",
   summary: "Returns the change feeds, and their streams on all shards.",
   since: "0.13.0",
   group: "server",
   complexity: "O(N) with N streams of feeds",
-  arity: 2,
   flags: ["noscript", "no_multi"],
   categories: ["read"],
   level: effectsLevel,
-  keySpecs: [],
-  arguments: [],
   forward({ cluster }) {
     if (cluster.shards !== null) return null;
     return {
@@ -70,18 +66,17 @@ export const feedListCommand: LocalCommand = {
       );
     });
   },
-};
+});
 
 /** It does not wait for locks. */
-export const feedReportCommand: DataCommand = {
+export const feedReportCommand = dataCommand({
   ...readFacts,
   name: "raft.feeds",
   since: "0.13.0",
   summary: "Internal: returns a shard's change feeds and their streams.",
+  syntax: "",
   complexity: "O(N) with N slots",
-  arity: 1,
   level: effectsLevel,
-  arguments: [],
   run({ keyspace, reply }) {
     const { feeds, shard } = keyspace;
     const served = shard === null ? [] : rangesOf((slot) => shard.standingOf(slot) === "served");
@@ -95,7 +90,7 @@ export const feedReportCommand: DataCommand = {
     });
     answerTexts(reply, writer.texts);
   },
-};
+});
 
 /** The current stream is listed even if its key does not exist. */
 function listedStreams(keyspace: Keyspace, feed: Feed): ListedStream[] {

@@ -3,70 +3,42 @@
 
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { applyScores, plainRules } from "../sorted-sets/score-changes.ts";
 import { readCollection } from "../typed-entry.ts";
 import { findsPositions, setsPositions } from "../costs/elements.ts";
 import { answerPosition } from "./answer-position.ts";
-import { key, latitude, longitude, unit } from "./argument-specs.ts";
 import { distance } from "./distance.ts";
 import { geohashOf, positionOf, scoreAt } from "./geohash.ts";
 import { readPosition } from "./position-arguments.ts";
 import { formatLength, metresPer } from "./units.ts";
 
-const member: ArgumentSpec = { name: "member", type: "string" };
-
-const geoadd = {
+const geoadd = dataCommand({
   name: "geoadd",
-  scope: "data",
   event: "zadd",
   summary: "Gives members of a sorted set positions and returns how many of them are new.",
   since: "3.2.0",
   history: [["6.2.0", "Takes `CH`, `NX` and `XX`."]],
   group: "geo",
   complexity: "O(log N) a member with N members in the set",
-  arity: -5,
   flags: ["write", "denyoom"],
   effects: "from-handler",
   work: setsPositions,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [
-    key,
-    {
-      name: "condition",
-      type: "oneof",
-      since: "6.2.0",
-      optional: true,
-      arguments: [
-        { name: "nx", type: "pure-token", token: "NX" },
-        { name: "xx", type: "pure-token", token: "XX" },
-      ],
-    },
-    { name: "change", type: "pure-token", token: "CH", since: "6.2.0", optional: true },
-    { name: "data", type: "block", multiple: true, arguments: [longitude, latitude, member] },
-  ],
+  keys: ["RW update"],
+  syntax: "key condition=[NX | XX]@6.2.0 [change=CH]@6.2.0 data=<longitude:double latitude:double member>...",
   run: addMembers,
-} as const satisfies DataCommand;
+});
 
-const geodist = {
+const geodist = dataCommand({
   name: "geodist",
-  scope: "data",
   summary: "Returns how far two members are apart, nil if one of them is not there.",
   since: "3.2.0",
   group: "geo",
-  complexity: "O(1)",
-  arity: -4,
   flags: ["readonly"],
   work: findsPositions,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [
-    key,
-    { name: "member1", type: "string" },
-    { name: "member2", type: "string" },
-    { ...unit, optional: true },
-  ],
+  keys: ["RO access"],
+  syntax: "key member1 member2 unit=[M | KM | FT | MI]",
   run(context, args) {
     const { reply } = context;
     const metresPerUnit = args.length === 5 ? metresPer(args[4] ?? "") : 1;
@@ -79,20 +51,18 @@ const geodist = {
     if (from === undefined || to === undefined) return reply.nil();
     reply.bulk(formatLength(distance(positionOf(from), positionOf(to)) / metresPerUnit));
   },
-} as const satisfies DataCommand;
+});
 
-const geohash = {
+const geohash = dataCommand({
   name: "geohash",
-  scope: "data",
   summary: "Returns the positions of members as geohashes of 11 characters.",
   since: "3.2.0",
   group: "geo",
   complexity: "O(N) with N members to look up",
-  arity: -2,
   flags: ["readonly"],
   work: findsPositions,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, { ...member, optional: true, multiple: true }],
+  keys: ["RO access"],
+  syntax: "key [member...]",
   run(context, args) {
     const { reply } = context;
     const entry = readCollection(context, args[1] ?? "", SortedSetValue);
@@ -104,20 +74,18 @@ const geohash = {
       else reply.bulk(geohashOf(score));
     }
   },
-} as const satisfies DataCommand;
+});
 
-const geopos = {
+const geopos = dataCommand({
   name: "geopos",
-  scope: "data",
   summary: "Returns the longitudes and latitudes of members, nil for those that are not there.",
   since: "3.2.0",
   group: "geo",
   complexity: "O(N) with N members to look up",
-  arity: -2,
   flags: ["readonly"],
   work: findsPositions,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, { ...member, optional: true, multiple: true }],
+  keys: ["RO access"],
+  syntax: "key [member...]",
   run(context, args) {
     const { reply } = context;
     const entry = readCollection(context, args[1] ?? "", SortedSetValue);
@@ -129,7 +97,7 @@ const geopos = {
       else answerPosition(reply, positionOf(score));
     }
   },
-} as const satisfies DataCommand;
+});
 
 export const geoMemberCommands: readonly Command[] = [geoadd, geodist, geohash, geopos];
 

@@ -1,40 +1,17 @@
 // The older commands that search: GEORADIUS and GEORADIUSBYMEMBER, which may store what they find and so are writes, and the
 // forms of both that only read.
 
-import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../../engine/command.ts";
-import { oneKey } from "../../engine/key-specs.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
+import type { KeyDeclaration } from "../../engine/key-specs.ts";
 import { searchesArea } from "../costs/areas.ts";
-import {
-  count,
-  countBeforeAny,
-  details,
-  key,
-  latitude,
-  longitude,
-  order,
-  radius,
-  unit,
-} from "./argument-specs.ts";
+import { countBeforeAny } from "./argument-specs.ts";
 import { search } from "./search.ts";
 
 const complexity =
   "O(log M + N) with M members in the set, N of them in the cells of the grid around the circle";
 
-const member: ArgumentSpec = { name: "member", type: "string" };
-
-const store: ArgumentSpec = {
-  name: "store",
-  type: "oneof",
-  optional: true,
-  arguments: [
-    { name: "storekey", type: "key", token: "STORE", keySpecIndex: 1 },
-    { name: "storedistkey", type: "key", token: "STOREDIST", keySpecIndex: 2 },
-  ],
-};
-
-const georadius = {
+const georadius = dataCommand({
   name: "georadius",
-  scope: "data",
   event: "georadiusstore",
   summary: "Returns the members inside a circle around a position, or stores them in another key.",
   since: "3.2.0",
@@ -45,21 +22,21 @@ const georadius = {
   deprecated: { since: "6.2.0", replacedBy: "`GEOSEARCH` and `GEOSEARCHSTORE` with `BYRADIUS`" },
   group: "geo",
   complexity,
-  arity: -6,
-  flags: ["write", "denyoom", "movablekeys"],
+  flags: ["write", "denyoom"],
   effects: "result",
   work: searchesArea({ centre: "position", stores: "optionally" }),
-  keySpecs: [oneKey(1, "RO", "access"), keyAfter("STORE", 6), keyAfter("STOREDIST", 6)],
-  arguments: [key, longitude, latitude, radius, unit, ...details, countBeforeAny, order, store],
+  keys: ["RO access", keyAfter("STORE", 6), keyAfter("STOREDIST", 6)],
+  syntax: `key longitude:double latitude:double radius:double unit=<M | KM | FT | MI> [WITHCOORD]
+    [WITHDIST] [WITHHASH] ${countBeforeAny} order=[ASC | DESC]
+    store=[STORE storekey:key | STOREDIST storedistkey:key]`,
   stores: "copy",
   run(context, args) {
     search(context, args, { centre: "position", stores: "optionally" });
   },
-} as const satisfies DataCommand;
+});
 
-const georadiusbymember = {
+const georadiusbymember = dataCommand({
   name: "georadiusbymember",
-  scope: "data",
   event: "georadiusstore",
   summary: "Returns the members inside a circle around one of them, or stores them in another key.",
   since: "3.2.0",
@@ -70,54 +47,53 @@ const georadiusbymember = {
   },
   group: "geo",
   complexity,
-  arity: -5,
-  flags: ["write", "denyoom", "movablekeys"],
+  flags: ["write", "denyoom"],
   effects: "result",
   work: searchesArea({ centre: "member", stores: "optionally" }),
-  keySpecs: [oneKey(1, "RO", "access"), keyAfter("STORE", 5), keyAfter("STOREDIST", 5)],
-  arguments: [key, member, radius, unit, ...details, count, order, store],
+  keys: ["RO access", keyAfter("STORE", 5), keyAfter("STOREDIST", 5)],
+  syntax: `key member radius:double unit=<M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH]
+    count-block=[COUNT count:int [ANY]] order=[ASC | DESC]
+    store=[STORE storekey:key | STOREDIST storedistkey:key]`,
   stores: "copy",
   run(context, args) {
     search(context, args, { centre: "member", stores: "optionally" });
   },
-} as const satisfies DataCommand;
+});
 
-const georadiusRo = {
+const georadiusRo = dataCommand({
   name: "georadius_ro",
-  scope: "data",
   summary: "Returns the members inside a circle around a position.",
   since: "3.2.10",
   history: [["6.2.0", "Takes `ANY` with `COUNT`."]],
   deprecated: { since: "6.2.0", replacedBy: "`GEOSEARCH` with `BYRADIUS`" },
   group: "geo",
   complexity,
-  arity: -6,
   flags: ["readonly"],
   work: searchesArea({ centre: "position", stores: "never" }),
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, longitude, latitude, radius, unit, ...details, countBeforeAny, order],
+  keys: ["RO access"],
+  syntax: `key longitude:double latitude:double radius:double unit=<M | KM | FT | MI> [WITHCOORD]
+    [WITHDIST] [WITHHASH] ${countBeforeAny} order=[ASC | DESC]`,
   run(context, args) {
     search(context, args, { centre: "position", stores: "never" });
   },
-} as const satisfies DataCommand;
+});
 
-const georadiusbymemberRo = {
+const georadiusbymemberRo = dataCommand({
   name: "georadiusbymember_ro",
-  scope: "data",
   summary: "Returns the members inside a circle around one of them.",
   since: "3.2.10",
   deprecated: { since: "6.2.0", replacedBy: "`GEOSEARCH` with `BYRADIUS` and `FROMMEMBER`" },
   group: "geo",
   complexity,
-  arity: -5,
   flags: ["readonly"],
   work: searchesArea({ centre: "member", stores: "never" }),
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, member, radius, unit, ...details, count, order],
+  keys: ["RO access"],
+  syntax: `key member radius:double unit=<M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH]
+    count-block=[COUNT count:int [ANY]] order=[ASC | DESC]`,
   run(context, args) {
     search(context, args, { centre: "member", stores: "never" });
   },
-} as const satisfies DataCommand;
+});
 
 export const geoRadiusCommands: readonly Command[] = [
   georadius,
@@ -127,9 +103,9 @@ export const geoRadiusCommands: readonly Command[] = [
 ];
 
 /** The key behind `keyword`, which is at argument `startFrom` or later. */
-function keyAfter(keyword: "STORE" | "STOREDIST", startFrom: number): KeySpec {
+function keyAfter(keyword: "STORE" | "STOREDIST", startFrom: number): KeyDeclaration {
   return {
-    flags: ["OW", "update"],
+    flags: "OW update",
     beginSearch: {
       kind: "keyword",
       keyword,

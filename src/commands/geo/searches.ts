@@ -1,14 +1,12 @@
 // GEOSEARCH and GEOSEARCHSTORE: the members of a circle, a box or a polygon.
 
-import type { Command, DataCommand } from "../../engine/command.ts";
-import { oneKey } from "../../engine/key-specs.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import { searchesArea } from "../costs/areas.ts";
-import { area, count, details, key, order } from "./argument-specs.ts";
+import { area } from "./argument-specs.ts";
 import { search } from "./search.ts";
 
-const geosearch = {
+const geosearch = dataCommand({
   name: "geosearch",
-  scope: "data",
   summary: "Returns the members inside a circle, a box or a polygon.",
   since: "6.2.0",
   history: [
@@ -17,19 +15,19 @@ const geosearch = {
   ],
   group: "geo",
   complexity: "O(log M + N) with M members in the set, N of them in the cells of the grid around the area",
-  arity: -7,
   flags: ["readonly"],
   work: searchesArea({ centre: "options", stores: "never" }),
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, ...area, order, count, ...details],
+  keys: ["RO access"],
+  arity: -7,
+  syntax: `key ${area} order=[ASC | DESC] count-block=[COUNT count:int [ANY]] [WITHCOORD] [WITHDIST]
+    [WITHHASH]`,
   run(context, args) {
     search(context, args, { centre: "options", stores: "never" });
   },
-} as const satisfies DataCommand;
+});
 
-const geosearchstore = {
+const geosearchstore = dataCommand({
   name: "geosearchstore",
-  scope: "data",
   summary:
     "Stores the members inside a circle, a box or a polygon in another key and returns how many they are.",
   since: "6.2.0",
@@ -39,23 +37,17 @@ const geosearchstore = {
   ],
   group: "geo",
   complexity: "As GEOSEARCH, and O(log K) for each of K members to store",
-  arity: -8,
   flags: ["write", "denyoom"],
   effects: "result",
   work: searchesArea({ centre: "options", stores: "always" }),
-  keySpecs: [oneKey(1, "OW", "update"), oneKey(2, "RO", "access")],
-  arguments: [
-    { name: "destination", type: "key", keySpecIndex: 0 },
-    { name: "source", type: "key", keySpecIndex: 1 },
-    ...area,
-    order,
-    count,
-    { name: "storedist", type: "pure-token", token: "STOREDIST", optional: true },
-  ],
+  keys: ["OW update", "RO access"],
+  arity: -8,
+  syntax: `destination:key source:key ${area} order=[ASC | DESC] count-block=[COUNT count:int [ANY]]
+    [STOREDIST]`,
   stores: "copy",
   run(context, args) {
     search(context, args, { centre: "options", stores: "always" });
   },
-} as const satisfies DataCommand;
+});
 
 export const geoSearchCommands: readonly Command[] = [geosearch, geosearchstore];

@@ -10,29 +10,22 @@ import {
 import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
-import { oneKey } from "../../engine/key-specs.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import { findCollection, keepCollection } from "../typed-entry.ts";
 import { setsFields } from "../costs/elements.ts";
 import { addsFloatToField } from "../costs/strings.ts";
 import { addFields } from "../../engine/effects/rewrites.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const field: ArgumentSpec = { name: "field", type: "string" };
-
-const hincrby = {
+const hincrby = dataCommand({
   name: "hincrby",
-  scope: "data",
   summary: "Adds an integer to the one in a field of a hash; a missing field counts as 0.",
   since: "2.0.0",
   group: "hash",
-  complexity: "O(1)",
-  arity: 4,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: setsFields,
-  keySpecs: [oneKey(1, "RW", "access", "update")],
-  arguments: [key, field, { name: "increment", type: "integer" }],
+  keys: ["RW access update"],
+  syntax: "key field increment:int",
   run(context, args) {
     const { reply } = context;
     const [, keyName = "", fieldName = "", increment = ""] = args;
@@ -51,21 +44,18 @@ const hincrby = {
     keepCollection(context, keyName, entry, hash);
     reply.integer(sum);
   },
-} as const satisfies DataCommand;
+});
 
-const hincrbyfloat = {
+const hincrbyfloat = dataCommand({
   name: "hincrbyfloat",
-  scope: "data",
   summary: "Adds a floating-point number to the one in a field of a hash; a missing field counts as 0.",
   since: "2.6.0",
   group: "hash",
-  complexity: "O(1)",
-  arity: 4,
   flags: ["write", "denyoom", "fast"],
   effects: (context, args) => addFields(context, args[1]!, [args[2]!]),
   work: addsFloatToField,
-  keySpecs: [oneKey(1, "RW", "access", "update")],
-  arguments: [key, field, { name: "increment", type: "double" }],
+  keys: ["RW access update"],
+  syntax: "key field increment:double",
   run(context, args) {
     const { reply } = context;
     const [, keyName = "", fieldName = "", increment = ""] = args;
@@ -85,6 +75,6 @@ const hincrbyfloat = {
     keepCollection(context, keyName, entry, hash);
     reply.bulk(result);
   },
-} as const satisfies DataCommand;
+});
 
 export const hashCounterCommands: readonly Command[] = [hincrby, hincrbyfloat];

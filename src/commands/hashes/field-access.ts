@@ -4,69 +4,45 @@ import { redis8Level } from "../../base/version.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { readsAndChangesFields, setsExpiringFields } from "../costs/elements.ts";
-import { oneKey } from "../../engine/key-specs.ts";
-import { expirationArgument } from "../strings/deadline.ts";
 import { findCollection } from "../typed-entry.ts";
-import { type AccessOptions, fieldsArgument, readAccessOptions, readFields } from "./field-arguments.ts";
+import { type AccessOptions, readAccessOptions, readFields } from "./field-arguments.ts";
 import { addFieldExpiry, addFields } from "../../engine/effects/rewrites.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
 const facts = {
-  scope: "data",
   since: "8.0.0",
   group: "hash",
   complexity: "O(N log M) with N fields named and M fields with an expiry",
   level: redis8Level,
 } as const;
 
-const hsetex = {
+const hsetex = dataCommand({
   ...facts,
   name: "hsetex",
   event: "hset",
   summary: "Sets fields of a hash and their expiry, optionally only if all of them exist or none does.",
-  arity: -6,
   flags: ["write", "denyoom", "fast"],
   effects: addSetFields,
   work: setsExpiringFields,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [
-    key,
-    { ...choiceOf("key-condition", ["nx", "xx"]), since: "9.1.0" },
-    choiceOf("condition", ["fnx", "fxx"]),
-    expirationArgument("keepttl"),
-    {
-      ...fieldsArgument,
-      arguments: [
-        { name: "numfields", type: "integer" },
-        {
-          name: "data",
-          type: "block",
-          multiple: true,
-          arguments: [
-            { name: "field", type: "string" },
-            { name: "value", type: "string" },
-          ],
-        },
-      ],
-    },
-  ],
+  keys: ["RW update"],
+  syntax: `key key-condition=[NX | XX]@9.1.0 condition=[FNX | FXX]
+    expiration=[EX seconds:int | PX milliseconds:int | EXAT unix-time-seconds:unix-time |
+    PXAT unix-time-milliseconds:unix-time | KEEPTTL] FIELDS <numfields:int data=<field value>...>`,
   run: setFields,
-} as const satisfies DataCommand;
+});
 
-const hgetex = {
+const hgetex = dataCommand({
   ...facts,
   name: "hgetex",
   summary: "Returns the values of fields of a hash, and sets or removes their expiry.",
-  arity: -5,
   flags: ["write", "fast"],
   effects: "from-handler",
   work: readsAndChangesFields,
-  keySpecs: [oneKey(1, "RW", "access", "update")],
-  arguments: [key, expirationArgument("persist"), fieldsArgument],
+  keys: ["RW access update"],
+  syntax: `key expiration=[EX seconds:int | PX milliseconds:int | EXAT unix-time-seconds:unix-time |
+    PXAT unix-time-milliseconds:unix-time | PERSIST] FIELDS <numfields:int field...>`,
   run(context, args) {
     const { db, reply, keyspace } = context;
     const entry = findCollection(context, args[1] ?? "", HashValue);
@@ -83,18 +59,17 @@ const hgetex = {
     if (typeof expiry === "number") addFieldExpiry(context, entry.key, expiry, fields);
     else context.effects.add(db.index, ["HPERSIST", entry.key, "FIELDS", String(fields.length), ...fields]);
   },
-} as const satisfies DataCommand;
+});
 
-const hgetdel = {
+const hgetdel = dataCommand({
   ...facts,
   name: "hgetdel",
   summary: "Returns the values of fields of a hash and deletes the fields; the last one takes the key along.",
-  arity: -5,
   flags: ["write", "fast"],
   effects: "from-handler",
   work: readsAndChangesFields,
-  keySpecs: [oneKey(1, "RW", "access", "delete")],
-  arguments: [key, fieldsArgument],
+  keys: ["RW access delete"],
+  syntax: "key FIELDS <numfields:int field...>",
   run(context, args) {
     const entry = findCollection(context, args[1] ?? "", HashValue);
     if (entry === null) return;
@@ -105,7 +80,7 @@ const hgetdel = {
     context.db.changed(entry, deleting.event);
     if (context.effects.isOn) context.effects.add(context.dbIndex, ["HDEL", entry.key, ...fields]);
   },
-} as const satisfies DataCommand;
+});
 
 export const fieldAccessCommands: readonly Command[] = [hsetex, hgetex, hgetdel];
 
@@ -185,15 +160,6 @@ function answerAndChange(
     }
   }
   return isChanged;
-}
-
-function choiceOf(name: string, words: readonly string[]): ArgumentSpec {
-  const tokens = words.map((word): ArgumentSpec => ({
-    name: word,
-    type: "pure-token",
-    token: word.toUpperCase(),
-  }));
-  return { name, type: "oneof", optional: true, arguments: tokens };
 }
 
 function addSetFields(context: DataContext, args: readonly string[]): void {

@@ -3,19 +3,10 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
-import type { ArgumentSpec } from "../../engine/command.ts";
 import type { DeadlineScale } from "../deadline.ts";
 import { isDeadlineUnit, scaleOf } from "../strings/deadline.ts";
 
-export const fieldsArgument: ArgumentSpec = {
-  name: "fields",
-  type: "block",
-  token: "FIELDS",
-  arguments: [
-    { name: "numfields", type: "integer" },
-    { name: "field", type: "string", multiple: true },
-  ],
-};
+export const fieldsArgument = "FIELDS <numfields:int field...>";
 
 /** Redis keeps deadlines of fields in 46 bits. */
 const deadlineMsMax = 2 ** 46 - 1;

@@ -3,10 +3,9 @@
 
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, type DataCommand, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { DeadlineScale } from "../deadline.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
 import { wideInteger } from "../wide-integer.ts";
 import { changesElements, findsElements } from "../costs/elements.ts";
@@ -19,20 +18,6 @@ import {
 } from "./field-arguments.ts";
 import { addFieldExpiry } from "../../engine/effects/rewrites.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const condition: ArgumentSpec = {
-  name: "condition",
-  type: "oneof",
-  optional: true,
-  arguments: [
-    { name: "nx", type: "pure-token", token: "NX" },
-    { name: "xx", type: "pure-token", token: "XX" },
-    { name: "gt", type: "pure-token", token: "GT" },
-    { name: "lt", type: "pure-token", token: "LT" },
-  ],
-};
-
 /** What is answered for a field. */
 const noField = -2;
 const noDeadline = -1;
@@ -40,10 +25,10 @@ const isSet = 1;
 const isDeleted = 2;
 
 export const fieldExpiryCommands: readonly Command[] = [
-  setter("hexpire", { name: "seconds", type: "integer" }, 1000, "now"),
-  setter("hpexpire", { name: "milliseconds", type: "integer" }, 1, "now"),
-  setter("hexpireat", { name: "unix-time-seconds", type: "unix-time" }, 1000, "1970"),
-  setter("hpexpireat", { name: "unix-time-milliseconds", type: "unix-time" }, 1, "1970"),
+  setter("hexpire", "seconds", 1000, "now"),
+  setter("hpexpire", "milliseconds", 1, "now"),
+  setter("hexpireat", "unix-time-seconds", 1000, "1970"),
+  setter("hpexpireat", "unix-time-milliseconds", 1, "1970"),
   getter("httl", "seconds that fields have left", (leftMs) => Math.floor((leftMs + 999) / 1000), "now"),
   getter("hpttl", "milliseconds that fields have left", (leftMs) => leftMs, "now"),
   getter(
@@ -53,50 +38,46 @@ export const fieldExpiryCommands: readonly Command[] = [
     "1970",
   ),
   getter("hpexpiretime", "expiry times of fields in Unix milliseconds", (ms) => ms, "1970"),
-  {
+  dataCommand({
     name: "hpersist",
-    scope: "data",
     summary: "Removes the expiry times of fields of a hash.",
     since: "7.4.0",
     group: "hash",
     complexity: "O(N log M) with N fields named and M fields with deadlines",
-    arity: -5,
     flags: ["write", "fast"],
     effects: "as-called",
     work: changesElements,
-    keySpecs: [oneKey(1, "RW", "update")],
-    arguments: [key, fieldsArgument],
+    keys: ["RW update"],
+    syntax: `key ${fieldsArgument}`,
     run: persistFields,
-  } satisfies DataCommand,
+  }),
 ];
 
 function setter(
   name: string,
-  amount: ArgumentSpec,
+  amount: string,
   unitMs: DeadlineScale["unitMs"],
   from: "now" | "1970",
 ): DataCommand {
   const when =
     from === "now"
-      ? `a number of ${amount.name} from now`
+      ? `a number of ${amount} from now`
       : `at a ${unitMs === 1 ? "Unix time in milliseconds" : "Unix time in seconds"}`;
-  return {
+  return dataCommand({
     name,
-    scope: "data",
     summary: `Lets fields of a hash expire ${when}.`,
     since: "7.4.0",
     group: "hash",
     complexity: "O(N log M) with N fields named and M fields with deadlines",
-    arity: -6,
     flags: ["write", "denyoom", "fast"],
     effects: "from-handler",
     work: changesElements,
-    keySpecs: [oneKey(1, "RW", "update")],
-    arguments: [key, amount, condition, fieldsArgument],
+    keys: ["RW update"],
+    syntax: `key ${amount}:${from === "now" ? "int" : "unix-time"} condition=[NX | XX | GT | LT] ${fieldsArgument}`,
     run(context, args) {
       expireFields(context, args, { unitMs, fromMs: from === "now" ? context.nowMs : 0, commandName: name });
     },
-  };
+  });
 }
 
 function getter(
@@ -105,18 +86,16 @@ function getter(
   shown: (ms: number) => number,
   from: "now" | "1970",
 ): DataCommand {
-  return {
+  return dataCommand({
     name,
-    scope: "data",
     summary: `Returns the ${what}, -1 for one without a TTL, -2 for one that is not there.`,
     since: "7.4.0",
     group: "hash",
     complexity: "O(N) with N fields named",
-    arity: -5,
     flags: ["readonly", "fast"],
     work: findsElements,
-    keySpecs: [oneKey(1, "RO", "access")],
-    arguments: [key, fieldsArgument],
+    keys: ["RO access"],
+    syntax: `key ${fieldsArgument}`,
     ...(from === "now" ? { tips: ["nondeterministic_output"] } : {}),
     run(context, args) {
       const entry = readCollection(context, args[1] ?? "", HashValue);
@@ -132,7 +111,7 @@ function getter(
         );
       }
     },
-  };
+  });
 }
 
 function expireFields(context: DataContext, args: readonly string[], scale: DeadlineScale): void {

@@ -4,73 +4,60 @@ import type { Arguments } from "../../base/argument-views.ts";
 import { asString, type ByteString } from "../../base/byte-range.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errorFor } from "../../resp/errors.ts";
-import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { deleteElements } from "../elements.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, keepCollection, readCollection, valueOrNew } from "../typed-entry.ts";
 import { changesElements, findsElements, setsFields } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const field: ArgumentSpec = { name: "field", type: "string" };
-const value: ArgumentSpec = { name: "value", type: "string" };
-const data: ArgumentSpec = { name: "data", type: "block", multiple: true, arguments: [field, value] };
-
-const hset = {
+const hset = dataCommand({
   name: "hset",
-  scope: "data",
   summary: "Sets fields of a hash to values and returns how many of them are new.",
   since: "2.0.0",
   history: [["4.0.0", "Takes several fields and values."]],
   group: "hash",
   complexity: "O(N) with N fields to set",
-  arity: -4,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: setsFields,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [key, data],
+  keys: ["RW update"],
+  syntax: "key data=<field value>...",
   ...onBytes((context, args) => {
     const added = setFields(context, args, "hset");
     if (added !== null) context.reply.integer(added);
   }),
-} as const satisfies DataCommand;
+});
 
-const hmset = {
+const hmset = dataCommand({
   name: "hmset",
-  scope: "data",
   event: "hset",
   summary: "Sets fields of a hash to values.",
   since: "2.0.0",
   deprecated: { since: "4.0.0", replacedBy: "`HSET` with several fields and values" },
   group: "hash",
   complexity: "O(N) with N fields to set",
-  arity: -4,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: setsFields,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [key, data],
+  keys: ["RW update"],
+  syntax: "key data=<field value>...",
   ...onBytes((context, args) => {
     if (setFields(context, args, "hmset") !== null) context.reply.ok();
   }),
-} as const satisfies DataCommand;
+});
 
-const hsetnx = {
+const hsetnx = dataCommand({
   name: "hsetnx",
-  scope: "data",
   event: "hset",
   summary: "Sets a field of a hash to a value unless the field exists.",
   since: "2.0.0",
   group: "hash",
-  complexity: "O(1)",
-  arity: 4,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: setsFields,
-  keySpecs: [oneKey(1, "RW", "insert")],
-  arguments: [key, field, value],
+  keys: ["RW insert"],
+  syntax: "key field value",
   run(context, args) {
     const keyName = args[1] ?? "";
     const entry = findCollection(context, keyName, HashValue);
@@ -83,117 +70,101 @@ const hsetnx = {
     }
     context.reply.integer(isNew ? 1 : 0);
   },
-} as const satisfies DataCommand;
+});
 
-const hget = {
+const hget = dataCommand({
   name: "hget",
-  scope: "data",
   summary: "Returns the value of a field of a hash.",
   since: "2.0.0",
   group: "hash",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["readonly", "fast"],
   work: findsElements,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, field],
+  keys: ["RO access"],
+  syntax: "key field",
   ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", HashValue);
     if (entry !== null) answerValue(context, entry?.value, args[2] ?? "");
   }),
-} as const satisfies DataCommand;
+});
 
-const hmget = {
+const hmget = dataCommand({
   name: "hmget",
-  scope: "data",
   summary: "Returns the values of fields of a hash, nil for those that are not there.",
   since: "2.0.0",
   group: "hash",
   complexity: "O(N) with N fields to look up",
-  arity: -3,
   flags: ["readonly", "fast"],
   work: findsElements,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, { ...field, multiple: true }],
+  keys: ["RO access"],
+  syntax: "key field...",
   ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", HashValue);
     if (entry === null) return;
     context.reply.array(args.length - 2);
     for (let at = 2; at < args.length; at++) answerValue(context, entry?.value, args[at] ?? "");
   }),
-} as const satisfies DataCommand;
+});
 
-const hdel = {
+const hdel = dataCommand({
   name: "hdel",
-  scope: "data",
   summary: "Deletes fields of a hash and returns how many there were; the key goes with the last one.",
   since: "2.0.0",
   history: [["2.4.0", "Takes several fields."]],
   group: "hash",
   complexity: "O(N) with N fields to delete",
-  arity: -3,
   flags: ["write", "fast"],
   effects: "as-called",
   work: changesElements,
-  keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [key, { ...field, multiple: true }],
+  keys: ["RW delete"],
+  syntax: "key field...",
   run: (context, args) => deleteElements(context, args, HashValue),
-} as const satisfies DataCommand;
+});
 
-const hexists = {
+const hexists = dataCommand({
   name: "hexists",
-  scope: "data",
   summary: "Tells whether a hash has a field.",
   since: "2.0.0",
   group: "hash",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["readonly", "fast"],
   work: findsElements,
-  keySpecs: [oneKey(1, "RO")],
-  arguments: [key, field],
+  keys: ["RO"],
+  syntax: "key field",
   ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", HashValue);
     if (entry === null) return;
     context.reply.integer(entry !== undefined && entry.value.positionOf(args[2] ?? "") >= 0 ? 1 : 0);
   }),
-} as const satisfies DataCommand;
+});
 
-const hlen = {
+const hlen = dataCommand({
   name: "hlen",
-  scope: "data",
   summary: "Returns how many fields a hash has.",
   since: "2.0.0",
   group: "hash",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
-  keySpecs: [oneKey(1, "RO")],
-  arguments: [key],
+  keys: ["RO"],
+  syntax: "key",
   ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", HashValue);
     if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
   }),
-} as const satisfies DataCommand;
+});
 
-const hstrlen = {
+const hstrlen = dataCommand({
   name: "hstrlen",
-  scope: "data",
   summary: "Returns the length in bytes of the value of a field, 0 without the field.",
   since: "3.2.0",
   group: "hash",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["readonly", "fast"],
   work: findsElements,
-  keySpecs: [oneKey(1, "RO")],
-  arguments: [key, field],
+  keys: ["RO"],
+  syntax: "key field",
   run(context, args) {
     const entry = readCollection(context, args[1] ?? "", HashValue);
     if (entry !== null) context.reply.integer(entry?.value.get(args[2] ?? "")?.length ?? 0);
   },
-} as const satisfies DataCommand;
+});
 
 export const hashFieldCommands: readonly Command[] = [
   hset,

@@ -7,50 +7,38 @@ import { describeRuns } from "../../values/hyperloglog/sparse-runs.ts";
 import { editableBytes } from "../../values/string/string-bytes.ts";
 import { stringOf } from "../../values/string/string-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { Command, DataCommand, LocalCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, localCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findString, keepBytes, type StringEntry } from "../strings/string-value.ts";
 import { rewritesHyperLogLog } from "../costs/strings.ts";
 
-const pfdebug = {
+const pfdebug = dataCommand({
   name: "pfdebug",
-  scope: "data",
   summary: "Shows the registers, the runs or the encoding of a HyperLogLog, or makes it dense.",
   since: "2.8.9",
   internal: true,
   group: "hyperloglog",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["write", "denyoom", "admin"],
   effects: "result",
   work: rewritesHyperLogLog,
-  keySpecs: [oneKey(2, "RW", "access")],
-  arguments: [
-    { name: "subcommand", type: "string" },
-    { name: "key", type: "key", keySpecIndex: 0 },
-  ],
+  keys: ["RW access"],
+  syntax: "subcommand key",
   run: debug,
-} as const satisfies DataCommand;
+});
 
-const pfselftest = {
+const pfselftest = localCommand({
   name: "pfselftest",
-  scope: "local",
   summary: "Tests that HyperLogLogs count as precisely as they should.",
   since: "2.8.9",
   internal: true,
   group: "hyperloglog",
-  complexity: "O(1)",
-  arity: 1,
   flags: ["admin"],
-  keySpecs: [],
-  arguments: [],
   run({ reply }) {
     const finding = testHyperLogLog();
     if (finding === null) reply.ok();
     else reply.error(errorFor.hllTestFailed(finding));
   },
-} as const satisfies LocalCommand;
+});
 
 export const hyperLogLogDebugCommands: readonly Command[] = [pfdebug, pfselftest];
 

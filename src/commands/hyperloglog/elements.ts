@@ -21,73 +21,61 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { editableBytes } from "../../values/string/string-bytes.ts";
 import type { StringBuffer } from "../../values/string/string-buffer.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { keyRange, oneKey } from "../../engine/key-specs.ts";
 import { findString, keepBytes, readString, type StringEntry } from "../strings/string-value.ts";
 import { addsToHyperLogLog, estimatesHyperLogLogs, rewritesHyperLogLog } from "../costs/strings.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const pfadd = {
+const pfadd = dataCommand({
   name: "pfadd",
-  scope: "data",
   summary:
     "Counts elements in a HyperLogLog and returns whether that has changed it; creates the key if need be.",
   since: "2.8.9",
   group: "hyperloglog",
   complexity: "O(1) for each element",
-  arity: -2,
   flags: ["write", "denyoom", "fast"],
   effects: "from-handler",
   work: addsToHyperLogLog,
-  keySpecs: [oneKey(1, "RW", "insert")],
-  arguments: [key, { name: "element", type: "string", optional: true, multiple: true }],
+  keys: ["RW insert"],
+  syntax: "key [element...]",
   run: addElements,
-} as const satisfies DataCommand;
+});
 
-const pfcount = {
+const pfcount = dataCommand({
   name: "pfcount",
-  scope: "data",
   summary: "Estimates how many different elements one HyperLogLog, or several together, have counted.",
   since: "2.8.9",
   group: "hyperloglog",
   complexity: "O(N) with N keys",
-  arity: -2,
   flags: ["readonly"],
   work: estimatesHyperLogLogs,
-  keySpecs: [
+  keys: [
     {
-      ...keyRange(1, -1, "RW", "access"),
+      flags: "RW access",
       notes: "Redis writes the estimate into the string; vlot only reads.",
     },
   ],
-  arguments: [{ ...key, multiple: true }],
+  syntax: "key...",
   mayReplicate: true,
   run: countElements,
-} as const satisfies DataCommand;
+});
 
-const pfmerge = {
+const pfmerge = dataCommand({
   name: "pfmerge",
-  scope: "data",
   event: "pfadd",
   summary: "Makes a HyperLogLog count all elements that others have counted; creates the key if need be.",
   since: "2.8.9",
   group: "hyperloglog",
   complexity: "O(N) with N keys",
-  arity: -2,
   flags: ["write", "denyoom"],
   effects: "result",
   work: rewritesHyperLogLog,
-  keySpecs: [oneKey(1, "RW", "access", "insert"), keyRange(2, -1, "RO", "access")],
-  arguments: [
-    { name: "destkey", type: "key", keySpecIndex: 0 },
-    { name: "sourcekey", type: "key", optional: true, multiple: true, keySpecIndex: 1 },
-  ],
+  keys: ["RW access insert", "RO access"],
+  syntax: "destkey:key [sourcekey:key...]",
   // Without a source the key specifications find no key, so the command would run on any shard.
   beforeLogging: (args) => (args.length === 2 ? [...args, args[1]!] : args),
   run: mergeAll,
-} as const satisfies DataCommand;
+});
 
 export const hyperLogLogCommands: readonly Command[] = [pfadd, pfcount, pfmerge];
 

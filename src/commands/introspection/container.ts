@@ -3,7 +3,7 @@
 import type { Budget } from "../../base/budget.ts";
 import { matchesGlob } from "../../base/glob.ts";
 import { errors } from "../../resp/errors.ts";
-import { type Command, fitsArity, type LocalCommand } from "../../engine/command.ts";
+import { type Command, containerCommand, fitsArity, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
 import { categoriesOf } from "../../engine/permissions/categories.ts";
@@ -17,35 +17,29 @@ const shared = {
   group: "server",
   flags: ["loading", "stale"],
   categories: ["connection"],
-  keySpecs: [],
-  scope: "local",
 } as const;
 
 const perTable = "One pass over the command table";
 const perName = "O(N) with N names; without names, one pass over the command table";
 const perArgument = "O(N) with N arguments in the given call";
 
-const count: LocalCommand = {
+const count = localCommand({
   ...shared,
-  name: "count",
+  name: "command|count",
   summary: "Returns how many commands the server has.",
   since: "2.8.13",
-  complexity: "O(1)",
-  arity: 2,
-  arguments: [],
   run(context) {
     context.reply.integer(context.commands.commands.length);
   },
-};
+});
 
-const docs: LocalCommand = {
+const docs = localCommand({
   ...shared,
-  name: "docs",
+  name: "command|docs",
   summary: "Returns the summary, arguments and history of the named commands, or of all.",
   since: "7.0.0",
   complexity: perName,
-  arity: -2,
-  arguments: [{ name: "command-name", type: "string", optional: true, multiple: true }],
+  syntax: "[command-name...]",
   tips: ["nondeterministic_output_order"],
   run(context, args) {
     const { reply } = context;
@@ -56,17 +50,16 @@ const docs: LocalCommand = {
     reply.map(found.length);
     for (const { command, parent } of found) documentCommand(reply, command, parent);
   },
-};
+});
 
-const info: LocalCommand = {
+const info = localCommand({
   ...shared,
-  name: "info",
+  name: "command|info",
   summary: "Returns the arity, flags and key positions of the named commands, or of all.",
   since: "2.8.13",
   history: [["7.0.0", "Without names describes every command."]],
   complexity: perName,
-  arity: -2,
-  arguments: [{ name: "command-name", type: "string", optional: true, multiple: true }],
+  syntax: "[command-name...]",
   tips: ["nondeterministic_output_order"],
   run(context, args) {
     if (args.length === 2) return describeAll(context);
@@ -77,31 +70,18 @@ const info: LocalCommand = {
       else describeCommand(context.reply, found.command, found.parent);
     }
   },
-};
+});
 
-const list: LocalCommand = {
+const list = localCommand({
   ...shared,
-  name: "list",
+  name: "command|list",
   summary: "Returns the names of all commands, or of those that match a filter.",
   since: "7.0.0",
   complexity: perTable,
-  arity: -2,
-  arguments: [
-    {
-      name: "filterby",
-      type: "oneof",
-      token: "FILTERBY",
-      optional: true,
-      arguments: [
-        { name: "module-name", type: "string", token: "MODULE" },
-        { name: "category", type: "string", token: "ACLCAT" },
-        { name: "pattern", type: "pattern", token: "PATTERN" },
-      ],
-    },
-  ],
+  syntax: "[FILTERBY <MODULE module-name | ACLCAT category | PATTERN pattern>]",
   tips: ["nondeterministic_output_order"],
   run: (context, args) => answerWithinBudget(context.reply, (budget) => runList(context, args, budget)),
-};
+});
 
 function runList(context: LocalContext, args: readonly string[], budget: Budget): void {
   const { reply } = context;
@@ -127,36 +107,28 @@ const filters: ReadonlyMap<string, (entry: Named, wanted: string, budget: Budget
   ],
 ]);
 
-const getKeys: LocalCommand = {
+const getKeys = localCommand({
   ...shared,
-  name: "getkeys",
+  name: "command|getkeys",
   summary: "Tells which arguments of a call are keys.",
   since: "2.8.13",
   complexity: perArgument,
-  arity: -3,
-  arguments: [
-    { name: "command", type: "string" },
-    { name: "arg", type: "string", optional: true, multiple: true },
-  ],
+  syntax: "command [arg...]",
   run(context, args) {
     const keys = keysOfFullCommand(context, args.slice(2));
     if (keys === null) return;
     context.reply.array(keys.length);
     for (const { key } of keys) context.reply.bulk(key);
   },
-};
+});
 
-const getKeysAndFlags: LocalCommand = {
+const getKeysAndFlags = localCommand({
   ...shared,
-  name: "getkeysandflags",
+  name: "command|getkeysandflags",
   summary: "Tells which arguments of a call are keys, and how the call uses each.",
   since: "7.0.0",
   complexity: perArgument,
-  arity: -3,
-  arguments: [
-    { name: "command", type: "string" },
-    { name: "arg", type: "string", optional: true, multiple: true },
-  ],
+  syntax: "command [arg...]",
   run(context, args) {
     const { reply } = context;
     const keys = keysOfFullCommand(context, args.slice(2));
@@ -169,7 +141,7 @@ const getKeysAndFlags: LocalCommand = {
       for (const flag of flags) reply.simple(flag);
     }
   },
-};
+});
 
 /** The keys of the command `full`, or null after an error reply. */
 function keysOfFullCommand(context: LocalContext, full: readonly string[]): readonly KeyAccess[] | null {
@@ -231,20 +203,16 @@ function describeAll(context: LocalContext): void {
 const help = helpSubcommand({ container: "command", group: "server", categories: ["connection"] });
 
 export const introspectionCommands: readonly Command[] = [
-  {
+  containerCommand({
     name: "command",
     summary: "Returns the arity, flags and key positions of every command.",
     since: "2.8.13",
     group: "server",
     complexity: perTable,
-    arity: -1,
     flags: ["loading", "stale"],
     categories: ["connection"],
-    keySpecs: [],
-    arguments: [],
     tips: ["nondeterministic_output_order"],
-    scope: "container",
     subcommands: [count, docs, getKeys, getKeysAndFlags, help, info, list],
     runAlone: describeAll,
-  },
+  }),
 ];

@@ -1,24 +1,14 @@
-// One command as COMMAND and COMMAND INFO show it, and its first, last and step of keys as old clients know them.
+// One command as COMMAND and COMMAND INFO show it.
 
 import type { Reply } from "../../resp/reply.ts";
-import { type Command, commandFlags, type KeySpec } from "../../engine/command.ts";
+import { type Command, commandFlags } from "../../engine/command.ts";
+import { keyRangeOf, type KeySpec } from "../../engine/key-specs.ts";
 import { categoriesOf } from "../../engine/permissions/categories.ts";
-
-/** Key positions in the form of Redis 2.8: first key, last key (negative: from the end), step; all 0 without keys. */
-interface KeyRange {
-  readonly first: number;
-  readonly last: number;
-  readonly step: number;
-  /** There may be keys elsewhere. */
-  readonly movable: boolean;
-}
 
 /** Writes the ten elements of a command's entry. `parent` is the container's name for a subcommand. */
 export function describeCommand(reply: Reply, command: Command, parent?: string): void {
   const range = keyRangeOf(command.keySpecs);
-  const flags = commandFlags.filter(
-    (flag) => command.flags.includes(flag) || (flag === "movablekeys" && range.movable),
-  );
+  const flags = commandFlags.filter((flag) => command.flags.includes(flag));
   reply.array(10);
   reply.bulk(fullName(command, parent));
   reply.integer(command.arity);
@@ -111,41 +101,4 @@ export function writePairs(
     if (typeof value === "number") reply.integer(value);
     else reply.bulk(value);
   }
-}
-
-/**
- * What of the key specifications fits into the old form: a single range does as it is; of several, those that follow
- * one another without gaps do. What does not fit makes the command's keys movable.
- */
-function keyRangeOf(specs: readonly KeySpec[]): KeyRange {
-  const only = specs[0];
-  if (specs.length === 1 && only?.beginSearch.kind === "index" && only.findKeys.kind === "range") {
-    const { index } = only.beginSearch;
-    const { lastKey, step } = only.findKeys;
-    const last = lastKey >= 0 ? index + lastKey : lastKey;
-    return { first: index, last, step, movable: isIncomplete(only) };
-  }
-  let first = 0;
-  let last = 0;
-  let movable = false;
-  for (const spec of specs) {
-    if (isIncomplete(spec)) movable = true;
-    const begin = spec.beginSearch;
-    const find = spec.findKeys;
-    if (begin.kind !== "index" || find.kind !== "range" || find.step !== 1) {
-      movable = true;
-    } else if (last !== 0 && last !== begin.index - 1) {
-      movable = true;
-    } else {
-      if (first === 0) first = begin.index;
-      const end = find.lastKey >= 0 ? begin.index + find.lastKey : find.lastKey;
-      // One that is counted from the end goes further than any that is not.
-      last = last < 0 || end < 0 ? Math.max(Math.min(last, -1), Math.min(end, -1)) : Math.max(last, end);
-    }
-  }
-  return { first, last, step: first === 0 ? 0 : 1, movable };
-}
-
-function isIncomplete(spec: KeySpec): boolean {
-  return spec.flags.includes("incomplete");
 }

@@ -1,7 +1,8 @@
 // One command as COMMAND DOCS shows it.
 
 import type { Reply } from "../../resp/reply.ts";
-import type { ArgumentSpec, Command } from "../../engine/command.ts";
+import type { Command } from "../../engine/command.ts";
+import type { ArgumentSpec } from "../../engine/syntax-line.ts";
 import { fullName, writePairs } from "./describe.ts";
 
 /** Writes a command's name and the map that documents it: one pair of the answer's map. */

@@ -20,7 +20,7 @@ import {
 } from "../../values/json/json.ts";
 import { parseWithin } from "../../values/json/parse.ts";
 import type { Match } from "../../values/json/path-selection.ts";
-import { jsonCommand, key, path, workOf } from "./definition.ts";
+import { jsonCommand, workOf } from "./definition.ts";
 import { answerExpanded } from "./reply-formats.ts";
 import { changeValues, type TypedMatch } from "./selected-values.ts";
 
@@ -47,10 +47,9 @@ function arithmeticCommand(name: string, summary: string, arithmetic: Arithmetic
     name,
     summary,
     since: "1.0.0",
-    arity: 4,
     flags: ["write"],
     work,
-    arguments: [key, path, { name: "value", type: "double" }],
+    syntax: "key path value:double",
     run(context, args) {
       const { reply } = context;
       const operand = parseWithin(context.budget, args[3]!).value;

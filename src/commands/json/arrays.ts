@@ -9,9 +9,9 @@ import { parseWithin } from "../../values/json/parse.ts";
 import type { Match } from "../../values/json/path-selection.ts";
 import { parseCommandPath } from "../../values/json/path-syntax.ts";
 import { Size } from "../../values/json/sizes.ts";
-import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { jsonCommand, key, legacyRoot, path, value } from "./definition.ts";
+import { jsonCommand, legacyRoot } from "./definition.ts";
 import { answerExpanded, isAnsweredAsText, replyFormatOf, takesFormats } from "./reply-formats.ts";
 import { answerEach, changeValues, indexArgument } from "./selected-values.ts";
 
@@ -19,15 +19,13 @@ const ofArrays = {
   accepts: (json: Json): json is Json[] => Array.isArray(json),
   problem: "not an array",
 } as const;
-const index: ArgumentSpec = { name: "index", type: "integer" };
 
 const append = jsonCommand({
   name: "json.arrappend",
   summary: "Appends values to the arrays at a path of a JSON document.",
   since: "1.0.0",
-  arity: -4,
   flags: ["write", "denyoom"],
-  arguments: [key, path, { ...value, multiple: true }],
+  syntax: "key path value...",
   run: (context, args) => insertValues(context, args, null),
 });
 
@@ -35,10 +33,9 @@ const insert = jsonCommand({
   name: "json.arrinsert",
   summary: "Inserts values before an index of the arrays at a path of a JSON document.",
   since: "1.0.0",
-  arity: -5,
   flags: ["write", "denyoom"],
   walksDocument: true,
-  arguments: [key, path, index, { ...value, multiple: true }],
+  syntax: "key path index:int value...",
   run: (context, args) => insertValues(context, args, indexArgument(args[3]!)),
 });
 
@@ -74,14 +71,9 @@ const pop = jsonCommand({
   name: "json.arrpop",
   summary: "Removes and returns one element of each array at a path of a JSON document, by default the last.",
   since: "1.0.0",
-  arity: -2,
   flags: ["write"],
   walksDocument: true,
-  arguments: [
-    key,
-    { name: "format", type: "string", token: "FORMAT", optional: true },
-    { name: "path", type: "block", optional: true, arguments: [path, { ...index, optional: true }] },
-  ],
+  syntax: "key [FORMAT format] path=[path [index:int]]",
   run(context, args) {
     const { budget, keyspace, reply } = context;
     const hasFormat = args.length > 3 && args[2]!.toLowerCase() === "format";
@@ -121,10 +113,9 @@ const trim = jsonCommand({
   name: "json.arrtrim",
   summary: "Keeps only a range of each array at a path of a JSON document.",
   since: "1.0.0",
-  arity: 5,
   flags: ["write"],
   walksDocument: true,
-  arguments: [key, path, { name: "start", type: "integer" }, { name: "stop", type: "integer" }],
+  syntax: "key path start:int stop:int",
   run(context, args) {
     const [start, stop] = [indexArgument(args[3]!), indexArgument(args[4]!)];
     const outcome = changeValues(context, args[1]!, args[2]!, {

@@ -7,18 +7,12 @@ import { jsonErrors } from "../../resp/json-errors.ts";
 import type { Edit } from "../../values/json/editing.ts";
 import { JsonValue, packedBytesMax } from "../../values/json/json-value.ts";
 import { JsonError } from "../../values/json/json.ts";
-import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import { type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
 import { plainWith, type Work } from "../../engine/limits/work.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { holds, type TypedEntry } from "../typed-entry.ts";
 import { copiedByte, scannedByte } from "../../base/step-costs.ts";
-
-export const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-export const path: ArgumentSpec = { name: "path", type: "string" };
-export const optionalPath: ArgumentSpec = { ...path, optional: true };
-export const value: ArgumentSpec = { name: "value", type: "string" };
 
 /** The path of a command that is given none. */
 export const legacyRoot = ".";
@@ -29,27 +23,21 @@ const stepsPerTextByte = 2;
 const stepsPerDocumentByte = 1.5;
 
 /** What is not the same for all JSON commands. */
-export type JsonCommand = Pick<
-  DataCommand,
-  "arguments" | "arity" | "flags" | "name" | "run" | "since" | "summary"
-> &
-  Partial<
-    Pick<DataCommand, "complexity" | "effectOnKey" | "effects" | "event" | "keySpecs" | "split" | "work">
-  > & {
+export type JsonCommand = Pick<Declaration<DataCommand>, "name" | "run" | "since" | "summary"> &
+  Partial<Declaration<DataCommand>> & {
     /** It may visit all of a large document even when its path is simple and its reply short. */
     readonly walksDocument?: true;
   };
 
 /** The whole definition. `run` may throw JsonError or BudgetError until it has changed something or begun its reply. */
 export function jsonCommand({ run, walksDocument, ...facts }: JsonCommand): DataCommand {
-  const isWrite = facts.flags.includes("write");
-  return {
-    scope: "data",
+  const isWrite = facts.flags?.includes("write");
+  return dataCommand({
     group: "json",
     level: documentsLevel,
     complexity:
       "O(M) with M bytes of selected values; a path with a filter or `..` may visit the whole document",
-    keySpecs: [isWrite ? oneKey(1, "RW", "access", "update") : oneKey(1, "RO", "access")],
+    keys: [isWrite ? "RW access update" : "RO access"],
     work: workOf(walksDocument === true),
     ...(isWrite && { effects: "as-called" }),
     ...facts,
@@ -62,7 +50,7 @@ export function jsonCommand({ run, walksDocument, ...facts }: JsonCommand): Data
         context.reply.error(context.keyspace.rules.followsRedisJson ? error.laterMessage : error.message);
       }
     },
-  };
+  });
 }
 
 /** A small document is charged as if it had to be unpacked. Values that come or go are charged by how much the data's size changes. */

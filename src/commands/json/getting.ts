@@ -17,20 +17,10 @@ import { isNumber, type Json, JsonError } from "../../values/json/json.ts";
 import { selectMatches, selectValues } from "../../values/json/path-selection.ts";
 import { type JsonPath, parseCommandPath, parsePathWithin } from "../../values/json/path-syntax.ts";
 import { sizeOf } from "../../values/json/sizes.ts";
-import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { listingKeys } from "../../engine/slots/splits.ts";
-import { keyRange } from "../../engine/key-specs.ts";
-import {
-  allowForDocuments,
-  jsonCommand,
-  key,
-  legacyRoot,
-  optionalPath,
-  path,
-  readDocument,
-  workOf,
-} from "./definition.ts";
+import { allowForDocuments, jsonCommand, legacyRoot, readDocument, workOf } from "./definition.ts";
 import {
   answerExpanded,
   answerNumber,
@@ -53,19 +43,8 @@ const get = jsonCommand({
   name: "json.get",
   summary: "Returns the values at one or more paths of a JSON document, as JSON.",
   since: "1.0.0",
-  arity: -2,
   flags: ["readonly"],
-  arguments: [
-    key,
-    ...layoutOptions.map((name): ArgumentSpec => ({
-      name,
-      type: "string",
-      token: name.toUpperCase(),
-      optional: true,
-    })),
-    { name: "format", type: "string", token: "FORMAT", optional: true },
-    { ...optionalPath, multiple: true },
-  ],
+  syntax: "key [INDENT indent] [NEWLINE newline] [SPACE space] [FORMAT format] [path...]",
   run(context, args) {
     const isPlain = args.length === 3 && args[2]!.startsWith("$");
     const options: GetOptions = isPlain
@@ -146,11 +125,10 @@ const getMany = jsonCommand({
   name: "json.mget",
   summary: "Returns the values at a path of several JSON documents.",
   since: "1.0.0",
-  arity: -3,
   flags: ["readonly"],
-  keySpecs: [keyRange(1, -2, "RO", "access")],
+  keys: ["RO access"],
   work: workOf(false, 1),
-  arguments: [{ ...key, multiple: true }, path],
+  syntax: "key... path",
   split: (call, layout) => listingKeys(call, layout, call.args.slice(-1)),
   run(context, args) {
     const { budget, db, reply } = context;
@@ -192,9 +170,8 @@ const resp = jsonCommand({
   name: "json.resp",
   summary: "Returns the values at a path of a JSON document, as nested replies.",
   since: "1.0.0",
-  arity: -2,
   flags: ["readonly"],
-  arguments: [key, optionalPath],
+  syntax: "key [path]",
   run(context, args) {
     const { budget, reply } = context;
     if (args.length > 3) throw new JsonError(errors.syntax);

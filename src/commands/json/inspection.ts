@@ -11,22 +11,11 @@ import { parseWithin } from "../../values/json/parse.ts";
 import { budgetStepsPerStep, selectValues } from "../../values/json/path-selection.ts";
 import { parseCommandPath } from "../../values/json/path-syntax.ts";
 import { nameSizeOf, sizeOf } from "../../values/json/sizes.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, containerCommand, type DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { nearestIn } from "./arrays.ts";
-import {
-  existing,
-  jsonCommand,
-  key,
-  legacyRoot,
-  optionalPath,
-  path,
-  readDocument,
-  value,
-  workOf,
-} from "./definition.ts";
+import { existing, jsonCommand, legacyRoot, readDocument, workOf } from "./definition.ts";
 import { answerEach, indexArgument } from "./selected-values.ts";
 
 interface Selected {
@@ -38,7 +27,7 @@ interface Selected {
 /** Of the values that are walked here, for each step that a script is charged. */
 const bytesPerStep = 64;
 
-const ofPath = { since: "1.0.0", arity: -2, flags: ["readonly"], arguments: [key, optionalPath] } as const;
+const ofPath = { since: "1.0.0", flags: ["readonly"], syntax: "key [path]" } as const;
 
 /** The key is `args[at]`, and the path follows it. */
 function selectedBy(context: DataContext, args: readonly string[], at = 1): Selected {
@@ -131,23 +120,9 @@ const position = jsonCommand({
   name: "json.arrindex",
   summary: "Returns the first position of a value in each array at a path of a JSON document, or -1.",
   since: "1.0.0",
-  arity: -4,
   flags: ["readonly"],
   walksDocument: true,
-  arguments: [
-    key,
-    path,
-    value,
-    {
-      name: "range",
-      type: "block",
-      optional: true,
-      arguments: [
-        { name: "start", type: "integer" },
-        { name: "stop", type: "integer", optional: true },
-      ],
-    },
-  ],
+  syntax: "key path value range=[start:int [stop:int]]",
   run(context, args) {
     if (args.length > 6) throw new JsonError(errorFor.wrongArity("json.arrindex"));
     const [start, stop] = [indexArgument(args[4] ?? "0"), indexArgument(args[5] ?? "0")];
@@ -179,14 +154,13 @@ function findsEqualNumbers({ isLogged, keyspace, queryDefaults }: DataContext): 
 }
 
 const memory = jsonCommand({
-  name: "memory",
+  name: "json.debug|memory",
   summary: "Returns the sizes of the values at a path of a JSON document, in bytes.",
   since: "1.0.0",
-  arity: -3,
   flags: ["readonly"],
-  keySpecs: [oneKey(2, "RO")],
+  keys: ["RO"],
   work: workOf(true, 1),
-  arguments: [key, optionalPath],
+  syntax: "key [path]",
   run(context, args) {
     const { isLegacy, values = isLegacy ? undefined : [] } = selectedBy(context, args, 2);
     if (values === undefined) return context.reply.integer(0);
@@ -195,20 +169,14 @@ const memory = jsonCommand({
   },
 });
 
-const debug: Command = {
+const debug = containerCommand({
   name: "json.debug",
-  scope: "container",
   summary: "Inspects how JSON documents are stored.",
   since: "1.0.0",
   group: "json",
   level: documentsLevel,
-  complexity: "See each subcommand.",
-  arity: -2,
-  flags: [],
-  keySpecs: [],
-  arguments: [],
   subcommands: [memory, helpSubcommand({ container: "json.debug", group: "json" })],
-};
+});
 
 export const jsonInspectionCommands: readonly Command[] = [
   type,

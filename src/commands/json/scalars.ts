@@ -7,7 +7,7 @@ import { type Json, JsonError } from "../../values/json/json.ts";
 import { parseWithin } from "../../values/json/parse.ts";
 import { Size } from "../../values/json/sizes.ts";
 import type { DataCommand } from "../../engine/command.ts";
-import { jsonCommand, key, legacyRoot, optionalPath, path, value } from "./definition.ts";
+import { jsonCommand, legacyRoot } from "./definition.ts";
 import { answerEach, changeValues } from "./selected-values.ts";
 import { leaveBytes } from "../../keyspace/left-behind.ts";
 
@@ -15,9 +15,8 @@ const toggle = jsonCommand({
   name: "json.toggle",
   summary: "Negates the booleans at a path of a JSON document.",
   since: "2.0.0",
-  arity: 3,
   flags: ["write"],
-  arguments: [key, path],
+  syntax: "key path",
   run(context, args) {
     const outcome = changeValues(context, args[1]!, args[2]!, {
       accepts: (json: Json): json is boolean => typeof json === "boolean",
@@ -36,9 +35,8 @@ const appendText = jsonCommand({
   name: "json.strappend",
   summary: "Appends a JSON string to the strings at a path of a JSON document.",
   since: "1.0.0",
-  arity: -3,
   flags: ["write", "denyoom"],
-  arguments: [key, optionalPath, value],
+  syntax: "key [path] value",
   run(context, args) {
     if (args.length > 4) throw new JsonError(errorFor.wrongArity("json.strappend"));
     const suffix = parseWithin(context.budget, args.at(-1)!).value;

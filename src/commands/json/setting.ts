@@ -4,7 +4,7 @@ import { Budget } from "../../base/budget.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
 import { Edit, innermostFirst, outermost } from "../../values/json/editing.ts";
-import { type FloatType, floatTypes, roundArrays } from "../../values/json/float-types.ts";
+import { type FloatType, roundArrays } from "../../values/json/float-types.ts";
 import { formatJson } from "../../values/json/format.ts";
 import { JsonObject } from "../../values/json/json-object.ts";
 import { JsonValue } from "../../values/json/json-value.ts";
@@ -25,18 +25,13 @@ import { type JsonPath, parseCommandPath, parsePathWithin } from "../../values/j
 import { nameSizeOf, Size } from "../../values/json/sizes.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { keyRangeWithStep } from "../../engine/key-specs.ts";
 import {
   allowForDocuments,
   existing,
   findDocument,
   jsonCommand,
   keepEdit,
-  key,
   legacyRoot,
-  optionalPath,
-  path,
-  value,
   workOf,
 } from "./definition.ts";
 import { type Condition, optionsIn } from "./set-options.ts";
@@ -59,33 +54,8 @@ const set = jsonCommand({
   name: "json.set",
   summary: "Sets the values at a path of a JSON document, or creates the document.",
   since: "1.0.0",
-  arity: -4,
   flags: ["write", "denyoom"],
-  arguments: [
-    key,
-    path,
-    value,
-    {
-      name: "condition",
-      type: "oneof",
-      optional: true,
-      arguments: [
-        { name: "nx", type: "pure-token", token: "NX" },
-        { name: "xx", type: "pure-token", token: "XX" },
-      ],
-    },
-    {
-      name: "fpha",
-      type: "oneof",
-      token: "FPHA",
-      optional: true,
-      arguments: floatTypes.map(({ name }) => ({
-        name: name.toLowerCase(),
-        type: "pure-token",
-        token: name,
-      })),
-    },
-  ],
+  syntax: "key path value condition=[NX | XX] [FPHA <BF16 | FP16 | FP32 | FP64>]",
   // A replica gets the rounded numbers: older releases lack FPHA, and later changes must not be rounded again.
   effects(context, args) {
     const { condition, floatType } = optionsIn(context, args);
@@ -114,9 +84,9 @@ const merge = jsonCommand({
   name: "json.merge",
   summary: "Applies a merge patch (RFC 7396) to the values at a path of a JSON document.",
   since: "2.6.0",
-  arity: -4,
   flags: ["write", "denyoom"],
-  arguments: [key, path, value],
+  arity: -4,
+  syntax: "key path value",
   run(context, args) {
     const { condition, floatType } = optionsIn(context, args);
     if (condition !== null || floatType !== null) throw new JsonError(errors.syntax);
@@ -128,11 +98,10 @@ const setMany = jsonCommand({
   name: "json.mset",
   summary: "Sets values in several JSON documents at once.",
   since: "2.6.0",
-  arity: -4,
   flags: ["write", "denyoom"],
-  keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 3 }, "RW", "access", "update")],
+  keys: ["RW access update"],
   work: workOf(true, 3),
-  arguments: [{ name: "triplet", type: "block", multiple: true, arguments: [key, path, value] }],
+  syntax: "triplet=<key path value>...",
   effectOnKey: (args, at) => ["JSON.SET", ...args.slice(at, at + 3)],
   run(context, args) {
     if (args.length % 3 !== 1) throw new JsonError(errorFor.wrongArity("json.mset"));
@@ -268,11 +237,10 @@ const remove = {
   summary:
     "Deletes the values at a path of a JSON document, and the key with the last member or element of its root.",
   since: "1.0.0",
-  arity: -2,
   flags: ["write"],
   event: "json.del",
   walksDocument: true,
-  arguments: [key, optionalPath],
+  syntax: "key [path]",
   run(context: DataContext, args: readonly string[]): void {
     const { db, reply } = context;
     // Redis ignores further arguments.
@@ -300,9 +268,8 @@ const clear = jsonCommand({
   name: "json.clear",
   summary: "Empties the arrays and objects at a path of a JSON document, and sets the numbers there to 0.",
   since: "2.0.0",
-  arity: -2,
   flags: ["write"],
-  arguments: [key, optionalPath],
+  syntax: "key [path]",
   run(context, args) {
     if (args.length > 3) throw new JsonError(errorFor.wrongArity("json.clear"));
     const entry = existing(findDocument(context, args[1]!));

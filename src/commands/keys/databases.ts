@@ -6,49 +6,29 @@ import { hasOtherShards } from "../../engine/slots/ownership.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import {
-  type ArgumentSpec,
-  type Command,
-  type CommandFacts,
-  type DataCommand,
-  unlessSpanning,
-} from "../../engine/command.ts";
+import { type Command, type CommandFacts, dataCommand, unlessSpanning } from "../../engine/command.ts";
 import { emptiesDatabase, emptiesDatabases } from "../costs/values.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { firstErrorOrFirst, onEveryShard } from "../../engine/slots/splits.ts";
 import { dropIndexesByFlush } from "../search/definition-changes.ts";
-
-const flushType: ArgumentSpec = {
-  name: "flush-type",
-  type: "oneof",
-  optional: true,
-  arguments: [
-    { name: "async", type: "pure-token", token: "ASYNC", since: "4.0.0" },
-    { name: "sync", type: "pure-token", token: "SYNC", since: "6.2.0" },
-  ],
-};
 
 const flushHistory: CommandFacts["history"] = [
   ["4.0.0", "Takes `ASYNC`."],
   ["6.2.0", "Takes `SYNC`."],
 ];
 
-const flushall = {
+const flushall = dataCommand({
   name: "flushall",
   usesAllKeys: true,
-  scope: "data",
   summary: "Deletes all keys of all databases.",
   since: "1.0.0",
   history: flushHistory,
   group: "server",
-  complexity: "O(1)",
-  arity: -1,
   flags: ["write"],
   effects: "as-called",
   work: emptiesDatabases,
   categories: ["keyspace", "dangerous"],
-  keySpecs: [],
-  arguments: [flushType],
+  syntax: "flush-type=[ASYNC@4.0.0 | SYNC@6.2.0]",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   splitOverShards: onEveryShard(firstErrorOrFirst),
   coversOneShard: unlessSpanning,
@@ -60,25 +40,21 @@ const flushall = {
     if (context.isForScript) for (const db of context.keyspace.databases) freeFlushed(db);
     context.reply.ok();
   },
-} as const satisfies DataCommand;
+});
 
-const flushdb = {
+const flushdb = dataCommand({
   name: "flushdb",
   usesAllKeys: true,
   usesOneDatabase: true,
-  scope: "data",
   summary: "Deletes all keys of the selected database.",
   since: "1.0.0",
   history: flushHistory,
   group: "server",
-  complexity: "O(1)",
-  arity: -1,
   flags: ["write"],
   effects: "as-called",
   work: emptiesDatabase,
   categories: ["keyspace", "dangerous"],
-  keySpecs: [],
-  arguments: [flushType],
+  syntax: "flush-type=[ASYNC@4.0.0 | SYNC@6.2.0]",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   splitOverShards: onEveryShard(firstErrorOrFirst),
   coversOneShard: unlessSpanning,
@@ -90,27 +66,20 @@ const flushdb = {
     if (context.isForScript) freeFlushed(context.db);
     context.reply.ok();
   },
-} as const satisfies DataCommand;
+});
 
-const swapdb = {
+const swapdb = dataCommand({
   name: "swapdb",
   usesAllKeys: true,
   isForOneShard: true,
-  scope: "data",
   summary: "Swaps the contents of two databases, for all clients at once.",
   since: "4.0.0",
   group: "server",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["write", "fast"],
   effects: "as-called",
   work: plain,
   categories: ["keyspace", "dangerous"],
-  keySpecs: [],
-  arguments: [
-    { name: "index1", type: "integer" },
-    { name: "index2", type: "integer" },
-  ],
+  syntax: "index1:int index2:int",
   swapsDatabases: true,
   changesUnnamedKeys: () => true,
   run(context, args) {
@@ -128,7 +97,7 @@ const swapdb = {
     context.keyspace.swap(first, second);
     context.reply.ok();
   },
-} as const satisfies DataCommand;
+});
 
 export const databaseCommands: readonly Command[] = [flushall, flushdb, swapdb];
 

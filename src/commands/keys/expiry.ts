@@ -4,132 +4,106 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, CommandFacts, DataCommand } from "../../engine/command.ts";
+import { type Command, type CommandFacts, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { deadlineOf, type DeadlineScale } from "../deadline.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { changesKeys } from "../costs/values.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { addExpiry } from "../../engine/effects/rewrites.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const condition: ArgumentSpec = {
-  name: "condition",
-  type: "oneof",
-  since: "7.0.0",
-  optional: true,
-  arguments: [
-    { name: "nx", type: "pure-token", token: "NX" },
-    { name: "xx", type: "pure-token", token: "XX" },
-    { name: "gt", type: "pure-token", token: "GT" },
-    { name: "lt", type: "pure-token", token: "LT" },
-  ],
-};
-
 const conditionHistory: CommandFacts["history"] = [["7.0.0", "Takes `NX`, `XX`, `GT` and `LT`."]];
 
-const expire = {
+const expire = dataCommand({
   name: "expire",
-  scope: "data",
   summary: "Lets a key expire a number of seconds from now.",
   since: "1.0.0",
   history: conditionHistory,
   group: "generic",
   complexity: "O(log N) with N volatile keys",
-  arity: -3,
   flags: ["write", "fast"],
   effects: addExpiry,
   work: changesKeys,
   ignoresValues: true,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [key, { name: "seconds", type: "integer" }, condition],
+  keys: ["RW update"],
+  syntax: "key seconds:int condition=[NX | XX | GT | LT]@7.0.0",
   run(context, args) {
     expireKey(context, args, { unitMs: 1000, fromMs: context.nowMs, commandName: "expire" });
   },
-} as const satisfies DataCommand;
+});
 
-const pexpire = {
+const pexpire = dataCommand({
   name: "pexpire",
-  scope: "data",
   summary: "Lets a key expire a number of milliseconds from now.",
   since: "2.6.0",
   history: conditionHistory,
   group: "generic",
   complexity: "O(log N) with N volatile keys",
-  arity: -3,
   flags: ["write", "fast"],
   effects: addExpiry,
   work: changesKeys,
   ignoresValues: true,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [key, { name: "milliseconds", type: "integer" }, condition],
+  keys: ["RW update"],
+  syntax: "key milliseconds:int condition=[NX | XX | GT | LT]@7.0.0",
   run(context, args) {
     expireKey(context, args, { unitMs: 1, fromMs: context.nowMs, commandName: "pexpire" });
   },
-} as const satisfies DataCommand;
+});
 
-const expireat = {
+const expireat = dataCommand({
   name: "expireat",
-  scope: "data",
   summary: "Lets a key expire at a Unix time in seconds.",
   since: "1.2.0",
   history: conditionHistory,
   group: "generic",
   complexity: "O(log N) with N volatile keys",
-  arity: -3,
   flags: ["write", "fast"],
   effects: addExpiry,
   work: changesKeys,
   ignoresValues: true,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [key, { name: "unix-time-seconds", type: "unix-time" }, condition],
+  keys: ["RW update"],
+  syntax: "key unix-time-seconds:unix-time condition=[NX | XX | GT | LT]@7.0.0",
   run(context, args) {
     expireKey(context, args, { unitMs: 1000, fromMs: 0, commandName: "expireat" });
   },
-} as const satisfies DataCommand;
+});
 
-const pexpireat = {
+const pexpireat = dataCommand({
   name: "pexpireat",
-  scope: "data",
   summary: "Lets a key expire at a Unix time in milliseconds.",
   since: "2.6.0",
   history: conditionHistory,
   group: "generic",
   complexity: "O(log N) with N volatile keys",
-  arity: -3,
   flags: ["write", "fast"],
   effects: addExpiry,
   work: changesKeys,
   ignoresValues: true,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [key, { name: "unix-time-milliseconds", type: "unix-time" }, condition],
+  keys: ["RW update"],
+  syntax: "key unix-time-milliseconds:unix-time condition=[NX | XX | GT | LT]@7.0.0",
   run(context, args) {
     expireKey(context, args, { unitMs: 1, fromMs: 0, commandName: "pexpireat" });
   },
-} as const satisfies DataCommand;
+});
 
-const persist = {
+const persist = dataCommand({
   name: "persist",
-  scope: "data",
   summary: "Removes the expiry time of a key.",
   since: "2.2.0",
   group: "generic",
   complexity: "O(log N) with N volatile keys",
-  arity: 2,
   flags: ["write", "fast"],
   effects: "as-called",
   work: plain,
   ignoresValues: true,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [key],
+  keys: ["RW update"],
+  syntax: "key",
   run(context, args) {
     const entry = context.db.find(args[1] ?? "");
     const had = entry !== undefined && entry.expireAtMs !== 0;
     if (had) context.db.clearExpiry(entry);
     context.reply.integer(had ? 1 : 0);
   },
-} as const satisfies DataCommand;
+});
 
 export const expiryCommands: readonly Command[] = [expire, pexpire, expireat, pexpireat, persist];
 

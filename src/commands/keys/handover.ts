@@ -6,15 +6,13 @@ import { sharedSettingsLevel } from "../../base/version.ts";
 import { dumpOf } from "../../rdb/dump.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
-import { keyRange, keyRangeWithStep } from "../../engine/key-specs.ts";
+import { type Command, type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
 
 const facts = {
-  scope: "data",
   since: "0.1.0",
   group: "raft",
   internal: true,
-} as const satisfies Partial<DataCommand>;
+} as const satisfies Partial<Declaration<DataCommand>>;
 
 /** A key as it was when it was asked for. */
 export interface KeyCopy {
@@ -31,15 +29,14 @@ export interface KeyCopy {
  * Answers for each key nil, or version, milliseconds that are left to it, and value. Like RAFT.VERSIONS it is not `readonly`, so that
  * the leader is asked also after READONLY.
  */
-const copies: DataCommand = {
+const copies = dataCommand({
   ...facts,
   name: "raft.copies",
   summary: "Returns for each key its value, expiry time and revision.",
   complexity: "O(N) with N bytes of the values",
-  arity: -2,
   flags: ["noscript", "no_multi"],
-  keySpecs: [keyRange(1, -1, "RO", "access")],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0, multiple: true }],
+  keys: ["RO access"],
+  syntax: "key...",
   run({ budget, db, reply, nowMs }, args) {
     const payloads = new Map<string, string | null>();
     const found = args.slice(1).map((key) => {
@@ -66,7 +63,7 @@ const copies: DataCommand = {
       reply.bulk(copy.payload ?? "");
     }
   },
-};
+});
 
 /** The command that answers with the copies of `keys`. */
 export function copiesArgs(keys: readonly string[]): readonly string[] {
@@ -87,27 +84,16 @@ export function copiesIn(answer: ReplyValue, keys: readonly string[]): KeyCopy[]
 }
 
 /** `RAFT.HANDOVER { key version } …` answers for each key 0 when it has changed since, else 1: it is gone. */
-const handover: DataCommand = {
+const handover = dataCommand({
   ...facts,
   name: "raft.handover",
   summary: "Deletes keys that have not changed since they were copied elsewhere.",
   complexity: "O(N) with N elements of the values",
-  arity: -3,
   flags: ["write", "noscript", "no_multi"],
   effects: "result",
   level: sharedSettingsLevel,
-  keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 2 }, "RW", "delete")],
-  arguments: [
-    {
-      name: "data",
-      type: "block",
-      multiple: true,
-      arguments: [
-        { name: "key", type: "key", keySpecIndex: 0 },
-        { name: "version", type: "integer" },
-      ],
-    },
-  ],
+  keys: ["RW delete"],
+  syntax: "data=<key version:int>...",
   run({ db, reply }, args) {
     if (args.length % 2 === 0) return reply.error(errors.syntax);
     reply.array((args.length - 1) / 2);
@@ -119,7 +105,7 @@ const handover: DataCommand = {
       reply.integer(isSame ? 1 : 0);
     }
   },
-};
+});
 
 /** The command that deletes what has been copied. */
 export function handoverArgs(copied: readonly KeyCopy[]): readonly string[] {

@@ -7,7 +7,7 @@ import { matchesGlob } from "../../base/glob.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { stagedCount } from "../../keyspace/staging-upkeep.ts";
 import { errors } from "../../resp/errors.ts";
-import { type Command, type DataCommand, unlessSpanning } from "../../engine/command.ts";
+import { type Command, dataCommand, unlessSpanning } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { arrayReply, elementsIn, isErrorReply, isNilReply } from "../../engine/slots/encoded-replies.ts";
 import { attemptScanOf, attemptScanSteps, runAttemptScan } from "./attempt-scan.ts";
@@ -20,21 +20,18 @@ import { plain } from "../../engine/limits/work.ts";
 import { drawFromAllShards, matchingNamesInSlots, randomNameInSlots, slotsOfPart } from "./shard-counts.ts";
 import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
 
-const keys = {
+const keys = dataCommand({
   name: "keys",
   usesAllKeys: true,
   usesOneDatabase: true,
-  scope: "data",
   summary: "Returns the names of all keys that match a pattern, in the order of their creation.",
   since: "1.0.0",
   group: "generic",
   complexity: "O(N) with N keys in the database",
-  arity: 2,
   flags: ["readonly"],
   work: matchesKeys,
   categories: ["keyspace", "dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "pattern", type: "pattern" }],
+  syntax: "pattern",
   tips: ["request_policy:all_shards", "nondeterministic_output_order"],
   splitOverShards: onEveryShard(
     (replies) => replies.find(isErrorReply) ?? arrayReply(replies.flatMap(elementsIn)),
@@ -58,19 +55,17 @@ const keys = {
     context.reply.array(names.length);
     for (const name of names) context.reply.bulk(name);
   },
-} as const satisfies DataCommand;
+});
 
-const scan = {
+const scan = dataCommand({
   name: "scan",
   usesAllKeys: true,
   usesOneDatabase: true,
-  scope: "data",
   summary: "Walks over all keys step by step, from the newest to the oldest.",
   since: "2.8.0",
   history: [["6.0.0", "Takes `TYPE`."]],
   group: "generic",
   complexity: "O(log N + COUNT) a step with N keys in the database",
-  arity: -2,
   flags: ["readonly"],
   work: {
     ...scansKeys,
@@ -79,13 +74,7 @@ const scan = {
       return request === null ? scansKeys.before!(call) : attemptScanSteps(call, request);
     },
   },
-  keySpecs: [],
-  arguments: [
-    { name: "cursor", type: "integer" },
-    { name: "pattern", type: "pattern", token: "MATCH", optional: true },
-    { name: "count", type: "integer", token: "COUNT", optional: true },
-    { name: "type", type: "string", token: "TYPE", optional: true, since: "6.0.0" },
-  ],
+  syntax: "cursor:int [MATCH pattern] [COUNT count:int] [TYPE type]@6.0.0",
   tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
   splitOverShards: (call, layout) => onEveryShard(mergeScans)({ ...call, args: scanArgs(call) }, layout),
   readsEachSlot: "cursor",
@@ -114,22 +103,17 @@ const scan = {
     context.reply.array(names.length);
     for (const name of names) context.reply.bulk(name);
   },
-} as const satisfies DataCommand;
+});
 
-const randomkey = {
+const randomkey = dataCommand({
   name: "randomkey",
   usesAllKeys: true,
   usesOneDatabase: true,
-  scope: "data",
   summary: "Returns the name of a key drawn at random.",
   since: "1.0.0",
   group: "generic",
-  complexity: "O(1)",
-  arity: 1,
   flags: ["readonly"],
   work: drawsKey,
-  keySpecs: [],
-  arguments: [],
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
   splitOverShards: onEveryShard((replies) => replies.find((reply) => !isNilReply(reply)) ?? replies[0]!),
   readsEachSlot: "draw",
@@ -147,23 +131,18 @@ const randomkey = {
     if (entry === undefined) context.reply.nil();
     else context.reply.bulk(entry.key);
   },
-} as const satisfies DataCommand;
+});
 
-const dbsize = {
+const dbsize = dataCommand({
   name: "dbsize",
   usesAllKeys: true,
   usesOneDatabase: true,
-  scope: "data",
   summary: "Returns how many keys the selected database holds.",
   since: "1.0.0",
   group: "server",
-  complexity: "O(1)",
-  arity: 1,
   flags: ["readonly", "fast"],
   work: plain,
   categories: ["keyspace"],
-  keySpecs: [],
-  arguments: [],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
   splitOverShards: onEveryShard(sumOfReplies),
   readsEachSlot: "count",
@@ -174,7 +153,7 @@ const dbsize = {
     const covers = slotsOfPart(context);
     reply.integer(covers === null ? db.size - stagedCount(keyspace, db) : countInSlots(db, covers));
   },
-} as const satisfies DataCommand;
+});
 
 export const iterationCommands: readonly Command[] = [keys, scan, randomkey, dbsize];
 

@@ -7,7 +7,7 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { LaterReply } from "../../engine/ports/client-port.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { changedSince, copiesArgs, copiesIn, handoverArgs, type KeyCopy } from "./handover.ts";
@@ -152,9 +152,8 @@ function isTaken(kind: string | undefined): boolean {
   return kind !== undefined && kind !== "error";
 }
 
-const migrate: LocalCommand = {
+const migrate = localCommand({
   name: "migrate",
-  scope: "local",
   summary: "Moves keys to another server.",
   since: "2.6.0",
   history: [
@@ -165,65 +164,24 @@ const migrate: LocalCommand = {
   ],
   group: "generic",
   complexity: "O(N) with N bytes of the values, which go over the network, and are restored there.",
-  arity: -6,
-  flags: ["write", "movablekeys"],
+  flags: ["write"],
   categories: ["keyspace", "dangerous"],
-  keySpecs: [
+  keys: [
     {
-      flags: ["RW", "access", "delete"],
+      flags: "RW access delete",
       beginSearch: { kind: "index", index: 3, isUsed: (args) => placeOfKeys(args) === 0 },
       findKeys: { kind: "range", lastKey: 0, step: 1, limit: 0 },
     },
     {
-      flags: ["RW", "access", "delete", "incomplete"],
+      flags: "RW access delete incomplete",
       beginSearch: { kind: "keyword", keyword: "KEYS", startFrom: -2, find: (args) => placeOfKeys(args) - 1 },
       findKeys: { kind: "range", lastKey: -1, step: 1, limit: 0 },
     },
   ],
   tips: ["nondeterministic_output"],
-  arguments: [
-    { name: "host", type: "string" },
-    { name: "port", type: "integer" },
-    {
-      name: "key-selector",
-      type: "oneof",
-      arguments: [
-        { name: "key", type: "key", keySpecIndex: 0 },
-        { name: "empty-string", type: "pure-token", token: '""' },
-      ],
-    },
-    { name: "destination-db", type: "integer" },
-    { name: "timeout", type: "integer" },
-    { name: "copy", type: "pure-token", token: "COPY", since: "3.0.0", optional: true },
-    { name: "replace", type: "pure-token", token: "REPLACE", since: "3.0.0", optional: true },
-    {
-      name: "authentication",
-      type: "oneof",
-      optional: true,
-      arguments: [
-        { name: "auth", type: "string", token: "AUTH", since: "4.0.7" },
-        {
-          name: "auth2",
-          type: "block",
-          token: "AUTH2",
-          since: "6.0.0",
-          arguments: [
-            { name: "username", type: "string" },
-            { name: "password", type: "string" },
-          ],
-        },
-      ],
-    },
-    {
-      name: "keys",
-      type: "key",
-      keySpecIndex: 1,
-      token: "KEYS",
-      since: "3.0.6",
-      optional: true,
-      multiple: true,
-    },
-  ],
+  syntax: `host port:int key-selector=<key | empty-string='""'> destination-db:int timeout:int
+    [COPY]@3.0.0 [REPLACE]@3.0.0 authentication=[AUTH auth@4.0.7 | AUTH2 <username password>@6.0.0]
+    [KEYS keys:key...]@3.0.6`,
   isSecret: (args, at) => at > 5 && (/^auth2?$/i.test(args[at - 1]!) || /^auth2$/i.test(args[at - 2]!)),
   run(context, args) {
     const { cluster, reply } = context;
@@ -235,6 +193,6 @@ const migrate: LocalCommand = {
     if (!cluster.sharesSettings) return reply.error(errors.migrationTooEarly);
     new Migration(context, options).begin();
   },
-};
+});
 
 export const migrationCommands: readonly Command[] = [migrate];

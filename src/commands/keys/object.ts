@@ -4,46 +4,37 @@
 import { encodingOf, referenceCount } from "../../values/value.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, ContainerCommand, DataCommand } from "../../engine/command.ts";
+import { type Command, containerCommand, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { plain } from "../../engine/limits/work.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const encoding = {
-  name: "encoding",
-  scope: "data",
+const encoding = dataCommand({
+  name: "object|encoding",
   summary: "Returns the encoding that Redis would give the value of a key.",
   since: "2.2.3",
   group: "generic",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["readonly"],
   work: plain,
-  keySpecs: [oneKey(2, "RO")],
-  arguments: [key],
+  keys: ["RO"],
+  syntax: "key",
   tips: ["nondeterministic_output"],
   run(context, args) {
     const entry = lookUp(context, args);
     if (entry !== undefined) context.reply.bulk(encodingOf(entry));
   },
-} as const satisfies DataCommand;
+});
 
-const freq = {
-  name: "freq",
-  scope: "data",
+const freq = dataCommand({
+  name: "object|freq",
   summary: "Returns how often a key is accessed on the node that answers, on a logarithmic scale to 255.",
   since: "4.0.0",
   group: "generic",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["readonly"],
   work: plain,
   ignoresValues: true,
-  keySpecs: [oneKey(2, "RO")],
-  arguments: [key],
+  keys: ["RO"],
+  syntax: "key",
   tips: ["nondeterministic_output"],
   // Each node knows only of its own reads.
   differsBetweenNodes: () => true,
@@ -54,21 +45,18 @@ const freq = {
     if (frequency === null) context.reply.error(errors.objectNoFrequency);
     else context.reply.integer(frequency.at(entry.accessedMs, context.nowMs));
   },
-} as const satisfies DataCommand;
+});
 
-const idletime = {
-  name: "idletime",
-  scope: "data",
+const idletime = dataCommand({
+  name: "object|idletime",
   summary: "Returns the seconds since a key was last accessed on the node that answers.",
   since: "2.2.3",
   group: "generic",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["readonly"],
   work: plain,
   ignoresValues: true,
-  keySpecs: [oneKey(2, "RO")],
-  arguments: [key],
+  keys: ["RO"],
+  syntax: "key",
   tips: ["nondeterministic_output"],
   // Each node knows only of its own reads.
   differsBetweenNodes: () => true,
@@ -78,26 +66,23 @@ const idletime = {
     if (context.keyspace.frequency !== null) return context.reply.error(errors.objectNoIdleTime);
     context.reply.integer(Math.max(0, Math.floor((context.nowMs - entry.accessedMs) / 1000)));
   },
-} as const satisfies DataCommand;
+});
 
-const refcount = {
-  name: "refcount",
-  scope: "data",
+const refcount = dataCommand({
+  name: "object|refcount",
   summary: "Returns the reference count that Redis would give the value of a key.",
   since: "2.2.3",
   group: "generic",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["readonly"],
   work: plain,
-  keySpecs: [oneKey(2, "RO")],
-  arguments: [key],
+  keys: ["RO"],
+  syntax: "key",
   tips: ["nondeterministic_output"],
   run(context, args) {
     const entry = lookUp(context, args);
     if (entry !== undefined) context.reply.integer(referenceCount(entry));
   },
-} as const satisfies DataCommand;
+});
 
 const help = helpSubcommand({
   container: "object",
@@ -106,19 +91,13 @@ const help = helpSubcommand({
   since: "6.2.0",
 });
 
-const object = {
+const object = containerCommand({
   name: "object",
-  scope: "container",
   summary: "Tells what the value of a key is made of.",
   since: "2.2.3",
   group: "generic",
-  complexity: "See each subcommand.",
-  arity: -2,
-  flags: [],
-  keySpecs: [],
-  arguments: [],
   subcommands: [encoding, freq, idletime, refcount, help],
-} as const satisfies ContainerCommand;
+});
 
 export const objectCommands: readonly Command[] = [object];
 

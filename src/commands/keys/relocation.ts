@@ -7,28 +7,22 @@ import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { valueTypes } from "../../values/table.ts";
 import { forkOf, type Value } from "../../values/value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { readDatabaseIndex } from "../database-index.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { changesKeys, copiesValue } from "../costs/values.ts";
 
-const rename = {
+const rename = dataCommand({
   name: "rename",
-  scope: "data",
   summary: "Gives a key another name, in place of the key that had it.",
   since: "1.0.0",
   group: "generic",
   complexity: "O(log N) with N keys in the database",
-  arity: 3,
   flags: ["write"],
   effects: "as-called",
   work: changesKeys,
-  keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "OW", "update")],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "newkey", type: "key", keySpecIndex: 1 },
-  ],
+  keys: ["RW access delete", "OW update"],
+  syntax: "key newkey:key",
   stores: "move",
   run(context, args) {
     const { db, reply } = context;
@@ -38,25 +32,20 @@ const rename = {
     if (entry.key !== name) moveEntry(entry, { from: db, to: db, name, event: "rename" });
     reply.ok();
   },
-} as const satisfies DataCommand;
+});
 
-const renamenx = {
+const renamenx = dataCommand({
   name: "renamenx",
-  scope: "data",
   summary: "Gives a key another name unless there is a key of that name.",
   since: "1.0.0",
   history: [["3.2.0", "Answers 0 instead of an error when both names are the same."]],
   group: "generic",
   complexity: "O(log N) with N keys in the database",
-  arity: 3,
   flags: ["write", "fast"],
   effects: "as-called",
   work: changesKeys,
-  keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "OW", "insert")],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "newkey", type: "key", keySpecIndex: 1 },
-  ],
+  keys: ["RW access delete", "OW insert"],
+  syntax: "key newkey:key",
   stores: "move",
   run(context, args) {
     const { db, reply } = context;
@@ -67,16 +56,14 @@ const renamenx = {
     moveEntry(entry, { from: db, to: db, name, event: "rename" });
     reply.integer(1);
   },
-} as const satisfies DataCommand;
+});
 
-const copy = {
+const copy = dataCommand({
   name: "copy",
-  scope: "data",
   summary: "Copies the value and the TTL of a key to another name or database.",
   since: "6.2.0",
   group: "generic",
   complexity: "O(N) with N elements of a collection, O(1) for a string",
-  arity: -3,
   flags: ["write", "denyoom"],
   effects(context, args) {
     const type = context.db.peek(args[1]!, true)?.type ?? "string";
@@ -84,13 +71,8 @@ const copy = {
     else context.effects.addAsCalled(context, args);
   },
   work: copiesValue,
-  keySpecs: [oneKey(1, "RO", "access"), oneKey(2, "OW", "update")],
-  arguments: [
-    { name: "source", type: "key", keySpecIndex: 0 },
-    { name: "destination", type: "key", keySpecIndex: 1 },
-    { name: "destination-db", type: "integer", token: "DB", optional: true },
-    { name: "replace", type: "pure-token", token: "REPLACE", optional: true },
-  ],
+  keys: ["RO access", "OW update"],
+  syntax: "source:key destination:key [DB destination-db:int] [REPLACE]",
   stores: "copy",
   keysInDatabases(args, dbIndex) {
     const option = args.findLastIndex((arg, at) => at > 2 && arg.toLowerCase() === "db");
@@ -112,25 +94,20 @@ const copy = {
     options.target.notice(name, "copy_to");
     reply.integer(1);
   },
-} as const satisfies DataCommand;
+});
 
-const move = {
+const move = dataCommand({
   name: "move",
-  scope: "data",
   summary: "Moves a key to another database unless that has a key of its name.",
   since: "1.0.0",
   group: "generic",
   complexity: "O(log N) with N keys in the database",
-  arity: 3,
   flags: ["write", "fast"],
   effects: "as-called",
   work: changesKeys,
   fills: (args) => Number(args[2]),
-  keySpecs: [oneKey(1, "RW", "access", "update")],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "db", type: "integer" },
-  ],
+  keys: ["RW access update"],
+  syntax: "key db:int",
   stores: "move",
   keysInDatabases: ([, key = "", index], dbIndex) => [
     { dbIndex, key },
@@ -146,7 +123,7 @@ const move = {
     moveEntry(entry, { from: db, to: target, name: entry.key, event: "move" });
     reply.integer(1);
   },
-} as const satisfies DataCommand;
+});
 
 function databaseIn(text: string | undefined, otherwise: number): number {
   const index = parseSafeInteger(text ?? "");

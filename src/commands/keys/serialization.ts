@@ -10,28 +10,23 @@ import { checkMemoryFor } from "../../engine/limits/memory-guard.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { dumpOf, isIntact, restoredValue } from "../../rdb/dump.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, type DataCommand, type Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { deadlineOf } from "../deadline.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { dumpsValue, restoresValue } from "../costs/values.ts";
-
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
 const frequencyMax = 255;
 
-const dump = {
+const dump = dataCommand({
   name: "dump",
-  scope: "data",
   summary: "Returns the value of a key as bytes for RESTORE.",
   since: "2.6.0",
   group: "generic",
   complexity: "O(N) with N bytes of the value",
-  arity: 2,
   flags: ["readonly"],
   work: dumpsValue,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key],
+  keys: ["RO access"],
+  syntax: "key",
   tips: ["nondeterministic_output"],
   run({ db, keyspace, reply }, args) {
     const entry = db.read(args[1] ?? "");
@@ -40,11 +35,10 @@ const dump = {
     if (payload === null) reply.error(errors.stringTooLong);
     else reply.bulk(payload);
   },
-} as const satisfies DataCommand;
+});
 
-const restore = {
+const restoreFacts: Declaration<DataCommand> = {
   name: "restore",
-  scope: "data",
   summary: "Creates a key from what DUMP has returned.",
   since: "2.6.0",
   history: [
@@ -54,22 +48,13 @@ const restore = {
   ],
   group: "generic",
   complexity: "O(N) with N bytes of the value, O(N*log(N)) for a sorted set of N members",
-  arity: -4,
   flags: ["write", "denyoom"],
   effects: "result",
   work: restoresValue,
   categories: ["dangerous"],
-  keySpecs: [oneKey(1, "OW", "update")],
-  arguments: [
-    key,
-    { name: "ttl", type: "integer" },
-    { name: "serialized-value", type: "string" },
-    { name: "replace", type: "pure-token", token: "REPLACE", since: "3.0.0", optional: true },
-    { name: "absttl", type: "pure-token", token: "ABSTTL", since: "5.0.0", optional: true },
-    { name: "seconds", type: "integer", token: "IDLETIME", since: "5.0.0", optional: true },
-    { name: "frequency", type: "integer", token: "FREQ", since: "5.0.0", optional: true },
-  ],
-  stores: "copy",
+  keys: ["OW update"],
+  syntax: `key ttl:int serialized-value [REPLACE]@3.0.0 [ABSTTL]@5.0.0 [IDLETIME seconds:int]@5.0.0
+    [FREQ frequency:int]@5.0.0`,
   storedType: moduleTypeIn,
   run(context, args) {
     const { db, reply, nowMs } = context;
@@ -101,13 +86,13 @@ const restore = {
     if (deadlineMs !== 0) db.setExpiry(entry, deadlineMs, "");
     reply.ok();
   },
-} as const satisfies DataCommand;
+};
+
+const restore = dataCommand({ ...restoreFacts, stores: "copy" });
 
 // A cross-shard transaction measures the result of RESTORE-ASKING by its arguments. Changing that needs a feature level.
-const { stores: _, ...restoreFacts } = restore;
-
 /** For MIGRATE between nodes of Redis Cluster, which may ask a node that does not own the slot yet; here every node does. */
-const restoreAsking = {
+const restoreAsking = dataCommand({
   ...restoreFacts,
   name: "restore-asking",
   summary: "Creates a key from what DUMP has returned, for a node that moves slots.",
@@ -117,7 +102,7 @@ const restoreAsking = {
   flags: ["write", "denyoom", "asking"],
   effects: "result",
   categories: ["keyspace", "dangerous"],
-} as const satisfies DataCommand;
+});
 
 /** The value of any module counts as a JSON document unless it is known to be of another type, as it did at feature level 14. */
 function moduleTypeIn(args: readonly string[], level: number): TypeRecord | undefined {

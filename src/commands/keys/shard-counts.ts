@@ -8,7 +8,7 @@ import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
 import { formatSlots, parseSlots, rangesOf, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
-import type { DataCommand } from "../../engine/command.ts";
+import { dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { AllShardsView } from "../../engine/slots/all-shards-view.ts";
 import { countInSlots } from "../../engine/slots/slot-keys.ts";
@@ -41,12 +41,12 @@ export function keysResultOf(reply: string): KeysResult {
   return { slots: parseSlots(texts[0] ?? "") ?? [], count: Number(texts[1]), names: texts.slice(2) };
 }
 
-export const keysCommand: DataCommand = {
+export const keysCommand = dataCommand({
   ...readFacts,
   name: "raft.keys",
   summary: "Internal: runs DBSIZE, KEYS or RANDOMKEY on those of the given slots that the shard serves.",
-  complexity: "As the command in it.",
   arity: -4,
+  complexity: "As the command in it.",
   runsOthers: true,
   usedKeys: () => ({ keys: [], isWhole: true }),
   run(context, [, pins = "", slots = "", ...args]) {
@@ -66,7 +66,7 @@ export const keysCommand: DataCommand = {
       count > 0 && command?.scope === "data" ? (command.namesInSlots?.(context, args, covers) ?? []) : [];
     answerTexts(reply, [formatSlots(rangesOf(covers)), String(count), ...names]);
   },
-};
+});
 
 /**
  * Within a cross-shard transaction, while keys that have migrated away are not freed yet: the slots whose keys count here. Otherwise null,

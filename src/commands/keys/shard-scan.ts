@@ -6,7 +6,7 @@ import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { keyInSlot } from "../../sharding/state/slot-tags.ts";
-import type { DataCommand } from "../../engine/command.ts";
+import { dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { globCost } from "../costs/glob.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
@@ -85,7 +85,7 @@ export function mergeScans(replies: readonly string[]): string {
   return scanReply(to, names);
 }
 
-export const scanStepCommand: DataCommand = {
+export const scanStepCommand = dataCommand({
   ...readFacts,
   name: "raft.scan",
   summary: "Internal: runs one shard's step of a SCAN over all shards.",
@@ -115,7 +115,7 @@ export const scanStepCommand: DataCommand = {
         texts.push(entry.key);
     answerTexts(reply, texts);
   },
-};
+});
 
 function stepOf(
   { db, keyspace }: Pick<DataContext, "db" | "keyspace">,

@@ -10,9 +10,9 @@ import type { Value } from "../../values/value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
+import type { KeyDeclaration } from "../../engine/key-specs.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { storeCollection } from "../typed-entry.ts";
 import { sortsElements } from "../costs/sorting.ts";
 import {
@@ -24,73 +24,37 @@ import {
 } from "./sort-options.ts";
 import { type Sortable, sortedElements } from "./sort-order.ts";
 
-const patternKeys: KeySpec = {
+const patternKeys: KeyDeclaration = {
   notes: "The keys of BY and GET follow from the elements that are sorted.",
-  flags: ["RO", "access"],
+  flags: "RO access",
   beginSearch: { kind: "unknown" },
   findKeys: { kind: "unknown" },
 };
 
-const storeKey: KeySpec = {
+const storeKey: KeyDeclaration = {
   notes: "STORE may stand anywhere among the options.",
-  flags: ["OW", "update"],
+  flags: "OW update",
   beginSearch: { kind: "unknown" },
   findKeys: { kind: "unknown", positions: storePosition },
 };
 
-const sortArguments: readonly ArgumentSpec[] = [
-  { name: "key", type: "key", keySpecIndex: 0 },
-  { name: "by-pattern", type: "pattern", token: "BY", optional: true, keySpecIndex: 1 },
-  {
-    name: "limit",
-    type: "block",
-    token: "LIMIT",
-    optional: true,
-    arguments: [
-      { name: "offset", type: "integer" },
-      { name: "count", type: "integer" },
-    ],
-  },
-  {
-    name: "get-pattern",
-    type: "pattern",
-    token: "GET",
-    optional: true,
-    multiple: true,
-    multipleToken: true,
-    keySpecIndex: 1,
-  },
-  {
-    name: "order",
-    type: "oneof",
-    optional: true,
-    arguments: [
-      { name: "asc", type: "pure-token", token: "ASC" },
-      { name: "desc", type: "pure-token", token: "DESC" },
-    ],
-  },
-  { name: "sorting", type: "pure-token", token: "ALPHA", optional: true },
-];
+const sortArguments = `key [BY by-pattern:pattern#1] [LIMIT <offset:int count:int>]
+    [GET get-pattern:pattern#1]... order=[ASC | DESC] [sorting=ALPHA]`;
 
-const sort = {
+const sort = dataCommand({
   name: "sort",
-  scope: "data",
   event: "sortstore",
   summary:
     "Orders a list, set or sorted set by its elements or by other keys, and returns the result or stores it as a list.",
   since: "1.0.0",
   group: "generic",
   complexity: "O(N+M*log(M)) with N elements to sort and M to return",
-  arity: -2,
-  flags: ["write", "denyoom", "movablekeys"],
+  flags: ["write", "denyoom"],
   effects: "result",
   work: sortsElements,
   categories: ["set", "sortedset", "list", "dangerous"],
-  keySpecs: [oneKey(1, "RO", "access"), patternKeys, storeKey],
-  arguments: [
-    ...sortArguments,
-    { name: "destination", type: "key", token: "STORE", optional: true, keySpecIndex: 2 },
-  ],
+  keys: ["RO access", patternKeys, storeKey],
+  syntax: `${sortArguments} [STORE destination:key]`,
   needsOneShard,
   stores: "copy",
   run(context, args) {
@@ -101,21 +65,19 @@ const sort = {
       patternKeysOf(context, false),
     );
   },
-} as const satisfies DataCommand;
+});
 
-const sortRo = {
+const sortRo = dataCommand({
   name: "sort_ro",
-  scope: "data",
   summary: "As SORT without STORE, so it is a read.",
   since: "7.0.0",
   group: "generic",
   complexity: "O(N+M*log(M)) with N elements to sort and M to return",
-  arity: -2,
-  flags: ["readonly", "movablekeys"],
+  flags: ["readonly"],
   work: sortsElements,
   categories: ["set", "sortedset", "list", "dangerous"],
-  keySpecs: [oneKey(1, "RO", "access"), patternKeys],
-  arguments: sortArguments,
+  keys: ["RO access", patternKeys],
+  syntax: sortArguments,
   needsOneShard,
   run(context, args) {
     runSort(
@@ -125,7 +87,7 @@ const sortRo = {
       patternKeysOf(context, context.isTracked),
     );
   },
-} as const satisfies DataCommand;
+});
 
 export const sortCommands: readonly Command[] = [sort, sortRo];
 

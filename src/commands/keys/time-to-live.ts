@@ -1,88 +1,73 @@
 // Asking for deadlines: TTL, PTTL, EXPIRETIME, PEXPIRETIME. -2 says that there is no key, -1 that it never expires.
 
 import { int64Max } from "../../base/numbers/parse-integer.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { plain } from "../../engine/limits/work.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const ttl = {
+const ttl = dataCommand({
   name: "ttl",
-  scope: "data",
   summary: "Returns the seconds that a key has left to live, rounded.",
   since: "1.0.0",
   history: [["2.8.0", "Answers -2 when there is no such key."]],
   group: "generic",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
   ignoresValues: true,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key],
+  keys: ["RO access"],
+  syntax: "key",
   tips: ["nondeterministic_output"],
   run(context, args) {
     replyDeadline(context, args[1] ?? "", { unitMs: 1000, fromMs: context.nowMs });
   },
-} as const satisfies DataCommand;
+});
 
-const pttl = {
+const pttl = dataCommand({
   name: "pttl",
-  scope: "data",
   summary: "Returns the milliseconds that a key has left to live.",
   since: "2.6.0",
   history: [["2.8.0", "Answers -2 when there is no such key."]],
   group: "generic",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
   ignoresValues: true,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key],
+  keys: ["RO access"],
+  syntax: "key",
   tips: ["nondeterministic_output"],
   run(context, args) {
     replyDeadline(context, args[1] ?? "", { unitMs: 1, fromMs: context.nowMs });
   },
-} as const satisfies DataCommand;
+});
 
-const expiretime = {
+const expiretime = dataCommand({
   name: "expiretime",
-  scope: "data",
   summary: "Returns the Unix time in seconds, rounded, at which a key expires.",
   since: "7.0.0",
   group: "generic",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
   ignoresValues: true,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key],
+  keys: ["RO access"],
+  syntax: "key",
   run(context, args) {
     replyDeadline(context, args[1] ?? "", { unitMs: 1000, fromMs: 0 });
   },
-} as const satisfies DataCommand;
+});
 
-const pexpiretime = {
+const pexpiretime = dataCommand({
   name: "pexpiretime",
-  scope: "data",
   summary: "Returns the Unix time in milliseconds at which a key expires.",
   since: "7.0.0",
   group: "generic",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
   ignoresValues: true,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key],
+  keys: ["RO access"],
+  syntax: "key",
   run(context, args) {
     replyDeadline(context, args[1] ?? "", { unitMs: 1, fromMs: 0 });
   },
-} as const satisfies DataCommand;
+});
 
 export const timeToLiveCommands: readonly Command[] = [ttl, pttl, expiretime, pexpiretime];
 

@@ -4,48 +4,37 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
 import { walksList } from "../costs/lists.ts";
 import { plain } from "../../engine/limits/work.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const index: ArgumentSpec = { name: "index", type: "integer" };
-const start: ArgumentSpec = { name: "start", type: "integer" };
-const stop: ArgumentSpec = { name: "stop", type: "integer" };
-
-const llen = {
+const llen = dataCommand({
   name: "llen",
-  scope: "data",
   summary: "Counts the elements of a list.",
   since: "1.0.0",
   group: "list",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
-  keySpecs: [oneKey(1, "RO")],
-  arguments: [key],
+  keys: ["RO"],
+  syntax: "key",
   run(context, args) {
     const entry = readCollection(context, args[1] ?? "", ListValue);
     if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
   },
-} as const satisfies DataCommand;
+});
 
-const lindex = {
+const lindex = dataCommand({
   name: "lindex",
-  scope: "data",
   summary: "Returns the element of a list at an index, nil where there is none.",
   since: "1.0.0",
   group: "list",
   complexity: "O(N) with N the distance from the nearer end",
-  arity: 3,
   flags: ["readonly"],
   work: walksList,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, index],
+  keys: ["RO access"],
+  syntax: "key index:int",
   run(context, args) {
     const { reply } = context;
     const entry = readCollection(context, args[1] ?? "", ListValue);
@@ -58,21 +47,19 @@ const lindex = {
     if (at < 0 || at >= list.size) reply.nil();
     else list.writeTo(reply, at, 1);
   },
-} as const satisfies DataCommand;
+});
 
-const lset = {
+const lset = dataCommand({
   name: "lset",
-  scope: "data",
   summary: "Replaces the element of a list at an index.",
   since: "1.0.0",
   group: "list",
   complexity: "O(N) with N the distance from the nearer end",
-  arity: 4,
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: walksList,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [key, index, { name: "element", type: "string" }],
+  keys: ["RW update"],
+  syntax: "key index:int element",
   run(context, args) {
     const { reply } = context;
     const entry = findCollection(context, args[1] ?? "", ListValue);
@@ -89,20 +76,18 @@ const lset = {
     context.db.changed(entry);
     reply.ok();
   },
-} as const satisfies DataCommand;
+});
 
-const lrange = {
+const lrange = dataCommand({
   name: "lrange",
-  scope: "data",
   summary: "Returns the elements of a list from one index to another, both included.",
   since: "1.0.0",
   group: "list",
   complexity: "O(S+N) with S the distance of the first from the nearer end, and N elements returned",
-  arity: 4,
   flags: ["readonly"],
   work: walksList,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, start, stop],
+  keys: ["RO access"],
+  syntax: "key start:int stop:int",
   run(context, args) {
     const { reply } = context;
     const first = parseInteger(args[2] ?? "");
@@ -118,23 +103,21 @@ const lrange = {
     reply.array(count);
     list.writeTo(reply, from, count);
   },
-} as const satisfies DataCommand;
+});
 
-const ltrim = {
+const ltrim = dataCommand({
   name: "ltrim",
-  scope: "data",
   summary: "Removes all elements of a list but those from one index to another, both included.",
   since: "1.0.0",
   group: "list",
   complexity: "O(N) with N elements removed",
-  arity: 4,
   flags: ["write"],
   effects: "as-called",
   work: walksList,
-  keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [key, start, stop],
+  keys: ["RW delete"],
+  syntax: "key start:int stop:int",
   run: trim,
-} as const satisfies DataCommand;
+});
 
 export const listElementCommands: readonly Command[] = [llen, lindex, lset, lrange, ltrim];
 

@@ -2,7 +2,6 @@
 
 import type { ByteString } from "../../base/byte-range.ts";
 import type { ListValue } from "../../values/list/list-value.ts";
-import type { ArgumentSpec } from "../../engine/command.ts";
 
 export type ListEnd = "left" | "right";
 
@@ -13,18 +12,6 @@ export const popEvents = { left: "lpop", right: "rpop" } as const;
 /** The commands for each end, as effects name them. */
 export const pushNames = { left: "LPUSH", right: "RPUSH" } as const;
 export const popNames = { left: "LPOP", right: "RPOP" } as const;
-
-/** The choice of an end, as an argument. */
-export function endArgument(name: string): ArgumentSpec {
-  return {
-    name,
-    type: "oneof",
-    arguments: [
-      { name: "left", type: "pure-token", token: "LEFT" },
-      { name: "right", type: "pure-token", token: "RIGHT" },
-    ],
-  };
-}
 
 /** null for any other word. */
 export function parseEnd(word: string): ListEnd | null {

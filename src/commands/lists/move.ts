@@ -4,15 +4,13 @@
 import { ListValue } from "../../values/list/list-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, type DataCommand, type Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsElements } from "../costs/lists.ts";
 import { moveFacts, popAndPush } from "./across-shards.ts";
 import {
-  endArgument,
   type ListEnd,
   parseEnd,
   popEvents,
@@ -23,22 +21,16 @@ import {
   pushTo,
 } from "./ends.ts";
 
-const source: ArgumentSpec = { name: "source", type: "key", keySpecIndex: 0 };
-const destination: ArgumentSpec = { name: "destination", type: "key", keySpecIndex: 1 };
-
-const lmove = {
+const lmoveFacts: Declaration<DataCommand> = {
   name: "lmove",
-  scope: "data",
   summary: "Moves an element from an end of one list to an end of another, or of the same, and returns it.",
   since: "6.2.0",
   group: "list",
-  complexity: "O(1)",
-  arity: 5,
   flags: ["write", "denyoom"],
   effects: "from-handler",
   work: popsElements,
-  keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
-  arguments: [source, destination, endArgument("wherefrom"), endArgument("whereto")],
+  keys: ["RW access delete", "RW insert"],
+  syntax: "source:key destination:key wherefrom=<LEFT | RIGHT> whereto=<LEFT | RIGHT>",
   ...moveFacts((args) => args.slice(3, 5)),
   removalAndInsertion: popAndPush,
   run(context, args) {
@@ -47,17 +39,18 @@ const lmove = {
     if (from === null || to === null) return context.reply.error(errors.syntax);
     if (!moveElement(context, args, from, to)) context.reply.nil();
   },
-} as const satisfies DataCommand;
+};
 
-const blmove = {
-  ...lmove,
+const lmove = dataCommand(lmoveFacts);
+
+const blmove = dataCommand({
+  ...lmoveFacts,
   name: "blmove",
   summary:
     "Moves an element from an end of one list to an end of another, or of the same, and waits for it if there is none.",
-  arity: 6,
   flags: ["write", "denyoom", "blocking"],
   effects: "from-handler",
-  arguments: [...lmove.arguments, { name: "timeout", type: "double" }],
+  syntax: "source:key destination:key wherefrom=<LEFT | RIGHT> whereto=<LEFT | RIGHT> timeout:double",
   waits: always,
   run(context, args) {
     const from = parseEnd(args[3] ?? "");
@@ -70,40 +63,38 @@ const blmove = {
     const to = parseEnd(args[4] ?? "");
     if (from !== null && to !== null) moveBack(context, args, { element, from, to });
   },
-} as const satisfies DataCommand;
+});
 
-const rpoplpush = {
+const rpoplpushFacts: Declaration<DataCommand> = {
   name: "rpoplpush",
-  scope: "data",
   summary: "Moves the last element of a list to the front of another, or of the same, and returns it.",
   since: "1.2.0",
   deprecated: { since: "6.2.0", replacedBy: "`LMOVE` with `RIGHT` and `LEFT`" },
   group: "list",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["write", "denyoom"],
   effects: "from-handler",
   work: popsElements,
-  keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
-  arguments: [source, destination],
+  keys: ["RW access delete", "RW insert"],
+  syntax: "source:key destination:key",
   ...moveFacts(() => ["right", "left"]),
   run(context, args) {
     if (!moveElement(context, args, "right", "left")) context.reply.nil();
   },
-} as const satisfies DataCommand;
+};
 
-const brpoplpush = {
-  ...rpoplpush,
+const rpoplpush = dataCommand(rpoplpushFacts);
+
+const brpoplpush = dataCommand({
+  ...rpoplpushFacts,
   name: "brpoplpush",
   summary:
     "Moves the last element of a list to the front of another, or of the same, and waits for it if there is none.",
   since: "2.2.0",
   history: [["6.0.0", "`timeout` may have a fraction."]],
   deprecated: { since: "6.2.0", replacedBy: "`BLMOVE` with `RIGHT` and `LEFT`" },
-  arity: 4,
   flags: ["write", "denyoom", "blocking"],
   effects: "from-handler",
-  arguments: [source, destination, { name: "timeout", type: "double" }],
+  syntax: "source:key destination:key timeout:double",
   waits: always,
   run(context, args) {
     moveOrWait(context, args, "right", "left");
@@ -111,7 +102,7 @@ const brpoplpush = {
   requeue(context, args, [element]) {
     moveBack(context, args, { element, from: "right", to: "left" });
   },
-} as const satisfies DataCommand;
+});
 
 export const listMoveCommands: readonly Command[] = [lmove, blmove, rpoplpush, brpoplpush];
 

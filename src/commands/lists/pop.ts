@@ -4,82 +4,67 @@ import type { Arguments } from "../../base/argument-views.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { popFacts } from "../../engine/slots/pops.ts";
-import { countedKeys, oneKey } from "../../engine/key-specs.ts";
 import { type PopArguments, readPopArguments } from "../../engine/pop-arguments.ts";
 import { findCollection, type TypedEntry } from "../typed-entry.ts";
 import { popsElements } from "../costs/lists.ts";
-import { endArgument, type ListEnd, parseEnd, popEvents, popNames } from "./ends.ts";
+import { type ListEnd, parseEnd, popEvents, popNames } from "./ends.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const count: ArgumentSpec = { name: "count", type: "integer", since: "6.2.0", optional: true };
-
-const lpop = {
+const lpop = dataCommand({
   name: "lpop",
-  scope: "data",
   summary: "Removes the first element of a list, or the first `count` of them, and returns what it removed.",
   since: "1.0.0",
   history: [["6.2.0", "Takes a `count`."]],
   group: "list",
   complexity: "O(N) with N elements returned",
-  arity: -2,
   flags: ["write", "fast"],
   effects: "as-called",
   work: popsElements,
-  keySpecs: [oneKey(1, "RW", "access", "delete")],
-  arguments: [key, count],
+  keys: ["RW access delete"],
+  syntax: "key [count:int]@6.2.0",
   ...onBytes((context, args) => {
     pop(context, args, "left");
   }),
-} as const satisfies DataCommand;
+});
 
-const rpop = {
+const rpop = dataCommand({
   name: "rpop",
-  scope: "data",
   summary:
     "Removes the last element of a list, or the last `count` of them, and returns what it removed, the last one first.",
   since: "1.0.0",
   history: [["6.2.0", "Takes a `count`."]],
   group: "list",
   complexity: "O(N) with N elements returned",
-  arity: -2,
   flags: ["write", "fast"],
   effects: "as-called",
   work: popsElements,
-  keySpecs: [oneKey(1, "RW", "access", "delete")],
-  arguments: [key, count],
+  keys: ["RW access delete"],
+  syntax: "key [count:int]@6.2.0",
   ...onBytes((context, args) => {
     pop(context, args, "right");
   }),
-} as const satisfies DataCommand;
+});
 
-const lmpop = {
+const lmpop = dataCommand({
   name: "lmpop",
-  scope: "data",
   summary: "Removes elements of the first of several lists that exists, and returns its key and them.",
   since: "7.0.0",
   group: "list",
   complexity: "O(N+M) with N keys to look up and M elements returned",
-  arity: -4,
-  flags: ["write", "movablekeys"],
+  flags: ["write"],
   effects: "from-handler",
   work: popsElements,
-  keySpecs: [countedKeys(1, "RW", "access", "delete")],
-  arguments: [
-    { name: "numkeys", type: "integer" },
-    { ...key, multiple: true },
-    endArgument("where"),
-    { name: "count", type: "integer", token: "COUNT", optional: true },
-  ],
+  keys: ["RW access delete"],
+  syntax: "numkeys:int key... where=<LEFT | RIGHT> [COUNT count:int]",
   ...popFacts("list", 1),
   run(context, args) {
     const wanted = readPopArguments(args, 1, parseEnd);
     if (typeof wanted === "string") context.reply.error(wanted);
     else if (!popFirstList(context, wanted)) context.reply.nilArray();
   },
-} as const satisfies DataCommand;
+});
 
 export const listPopCommands: readonly Command[] = [lpop, rpop, lmpop];
 

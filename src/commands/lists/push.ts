@@ -2,93 +2,81 @@
 
 import type { Arguments } from "../../base/argument-views.ts";
 import { ListValue } from "../../values/list/list-value.ts";
-import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, keepCollection, valueOrNew } from "../typed-entry.ts";
 import { pushesElements } from "../costs/lists.ts";
 import { type ListEnd, pushTo } from "./ends.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const element: ArgumentSpec = { name: "element", type: "string", multiple: true };
-
-const lpush = {
+const lpush = dataCommand({
   name: "lpush",
-  scope: "data",
   summary: "Puts elements before the first one of a list, one after the other, and returns its length.",
   since: "1.0.0",
   history: [["2.4.0", "Takes several elements."]],
   group: "list",
   complexity: "O(N) with N elements to add",
-  arity: -3,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: pushesElements,
-  keySpecs: [oneKey(1, "RW", "insert")],
-  arguments: [key, element],
+  keys: ["RW insert"],
+  syntax: "key element...",
   ...onBytes((context, args) => {
     push(context, args, "left", true);
   }),
-} as const satisfies DataCommand;
+});
 
-const rpush = {
+const rpush = dataCommand({
   name: "rpush",
-  scope: "data",
   summary: "Puts elements behind the last one of a list and returns its length.",
   since: "1.0.0",
   history: [["2.4.0", "Takes several elements."]],
   group: "list",
   complexity: "O(N) with N elements to add",
-  arity: -3,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: pushesElements,
-  keySpecs: [oneKey(1, "RW", "insert")],
-  arguments: [key, element],
+  keys: ["RW insert"],
+  syntax: "key element...",
   ...onBytes((context, args) => {
     push(context, args, "right", true);
   }),
-} as const satisfies DataCommand;
+});
 
-const lpushx = {
+const lpushx = dataCommand({
   name: "lpushx",
-  scope: "data",
   event: "lpush",
   summary: "Does as LPUSH, but only to a list that exists; else it returns 0.",
   since: "2.2.0",
   history: [["4.0.0", "Takes several elements."]],
   group: "list",
   complexity: "O(N) with N elements to add",
-  arity: -3,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: pushesElements,
-  keySpecs: [oneKey(1, "RW", "insert")],
-  arguments: [key, element],
+  keys: ["RW insert"],
+  syntax: "key element...",
   ...onBytes((context, args) => {
     push(context, args, "left", false);
   }),
-} as const satisfies DataCommand;
+});
 
-const rpushx = {
+const rpushx = dataCommand({
   name: "rpushx",
-  scope: "data",
   event: "rpush",
   summary: "Does as RPUSH, but only to a list that exists; else it returns 0.",
   since: "2.2.0",
   history: [["4.0.0", "Takes several elements."]],
   group: "list",
   complexity: "O(N) with N elements to add",
-  arity: -3,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: pushesElements,
-  keySpecs: [oneKey(1, "RW", "insert")],
-  arguments: [key, element],
+  keys: ["RW insert"],
+  syntax: "key element...",
   ...onBytes((context, args) => {
     push(context, args, "right", false);
   }),
-} as const satisfies DataCommand;
+});
 
 export const listPushCommands: readonly Command[] = [lpush, rpush, lpushx, rpushx];
 

@@ -4,34 +4,22 @@ import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integ
 import { soughtText } from "../../values/collections/listpack-entry.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
 import { removesFromList, walksList } from "../costs/lists.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const element: ArgumentSpec = { name: "element", type: "string" };
-
-const lpos = {
+const lpos = dataCommand({
   name: "lpos",
-  scope: "data",
   summary:
     "Returns the index of an element in a list, nil when it is not there; with COUNT the indexes of several.",
   since: "6.0.6",
   group: "list",
   complexity: "O(N) with N elements to look at",
-  arity: -3,
   flags: ["readonly"],
   work: walksList,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [
-    key,
-    element,
-    { name: "rank", type: "integer", token: "RANK", optional: true },
-    { name: "num-matches", type: "integer", token: "COUNT", optional: true },
-    { name: "len", type: "integer", token: "MAXLEN", optional: true },
-  ],
+  keys: ["RO access"],
+  syntax: "key element [RANK rank:int] [COUNT num-matches:int] [MAXLEN len:int]",
   run(context, args) {
     const { reply } = context;
     const options = readOptions(args);
@@ -51,22 +39,20 @@ const lpos = {
       reply.integer(found[0]);
     }
   },
-} as const satisfies DataCommand;
+});
 
-const lrem = {
+const lrem = dataCommand({
   name: "lrem",
-  scope: "data",
   summary:
     "Removes the first `count` elements of a list that are equal to one, the last -`count`, or with 0 all, and returns how many there were.",
   since: "1.0.0",
   group: "list",
   complexity: "O(N) with N elements of the list",
-  arity: 4,
   flags: ["write"],
   effects: "as-called",
   work: removesFromList,
-  keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [key, { name: "count", type: "integer" }, element],
+  keys: ["RW delete"],
+  syntax: "key count:int element",
   run(context, args) {
     const { reply } = context;
     const count = parseInteger(args[2] ?? "");
@@ -79,36 +65,22 @@ const lrem = {
     if (removed > 0) context.db.changed(entry);
     reply.integer(removed);
   },
-} as const satisfies DataCommand;
+});
 
-const linsert = {
+const linsert = dataCommand({
   name: "linsert",
-  scope: "data",
   summary:
     "Inserts an element before or behind the first that is equal to another, and returns the length of the list, or -1 without such an element.",
   since: "2.2.0",
   group: "list",
   complexity: "O(N) with N elements before the place",
-  arity: 5,
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: walksList,
-  keySpecs: [oneKey(1, "RW", "insert")],
-  arguments: [
-    key,
-    {
-      name: "where",
-      type: "oneof",
-      arguments: [
-        { name: "before", type: "pure-token", token: "BEFORE" },
-        { name: "after", type: "pure-token", token: "AFTER" },
-      ],
-    },
-    { name: "pivot", type: "string" },
-    element,
-  ],
+  keys: ["RW insert"],
+  syntax: "key where=<BEFORE | AFTER> pivot element",
   run: insertBeside,
-} as const satisfies DataCommand;
+});
 
 export const listSearchCommands: readonly Command[] = [lpos, lrem, linsert];
 

@@ -1,16 +1,14 @@
 // Elements that leave a list as soon as there is one: BLPOP, BRPOP and BLMPOP.
 
 import { ListValue } from "../../values/list/list-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { popFacts } from "../../engine/slots/pops.ts";
-import { countedKeys, keyRange } from "../../engine/key-specs.ts";
 import { readPopArguments } from "../../engine/pop-arguments.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsElements } from "../costs/lists.ts";
 import {
-  endArgument,
   type ListEnd,
   parseEnd,
   popEvents,
@@ -22,24 +20,19 @@ import {
 } from "./ends.ts";
 import { popFirstList } from "./pop.ts";
 
-const keys: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0, multiple: true };
-const timeout: ArgumentSpec = { name: "timeout", type: "double" };
-
-const blpop = {
+const blpop = dataCommand({
   name: "blpop",
-  scope: "data",
   summary:
     "Removes the first element of the first of several lists that has one, and waits for it if none does.",
   since: "2.0.0",
   history: [["6.0.0", "`timeout` may have a fraction."]],
   group: "list",
   complexity: "O(N) with N keys",
-  arity: -3,
   flags: ["write", "blocking"],
   effects: "from-handler",
   work: popsElements,
-  keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
-  arguments: [keys, timeout],
+  keys: ["RW access delete"],
+  syntax: "key... timeout:double",
   waits: always,
   ...popFacts("list", 0),
   run(context, args) {
@@ -48,23 +41,21 @@ const blpop = {
   requeue(context, _args, taken) {
     putBack(context, "left", taken);
   },
-} as const satisfies DataCommand;
+});
 
-const brpop = {
+const brpop = dataCommand({
   name: "brpop",
-  scope: "data",
   summary:
     "Removes the last element of the first of several lists that has one, and waits for it if none does.",
   since: "2.0.0",
   history: [["6.0.0", "`timeout` may have a fraction."]],
   group: "list",
   complexity: "O(N) with N keys",
-  arity: -3,
   flags: ["write", "blocking"],
   effects: "from-handler",
   work: popsElements,
-  keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
-  arguments: [keys, timeout],
+  keys: ["RW access delete"],
+  syntax: "key... timeout:double",
   waits: always,
   ...popFacts("list", 0),
   run(context, args) {
@@ -73,27 +64,19 @@ const brpop = {
   requeue(context, _args, taken) {
     putBack(context, "right", taken);
   },
-} as const satisfies DataCommand;
+});
 
-const blmpop = {
+const blmpop = dataCommand({
   name: "blmpop",
-  scope: "data",
   summary: "Removes elements of the first of several lists that has some, and waits for them if none does.",
   since: "7.0.0",
   group: "list",
   complexity: "O(N+M) with N keys to look up and M elements returned",
-  arity: -5,
-  flags: ["write", "blocking", "movablekeys"],
+  flags: ["write", "blocking"],
   effects: "from-handler",
   work: popsElements,
-  keySpecs: [countedKeys(2, "RW", "access", "delete")],
-  arguments: [
-    timeout,
-    { name: "numkeys", type: "integer" },
-    keys,
-    endArgument("where"),
-    { name: "count", type: "integer", token: "COUNT", optional: true },
-  ],
+  keys: ["RW access delete"],
+  syntax: "timeout:double numkeys:int key... where=<LEFT | RIGHT> [COUNT count:int]",
   waits: always,
   ...popFacts("list", 2),
   run(context, args) {
@@ -109,7 +92,7 @@ const blmpop = {
     const wanted = readPopArguments(args, 2, parseEnd);
     if (typeof wanted !== "string") putBack(context, wanted.end, taken);
   },
-} as const satisfies DataCommand;
+});
 
 export const listWaitingPopCommands: readonly Command[] = [blpop, brpop, blmpop];
 

@@ -8,9 +8,9 @@ import type { SubscriptionsPort } from "../../engine/ports/server-port.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Reply } from "../../resp/reply.ts";
 import {
-  type ArgumentSpec,
   type Command,
-  type LocalCommand,
+  containerCommand,
+  localCommand,
   type ScriptCallContext,
   unlessSpanning,
 } from "../../engine/command.ts";
@@ -21,37 +21,29 @@ import { helpSubcommand } from "../help.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { answerWithinBudget } from "../../engine/limits/command-budget.ts";
 
-const pattern: ArgumentSpec = { name: "pattern", type: "pattern", optional: true };
-
-const channels: LocalCommand = {
-  name: "channels",
+const channels = localCommand({
+  name: "pubsub|channels",
   summary: "Lists the channels that someone is subscribed to.",
   since: "2.8.0",
   group: "pubsub",
   complexity: "O(N) with N channels in use, each matched against the pattern",
-  arity: -2,
   flags: ["pubsub", "loading", "stale"],
-  keySpecs: [],
-  arguments: [pattern],
-  scope: "local",
+  syntax: "[pattern]",
   coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
   run(context, args) {
     listNames(context, args, "channel");
   },
-};
+});
 
-const numsub: LocalCommand = {
-  name: "numsub",
+const numsub = localCommand({
+  name: "pubsub|numsub",
   summary: "Counts the subscribers of channels; those of patterns do not count.",
   since: "2.8.0",
   group: "pubsub",
   complexity: "O(1) per channel named",
-  arity: -2,
   flags: ["pubsub", "loading", "stale"],
-  keySpecs: [],
-  arguments: [{ name: "channel", type: "string", optional: true, multiple: true }],
-  scope: "local",
+  syntax: "[channel...]",
   coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
   runInScript: fromCounts((reply, counts, args) => countListeners(reply, counts, args, "channel")),
@@ -60,80 +52,63 @@ const numsub: LocalCommand = {
       countListeners(reply, seen, args, "channel"),
     );
   },
-};
+});
 
-const numpat: LocalCommand = {
-  name: "numpat",
+const numpat = localCommand({
+  name: "pubsub|numpat",
   summary: "Counts the patterns that someone is subscribed to, each once.",
   since: "2.8.0",
   group: "pubsub",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["pubsub", "loading", "stale"],
-  keySpecs: [],
-  arguments: [],
-  scope: "local",
   coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
   runInScript: fromCounts((reply, counts) => reply.integer(counts.count("pattern"))),
   run(context) {
     answerSeen(context, "pattern", [], (reply, seen) => reply.integer(seen.count("pattern")));
   },
-};
+});
 
-const shardchannels: LocalCommand = {
-  name: "shardchannels",
+const shardchannels = localCommand({
+  name: "pubsub|shardchannels",
   summary: "Lists the shard channels that someone is subscribed to.",
   since: "7.0.0",
   group: "pubsub",
   complexity: "O(N) with N shard channels in use, each matched against the pattern",
-  arity: -2,
   flags: ["pubsub", "loading", "stale"],
-  keySpecs: [],
-  arguments: [pattern],
-  scope: "local",
+  syntax: "[pattern]",
   coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
   run(context, args) {
     listNames(context, args, "shard");
   },
-};
+});
 
-const shardnumsub: LocalCommand = {
-  name: "shardnumsub",
+const shardnumsub = localCommand({
+  name: "pubsub|shardnumsub",
   summary: "Counts the subscribers of shard channels.",
   since: "7.0.0",
   group: "pubsub",
   complexity: "O(1) per shard channel named",
-  arity: -2,
   flags: ["pubsub", "loading", "stale"],
-  keySpecs: [],
-  arguments: [{ name: "shardchannel", type: "string", optional: true, multiple: true }],
-  scope: "local",
+  syntax: "[shardchannel...]",
   coversOneShard: unlessSpanning,
   readsReplicated: seesAllNodes,
   runInScript: fromCounts((reply, counts, args) => countListeners(reply, counts, args, "shard")),
   run(context, args) {
     answerSeen(context, "shard", args.slice(2), (reply, seen) => countListeners(reply, seen, args, "shard"));
   },
-};
+});
 
 const help = helpSubcommand({ container: "pubsub", group: "pubsub" });
 
 export const subscriptionInspectionCommands: readonly Command[] = [
-  {
+  containerCommand({
     name: "pubsub",
     summary: "Tells who is subscribed to what.",
     since: "2.8.0",
     group: "pubsub",
-    complexity: "See each subcommand.",
-    arity: -2,
-    flags: [],
-    keySpecs: [],
-    arguments: [],
-    scope: "container",
     subcommands: [channels, help, numpat, numsub, shardchannels, shardnumsub],
-  },
+  }),
 ];
 
 /** A `runInScript` that answers from the replicated counts of subscribers, and refuses the call at a feature level that has none. */

@@ -2,15 +2,13 @@
 // message, in one order for all channels, and none is lost that was acknowledged. The reply counts the receivers on all nodes
 // of all shards; below feature level 15, those of the shard, and below 10, those on the leader.
 
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
+import { keyRange } from "../../engine/key-specs.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { publishesMessage } from "../costs/values.ts";
 
-const message: ArgumentSpec = { name: "message", type: "string" };
-
-export const publishCommand: DataCommand = {
+export const publishCommand = dataCommand({
   name: "publish",
-  scope: "data",
   isLogged: true,
   effects: "from-handler",
   isForAnyNode: true,
@@ -18,22 +16,19 @@ export const publishCommand: DataCommand = {
   since: "2.0.0",
   group: "pubsub",
   complexity: "O(P+R) on each node, with P subscribed patterns and R receivers on that node",
-  arity: 3,
   flags: ["pubsub", "loading", "stale", "fast"],
   work: publishesMessage,
-  keySpecs: [],
-  arguments: [{ name: "channel", type: "string" }, message],
+  syntax: "channel message",
   mayReplicate: true,
   channels: "first",
   reachesAllShards: true,
   run(context, args) {
     send(context, args, false);
   },
-};
+});
 
-const spublish = {
+const spublish = dataCommand({
   name: "spublish",
-  scope: "data",
   isLogged: true,
   effects: "from-handler",
   isForAnyNode: true,
@@ -41,23 +36,16 @@ const spublish = {
   since: "7.0.0",
   group: "pubsub",
   complexity: "O(R) on each node of the shard, with R receivers on that node",
-  arity: 3,
   flags: ["pubsub", "loading", "stale", "fast"],
   work: publishesMessage,
-  keySpecs: [
-    {
-      flags: ["not_key"],
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, step: 1, limit: 0 },
-    },
-  ],
-  arguments: [{ name: "shardchannel", type: "string" }, message],
+  keys: [{ ...keyRange(1, 0), flags: "not_key" }],
+  syntax: "shardchannel message",
   mayReplicate: true,
   channels: "first",
   run(context, args) {
     send(context, args, true);
   },
-} as const satisfies DataCommand;
+});
 
 function send(
   context: DataContext,

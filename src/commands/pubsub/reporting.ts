@@ -4,38 +4,22 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { redis8Level } from "../../base/version.ts";
 import { subscriptionKinds } from "../../keyspace/subscriber-counts.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 
 /** `RAFT.SUBSCRIBERS node-id { kind name count } …` sets these counts of the node; without any, it clears all. */
-export const subscribersCommand: DataCommand = {
+export const subscribersCommand = dataCommand({
   name: "raft.subscribers",
-  scope: "data",
   summary: "Sets how many clients of one node subscribe to channels.",
   since: "0.1.0",
   group: "raft",
   complexity: "O(N) with N channels",
-  arity: -2,
   flags: ["write", "noscript", "no_multi", "skip_slowlog"],
   effects: "none",
   internal: true,
   level: redis8Level,
   isForAnyNode: true,
   isAwaitedHere: true,
-  keySpecs: [],
-  arguments: [
-    { name: "node-id", type: "integer" },
-    {
-      name: "subscription",
-      type: "block",
-      optional: true,
-      multiple: true,
-      arguments: [
-        { name: "kind", type: "string" },
-        { name: "name", type: "string" },
-        { name: "count", type: "integer" },
-      ],
-    },
-  ],
+  syntax: "node-id:int subscription=[kind name count:int]...",
   run({ keyspace: { subscribers }, reply }, args) {
     const nodeId = parseSafeInteger(args[1] ?? "") ?? -1;
     if (nodeId < 0) return reply.error(errors.syntax);
@@ -49,6 +33,6 @@ export const subscribersCommand: DataCommand = {
     }
     reply.ok();
   },
-};
+});
 
 export const subscriberReportCommands: readonly Command[] = [subscribersCommand];

@@ -7,70 +7,56 @@ import type { ClientPort, SubscriptionKind } from "../../engine/ports/client-por
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
-import type { ArgumentSpec, Command, KeySpec, LocalCommand } from "../../engine/command.ts";
+import { type Command, localCommand } from "../../engine/command.ts";
+import { type KeyDeclaration, keyRange } from "../../engine/key-specs.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { refusalOfSlot } from "../../engine/slots/ownership.ts";
 
 /** Shard channels count as keys, so that clients of a Redis cluster find the node that has them. */
-const shardChannels: KeySpec = {
-  flags: ["not_key"],
-  beginSearch: { kind: "index", index: 1 },
-  findKeys: { kind: "range", lastKey: -1, step: 1, limit: 0 },
-};
+const shardChannels: KeyDeclaration = { ...keyRange(1, -1), flags: "not_key" };
 
-const channels: ArgumentSpec = { name: "channel", type: "string", multiple: true };
-const shardChannelNames: ArgumentSpec = { name: "shardchannel", type: "string", multiple: true };
-
-const subscribe: LocalCommand = {
+const subscribe = localCommand({
   name: "subscribe",
   summary: "Has the messages of channels sent to this connection.",
   since: "2.0.0",
   group: "pubsub",
   complexity: "O(1) per channel named",
-  arity: -2,
   flags: ["pubsub", "noscript", "loading", "stale"],
   needsConnection: "for-messages",
-  keySpecs: [],
-  arguments: [channels],
-  scope: "local",
+  syntax: "channel...",
   channels: "all",
   changesSubscriptions: true,
   run(context, args) {
     listen(context, args, "channel");
   },
-};
+});
 
-const psubscribe: LocalCommand = {
+const psubscribe = localCommand({
   name: "psubscribe",
   summary: "Has the messages of all channels whose names match patterns sent to this connection.",
   since: "2.0.0",
   group: "pubsub",
   complexity: "O(1) per pattern named; every later PUBLISH is matched against it",
-  arity: -2,
   flags: ["pubsub", "noscript", "loading", "stale"],
   needsConnection: "for-messages",
-  keySpecs: [],
-  arguments: [{ name: "pattern", type: "pattern", multiple: true }],
-  scope: "local",
+  syntax: "pattern...",
   channels: "patterns",
   changesSubscriptions: true,
   run(context, args) {
     listen(context, args, "pattern");
   },
-};
+});
 
-const ssubscribe: LocalCommand = {
+const ssubscribe = localCommand({
   name: "ssubscribe",
   summary: "Has the messages of shard channels sent to this connection.",
   since: "7.0.0",
   group: "pubsub",
   complexity: "O(1) per shard channel named",
-  arity: -2,
   flags: ["pubsub", "noscript", "loading", "stale"],
   needsConnection: "for-messages",
-  keySpecs: [shardChannels],
-  arguments: [shardChannelNames],
-  scope: "local",
+  keys: [shardChannels],
+  syntax: "shardchannel...",
   channels: "all",
   changesSubscriptions: true,
   run(context, args) {
@@ -80,61 +66,53 @@ const ssubscribe: LocalCommand = {
     if (refusal !== null) return context.reply.error(refusal);
     listen(context, args, "shard");
   },
-};
+});
 
-const unsubscribe: LocalCommand = {
+const unsubscribe = localCommand({
   name: "unsubscribe",
   summary: "Ends the subscription to channels, or to all of them.",
   since: "2.0.0",
   group: "pubsub",
   complexity: "O(1) per channel named, or per subscription if none is named",
-  arity: -1,
   flags: ["pubsub", "noscript", "loading", "stale"],
   needsConnection: "for-state",
-  keySpecs: [],
-  arguments: [{ ...channels, optional: true }],
-  scope: "local",
+  syntax: "[channel...]",
   changesSubscriptions: true,
   run(context, args) {
     stopListening(context, args, "channel");
   },
-};
+});
 
-const punsubscribe: LocalCommand = {
+const punsubscribe = localCommand({
   name: "punsubscribe",
   summary: "Ends the subscription to patterns, or to all of them.",
   since: "2.0.0",
   group: "pubsub",
   complexity: "O(1) per pattern named, or per subscription if none is named",
-  arity: -1,
   flags: ["pubsub", "noscript", "loading", "stale"],
   needsConnection: "for-state",
-  keySpecs: [],
-  arguments: [{ name: "pattern", type: "pattern", optional: true, multiple: true }],
-  scope: "local",
+  syntax: "[pattern...]",
   changesSubscriptions: true,
   run(context, args) {
     stopListening(context, args, "pattern");
   },
-};
+});
 
-const sunsubscribe: LocalCommand = {
+const sunsubscribe = localCommand({
   name: "sunsubscribe",
   summary: "Ends the subscription to shard channels, or to all of them.",
   since: "7.0.0",
   group: "pubsub",
   complexity: "O(1) per shard channel named, or per subscription if none is named",
-  arity: -1,
   flags: ["pubsub", "noscript", "loading", "stale"],
   needsConnection: "for-state",
-  keySpecs: [shardChannels],
-  arguments: [{ ...shardChannelNames, optional: true }],
-  scope: "local",
+  keys: [shardChannels],
+  syntax: "[shardchannel...]",
   changesSubscriptions: true,
   run(context, args) {
     stopListening(context, args, "shard");
   },
-};
+});
 
 export const subscribingCommands: readonly Command[] = [
   psubscribe,

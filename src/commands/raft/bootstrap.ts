@@ -2,35 +2,17 @@
 // them founds it. The protocol is told in `node/membership/bootstrap.ts`.
 
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import { isWord } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
 
-const bootstrap: LocalCommand = {
+const bootstrap = localCommand({
   ...raftFacts,
   name: "raft.bootstrap",
   summary:
     "Internal: reports this node's bootstrap state to another node, or grants that node a bootstrap vote.",
   internal: true,
-  arity: -2,
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      arguments: [
-        { name: "state", type: "pure-token", token: "STATE" },
-        {
-          name: "promise",
-          type: "block",
-          token: "PROMISE",
-          arguments: [
-            { name: "founder-address", type: "string" },
-            { name: "address-that-gave-way", type: "string", optional: true, multiple: true },
-          ],
-        },
-      ],
-    },
-  ],
+  syntax: "operation=<STATE | PROMISE <founder-address [address-that-gave-way...]>>",
   isAllowedForNodes: true,
   run({ reply, cluster }, args) {
     const word = args[1] as string;
@@ -45,6 +27,6 @@ const bootstrap: LocalCommand = {
       reply.error(errorFor.wrongArity("raft.bootstrap"));
     }
   },
-};
+});
 
 export const bootstrapCommands: readonly LocalCommand[] = [bootstrap];

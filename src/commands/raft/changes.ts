@@ -5,7 +5,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { ChangeBatch, ChangeCursor, ChangeKind } from "../../engine/ports/changes-port.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { localCommand } from "../../engine/command.ts";
 import { raftFacts } from "./facts.ts";
 import { mayBeNode } from "./known-nodes.ts";
 import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
@@ -24,20 +24,13 @@ export function batchIn(texts: readonly string[]): ChangeBatch {
   return { cursor, isComplete: texts[3] === "1", texts: texts.slice(4) };
 }
 
-export const changesCommand: LocalCommand = {
+export const changesCommand = localCommand({
   ...raftFacts,
   name: "raft.changes",
   since: "0.12.0",
   summary: "Internal: waits for changes of keys, for the clients of another shard.",
   internal: true,
-  arity: 6,
-  arguments: [
-    { name: "shard-id", type: "string" },
-    { name: "kind", type: "string" },
-    { name: "buffer-id", type: "string" },
-    { name: "count", type: "integer" },
-    { name: "revision", type: "integer" },
-  ],
+  syntax: "shard-id kind buffer-id count:int revision:int",
   isAllowedForNodes: true,
   run({ client, cluster, config, reply, server }, [, shardId, kind, bufferId = "", ...numbers]) {
     const [count = null, revision = null] = numbers.map((text) => parseSafeInteger(text));
@@ -53,4 +46,4 @@ export const changesCommand: LocalCommand = {
       later.answer((out) => answerTexts(out, [...head, ...texts]));
     });
   },
-};
+});

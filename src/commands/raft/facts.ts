@@ -4,8 +4,5 @@
 export const raftFacts = {
   since: "0.1.0",
   group: "raft",
-  complexity: "O(1)",
   flags: ["admin", "noscript", "loading", "stale"],
-  keySpecs: [],
-  scope: "local",
 } as const;

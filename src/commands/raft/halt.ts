@@ -4,55 +4,29 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { ApplyState, SkipRequest } from "../../engine/ports/halt-port.ts";
 import { errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { raftFacts } from "./facts.ts";
 
-const positionArguments = [
-  { name: "index", type: "integer" },
-  { name: "position", type: "integer" },
-  { name: "force", type: "pure-token", token: "FORCE", optional: true },
-] as const;
-
-const skip: LocalCommand = {
+const skip = localCommand({
   ...raftFacts,
   name: "raft.skip",
   summary: "Makes all nodes skip the logged command at which they have halted.",
   complexity: "O(N) with N nodes",
-  arity: -3,
-  arguments: positionArguments,
+  syntax: "index:int position:int [FORCE]",
   run({ client, cluster, reply }, args) {
     const request = skipRequestOf(args.slice(1));
     if (request === null) return reply.error(errors.syntax);
     if (cluster.halts === null) return reply.error(errors.noCluster);
     cluster.halts.skip(request, true, outcomeLater(client));
   },
-};
+});
 
-const halt: LocalCommand = {
+const halt = localCommand({
   ...raftFacts,
   name: "raft.halt",
   summary: "Internal: reports how far this node has applied the log, or helps a halted node recover.",
-  arity: -2,
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      arguments: [
-        { name: "state", type: "pure-token", token: "STATE" },
-        { name: "skip", type: "block", token: "SKIP", arguments: positionArguments },
-        {
-          name: "snapshot",
-          type: "block",
-          token: "SNAPSHOT",
-          arguments: [
-            { name: "node-id", type: "integer" },
-            { name: "index", type: "integer" },
-          ],
-        },
-      ],
-    },
-  ],
+  syntax: "operation=<STATE | SKIP <index:int position:int [FORCE]> | SNAPSHOT <node-id:int index:int>>",
   isAllowedForNodes: true,
   run({ client, cluster: { halts }, reply }, args) {
     if (halts === null) return reply.error(errors.noCluster);
@@ -71,7 +45,7 @@ const halt: LocalCommand = {
     if (error === null) reply.ok();
     else reply.error(error);
   },
-};
+});
 
 /** In the order of the reply to RAFT.HALT STATE. */
 const stateFields = [

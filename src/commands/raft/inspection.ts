@@ -2,7 +2,7 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { forwardedReset, forwardedSet, matchesShared, runReset, runSet } from "../server/settings.ts";
 import { isWord } from "./arguments.ts";
@@ -12,42 +12,22 @@ import { isSecretOptionValue } from "../server/secret-options.ts";
 /** What is noted of each takes 100 bytes. */
 const tracedEntriesMax = 100_000;
 
-const info: LocalCommand = {
+const info = localCommand({
   ...raftFacts,
   name: "raft.info",
   summary: "Returns the state of Raft on this node as text.",
   flags: ["loading", "stale"],
-  arity: 1,
-  arguments: [],
   run({ reply, server }) {
     reply.bulk(server.raftInfo());
   },
-};
+});
 
-const config: LocalCommand = {
+const config = localCommand({
   ...raftFacts,
   name: "raft.config",
   summary: "Gets or sets an option, or resets a cluster-wide setting so that each node uses its local value.",
   arity: -2,
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      arguments: [
-        { name: "pattern", type: "pattern", token: "GET" },
-        {
-          name: "set",
-          type: "block",
-          token: "SET",
-          arguments: [
-            { name: "name", type: "string" },
-            { name: "value", type: "string" },
-          ],
-        },
-        { name: "name", type: "string", token: "RESET" },
-      ],
-    },
-  ],
+  syntax: "operation=<GET pattern | SET <name value> | RESET name>",
   readsReplicated: (context, args) =>
     isWord(args[1] as string, "get") && matchesShared(context, args.slice(2)),
   forward(context, args) {
@@ -77,7 +57,7 @@ const config: LocalCommand = {
       reply.error(errorFor.wrongArity("raft.config"));
     }
   },
-};
+});
 
 /** RedisRaft's three texts, with the option table's reason behind a bad value. */
 function setErrorFor(name: string, error: string): string {
@@ -87,35 +67,12 @@ function setErrorFor(name: string, error: string): string {
   return fixed ? errorFor.raftParameterFixed(name) : errorFor.raftParameterInvalid(name, reason);
 }
 
-const debug: LocalCommand = {
+const debug = localCommand({
   ...raftFacts,
   name: "raft.debug",
   summary: "Tools for diagnosis and tests.",
-  arity: -2,
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      arguments: [
-        { name: "argument", type: "string", token: "EXEC", multiple: true },
-        { name: "command", type: "string", token: "COMMANDSPEC" },
-        {
-          name: "compact",
-          type: "block",
-          token: "COMPACT",
-          arguments: [{ name: "async", type: "integer", optional: true }],
-        },
-        { name: "used-node-ids", type: "pure-token", token: "USED_NODE_IDS" },
-        { name: "digest", type: "pure-token", token: "DIGEST" },
-        {
-          name: "trace",
-          type: "block",
-          token: "TRACE",
-          arguments: [{ name: "entries", type: "integer", optional: true }],
-        },
-      ],
-    },
-  ],
+  syntax: `operation=<EXEC argument... | COMMANDSPEC command | COMPACT <[async:int]> |
+    used-node-ids=USED_NODE_IDS | DIGEST | TRACE <[entries:int]>>`,
   run(context, args) {
     const { reply, cluster } = context;
     const word = args[1] as string;
@@ -145,7 +102,7 @@ const debug: LocalCommand = {
       reply.error(errors.debugSubcommandInvalid);
     }
   },
-};
+});
 
 /** With a number it begins or ends the trace of writes, without one it shows what that has found. */
 function runTrace({ reply, cluster }: LocalContext, entries: string | undefined): void {

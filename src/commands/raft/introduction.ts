@@ -15,7 +15,7 @@ import {
 } from "../../sharding/state/sharded-cluster.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import { raftFacts } from "./facts.ts";
 import { mayBeNode } from "./known-nodes.ts";
@@ -64,16 +64,12 @@ export function introductionEntry(
  * `RAFT.INTRODUCE`, answered with an introduction; `RAFT.INTRODUCE word argument …` has it act on one. `RAFT.INTRODUCE begin` has a
  * node without cluster found one that has no slots.
  */
-const introduce: LocalCommand = {
+const introduce = localCommand({
   ...raftFacts,
   name: "raft.introduce",
   summary: "Internal: describes this cluster to another cluster, or joins the two as shards.",
   internal: true,
-  arity: -1,
-  arguments: [
-    { name: "word", type: "string", optional: true },
-    { name: "argument", type: "string", optional: true, multiple: true },
-  ],
+  syntax: "[word] [argument...]",
   isAllowedForNodes: true,
   forward({ client, cluster, config }, [, ...call]) {
     const shard = cluster.keyspace?.shard ?? null;
@@ -109,7 +105,7 @@ const introduce: LocalCommand = {
     reply.array(texts.length);
     for (const text of texts) reply.bulk(text);
   },
-};
+});
 
 /** What this node knows of its cluster; null when it belongs to none, or has yet to get its data. */
 export function introductionOf({ keyspace, isLoading, shardGossip }: ClusterPort): Introduction | null {

@@ -21,49 +21,23 @@ import type { Reply } from "../../resp/reply.ts";
 import { hasPins } from "../../sharding/state/pins.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import { restrictedCaller } from "../../engine/permissions/users.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { dependsOnData, knownCommands } from "../later-commands.ts";
 
-const importer: ArgumentSpec = { name: "importer", type: "string" };
-
-const followCommand: DataCommand = {
+const followCommand = dataCommand({
   name: "raft.follow",
-  scope: "data",
   summary: "Internal: writes the data of a live import (vlot import --follow).",
   since: "0.1.0",
   group: "raft",
   complexity: "Depends on the commands in it.",
-  arity: -2,
   flags: ["write", "admin", "noscript", "no_multi"],
   effects: "none",
   level: sharedSettingsLevel,
   runsOthers: true,
   bringsData: true,
   isForAnyNode: true,
-  keySpecs: [],
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      arguments: [
-        { ...importer, token: "BEGIN" },
-        {
-          name: "run",
-          type: "block",
-          token: "RUN",
-          arguments: [
-            importer,
-            { name: "from", type: "string" },
-            { name: "to", type: "string" },
-            { name: "content", type: "string", optional: true, multiple: true },
-          ],
-        },
-        { ...importer, name: "last-importer", token: "END" },
-        { name: "position", type: "pure-token", token: "POSITION" },
-      ],
-    },
-  ],
+  syntax: "operation=<BEGIN importer | RUN <importer from to [content...]> | END last-importer | POSITION>",
   run(context, args) {
     const { reply, keyspace } = context;
     const [, operation, name = "", from, to] = args;
@@ -81,7 +55,7 @@ const followCommand: DataCommand = {
     keyspace.following = null;
     reply.ok();
   },
-};
+});
 
 /** Commands of the source, and its positions before and after them. */
 export interface ImportedCalls {

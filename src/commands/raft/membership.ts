@@ -3,7 +3,7 @@
 
 import type { ClientPort } from "../../engine/ports/client-port.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import { isPrintableName } from "../connection.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
@@ -14,41 +14,18 @@ import type { AddResult } from "../../engine/ports/membership-port.ts";
 
 const clusterIdLength = 32;
 
-const cluster: LocalCommand = {
+const cluster = localCommand({
   ...raftFacts,
   name: "raft.cluster",
   summary: "Bootstraps a new cluster on this node, or joins this node to an existing cluster.",
-  arity: -2,
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      arguments: [
-        {
-          name: "init",
-          type: "block",
-          token: "INIT",
-          arguments: [{ name: "cluster-id", type: "string", optional: true }],
-        },
-        {
-          name: "join",
-          type: "block",
-          token: "JOIN",
-          arguments: [
-            { name: "address", type: "string", multiple: true },
-            { name: "node-id", type: "integer", token: "REPLACE", optional: true },
-          ],
-        },
-      ],
-    },
-  ],
+  syntax: "operation=<INIT <[cluster-id]> | JOIN <address... [REPLACE node-id:int]>>",
   run(context, args) {
     const word = args[1] as string;
     if (isWord(word, "init")) runInit(context, args);
     else if (isWord(word, "join")) runJoin(context, args);
     else context.reply.error(errors.clusterSupports);
   },
-};
+});
 
 function runInit(context: LocalContext, args: readonly string[]): void {
   const { reply } = context;
@@ -79,55 +56,15 @@ function runJoin(context: LocalContext, args: readonly string[]): void {
   context.cluster.life.join(addresses, replacedId, outcomeLater(client));
 }
 
-const node: LocalCommand = {
+const node = localCommand({
   ...raftFacts,
   name: "raft.node",
   summary: "Adds, removes, replaces, promotes or demotes a node, or updates a node's address.",
   arity: -2,
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      arguments: [
-        {
-          name: "add",
-          type: "block",
-          token: "ADD",
-          arguments: [
-            { name: "node-id", type: "integer" },
-            { name: "address", type: "string" },
-            { name: "cluster-name", type: "string", optional: true },
-            { name: "feature-level", type: "integer", optional: true },
-          ],
-        },
-        { name: "node-id", type: "integer", token: "REMOVE" },
-        { name: "promoted-id", type: "integer", token: "PROMOTE" },
-        { name: "demoted-id", type: "integer", token: "DEMOTE" },
-        {
-          name: "replace",
-          type: "block",
-          token: "REPLACE",
-          arguments: [
-            { name: "node-id", type: "integer" },
-            { name: "new-node-id", type: "integer" },
-            { name: "address", type: "string" },
-            { name: "cluster-id", type: "string", optional: true },
-            { name: "feature-level", type: "integer", optional: true },
-          ],
-        },
-        {
-          name: "move",
-          type: "block",
-          token: "MOVE",
-          arguments: [
-            { name: "node-id", type: "integer" },
-            { name: "address", type: "string" },
-            { name: "cluster-id", type: "string", optional: true },
-          ],
-        },
-      ],
-    },
-  ],
+  syntax: `operation=<ADD <node-id:int address [cluster-name] [feature-level:int]> | REMOVE node-id:int |
+    PROMOTE promoted-id:int | DEMOTE demoted-id:int |
+    REPLACE <node-id:int new-node-id:int address [cluster-id] [feature-level:int]> |
+    MOVE <node-id:int address [cluster-id]>>`,
   isAllowedForNodes: true,
   run(context, args) {
     const { client, reply, cluster: port } = context;
@@ -144,7 +81,7 @@ const node: LocalCommand = {
     else if (isWord(word, "replace") || isWord(word, "replace-nonvoting")) runReplace(context, args);
     else reply.error(errors.nodeSupports);
   },
-};
+});
 
 function runAdd(context: LocalContext, args: readonly string[]): void {
   const { client, reply, config } = context;
@@ -222,13 +159,12 @@ function runMove(context: LocalContext, args: readonly string[]): void {
   port.membership.moveNode(id, address, placeLater(context.client));
 }
 
-const transferLeader: LocalCommand = {
+const transferLeader = localCommand({
   ...raftFacts,
   name: "raft.transfer_leader",
   summary:
     "Hands leadership to another node, by default to the one with the highest priority that has caught up most.",
-  arity: -1,
-  arguments: [{ name: "node-id", type: "integer", optional: true }],
+  syntax: "[node-id:int]",
   isAllowedForNodes: true,
   run(context, args) {
     const { reply } = context;
@@ -239,20 +175,18 @@ const transferLeader: LocalCommand = {
     if (target === null) return reply.error(errors.transferTargetInvalid);
     context.cluster.membership.administration.transferLeadership(target, outcomeLater(context.client));
   },
-};
+});
 
-const timeoutNow: LocalCommand = {
+const timeoutNow = localCommand({
   ...raftFacts,
   name: "raft.timeout_now",
   summary: "Makes this node start an election immediately.",
-  arity: 1,
-  arguments: [],
   run({ reply, cluster: port }) {
     const error = port.stateError() ?? port.membership.administration.timeoutNow();
     if (error === null) reply.ok();
     else reply.error(error);
   },
-};
+});
 
 /** Lets the client wait; the function returned answers the id and the cluster's id, or the error. */
 function placeLater(client: ClientPort): (result: AddResult) => void {

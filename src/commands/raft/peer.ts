@@ -4,7 +4,7 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { PeerHello } from "../../engine/ports/client-port.ts";
 import { errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import { parseNodeId } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
 import { mayBeNode } from "./known-nodes.ts";
@@ -17,31 +17,14 @@ const channels: ReadonlyMap<string, PeerHello["channel"]> = new Map([
   ["neighbour", "neighbour"],
 ]);
 
-const peer: LocalCommand = {
+const peer = localCommand({
   ...raftFacts,
   name: "raft.peer",
   summary: "Turns this connection into a link between two nodes.",
   internal: true,
-  arity: -6,
   needsConnection: "for-state",
-  arguments: [
-    { name: "version", type: "integer" },
-    { name: "cluster-id", type: "string" },
-    { name: "from", type: "integer" },
-    { name: "to", type: "integer" },
-    {
-      name: "channel",
-      type: "oneof",
-      arguments: [
-        { name: "control", type: "pure-token", token: "CONTROL" },
-        { name: "bulk", type: "pure-token", token: "BULK" },
-        { name: "proxy", type: "pure-token", token: "PROXY" },
-        { name: "heartbeats", type: "pure-token", token: "HEARTBEATS" },
-        { name: "neighbour", type: "pure-token", token: "NEIGHBOUR" },
-      ],
-    },
-    { name: "address", type: "string", optional: true },
-  ],
+  syntax: `version:int cluster-id from:int to:int channel=<CONTROL | BULK | PROXY | HEARTBEATS |
+    NEIGHBOUR> [address]`,
   isAllowedForNodes: true,
   run({ reply, client, cluster, config }, args) {
     const hello = parseHello(args);
@@ -52,7 +35,7 @@ const peer: LocalCommand = {
     reply.ok();
     client.upgradeToPeer(hello);
   },
-};
+});
 
 function parseHello(args: readonly string[]): PeerHello | null {
   const version = parseSafeInteger(args[1] as string);

@@ -7,7 +7,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { listenersCommand } from "../../sharding/entries/subscriber-entries.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import { isPledged } from "../../sharding/state/sharded-cluster.ts";
-import type { Forwarded, LocalCommand } from "../../engine/command.ts";
+import { type Forwarded, type LocalCommand, localCommand } from "../../engine/command.ts";
 import { raftFacts } from "./facts.ts";
 import { mayBeNode } from "./known-nodes.ts";
 import { defineCommand, hasNewDefinitions } from "../../sharding/entries/definition-entries.ts";
@@ -23,18 +23,12 @@ import { isLevelSetting } from "../../sharding/state/remote-levels.ts";
 import { settingsCommand, sharedOption } from "../server/settings.ts";
 
 /** `RAFT.RELAY shard [database] command argument …` */
-const relay: LocalCommand = {
+const relay = localCommand({
   ...raftFacts,
   name: "raft.relay",
   summary: "Internal: records a message from another shard.",
   internal: true,
-  arity: -4,
-  arguments: [
-    { name: "shard-id", type: "string" },
-    { name: "database", type: "integer", optional: true },
-    { name: "command", type: "string" },
-    { name: "argument", type: "string", multiple: true },
-  ],
+  syntax: "shard-id [database:int] command argument...",
   isAllowedForNodes: true,
   forward({ client, cluster, config }, [, id, ...words]) {
     const { call, dbIndex } = callIn(words);
@@ -66,7 +60,7 @@ const relay: LocalCommand = {
     else if (isForOthers(call)) reply.ok();
     else reply.error(errors.syntax);
   },
-};
+});
 
 function callIn(words: readonly string[]): {
   readonly call: readonly string[];

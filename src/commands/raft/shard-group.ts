@@ -3,7 +3,7 @@
 
 import { errorFor } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { meetUntilDone } from "../cluster/meeting.ts";
 import { membersOf } from "../cluster/members.ts";
@@ -18,21 +18,11 @@ const stable = 1;
 const importing = 2;
 const migrating = 3;
 
-const shardGroup: LocalCommand = {
+const shardGroup = localCommand({
   ...raftFacts,
   name: "raft.shardgroup",
   summary: "Returns this shard's slots and nodes, or links this shard with another cluster.",
-  arity: -2,
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      arguments: [
-        { name: "get", type: "pure-token", token: "GET" },
-        { name: "address", type: "string", token: "LINK" },
-      ],
-    },
-  ],
+  syntax: "operation=<GET | LINK address>",
   run(context, args) {
     const { reply } = context;
     const word = args[1] as string;
@@ -45,7 +35,7 @@ const shardGroup: LocalCommand = {
     } else if (isWord(word, "add") || isWord(word, "replace")) reply.error(shardErrors.slotsFromOutside);
     else reply.error(shardErrors.shardGroupSupports);
   },
-};
+});
 
 function describe(context: LocalContext): void {
   const { cluster, reply } = context;

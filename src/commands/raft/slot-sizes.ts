@@ -3,7 +3,7 @@
 
 import { Budget } from "../../base/budget.ts";
 import type { Sliced } from "../../base/slices.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { localCommand } from "../../engine/command.ts";
 import { sizeOfKey } from "../../keyspace/key-memory.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { emptyKeyspaceBytes } from "../../keyspace/memory-limit.ts";
@@ -27,15 +27,13 @@ export interface SlotSizes {
   readonly slotBytes: readonly number[];
 }
 
-export const slotSizesCommand: LocalCommand = {
+export const slotSizesCommand = localCommand({
   ...raftFacts,
   name: "raft.slotsizes",
   summary: "Returns maxmemory, the bytes that belong to no key, and the bytes of each of the 16,384 slots.",
   since: "0.16.0",
   level: 16,
   complexity: "O(N) for N keys",
-  arity: 1,
-  arguments: [],
   isAllowedForNodes: true,
   run({ client, cluster, server }) {
     const { keyspace } = cluster;
@@ -51,7 +49,7 @@ export const slotSizesCommand: LocalCommand = {
         later.answer((reply) => (sizes === undefined ? reply.error(errors.loading) : write(reply, sizes))),
     });
   },
-};
+});
 
 /** Null for any other reply, such as the error of a build that lacks the command. */
 export function slotSizesIn(reply: ReplyValue | null): SlotSizes | null {

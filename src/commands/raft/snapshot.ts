@@ -3,7 +3,7 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { LocalCommand } from "../../engine/command.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { quiesceCommand } from "../../sharding/entries/cross-shard/quiesce.ts";
 import { raftFacts } from "./facts.ts";
@@ -11,38 +11,12 @@ import { raftFacts } from "./facts.ts";
 /** Longest piece of a snapshot in one reply, in bytes. */
 const countMax = 1024 * 1024;
 
-const snapshot: LocalCommand = {
+const snapshot = localCommand({
   ...raftFacts,
   name: "raft.snapshot",
   summary: "Exports a snapshot of all data, which the client reads in chunks.",
   complexity: "O(N) with N bytes of data to create a snapshot; O(1) to read a piece",
-  arity: -2,
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      arguments: [
-        {
-          name: "create",
-          type: "block",
-          token: "CREATE",
-          arguments: [{ name: "rdb", type: "pure-token", token: "RDB", optional: true }],
-        },
-        {
-          name: "read",
-          type: "block",
-          token: "READ",
-          arguments: [
-            { name: "id", type: "string" },
-            { name: "offset", type: "integer" },
-            { name: "count", type: "integer" },
-          ],
-        },
-        { name: "id", type: "string", token: "CLOSE" },
-        { name: "milliseconds", type: "integer", token: "QUIESCE" },
-      ],
-    },
-  ],
+  syntax: "operation=<CREATE <[RDB]> | READ <id offset:int count:int> | CLOSE id | QUIESCE milliseconds:int>",
   forward(_context, [, word = "", ...rest]) {
     if (word.toLowerCase() !== "quiesce" || rest.length !== 1) return null;
     return { args: [quiesceCommand.name, ...rest], answer: ({ client }, encoded) => client.pass(encoded) };
@@ -54,7 +28,7 @@ const snapshot: LocalCommand = {
     else if (word === "close" && args.length === 3) runClose(context, args[2] as string);
     else context.reply.error(errorFor.wrongArity("raft.snapshot"));
   },
-};
+});
 
 /** Answers id, index of the last entry covered, size in bytes, CRC-32. */
 function runCreate({ reply, client, cluster }: LocalContext, format: string | undefined): void {

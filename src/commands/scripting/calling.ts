@@ -1,9 +1,9 @@
 // FCALL and FCALL_RO: running a function of a library.
 
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { callArguments, callFacts, callKeys } from "./evaluation.ts";
+import { callFacts, callKeys } from "./evaluation.ts";
 import { functionNamed } from "./libraries.ts";
 import { programOf } from "../../engine/scripts/programs.ts";
 import { keyCountOf, runScript } from "./run.ts";
@@ -13,28 +13,28 @@ const facts = {
   since: "7.0.0",
   script: "function",
   complexity: "That of the function's code and commands, up to the work limit of a script",
-  arguments: callArguments("function"),
-} as const satisfies Partial<DataCommand>;
+  syntax: "function numkeys:int [key...] [arg...]",
+} as const satisfies Partial<Declaration<DataCommand>>;
 
-const call: DataCommand = {
+const call = dataCommand({
   ...facts,
   name: "fcall",
   summary: "Runs a function of a library.",
   isLogged: true,
   effects: "none",
-  keySpecs: callKeys("RW"),
+  keys: callKeys("RW"),
   mayReplicate: true,
   run: (context, args) => runFunction(context, args, false),
-};
+});
 
-const callReadOnly: DataCommand = {
+const callReadOnly = dataCommand({
   ...facts,
   name: "fcall_ro",
   summary: "Runs a function of a library that changes nothing.",
   flags: ["readonly", ...callFacts.flags],
-  keySpecs: callKeys("RO"),
+  keys: callKeys("RO"),
   run: (context, args) => runFunction(context, args, true),
-};
+});
 
 function runFunction(context: DataContext, args: readonly string[], isReadOnly: boolean): void {
   const { reply, keyspace, caller } = context;

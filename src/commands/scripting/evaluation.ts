@@ -6,9 +6,9 @@ import type { Definitions } from "../../keyspace/definitions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { sha1Hex } from "../../script/script-engine.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../../engine/command.ts";
+import { type Command, type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
+import type { KeyDeclaration } from "../../engine/key-specs.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { countedKeys } from "../../engine/key-specs.ts";
 import { compiledScript, knownScript, type Script } from "../../engine/scripts/programs.ts";
 import { keyCountOf, runScript } from "./run.ts";
 
@@ -18,85 +18,72 @@ const passingMark = "\0";
 const scriptCountMax = 1000;
 const shaLength = 40;
 
-const keysAndArguments: readonly ArgumentSpec[] = [
-  { name: "numkeys", type: "integer" },
-  { name: "key", type: "key", keySpecIndex: 0, optional: true, multiple: true },
-  { name: "arg", type: "string", optional: true, multiple: true },
-];
-
 /** What calls of scripts and functions have in common. */
 export const callFacts = {
-  scope: "data",
   group: "scripting",
   complexity: "That of the script's code and commands, up to the work limit of a script",
-  arity: -3,
   runsOthers: true,
-  flags: ["noscript", "stale", "skip_monitor", "no_mandatory_keys", "movablekeys"],
-} as const satisfies Partial<DataCommand>;
+  flags: ["noscript", "stale", "skip_monitor", "no_mandatory_keys"],
+} as const satisfies Partial<Declaration<DataCommand>>;
 
 /** The keys of a call, of which nobody can say what happens to them. */
-export function callKeys(access: "RO" | "RW", isNoted = true): readonly KeySpec[] {
-  const flags = access === "RO" ? ["RO", "access"] : ["RW", "access", "update"];
+export function callKeys(access: "RO" | "RW", isNoted = true): readonly KeyDeclaration[] {
+  const flags = access === "RO" ? "RO access" : "RW access update";
   const notes = `The code may ${access === "RO" ? "read" : "read and change"} any key that the call declares.`;
-  return [{ ...countedKeys(2, ...flags), ...(isNoted ? { notes } : {}) }];
+  return [{ flags, ...(isNoted ? { notes } : {}) }];
 }
 
-/** The arguments of a call, after the name of what it calls. */
-export function callArguments(name: string): readonly ArgumentSpec[] {
-  return [{ name, type: "string" }, ...keysAndArguments];
-}
-
-const evaluate: DataCommand = {
+const evaluate = dataCommand({
   ...callFacts,
   name: "eval",
   summary: "Runs a Lua script where the data are.",
   since: "2.6.0",
   isLogged: true,
   effects: "none",
-  keySpecs: callKeys("RW"),
-  arguments: callArguments("script"),
+  keys: callKeys("RW"),
+  syntax: "script numkeys:int [key...] [arg...]",
   script: "text",
   mayReplicate: true,
   run: (context, args) => runBody(context, args, false),
-};
+});
 
-const evaluateReadOnly: DataCommand = {
+const evaluateReadOnly = dataCommand({
   ...callFacts,
   name: "eval_ro",
   summary: "Runs a Lua script that changes nothing.",
   since: "7.0.0",
   flags: ["readonly", ...callFacts.flags],
-  keySpecs: callKeys("RO"),
-  arguments: callArguments("script"),
+  keys: callKeys("RO"),
+  syntax: "script numkeys:int [key...] [arg...]",
   script: "text",
   run: (context, args) => runBody(context, args, true),
-};
+});
 
-const evaluateKnown: DataCommand = {
+const evaluateKnown = dataCommand({
   ...callFacts,
   name: "evalsha",
   summary: "Runs a Lua script by its SHA-1.",
   since: "2.6.0",
   isLogged: true,
   effects: "none",
-  keySpecs: callKeys("RW", false),
-  arguments: callArguments("sha1"),
+  keys: callKeys("RW", false),
+  syntax: "sha1 numkeys:int [key...] [arg...]",
   script: "sha",
   mayReplicate: true,
   run: (context, args) => runKnown(context, args, false),
-};
+});
 
-const evaluateKnownReadOnly: DataCommand = {
+const evaluateKnownReadOnly = dataCommand({
   ...callFacts,
   name: "evalsha_ro",
   summary: "Runs a Lua script that changes nothing by its SHA-1.",
   since: "7.0.0",
   flags: ["readonly", ...callFacts.flags],
-  keySpecs: callKeys("RO", false),
-  arguments: callArguments("sha1"),
+  keys: callKeys("RO", false),
+  syntax: "sha1 numkeys:int [key...] [arg...]",
   script: "sha",
   run: (context, args) => runKnown(context, args, true),
-};
+});
 
 function runBody(context: DataContext, args: readonly string[], isReadOnly: boolean): void {
   const { reply, keyspace } = context;

@@ -4,40 +4,40 @@ import { matchesGlob } from "../../base/glob.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { isIntactPayload, libraryPayload, librarySources } from "../../rdb/function-payload.ts";
-import type { Command, DataCommand, LocalCommand } from "../../engine/command.ts";
+import {
+  type Command,
+  containerCommand,
+  type DataCommand,
+  dataCommand,
+  type Declaration,
+  localCommand,
+} from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import { readLibraryText } from "../../engine/scripts/first-line.ts";
 import { scriptFlags } from "../../engine/scripts/flags.ts";
 import { defineLibraries, librariesOf } from "./libraries.ts";
 import { type Library, newLibrary } from "../../engine/scripts/programs.ts";
-import { flushArguments, isFlush } from "./scripts.ts";
+import { isFlush } from "./scripts.ts";
 import { addAllLibraries } from "../../engine/effects/rewrites.ts";
 
 const facts = {
-  scope: "data",
   since: "7.0.0",
   group: "scripting",
-  keySpecs: [],
-  arguments: [],
-} as const satisfies Partial<DataCommand>;
+} as const satisfies Partial<Declaration<DataCommand>>;
 
 const everywhere = ["request_policy:all_shards", "response_policy:all_succeeded"] as const;
 
-const load: DataCommand = {
+const load = dataCommand({
   ...facts,
-  name: "load",
+  name: "function|load",
   summary: "Creates a library of functions.",
   complexity:
     "O(N+F) on every node, to compile N bytes of source and check the names of F existing functions",
-  arity: -3,
   flags: ["write", "denyoom", "noscript"],
   changesDefinitions: true,
   effects: "from-handler",
   goesByLevel: true,
-  arguments: [
-    { name: "replace", type: "pure-token", token: "REPLACE", optional: true },
-    { name: "function-code", type: "string" },
-  ],
+  syntax: "[REPLACE] function-code",
   tips: everywhere,
   run({ reply, keyspace, caller, effects, dbIndex }, args) {
     const { definitions, level } = keyspace;
@@ -58,36 +58,33 @@ const load: DataCommand = {
     effects.add(dbIndex, ["FUNCTION", "LOAD", "REPLACE", source]);
     reply.bulk(library.name);
   },
-};
+});
 
-const deleteLibrary: DataCommand = {
+const deleteLibrary = dataCommand({
   ...facts,
-  name: "delete",
+  name: "function|delete",
   summary: "Removes one library with all its functions.",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["write", "noscript"],
   changesDefinitions: true,
   effects: "from-handler",
-  arguments: [{ name: "library-name", type: "string" }],
+  syntax: "library-name",
   tips: everywhere,
   run({ reply, keyspace, effects, dbIndex }, args) {
     if (!keyspace.definitions.delete("library", args[2] ?? "")) return reply.error(errors.libraryNotFound);
     effects.add(dbIndex, args);
     reply.ok();
   },
-};
+});
 
-const flush: DataCommand = {
+const flush = dataCommand({
   ...facts,
-  name: "flush",
+  name: "function|flush",
   summary: "Removes every function library.",
   complexity: "O(N) with N libraries",
-  arity: -2,
   flags: ["write", "noscript"],
   changesDefinitions: true,
   effects: "from-handler",
-  arguments: flushArguments,
+  syntax: "flush-type=[ASYNC | SYNC]",
   tips: everywhere,
   run({ reply, keyspace, effects, dbIndex }, args) {
     if (args.length > 3) return reply.error(errorFor.subcommandSyntax("function", args[1] ?? ""));
@@ -98,19 +95,15 @@ const flush: DataCommand = {
     }
     reply.ok();
   },
-};
+});
 
-const list: DataCommand = {
+const list = dataCommand({
   ...facts,
-  name: "list",
+  name: "function|list",
   summary: "Returns all libraries and their functions.",
   complexity: "O(N) with N libraries and functions, plus their source with `WITHCODE`",
-  arity: -2,
   flags: ["noscript"],
-  arguments: [
-    { name: "library-name-pattern", type: "string", token: "LIBRARYNAME", optional: true },
-    { name: "withcode", type: "pure-token", token: "WITHCODE", optional: true },
-  ],
+  syntax: "[LIBRARYNAME library-name-pattern] [WITHCODE]",
   tips: ["nondeterministic_output_order"],
   withoutCluster: "has-none",
   run({ budget, reply, keyspace }, args) {
@@ -130,7 +123,7 @@ const list: DataCommand = {
     reply.array(wanted.length);
     for (const library of wanted) describeLibrary(reply, library, withCode);
   },
-};
+});
 
 function describeLibrary(reply: Reply, library: Library, withCode: boolean): void {
   reply.map(withCode ? 4 : 3);
@@ -156,12 +149,10 @@ function describeLibrary(reply: Reply, library: Library, withCode: boolean): voi
   reply.bulk(library.source);
 }
 
-const stats: DataCommand = {
+const stats = dataCommand({
   ...facts,
-  name: "stats",
+  name: "function|stats",
   summary: "Returns how many libraries and functions there are.",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["noscript", "allow_busy"],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ reply, keyspace }) {
@@ -179,45 +170,31 @@ const stats: DataCommand = {
     reply.bulk("functions_count");
     reply.integer(functions.size);
   },
-};
+});
 
-const dump: DataCommand = {
+const dump = dataCommand({
   ...facts,
-  name: "dump",
+  name: "function|dump",
   summary: "Returns all libraries in one payload for FUNCTION RESTORE.",
   complexity: "O(N) with N bytes of source in all libraries",
-  arity: 2,
   flags: ["noscript"],
   run({ reply, keyspace }) {
     const sources = [...keyspace.definitions.entries("library")].map(([, source]) => source);
     reply.bulk(libraryPayload(sources));
   },
-};
+});
 
-const restore: DataCommand = {
+const restore = dataCommand({
   ...facts,
-  name: "restore",
+  name: "function|restore",
   summary: "Restores libraries from a payload.",
   complexity:
     "O(N+F) on every node, to compile N bytes of source and check the names of F existing functions",
-  arity: -3,
   flags: ["write", "denyoom", "noscript"],
   changesDefinitions: true,
   effects: "from-handler",
   goesByLevel: true,
-  arguments: [
-    { name: "serialized-value", type: "string" },
-    {
-      name: "policy",
-      type: "oneof",
-      optional: true,
-      arguments: [
-        { name: "flush", type: "pure-token", token: "FLUSH" },
-        { name: "append", type: "pure-token", token: "APPEND" },
-        { name: "replace", type: "pure-token", token: "REPLACE" },
-      ],
-    },
-  ],
+  syntax: "serialized-value policy=[FLUSH | APPEND | REPLACE]",
   tips: everywhere,
   withoutCluster: "founds",
   run(context, args) {
@@ -248,34 +225,25 @@ const restore: DataCommand = {
     addAllLibraries(context);
     reply.ok();
   },
-};
+});
 
-const kill: LocalCommand = {
+const kill = localCommand({
   ...facts,
-  scope: "local",
-  name: "kill",
+  name: "function|kill",
   summary: "Answers NOTBUSY once no function runs: functions cannot be killed.",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["noscript", "allow_busy"],
   tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
   run: ({ reply }) => reply.error(errors.noScriptRuns),
-};
+});
 
 const help = helpSubcommand({ container: "function", group: "scripting" });
 
 export const functionCommands: readonly Command[] = [
-  {
+  containerCommand({
     name: "function",
     summary: "Loads, lists and removes the Lua libraries that FCALL uses.",
     since: "7.0.0",
     group: "scripting",
-    complexity: "See each subcommand.",
-    arity: -2,
-    flags: [],
-    keySpecs: [],
-    arguments: [],
-    scope: "container",
     subcommands: [deleteLibrary, dump, flush, help, kill, list, load, restore, stats],
-  },
+  }),
 ];

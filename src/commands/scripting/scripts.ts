@@ -5,10 +5,13 @@ import { errors } from "../../resp/errors.ts";
 import { valkeyErrors } from "../../resp/valkey-errors.ts";
 import { sha1Hex } from "../../script/script-engine.ts";
 import {
-  type ArgumentSpec,
   type Command,
+  containerCommand,
   type DataCommand,
+  dataCommand,
+  type Declaration,
   type LocalCommand,
+  localCommand,
   unlessSpanning,
 } from "../../engine/command.ts";
 import { arrayReply, elementsIn, integerReply, isErrorReply } from "../../engine/slots/encoded-replies.ts";
@@ -17,38 +20,24 @@ import { helpSubcommand } from "../help.ts";
 import { bodyOf } from "./evaluation.ts";
 import { compiledScript } from "../../engine/scripts/programs.ts";
 
-/** ASYNC and SYNC, which make no difference here: what is dropped is freed by the runtime anyway. */
-export const flushArguments: readonly ArgumentSpec[] = [
-  {
-    name: "flush-type",
-    type: "oneof",
-    optional: true,
-    arguments: [
-      { name: "async", type: "pure-token", token: "ASYNC" },
-      { name: "sync", type: "pure-token", token: "SYNC" },
-    ],
-  },
-];
-
 /** Whether `args`, a container's word and `flush` before them, are complete. */
 export function isFlush(args: readonly string[]): boolean {
   return args.length === 2 || (args.length === 3 && /^(a?sync)$/i.test(args[2] ?? ""));
 }
 
-const sharedFacts = { since: "2.6.0", group: "scripting", keySpecs: [], arguments: [] } as const;
-const facts = { ...sharedFacts, scope: "data", managesScripts: true } as const satisfies Partial<DataCommand>;
+const sharedFacts = { since: "2.6.0", group: "scripting" } as const;
+const facts = { ...sharedFacts, managesScripts: true } as const satisfies Partial<Declaration<DataCommand>>;
 
-const load: DataCommand = {
+const load = dataCommand({
   ...facts,
-  name: "load",
+  name: "script|load",
   summary: "Keeps a Lua script for EVALSHA.",
   complexity: "O(N) on every node, to hash and compile N bytes of source",
-  arity: 3,
   flags: ["noscript", "stale"],
   isLogged: true,
   effects: "none",
   goesByLevel: true,
-  arguments: [{ name: "script", type: "string" }],
+  syntax: "script",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run({ reply, keyspace, caller }, args) {
     const body = args[2] ?? "";
@@ -58,16 +47,15 @@ const load: DataCommand = {
     if (keyspace.definitions.get("script", sha) !== body) keyspace.definitions.set("script", sha, body);
     reply.bulk(sha);
   },
-};
+});
 
-const exists: DataCommand = {
+const exists = dataCommand({
   ...facts,
-  name: "exists",
+  name: "script|exists",
   summary: "Tells which scripts EVALSHA knows.",
   complexity: "O(1) per SHA-1 named",
-  arity: -3,
   flags: ["noscript"],
-  arguments: [{ name: "sha1", type: "string", multiple: true }],
+  syntax: "sha1...",
   tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],
   splitOverShards: onEveryShard(mergeScriptExists),
   run({ reply, keyspace }, args) {
@@ -77,36 +65,34 @@ const exists: DataCommand = {
       reply.integer(isKnown ? 1 : 0);
     }
   },
-};
+});
 
-const show: DataCommand = {
+const show = dataCommand({
   ...facts,
-  name: "show",
+  name: "script|show",
   summary: "Returns the source of a script that EVALSHA knows.",
   since: "8.0.0",
   complexity: "O(N) with N bytes of source returned",
-  arity: 3,
   flags: ["noscript", "stale"],
   level: redis8Level,
-  arguments: [{ name: "sha1", type: "string" }],
+  syntax: "sha1",
   run({ reply, keyspace }, args) {
     const body = bodyOf(keyspace.definitions, (args[2] ?? "").toLowerCase());
     if (body === undefined) reply.error(valkeyErrors.noSuchScript);
     else reply.bulk(body);
   },
-};
+});
 
-const flush: DataCommand = {
+const flush = dataCommand({
   ...facts,
-  name: "flush",
+  name: "script|flush",
   summary: "Forgets all scripts.",
   complexity: "O(N) with N stored scripts",
   history: [["6.2.0", "Takes `ASYNC` and `SYNC`, which make no difference in vlot."]],
-  arity: -2,
   flags: ["noscript"],
   isLogged: true,
   effects: "none",
-  arguments: flushArguments.map((argument) => ({ ...argument, since: "6.2.0" })),
+  syntax: "flush-type=[ASYNC | SYNC]@6.2.0",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   splitOverShards: onEveryShard(firstErrorOrFirst),
   coversOneShard: unlessSpanning,
@@ -115,47 +101,33 @@ const flush: DataCommand = {
     keyspace.definitions.clear("script");
     reply.ok();
   },
-};
+});
 
-const localFacts = { ...sharedFacts, scope: "local" } as const satisfies Partial<LocalCommand>;
+const localFacts = { ...sharedFacts } as const satisfies Partial<Declaration<LocalCommand>>;
 
 /** No command runs while a script does, so that whoever asks finds none. */
-const kill: LocalCommand = {
+const kill = localCommand({
   ...localFacts,
-  name: "kill",
+  name: "script|kill",
   summary: "Answers NOTBUSY once no script runs: scripts cannot be killed.",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["noscript", "allow_busy"],
   tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
   run: ({ reply }) => reply.error(errors.noScriptRuns),
-};
+});
 
-const debug: LocalCommand = {
+const debug = localCommand({
   ...localFacts,
-  name: "debug",
+  name: "script|debug",
   summary: "Sets whether scripts run in the debugger, which vlot does not have.",
   since: "3.2.0",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["noscript"],
-  arguments: [
-    {
-      name: "mode",
-      type: "oneof",
-      arguments: [
-        { name: "yes", type: "pure-token", token: "YES" },
-        { name: "sync", type: "pure-token", token: "SYNC" },
-        { name: "no", type: "pure-token", token: "NO" },
-      ],
-    },
-  ],
+  syntax: "mode=<YES | SYNC | NO>",
   run({ reply }, args) {
     const mode = args[2]?.toLowerCase();
     if (mode === "no") reply.ok();
     else reply.error(mode === "yes" || mode === "sync" ? errors.noScriptDebugger : errors.scriptDebugMode);
   },
-};
+});
 
 const help = helpSubcommand({ container: "script", group: "scripting" });
 
@@ -169,17 +141,11 @@ export function mergeScriptExists(replies: readonly string[]): string {
 }
 
 export const scriptCommands: readonly Command[] = [
-  {
+  containerCommand({
     name: "script",
     summary: "Loads, looks up and removes the scripts that EVALSHA runs.",
     since: "2.6.0",
     group: "scripting",
-    complexity: "See each subcommand.",
-    arity: -2,
-    flags: [],
-    keySpecs: [],
-    arguments: [],
-    scope: "container",
     subcommands: [debug, exists, flush, help, kill, load, show],
-  },
+  }),
 ];

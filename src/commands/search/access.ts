@@ -6,21 +6,16 @@ import { indexesOf } from "../../search/indexes.ts";
 import { notSupported, SearchError } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import { JsonError } from "../../values/json/json.ts";
-import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import { type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
 import { plainWith } from "../../engine/limits/work.ts";
 import { checkQuery } from "./permissions.ts";
 import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 
-export const indexArgument: ArgumentSpec = { name: "index", type: "string" };
-
 /** What is not the same for all search commands. */
-export type SearchCommand = Pick<
-  DataCommand,
-  "arguments" | "arity" | "flags" | "name" | "run" | "since" | "summary"
-> &
-  Partial<DataCommand>;
+export type SearchCommand = Pick<Declaration<DataCommand>, "name" | "run" | "since" | "summary"> &
+  Partial<Declaration<DataCommand>>;
 
 /** How long a read works on an index that is being built. */
 const buildingMsMax = 15;
@@ -42,14 +37,11 @@ const timedWork = plainWith({
 /** The whole definition. `run` may throw SearchError or JsonError until it has changed something or begun its reply. */
 export function searchCommand({ run, ...facts }: SearchCommand): DataCommand {
   const answer = answeringErrors(run);
-  return {
-    scope: "data",
+  return dataCommand({
     group: "search",
     level: documentsLevel,
-    complexity: "O(1)",
-    keySpecs: [],
-    ...(facts.flags.includes("write") && { effects: "none" }),
-    ...(!facts.flags.includes("noscript") && { work: timedWork }),
+    ...(facts.flags?.includes("write") && { effects: "none" }),
+    ...(!facts.flags?.includes("noscript") && { work: timedWork }),
     ...facts,
     run(context, args) {
       const { isForScript, isLogged, keyspace, mayWait, part, reply } = context;
@@ -62,7 +54,7 @@ export function searchCommand({ run, ...facts }: SearchCommand): DataCommand {
       answer(context, args);
       if (startMs !== null) scriptedMs += context.monotonicMs() - startMs;
     },
-  };
+  });
 }
 
 /** Makes error replies of the SearchError and JsonError that `run` throws. */

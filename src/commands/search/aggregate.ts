@@ -12,7 +12,6 @@ import type { IndexView } from "../../search/index-view.ts";
 import { SearchError } from "../../search/limits.ts";
 import { findMatches } from "../../search/query/executor.ts";
 import type { StoredDocuments } from "../../search/stored-documents.ts";
-import { indexArgument } from "./access.ts";
 import { writeAggregateReply } from "./aggregate-reply.ts";
 import { type AggregateRequest, cursorOptionsOf, parseAggregate } from "./aggregate-request.ts";
 import { passToCursor } from "./cursor-rows.ts";
@@ -25,13 +24,8 @@ export const ftAggregateCommand: DataCommand = queryCommand({
   summary: "Groups, transforms, filters and sorts the documents of an index that match a query.",
   since: "1.1.0",
   complexity: "O(N log M) with N matching documents and M rows or groups",
-  arity: -3,
   flags: ["readonly"],
-  arguments: [
-    indexArgument,
-    { name: "query", type: "string" },
-    { name: "option", type: "string", optional: true, multiple: true },
-  ],
+  syntax: "index query [option...]",
   finishedByClientNode,
   parse: (args, defaults) => aggregateQueryOf(parseAggregate(args, defaults)),
 });

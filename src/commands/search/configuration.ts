@@ -3,7 +3,7 @@
 import { documentsLevel } from "../../base/version.ts";
 import { searchOptionOf, searchPrefix, searchSettingsOf } from "../../config/search-settings.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { containerCommand, localCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
 import { forwardedSet, runSet } from "../server/settings.ts";
 import { inapplicable } from "../../config/inapplicable.ts";
@@ -12,19 +12,15 @@ import { options } from "../../config/options.ts";
 const facts = {
   since: "1.0.0",
   group: "search",
-  complexity: "O(1)",
   level: documentsLevel,
-  keySpecs: [],
 } as const;
 
-const get: LocalCommand = {
+const get = localCommand({
   ...facts,
-  scope: "local",
-  name: "get",
+  name: "ft.config|get",
   summary: "Returns a setting of queries, or all for *.",
-  arity: 3,
   flags: ["noscript"],
-  arguments: [{ name: "option", type: "string" }],
+  syntax: "option",
   readsReplicated: () => true,
   run({ config, reply }, [, , wanted = ""]) {
     const names = [...options, ...inapplicable().values()]
@@ -42,16 +38,14 @@ const get: LocalCommand = {
       reply.bulk(value === "-1" ? "unlimited" : value);
     }
   },
-};
+});
 
-const set: LocalCommand = {
+const set = localCommand({
   ...facts,
-  scope: "local",
-  name: "set",
+  name: "ft.config|set",
   summary: "Changes a setting of queries.",
-  arity: 4,
   flags: ["admin", "noscript"],
-  arguments: [...get.arguments, { name: "value", type: "string" }],
+  syntax: "option value",
   forward: (context, [, , name = "", value = ""]) =>
     context.cluster.shards === null ? forwardedSet(context, [searchOptionOf(name), value]) : null,
   run(context, [, , name = "", value = ""]) {
@@ -60,17 +54,15 @@ const set: LocalCommand = {
       return context.reply.error(searchErrors.unknownSetting(name));
     runSet(context, [option, value], { shards: context.cluster.shards });
   },
-};
+});
 
 const help = helpSubcommand({ container: "ft.config", group: "search", since: "1.0.0" });
 
-export const ftConfigCommand: Command = {
+export const ftConfigCommand = containerCommand({
   ...facts,
-  scope: "container",
   name: "ft.config",
   summary: "Reads and changes the settings of queries.",
-  arity: -2,
+  complexity: "O(1)",
   flags: [],
-  arguments: [],
   subcommands: [get, set, help],
-};
+});

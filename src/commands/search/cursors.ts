@@ -10,14 +10,13 @@ import type { Reply } from "../../resp/reply.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { Arguments, shown } from "../../search/arguments.ts";
 import { limitQueryTime, SearchError, timeoutMsMax } from "../../search/limits.ts";
-import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
+import { containerCommand, type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { budgetLimitsOf } from "../../engine/limits/command-budget.ts";
 import type { LaterReply } from "../../engine/ports/client-port.ts";
 import type { Remainder } from "../../engine/ports/continuation.ts";
 import { isErrorReply } from "../../engine/slots/encoded-replies.ts";
 import { helpSubcommand } from "../help.ts";
-import { indexArgument } from "./access.ts";
 import { writeAggregateReply } from "./aggregate-reply.ts";
 import { type CursorRows, cursorRowsOf } from "./cursor-rows.ts";
 import { type Cursor, cursorsOf, showCursorsIn } from "./open-cursors.ts";
@@ -26,20 +25,16 @@ import { withErrorReply } from "./queries.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { indexesOf } from "../../search/indexes.ts";
 
-const idArgument: ArgumentSpec = { name: "cursor-id", type: "integer" };
+const facts = { since: "1.1.0", group: "search", level: documentsLevel } as const;
 
-const facts = { since: "1.1.0", group: "search", level: documentsLevel, keySpecs: [] } as const;
-
-const read: LocalCommand = {
+const read = localCommand({
   ...facts,
-  scope: "local",
-  name: "read",
+  name: "ft.cursor|read",
   summary: "Returns the next rows of an aggregation.",
   complexity: "O(N) with N rows in the page",
-  arity: -4,
   flags: ["noscript"],
   categories: ["read"],
-  arguments: [indexArgument, idArgument, { name: "count", type: "integer", token: "COUNT", optional: true }],
+  syntax: "index cursor-id:int [COUNT count:int]",
   run: refusing((context, args) => {
     const { client, server } = context;
     const id = args.count("the cursor id");
@@ -51,18 +46,15 @@ const read: LocalCommand = {
     checkCursor(context, cursor.indexName);
     answerWithPage(context, cursor.rows, count || cursor.pageRows, id);
   }),
-};
+});
 
-const remove: LocalCommand = {
+const remove = localCommand({
   ...facts,
-  scope: "local",
-  name: "del",
+  name: "ft.cursor|del",
   summary: "Closes a cursor before its last row, and frees its memory.",
-  complexity: "O(1)",
-  arity: 4,
   flags: ["noscript"],
   categories: ["read"],
-  arguments: [indexArgument, idArgument],
+  syntax: "index cursor-id:int",
   run: refusing(({ client, reply, server }, args) => {
     const id = args.count("the cursor id");
     if (cursorsOf(server).use(id, client.user) === undefined)
@@ -70,21 +62,17 @@ const remove: LocalCommand = {
     cursorsOf(server).delete(id);
     reply.ok();
   }),
-};
+});
 
 const help = helpSubcommand({ container: "ft.cursor", group: "search", since: "1.1.0" });
 
-export const ftCursorCommand: Command = {
+export const ftCursorCommand = containerCommand({
   ...facts,
-  scope: "container",
   name: "ft.cursor",
   summary: "Reads and closes the cursors of aggregations.",
-  complexity: "See each subcommand.",
-  arity: -2,
   flags: [],
-  arguments: [],
   subcommands: [read, remove, help],
-};
+});
 
 /** Answers FT.AGGREGATE with the first page. `encoded` and `remainder` are from `passToCursor`, or `encoded` is an error. */
 export function openCursor(

@@ -6,7 +6,7 @@ import { documentsLevel } from "../../base/version.ts";
 import { type SearchKind, searchKinds } from "../../keyspace/definitions.ts";
 import { errors } from "../../resp/errors.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import type { DataCommand } from "../../engine/command.ts";
+import { type DataCommand, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { answerWith, type Conditional, unlessOneObjects } from "../../engine/slots/conditions.ts";
 import { errorReply, isErrorReply } from "../../engine/slots/encoded-replies.ts";
@@ -34,13 +34,7 @@ export interface Change {
 /** Changes nothing itself. Throws SearchError if the command is refused. */
 type ChangeOf = (context: DataContext, args: readonly string[]) => Change;
 
-type DefinitionCommand = Pick<
-  DataCommand,
-  Exclude<keyof SearchCommand, "run" | "scope" | "group" | "keySpecs" | "complexity">
-> & {
-  readonly complexity?: string;
-  readonly changeOf: ChangeOf;
-};
+type DefinitionCommand = Omit<SearchCommand, "run"> & { readonly changeOf: ChangeOf };
 
 /** By the command's name. */
 const changesOf = new Map<string, ChangeOf>();
@@ -78,20 +72,18 @@ function checkedOnAllShards(call: FoundCall, layout: Layout): Conditional {
 }
 
 /** `RAFT.INDEXCHECK command argument …` */
-export const indexCheckCommand: DataCommand = {
+export const indexCheckCommand = dataCommand({
   name: "raft.indexcheck",
-  scope: "data",
   summary: "Internal: tells whether this shard accepts a command that changes indexes or aliases.",
   since: "0.14.0",
   group: "raft",
   complexity: "As the command in it.",
-  arity: -3,
   flags: ["noscript", "no_multi"],
   level: documentsLevel,
   internal: true,
   usesAllKeys: true,
-  keySpecs: [],
-  arguments: [{ name: "argument", type: "string", multiple: true }],
+  arity: -3,
+  syntax: "argument...",
   run: answeringErrors((context, [, ...args]) => {
     const changeOf = changesOf.get(args[0]!.toLowerCase());
     const found = context.commands.lookup(args);
@@ -101,7 +93,7 @@ export const indexCheckCommand: DataCommand = {
     changeOf(context, args);
     context.reply.ok();
   }),
-};
+});
 
 /** As in Redis, a flush of database 0 drops all indexes and dictionaries. Not if it empties only one of several shards: the definitions are those of all. */
 export function dropIndexesByFlush(context: DataContext): void {

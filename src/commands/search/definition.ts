@@ -16,30 +16,22 @@ import {
 } from "../../search/limits.ts";
 import { coversKey, definitionOf, type Schema, schemaOf } from "../../search/schema.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
-import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { indexArgument } from "./access.ts";
 import { type Change, definitionCommand } from "./definition-changes.ts";
 import { checkChange } from "./permissions.ts";
 import { checkCount, checkFieldCount } from "./definition-limits.ts";
 import { skippedVersionOf } from "../../search/skipped-keys.ts";
 import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 
-const alias: ArgumentSpec = { name: "alias", type: "string" };
-const fields: ArgumentSpec = { name: "field", type: "string", multiple: true };
-
 const create = definitionCommand({
   name: "ft.create",
   summary: "Creates an index on hashes or JSON documents.",
   since: "1.0.0",
   complexity: "O(K) with K fields. Each node then indexes the existing keys in the background.",
-  arity: -5,
   flags: ["write", "denyoom", "noscript"],
-  arguments: [
-    indexArgument,
-    { name: "option", type: "string", optional: true, multiple: true },
-    { ...fields, token: "SCHEMA" },
-  ],
+  arity: -5,
+  syntax: "index [option...] SCHEMA field...",
   createsIndex: true,
   changeOf(context, [, name = "", ...args]) {
     const { definitions } = context.keyspace;
@@ -66,13 +58,9 @@ const alter = definitionCommand({
   summary: "Adds fields to an index.",
   since: "1.0.0",
   complexity: "O(K) with K fields. Each node then builds the index again in the background.",
-  arity: -6,
   flags: ["write", "denyoom", "noscript"],
-  arguments: [
-    indexArgument,
-    { name: "schema", type: "pure-token", token: "SCHEMA" },
-    { ...fields, token: "ADD" },
-  ],
+  arity: -6,
+  syntax: "index SCHEMA ADD field...",
   changeOf(context, args) {
     const { definitions } = context.keyspace;
     const { name } = definedIndex(context, args, args[1]!);
@@ -88,7 +76,6 @@ const alter = definitionCommand({
 const dropFacts = {
   since: "2.0.0",
   complexity: "O(1); deleting the documents too takes a pass over the keys of database 0",
-  arity: -2,
   flags: ["write", "noscript"],
   categories: ["dangerous"],
   effects: "result",
@@ -99,7 +86,7 @@ const dropIndex = definitionCommand({
   ...dropFacts,
   name: "ft.dropindex",
   summary: "Deletes an index and its aliases, and with DD its documents.",
-  arguments: [indexArgument, { name: "delete-documents", type: "pure-token", token: "DD", optional: true }],
+  syntax: "index [delete-documents=DD]",
   changesUnnamedKeys: (args) => args[2]?.toLowerCase() === "dd",
   changeOf: (context, args) => dropChange(context, args, "DD"),
 });
@@ -109,10 +96,7 @@ const drop = definitionCommand({
   name: "ft.drop",
   level: guaranteesLevel,
   summary: "Deletes an index and its aliases, and without KEEPDOCS its documents.",
-  arguments: [
-    indexArgument,
-    { name: "keep-documents", type: "pure-token", token: "KEEPDOCS", optional: true },
-  ],
+  syntax: "index [keep-documents=KEEPDOCS]",
   changesUnnamedKeys: (args) => args[2]?.toLowerCase() !== "keepdocs",
   changeOf: (context, args) => dropChange(context, args, "KEEPDOCS"),
 });
@@ -121,9 +105,8 @@ const aliasAdd = definitionCommand({
   name: "ft.aliasadd",
   summary: "Gives an index another name.",
   since: "1.0.0",
-  arity: 3,
   flags: ["write", "denyoom", "noscript"],
-  arguments: [alias, indexArgument],
+  syntax: "alias index",
   namedIndexes: (args) => args.slice(2),
   changeOf: (context, args) => aliasChange(context, args, false),
 });
@@ -132,9 +115,8 @@ const aliasUpdate = definitionCommand({
   name: "ft.aliasupdate",
   summary: "Gives an index another name, which another index may have had.",
   since: "1.0.0",
-  arity: 3,
   flags: ["write", "denyoom", "noscript"],
-  arguments: [alias, indexArgument],
+  syntax: "alias index",
   namedIndexes: (args) => args.slice(1, 3),
   changeOf: (context, args) => aliasChange(context, args, true),
 });
@@ -143,9 +125,8 @@ const aliasDelete = definitionCommand({
   name: "ft.aliasdel",
   summary: "Deletes an alias.",
   since: "1.0.0",
-  arity: 2,
   flags: ["write", "noscript"],
-  arguments: [alias],
+  syntax: "alias",
   changeOf(context, [, name = ""]) {
     const { definitions } = context.keyspace;
     if (definitions.get("alias", name) === undefined) throw new SearchError(searchErrors.unknownAlias);

@@ -3,13 +3,13 @@
 //   request   RAFT.QUERY cluster-id protocol user command argument …
 //   reply     the encoded reply as a bulk string, or null if this node cannot answer
 
-import type { LocalCommand } from "../../engine/command.ts";
+import { localCommand } from "../../engine/command.ts";
 import type { DelegatedQuery } from "../../engine/ports/calls-port.ts";
 import { errors } from "../../resp/errors.ts";
 import { raftFacts } from "../raft/facts.ts";
 import { mayBeNode } from "../raft/known-nodes.ts";
 
-export const delegatedQueryCommand: LocalCommand = {
+export const delegatedQueryCommand = localCommand({
   ...raftFacts,
   name: "raft.query",
   since: "0.15.0",
@@ -19,12 +19,7 @@ export const delegatedQueryCommand: LocalCommand = {
   isAllowedForNodes: true,
   flags: [...raftFacts.flags, "no_multi"],
   arity: -7,
-  arguments: [
-    { name: "cluster-id", type: "string" },
-    { name: "protocol", type: "integer" },
-    { name: "user", type: "string" },
-    { name: "argument", type: "string", multiple: true },
-  ],
+  syntax: "cluster-id protocol:int user argument...",
   run({ client, cluster, config, reply }, [, clusterId, protocol, user = "", ...args]) {
     if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
     if (clusterId !== cluster.clusterId) return reply.nil();
@@ -33,7 +28,7 @@ export const delegatedQueryCommand: LocalCommand = {
       later.answer((out) => (encoded === null ? out.nil() : out.bulk(encoded))),
     );
   },
-};
+});
 
 /** The request for a follower. */
 export function queryArgs(clusterId: string, { args, protocol, user }: DelegatedQuery): readonly string[] {

@@ -4,7 +4,6 @@ import { guaranteesLevel } from "../../base/version.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import { clauseFor } from "../../search/query/executor.ts";
 import { explainQuery } from "../../search/query/explanation.ts";
-import { indexArgument } from "./access.ts";
 import { queryCommand, sharedQuery, writeTexts } from "./queries.ts";
 import { parseSearch } from "./search-request.ts";
 
@@ -20,13 +19,8 @@ function explainCommand(name: string, summary: string, hasLines: boolean): DataC
     since: "1.0.0",
     level: guaranteesLevel,
     complexity: "O(N) with N clauses and expansions in the query",
-    arity: -3,
     flags: ["readonly", "noscript"],
-    arguments: [
-      indexArgument,
-      { name: "query", type: "string" },
-      { name: "option", type: "string", optional: true, multiple: true },
-    ],
+    syntax: "index query [option...]",
     parse(args, defaults) {
       const request = parseSearch(args, defaults);
       return sharedQuery(request.timeoutMs, {

@@ -14,7 +14,6 @@ import type { IndexView } from "../../search/index-view.ts";
 import { SearchError } from "../../search/limits.ts";
 import { findMatches } from "../../search/query/executor.ts";
 import type { Metric } from "../../search/vectors/exact-form.ts";
-import { indexArgument } from "./access.ts";
 import { writeProperties } from "./aggregate-reply.ts";
 import { type HybridRequest, parseHybrid } from "./hybrid-request.ts";
 import { type IndexQuery, queryCommand, type Records, type ReplyContext } from "./queries.ts";
@@ -25,15 +24,8 @@ export const ftHybridCommand: DataCommand = queryCommand({
   since: "8.4.0",
   level: guaranteesLevel,
   complexity: "As the two queries.",
-  arity: -7,
   flags: ["readonly"],
-  arguments: [
-    indexArgument,
-    { name: "query", type: "string", token: "SEARCH" },
-    { name: "field", type: "string", token: "VSIM" },
-    { name: "vector", type: "string" },
-    { name: "option", type: "string", optional: true, multiple: true },
-  ],
+  syntax: "index SEARCH query VSIM field vector [option...]",
   parse: (args, defaults) => hybridQueryOf(parseHybrid(args, defaults)),
 });
 

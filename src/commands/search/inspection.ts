@@ -9,7 +9,7 @@ import { indexingBacklogMsMax, SearchError } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { catchUp, findIndex, indexArgument, searchCommand } from "./access.ts";
+import { catchUp, findIndex, searchCommand } from "./access.ts";
 import { type IndexFigures, writeIndexInfo } from "./index-info.ts";
 import { isPermitted } from "./permissions.ts";
 import { ftTagValuesCommand } from "./tag-values.ts";
@@ -20,10 +20,9 @@ const ftInfoCommand: DataCommand = searchCommand({
   summary: "Returns the definition and the size of an index.",
   since: "1.0.0",
   complexity: "O(K) with K fields; on shards, also a pass over the documents",
-  arity: 2,
   flags: ["readonly", "noscript"],
   usesAllKeys: true,
-  arguments: [indexArgument],
+  syntax: "index",
   run(context, args) {
     const index = findIndex(context, args, searchErrors.unknownIndex(args[1]!));
     const figures = figuresOf(context, index, null);
@@ -36,10 +35,8 @@ const list = searchCommand({
   summary: "Returns the names of the indexes that the user may query.",
   since: "2.0.0",
   complexity: "O(N log N) to sort N index names",
-  arity: 1,
   flags: ["readonly", "noscript"],
   usesAllKeys: true,
-  arguments: [],
   run: (context) => writeSet(context.reply, indexNamesFor(context)),
 });
 

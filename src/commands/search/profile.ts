@@ -8,7 +8,6 @@ import { Arguments } from "../../search/arguments.ts";
 import type { IndexView } from "../../search/index-view.ts";
 import { SearchError } from "../../search/limits.ts";
 import type { Scored } from "../../search/scoring/scored.ts";
-import { indexArgument } from "./access.ts";
 import { type Nested, writeNested } from "./nested-reply.ts";
 import { type IndexQuery, queryCommand, queryParsers, type ReplyContext } from "./queries.ts";
 
@@ -32,15 +31,8 @@ export const ftProfileCommand: DataCommand = queryCommand({
   since: "2.2.0",
   level: guaranteesLevel,
   complexity: "As the query.",
-  arity: -5,
   flags: ["readonly", "noscript"],
-  arguments: [
-    indexArgument,
-    { name: "type", type: "string" },
-    { name: "limited", type: "pure-token", token: "LIMITED", optional: true },
-    { name: "query", type: "string", token: "QUERY" },
-    { name: "option", type: "string", optional: true, multiple: true },
-  ],
+  syntax: "index type [LIMITED] QUERY query [option...]",
   parse(list, defaults) {
     const args = new Arguments(list, 2);
     const name = `ft.${["SEARCH", "AGGREGATE", "HYBRID"].find((each) => args.take(each))?.toLowerCase()}`;

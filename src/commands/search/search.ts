@@ -8,7 +8,6 @@ import type { Explanation } from "../../search/scoring/scorers.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { Json } from "../../values/json/json.ts";
 import { answerExpanded } from "../json/reply-formats.ts";
-import { indexArgument } from "./access.ts";
 import { expandedValueOf, withFormatChecks } from "./expanded-values.ts";
 import { type IndexQuery, queryCommand, type ReplyContext } from "./queries.ts";
 import { findPart, mergeRows } from "./search-parts.ts";
@@ -23,13 +22,8 @@ export const ftSearchCommand: DataCommand = queryCommand({
   summary: "Returns the documents of an index that match a query.",
   since: "1.0.0",
   complexity: "O(N) with N documents that match the most selective part of the query",
-  arity: -3,
   flags: ["readonly"],
-  arguments: [
-    indexArgument,
-    { name: "query", type: "string" },
-    { name: "option", type: "string", optional: true, multiple: true },
-  ],
+  syntax: "index query [option...]",
   parse: (args, defaults) => searchQueryOf(parseSearch(args, defaults)),
 });
 

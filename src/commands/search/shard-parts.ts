@@ -16,7 +16,7 @@ import { decodeCells } from "../../search/aggregation/values.ts";
 import { hasFencedSlots, slotFlagsOf } from "../../search/index-view.ts";
 import { resolveName } from "../../search/indexes.ts";
 import { formatSlots, parseSlots, type SlotRange } from "../../sharding/state/slots.ts";
-import type { DataCommand } from "../../engine/command.ts";
+import { dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { builtInQueryDefaults, type QueryDefaults } from "../../engine/query-defaults.ts";
 import { eachTextIn } from "../../engine/slots/encoded-replies.ts";
@@ -68,13 +68,13 @@ export function recordsOf({ records }: SearchPart, budget: Budget): Sliced<Recor
   });
 }
 
-export const searchPartCommand: DataCommand = {
+export const searchPartCommand = dataCommand({
   ...readFacts,
   name: "raft.search",
   since: "0.14.0",
   summary: "Internal: reads an index for those of the given slots that the shard serves.",
-  complexity: "As the command in it.",
   arity: -4,
+  complexity: "As the command in it.",
   level: documentsLevel,
   runsOthers: true,
   usedKeys: () => ({ keys: [], isWhole: true }),
@@ -110,7 +110,7 @@ export const searchPartCommand: DataCommand = {
       covered.length === 0 ? [] : read.part(context, { args, defaults, slots: slotFlagsOf(covered) }, write);
     if (records !== null) completed(write(records, context));
   }),
-};
+});
 
 function commandAtIn(args: readonly string[]): number {
   return defaultsAt + Number(args[defaultsAt]!.startsWith("{"));

@@ -11,7 +11,6 @@ import { SearchError } from "../../search/limits.ts";
 import { clauseFor } from "../../search/query/executor.ts";
 import { parseQuery } from "../../search/query/parser.ts";
 import { type Spelling, spellingsOf, type Suggestion, visibleCount } from "../../search/text/spelling.ts";
-import { indexArgument } from "./access.ts";
 import { queryCommand, type Records, type ReplyContext, sharedQuery } from "./queries.ts";
 import { CommonQueryOptions } from "./query-options.ts";
 
@@ -24,13 +23,8 @@ export const ftSpellCheckCommand: DataCommand = queryCommand({
   since: "1.4.0",
   level: guaranteesLevel,
   complexity: "O(N) per unknown word, with N different words in the index",
-  arity: -3,
   flags: ["readonly", "noscript"],
-  arguments: [
-    indexArgument,
-    { name: "query", type: "string" },
-    { name: "option", type: "string", optional: true, multiple: true },
-  ],
+  syntax: "index query [option...]",
   parse(list, defaults) {
     const args = new Arguments(list, 3);
     const common = new CommonQueryOptions(defaults);

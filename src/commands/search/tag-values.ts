@@ -6,7 +6,6 @@ import { compareCells } from "../../search/aggregation/values.ts";
 import { TagIndex } from "../../search/fields/tag-index.ts";
 import type { IndexView } from "../../search/index-view.ts";
 import { resultCountMax, SearchError } from "../../search/limits.ts";
-import { indexArgument } from "./access.ts";
 import { queryCommand, type Records, type ReplyContext, writeTexts } from "./queries.ts";
 
 export const ftTagValuesCommand: DataCommand = queryCommand({
@@ -14,10 +13,9 @@ export const ftTagValuesCommand: DataCommand = queryCommand({
   summary: "Returns the distinct values of a TAG field.",
   since: "1.0.0",
   complexity: "O(N) with N different tags in the field",
-  arity: 3,
   flags: ["readonly", "noscript"],
   categories: ["dangerous"],
-  arguments: [indexArgument, { name: "field", type: "string" }],
+  syntax: "index field",
   parse: ([, , fieldName = ""], { timeoutMs }) => ({
     timeoutMs,
     *answer(view, context) {

@@ -2,20 +2,18 @@
 
 import { sortInSlices } from "../../base/slices.ts";
 import { guaranteesLevel } from "../../base/version.ts";
-import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { SearchKind } from "../../keyspace/definitions.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { compareCells } from "../../search/aggregation/values.ts";
 import { dictionaryCountMax, SearchError, wordListBytesMax } from "../../search/limits.ts";
 import { dictionaryDefinition, dictionaryWords, withSynonyms } from "../../search/text/word-lists.ts";
-import { indexArgument, searchCommand } from "./access.ts";
+import { searchCommand } from "./access.ts";
 import { checkName, definedIndex } from "./definition.ts";
 import { type Change, definitionCommand } from "./definition-changes.ts";
 import { queryCommand, type Records, sharedQuery } from "./queries.ts";
 
-const dictionary: ArgumentSpec = { name: "dict", type: "string" };
-const terms: ArgumentSpec = { name: "term", type: "string", multiple: true };
 const facts = {
   since: "1.4.0",
   level: guaranteesLevel,
@@ -28,9 +26,8 @@ const updateSynonyms = definitionCommand({
   ...facts,
   name: "ft.synupdate",
   summary: "Adds words to a group of synonyms.",
-  arity: -4,
   flags: ["write", "denyoom", "noscript"],
-  arguments: [indexArgument, { name: "group-id", type: "string" }, terms],
+  syntax: "index group-id term...",
   changeOf(context, args) {
     const [, given = "", id = "", ...words] = args;
     const { name } = definedIndex(context, args, given);
@@ -44,9 +41,8 @@ const dumpSynonyms = queryCommand({
   ...facts,
   name: "ft.syndump",
   summary: "Returns the groups of each word that has synonyms.",
-  arity: 2,
   flags: ["readonly", "noscript"],
-  arguments: [indexArgument],
+  syntax: "index",
   parse: (_args, { timeoutMs }) =>
     sharedQuery(timeoutMs, {
       part: ({ budget, synonyms }) =>
@@ -69,9 +65,8 @@ const addWords = definitionCommand({
   ...facts,
   name: "ft.dictadd",
   summary: "Adds words to a dictionary, and returns how many were new.",
-  arity: -3,
   flags: ["write", "denyoom", "noscript"],
-  arguments: [dictionary, terms],
+  syntax: "dict term...",
   namedIndexes: () => [],
   changeOf(context, args) {
     const { definitions } = context.keyspace;
@@ -89,9 +84,8 @@ const deleteWords = definitionCommand({
   ...facts,
   name: "ft.dictdel",
   summary: "Deletes words from a dictionary, and returns how many were in it.",
-  arity: -3,
   flags: ["write", "noscript"],
-  arguments: [dictionary, terms],
+  syntax: "dict term...",
   namedIndexes: () => [],
   changeOf: (context, args) => dictionaryChange(context, args, (words, word) => words.delete(word)),
 });
@@ -100,10 +94,9 @@ const dumpWords = searchCommand({
   ...facts,
   name: "ft.dictdump",
   summary: "Returns the words of a dictionary.",
-  arity: 2,
   flags: ["readonly", "noscript"],
   usesAllKeys: true,
-  arguments: [dictionary],
+  syntax: "dict",
   namedIndexes: () => [],
   run(context, args) {
     const [words] = dictionaryRecords(context, args);

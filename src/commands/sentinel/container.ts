@@ -5,7 +5,14 @@
 // the application, and learns nothing that MOVED would not tell.
 
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, CommandFacts, LocalCommand } from "../../engine/command.ts";
+import {
+  type Command,
+  type CommandFacts,
+  containerCommand,
+  type Declaration,
+  type LocalCommand,
+  localCommand,
+} from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
 import { outcomeLater } from "../outcome-later.ts";
@@ -16,33 +23,26 @@ import { type ClusterNodeView, nodeName } from "../../sharding/state/views/node-
 const facts = {
   group: "sentinel",
   since: "2.8.4",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["loading", "stale"],
-  keySpecs: [],
-  arguments: [],
-  scope: "local",
 } as const;
-
-const nameArgument: readonly ArgumentSpec[] = [{ name: "master-name", type: "string" }];
 
 /** A subcommand about the master that its argument names; an error when there is none of that name. */
 function aboutMaster(
-  own: Pick<CommandFacts, "name" | "summary"> & Partial<CommandFacts>,
+  own: Pick<CommandFacts, "name" | "summary"> & Partial<Declaration<LocalCommand>>,
   run: (context: LocalContext, watched: WatchedMaster, name: string) => void,
 ): LocalCommand {
-  return {
+  return localCommand({
     ...facts,
-    arity: 3,
-    arguments: nameArgument,
+    syntax: "master-name",
     ...own,
+    name: `sentinel|${own.name}`,
     run(context, args) {
       const name = args[2] as string;
       const watched = masterNamed(context, name);
       if (watched === null) context.reply.error(errors.noSuchMaster);
       else run(context, watched, name);
     },
-  };
+  });
 }
 
 function masterNamed({ client, cluster, config, server }: LocalContext, name: string): WatchedMaster | null {
@@ -51,12 +51,11 @@ function masterNamed({ client, cluster, config, server }: LocalContext, name: st
   return watchedMaster(cluster, client.link);
 }
 
-const address: LocalCommand = {
+const address = localCommand({
   ...facts,
-  name: "get-master-addr-by-name",
+  name: "sentinel|get-master-addr-by-name",
   summary: "Returns host and port of the leader, or of the last one known while there is none.",
-  arity: 3,
-  arguments: nameArgument,
+  syntax: "master-name",
   run(context, args) {
     const { reply } = context;
     const watched = masterNamed(context, args[2] as string);
@@ -65,18 +64,18 @@ const address: LocalCommand = {
     reply.bulk(watched.master.host);
     reply.bulk(String(watched.master.port));
   },
-};
+});
 
-const masters: LocalCommand = {
+const masters = localCommand({
   ...facts,
-  name: "masters",
+  name: "sentinel|masters",
   summary: "Returns the leader, as the only master.",
   run(context) {
     const watched = watchedMaster(context.cluster, context.client.link);
     context.reply.array(watched === null ? 0 : 1);
     if (watched !== null) writeMaster(context, masterName(context.config), watched);
   },
-};
+});
 
 const master = aboutMaster(
   { name: "master", summary: "Returns the state of the leader." },
@@ -139,31 +138,25 @@ const failover = aboutMaster(
   },
 );
 
-const myId: LocalCommand = {
+const myId = localCommand({
   ...facts,
-  name: "myid",
+  name: "sentinel|myid",
   summary: "Returns the id of this node, as CLUSTER MYID does.",
   since: "6.2.0",
   run({ cluster, reply }) {
     if (cluster.clusterId === "") reply.error(cluster.stateError() ?? errors.noCluster);
     else reply.bulk(nodeName(cluster, cluster.nodeId));
   },
-};
+});
 
 const help = helpSubcommand({ container: "sentinel", group: "sentinel", since: "6.2.0" });
 
 export const sentinelCommands: readonly Command[] = [
-  {
+  containerCommand({
     name: "sentinel",
     summary: "Answers Sentinel clients, with the leader as the master.",
     since: "2.8.4",
     group: "sentinel",
-    complexity: "See each subcommand.",
-    arity: -2,
-    flags: [],
-    keySpecs: [],
-    arguments: [],
-    scope: "container",
     subcommands: [address, checkQuorum, failover, help, master, masters, myId, replicas, sentinels, slaves],
-  },
+  }),
 ];

@@ -1,24 +1,21 @@
 // CONFIG: looking at options and changing them. Which options there are, what they accept, whose they are and every error text
 // about them is the business of the option table.
 
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, containerCommand, localCommand } from "../../engine/command.ts";
 import { shardsFor } from "./other-shards.ts";
 import { helpSubcommand } from "../help.ts";
 import { forwardedSet, matchesShared, runSet, sharedOption } from "./settings.ts";
 import { isSecretOptionValue } from "./secret-options.ts";
 
-const get: LocalCommand = {
-  name: "get",
+const get = localCommand({
+  name: "config|get",
   summary: "Returns the options whose names match, with their current values.",
   since: "2.0.0",
   history: [["7.0.0", "Takes several patterns."]],
   group: "server",
   complexity: "O(1) per exact name, and a pass over all options per pattern",
-  arity: -3,
   flags: ["admin", "noscript", "loading", "stale"],
-  keySpecs: [],
-  arguments: [{ name: "parameter", type: "string", multiple: true }],
-  scope: "local",
+  syntax: "parameter...",
   readsReplicated: (context, args) => matchesShared(context, args.slice(2)),
   run({ reply, config }, args) {
     const found = config.getMatching(args.slice(2));
@@ -28,91 +25,62 @@ const get: LocalCommand = {
       reply.bulk(text);
     }
   },
-};
+});
 
-const set: LocalCommand = {
-  name: "set",
+const set = localCommand({
+  name: "config|set",
   summary: "Changes options while the node runs.",
   since: "2.0.0",
   history: [["7.0.0", "Takes several parameters with their values."]],
   group: "server",
   complexity: "O(N) with N options to change; cluster-wide ones go through the log",
-  arity: -4,
   flags: ["admin", "noscript", "loading", "stale"],
-  keySpecs: [],
-  arguments: [
-    {
-      name: "data",
-      type: "block",
-      multiple: true,
-      arguments: [
-        { name: "parameter", type: "string" },
-        { name: "value", type: "string" },
-      ],
-    },
-  ],
+  syntax: "data=<parameter value>...",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  scope: "local",
   forward: (context, args) => (shardsFor(context) === null ? forwardedSet(context, args.slice(2)) : null),
   // Each shard has the cluster-wide options for itself.
   coversOneShard: (args, { spansShards }) =>
     !spansShards && args.some((name, at) => at >= 2 && at % 2 === 0 && sharedOption(name) !== undefined),
   run: (context, args) => runSet(context, args.slice(2), { shards: shardsFor(context) }),
-};
+});
 
-const rewrite: LocalCommand = {
-  name: "rewrite",
+const rewrite = localCommand({
+  name: "config|rewrite",
   summary: "Writes the current options to this node's configuration file.",
   since: "2.8.0",
   group: "server",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
-  keySpecs: [],
-  arguments: [],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  scope: "local",
   readsReplicated: () => true,
   run({ reply, server }) {
     const error = server.rewriteConfig();
     if (error === null) reply.ok();
     else reply.error(error);
   },
-};
+});
 
-const resetStat: LocalCommand = {
-  name: "resetstat",
+const resetStat = localCommand({
+  name: "config|resetstat",
   summary: "Sets this node's counters in INFO back to zero.",
   since: "2.0.0",
   group: "server",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
-  keySpecs: [],
-  arguments: [],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  scope: "local",
   run({ reply, server }) {
     server.resetStatistics();
     reply.ok();
   },
-};
+});
 
 const help = helpSubcommand({ container: "config", group: "server" });
 
 export const configCommands: readonly Command[] = [
-  {
+  containerCommand({
     name: "config",
     summary: "Reads and changes options while the node runs.",
     since: "2.0.0",
     group: "server",
-    complexity: "See each subcommand.",
-    arity: -2,
-    flags: [],
-    keySpecs: [],
-    arguments: [],
-    scope: "container",
     isSecret: isSecretOptionValue,
     subcommands: [get, help, resetStat, rewrite, set],
-  },
+  }),
 ];

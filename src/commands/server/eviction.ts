@@ -2,27 +2,21 @@
 // entry names the keys, and all replicas remove the same ones.
 
 import { sharedSettingsLevel } from "../../base/version.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
-import { keyRange } from "../../engine/key-specs.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 
 /** `RAFT.EVICT revision key …`: keys that have changed after that revision of the keyspace, at which they were chosen, are spared. */
-export const evictCommand: DataCommand = {
+export const evictCommand = dataCommand({
   name: "raft.evict",
-  scope: "data",
   summary: "Internal: evicts keys to free memory.",
   since: "0.1.0",
   group: "raft",
   complexity: "O(N) with N keys to evict",
-  arity: -3,
   flags: ["write", "noscript", "no_multi"],
   effects: "none",
   internal: true,
   level: sharedSettingsLevel,
-  keySpecs: [keyRange(2, -1, "RM", "delete")],
-  arguments: [
-    { name: "revision", type: "integer" },
-    { name: "key", type: "key", keySpecIndex: 0, multiple: true },
-  ],
+  keys: ["RM delete"],
+  syntax: "revision:int key...",
   ignoresSlots: true,
   run({ db, keyspace, reply }, args) {
     const revision = Number(args[1]);
@@ -37,7 +31,7 @@ export const evictCommand: DataCommand = {
     }
     reply.integer(count);
   },
-};
+});
 
 /** The write that evicts `keys`, chosen at `revision`. */
 export function evictionOf(revision: number, keys: readonly string[]): readonly string[] {

@@ -4,27 +4,19 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { replicatedLimitsLevel } from "../../base/version.ts";
 import { evictionScopes, type Limits } from "../../keyspace/limits.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 
 /** `RAFT.LIMITS memory-bytes eviction-scope script-steps`. */
-export const limitsCommand: DataCommand = {
+export const limitsCommand = dataCommand({
   name: "raft.limits",
-  scope: "data",
   summary: "Sets the limits under which all nodes apply commands.",
   since: "0.1.0",
   group: "raft",
-  complexity: "O(1)",
-  arity: 4,
   flags: ["write", "noscript", "no_multi"],
   effects: "none",
   internal: true,
   level: replicatedLimitsLevel,
-  keySpecs: [],
-  arguments: [
-    { name: "memory-bytes", type: "integer" },
-    { name: "eviction-scope", type: "string" },
-    { name: "script-steps", type: "integer" },
-  ],
+  syntax: "memory-bytes:int eviction-scope script-steps:int",
   run({ keyspace, reply }, args) {
     const memoryBytes = parseSafeInteger(args[1] ?? "") ?? -1;
     const evicts = evictionScopes.find((scope) => scope === args[2]);
@@ -34,7 +26,7 @@ export const limitsCommand: DataCommand = {
     keyspace.limits = { memoryBytes, evicts, scriptSteps };
     reply.ok();
   },
-};
+});
 
 /** The write that sets `limits`. */
 export function limitsArgs({ memoryBytes, evicts, scriptSteps }: Limits): readonly string[] {

@@ -5,7 +5,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { type Random, SeededRandom } from "../../base/random.ts";
 import { redisVersion } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, localCommand } from "../../engine/command.ts";
 
 const columnsMin = 24;
 const columnsMax = 200;
@@ -17,21 +17,13 @@ const log = "(====)";
 /** Its foot stands on the middle of the leader's log. */
 const sail = ["|>", "|\\", "| \\", "|__\\", "|"];
 
-const lolwut: LocalCommand = {
+const lolwut = localCommand({
   name: "lolwut",
-  scope: "local",
   summary: "Draws the cluster as a raft, and names the version of Redis whose commands this server speaks.",
   since: "5.0.0",
   group: "server",
-  complexity: "O(1)",
-  arity: -1,
   flags: ["readonly", "fast"],
-  keySpecs: [],
-  arguments: [
-    { name: "version", type: "integer", token: "VERSION", optional: true },
-    { name: "columns", type: "integer", optional: true },
-    { name: "seed", type: "integer", optional: true },
-  ],
+  syntax: "[VERSION version:int] [columns:int] [seed:int]",
   run({ reply, cluster, server }, args) {
     // There is one drawing, whichever version of Redis' is asked for.
     const hasVersion = args.length > 2 && args[1]?.toLowerCase() === "version";
@@ -43,7 +35,7 @@ const lolwut: LocalCommand = {
     const picture = raftAtSea(nodes, width, new SeededRandom(seed ?? server.wallMicros()));
     reply.verbatim("txt", `${picture.join("\n")}\n\n${captionFor(nodes)} Redis ver. ${redisVersion}\n`);
   },
-};
+});
 
 export const lolwutCommands: readonly Command[] = [lolwut];
 

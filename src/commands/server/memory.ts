@@ -5,9 +5,8 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { MemoryFigures } from "../../engine/ports/server-port.ts";
 import { sizeOfKey } from "../../keyspace/key-memory.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, ContainerCommand, DataCommand, LocalCommand } from "../../engine/command.ts";
+import { type Command, containerCommand, dataCommand, localCommand } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { plain } from "../../engine/limits/work.ts";
 
 /** From here on DOCTOR looks closer, and complains. */
@@ -16,22 +15,16 @@ const peakRatioMax = 1.5;
 const residentRatioMax = 2;
 const bytesPerClientMax = 200_000;
 
-const usage = {
-  name: "usage",
-  scope: "data",
+const usage = dataCommand({
+  name: "memory|usage",
   summary: "Estimates how many bytes of memory a key and its value take.",
   since: "4.0.0",
   group: "server",
-  complexity: "O(1)",
-  arity: -3,
   flags: ["readonly"],
   work: plain,
   ignoresValues: true,
-  keySpecs: [oneKey(2, "RO")],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "count", type: "integer", token: "SAMPLES", optional: true },
-  ],
+  keys: ["RO"],
+  syntax: "key [SAMPLES count:int]",
   differsBetweenNodes: (rules) => !rules.scriptsSeeMemoryUsage,
   run({ db, keyspace, reply }, args) {
     // The size is known without looking at elements, so SAMPLES is only checked.
@@ -45,19 +38,13 @@ const usage = {
     if (entry === undefined) reply.nil();
     else reply.integer(sizeOfKey(entry, keyspace.level));
   },
-} as const satisfies DataCommand;
+});
 
-const stats = {
-  name: "stats",
-  scope: "local",
+const stats = localCommand({
+  name: "memory|stats",
   summary: "Returns the memory figures of this node's process and data, by name.",
   since: "4.0.0",
   group: "server",
-  complexity: "O(1)",
-  arity: 2,
-  flags: [],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ cluster, reply, server }) {
     if (cluster.isLoading) return reply.error(errors.loading);
@@ -90,79 +77,55 @@ const stats = {
       reply.double(value);
     }
   },
-} as const satisfies LocalCommand;
+});
 
-const doctor = {
-  name: "doctor",
-  scope: "local",
+const doctor = localCommand({
+  name: "memory|doctor",
   summary: "Explains in text what is unusual about this node's memory use.",
   since: "4.0.0",
   group: "server",
-  complexity: "O(1)",
-  arity: 2,
-  flags: [],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ cluster, reply, server }) {
     if (cluster.isLoading) return reply.error(errors.loading);
     reply.verbatim("txt", findingsIn(server.memory()).join("\n"));
   },
-} as const satisfies LocalCommand;
+});
 
-const mallocStats = {
-  name: "malloc-stats",
-  scope: "local",
+const mallocStats = localCommand({
+  name: "memory|malloc-stats",
   summary: "Returns a note that the allocator keeps no statistics.",
   since: "4.0.0",
   group: "server",
-  complexity: "O(1)",
-  arity: 2,
-  flags: [],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ reply }) {
     // Redis' answer where it was built without jemalloc.
     reply.bulk("Stats not supported for the current allocator");
   },
-} as const satisfies LocalCommand;
+});
 
-const purge = {
-  name: "purge",
-  scope: "local",
+const purge = localCommand({
+  name: "memory|purge",
   summary: "Runs garbage collection and returns free memory to the operating system.",
   since: "4.0.0",
   group: "server",
-  complexity: "O(1)",
-  arity: 2,
-  flags: [],
-  keySpecs: [],
-  arguments: [],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   run({ reply, server }) {
     server.purgeMemory();
     reply.ok();
   },
-} as const satisfies LocalCommand;
+});
 
 const help = helpSubcommand({ container: "memory", group: "server", since: "4.0.0" });
 
-const memory = {
+const container = containerCommand({
   name: "memory",
-  scope: "container",
   summary: "Reports how much memory keys and the process use.",
   since: "4.0.0",
   group: "server",
-  complexity: "See each subcommand.",
-  arity: -2,
-  flags: [],
-  keySpecs: [],
-  arguments: [],
   subcommands: [usage, stats, doctor, mallocStats, purge, help],
-} as const satisfies ContainerCommand;
+});
 
-export const memoryCommands: readonly Command[] = [memory];
+export const memoryCommands: readonly Command[] = [container];
 
 function findingsIn(memory: MemoryFigures): string[] {
   const { usedBytes, peakBytes, residentBytes, clientBytes, clientCount } = memory;

@@ -6,7 +6,7 @@ import type { DatabaseFigures, ShardsPort } from "../../engine/ports/shards-port
 import { SubscriberCounts, subscriptionKinds } from "../../keyspace/subscriber-counts.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
-import type { DataCommand } from "../../engine/command.ts";
+import { dataCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { textsIn } from "../../engine/slots/encoded-replies.ts";
 import { countInSlots } from "../../engine/slots/slot-keys.ts";
@@ -71,16 +71,12 @@ function isArray(reply: string | null): reply is string {
 }
 
 /** `RAFT.FIGURES keyspace` and `RAFT.FIGURES channel|pattern|shard [name …]`. It does not wait for locks. */
-export const figuresCommand: DataCommand = {
+export const figuresCommand = dataCommand({
   ...readFacts,
   name: "raft.figures",
   summary: "Internal: returns a shard's counts of keys or of subscribers.",
   complexity: "O(N) with N databases or channels",
-  arity: -2,
-  arguments: [
-    { name: "subject", type: "string" },
-    { name: "name", type: "string", optional: true, multiple: true },
-  ],
+  syntax: "subject [name...]",
   run({ keyspace, nowMs, reply }, [, subject, ...names]) {
     if (subject === "keyspace") return answerTexts(reply, databaseTexts(keyspace, nowMs));
     const kind = subscriptionKinds.find((each) => each === subject);
@@ -92,7 +88,7 @@ export const figuresCommand: DataCommand = {
       listed.flatMap((name) => [name, String(subscribers.listenerCount(kind, name))]),
     );
   },
-};
+});
 
 function databaseTexts({ databases, shard }: Keyspace, nowMs: number): string[] {
   return databases.flatMap((db) => {

@@ -2,19 +2,17 @@
 // have a snapshot made, which shortens the log.
 
 import { errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, localCommand } from "../../engine/command.ts";
 
-const facts = { group: "server", keySpecs: [], scope: "local" } as const;
+const facts = { group: "server" } as const;
 
-const save: LocalCommand = {
+const save = localCommand({
   ...facts,
   name: "save",
   summary: "Writes a snapshot on this node, and replies when it is on disk.",
   since: "1.0.0",
   complexity: "O(N) with N bytes of data; the node serves other clients meanwhile",
-  arity: 1,
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
-  arguments: [],
   run({ reply, client, cluster }) {
     const error = cluster.stateError();
     if (error !== null) return reply.error(error);
@@ -24,18 +22,16 @@ const save: LocalCommand = {
       later.answer((out) => (failure === null ? out.ok() : out.error(failure))),
     );
   },
-};
+});
 
-const backgroundSave: LocalCommand = {
+const backgroundSave = localCommand({
   ...facts,
   name: "bgsave",
   summary: "Starts a snapshot on this node.",
   since: "1.0.0",
   history: [["3.2.2", "Takes `SCHEDULE`."]],
-  complexity: "O(1)",
-  arity: -1,
   flags: ["admin", "noscript", "no_async_loading"],
-  arguments: [{ name: "schedule", type: "pure-token", token: "SCHEDULE", since: "3.2.2", optional: true }],
+  syntax: "[SCHEDULE]@3.2.2",
   run({ reply, cluster }, args) {
     const isScheduled = args[1]?.toLowerCase() === "schedule";
     if (args.length > 2 || (args.length === 2 && !isScheduled)) return reply.error(errors.syntax);
@@ -49,17 +45,14 @@ const backgroundSave: LocalCommand = {
     cluster.snapshots.save(() => undefined);
     reply.simple("Background saving started");
   },
-};
+});
 
-const rewriteLog: LocalCommand = {
+const rewriteLog = localCommand({
   ...facts,
   name: "bgrewriteaof",
   summary: "Starts a snapshot on this node, which compacts the Raft log.",
   since: "1.0.0",
-  complexity: "O(1)",
-  arity: 1,
   flags: ["admin", "noscript", "no_async_loading"],
-  arguments: [],
   run({ reply, cluster }) {
     const error = cluster.stateError();
     if (error !== null) return reply.error(error);
@@ -67,23 +60,20 @@ const rewriteLog: LocalCommand = {
     cluster.snapshots.save(() => undefined);
     reply.simple(`Background append only file rewriting ${isScheduled ? "scheduled" : "started"}`);
   },
-};
+});
 
-const lastSave: LocalCommand = {
+const lastSave = localCommand({
   ...facts,
   name: "lastsave",
   summary: "Returns the Unix time of this node's last snapshot.",
   since: "1.0.0",
-  complexity: "O(1)",
-  arity: 1,
   flags: ["loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
-  arguments: [],
   tips: ["nondeterministic_output"],
   run({ reply, server, cluster }) {
     // As in Redis before its first save.
     reply.integer(cluster.snapshots.lastSaveSeconds ?? server.startedAtSeconds);
   },
-};
+});
 
 export const persistenceCommands: readonly Command[] = [backgroundSave, lastSave, rewriteLog, save];

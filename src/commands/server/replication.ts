@@ -13,24 +13,22 @@ import { functionsFile } from "../../rdb/function-payload.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { replicationErrors } from "../../resp/replication-errors.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import type { ReplicaHandshake, SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import { streamRenewalCommand } from "./stream-renewal.ts";
 
-const facts = { group: "server", keySpecs: [], scope: "local", needsConnection: "for-state" } as const;
+const facts = { group: "server", needsConnection: "for-state" } as const;
 
-const replicationConfiguration: LocalCommand = {
+const replicationConfiguration = localCommand({
   ...facts,
   name: "replconf",
   isSentByReplicas: true,
   summary: "Tells the node the settings and the progress of a Redis replica.",
+  arity: -1,
   since: "3.0.0",
   internal: true,
-  complexity: "O(1)",
-  arity: -1,
   flags: ["admin", "noscript", "loading", "stale", "allow_busy"],
-  arguments: [],
   run({ reply, client }, args) {
     if (args.length % 2 === 0) return reply.error(errors.syntax);
     for (let at = 1; at < args.length; at += 2) {
@@ -43,7 +41,7 @@ const replicationConfiguration: LocalCommand = {
     }
     reply.ok();
   },
-};
+});
 
 /** Records one option of a replica's handshake; returns an error reply, or null. */
 function applyHandshakeOption(handshake: ReplicaHandshake, option: string, value: string): string | null {
@@ -78,33 +76,28 @@ function applyHandshakeOption(handshake: ReplicaHandshake, option: string, value
   }
 }
 
-const sync: LocalCommand = {
+const sync = localCommand({
   ...facts,
   name: "sync",
   summary: "Sends a Redis replica all data, and then every write.",
   since: "1.0.0",
   complexity: "O(N) with N bytes of data, in another process",
-  arity: 1,
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
-  arguments: [],
   coversOneShard: (_args, { handshake }) => !acceptsOneShard(handshake),
   run(context) {
     synchronize(context, { kind: "sync" });
   },
-};
+});
 
-const partialSync: LocalCommand = {
+const partialSync = localCommand({
   ...facts,
   name: "psync",
   summary: "Sends a Redis replica all data or only what it has missed, and then every write.",
   since: "2.8.0",
   complexity: "O(N) with N bytes of data, in another process",
-  arity: -3,
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
-  arguments: [
-    { name: "replicationid", type: "string" },
-    { name: "offset", type: "integer" },
-  ],
+  arity: -3,
+  syntax: "replicationid offset:int",
   coversOneShard: (_args, { handshake }) => !acceptsOneShard(handshake),
   run(context, [, id = "", offsetText = ""]) {
     const nextByte = parseSafeInteger(offsetText);
@@ -112,7 +105,7 @@ const partialSync: LocalCommand = {
     // Redis numbers the bytes from 1.
     synchronize(context, { kind: "psync", id: id.toLowerCase(), offset: nextByte - 1 });
   },
-};
+});
 
 function synchronize(context: LocalContext, request: SyncRequest): void {
   const { client, cluster, reply } = context;

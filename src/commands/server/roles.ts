@@ -3,22 +3,20 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, type Declaration, localCommand, type LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { memberOffset } from "../../engine/ports/redis-replicas.ts";
 import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
 
-const facts = { group: "server", complexity: "O(1)", keySpecs: [], scope: "local" } as const;
+const facts = { group: "server" } as const;
 
-const role: LocalCommand = {
+const role = localCommand({
   ...facts,
   name: "role",
   summary: "Returns this node's replication role, with its followers or its leader.",
   since: "2.8.12",
-  arity: 1,
   flags: ["noscript", "loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
-  arguments: [],
   run({ client, reply, cluster, server }) {
     const isStandalone = client.followerMode === "standalone";
     const nodes = cluster.slots(client.link);
@@ -55,47 +53,21 @@ const role: LocalCommand = {
     reply.bulk(master?.connected === true ? "connected" : "connect");
     reply.integer(offset);
   },
-};
+});
 
 /** The node that this one follows, or has followed last; undefined when it knows none. */
 function masterOf(nodes: readonly ClusterNodeView[]): ClusterNodeView | undefined {
   return nodes.find(({ leader, myself }) => leader && !myself);
 }
 
-const masterArguments: readonly ArgumentSpec[] = [
-  {
-    name: "args",
-    type: "oneof",
-    arguments: [
-      {
-        name: "host-port",
-        type: "block",
-        arguments: [
-          { name: "host", type: "string" },
-          { name: "port", type: "integer" },
-        ],
-      },
-      {
-        name: "no-one",
-        type: "block",
-        arguments: [
-          { name: "no", type: "pure-token", token: "NO" },
-          { name: "one", type: "pure-token", token: "ONE" },
-        ],
-      },
-    ],
-  },
-];
-
-const replicaOf: LocalCommand = {
+const replicaOfFacts: Declaration<LocalCommand> = {
   ...facts,
   name: "replicaof",
   summary:
     "Replies OK if the node already has the requested role, otherwise an error; use the RAFT commands instead.",
   since: "5.0.0",
-  arity: 3,
   flags: ["admin", "noscript", "stale", "no_async_loading"],
-  arguments: masterArguments,
+  syntax: "args=<host-port=<host port:int> | no-one=<NO ONE>>",
   run({ client, reply, cluster }, args) {
     const [, host = "", port = ""] = args;
     if (/^no$/i.test(host) && /^one$/i.test(port)) {
@@ -110,35 +82,22 @@ const replicaOf: LocalCommand = {
   },
 };
 
-const slaveOf: LocalCommand = {
-  ...replicaOf,
+const replicaOf = localCommand(replicaOfFacts);
+
+const slaveOf = localCommand({
+  ...replicaOfFacts,
   name: "slaveof",
   since: "1.0.0",
   deprecated: { since: "5.0.0", replacedBy: "`REPLICAOF`" },
-};
+});
 
-const failover: LocalCommand = {
+const failover = localCommand({
   ...facts,
   name: "failover",
   summary: "Hands leadership to another node, and replies when that node is the leader.",
   since: "6.2.0",
-  arity: -1,
   flags: ["admin", "noscript", "stale"],
-  arguments: [
-    {
-      name: "target",
-      type: "block",
-      token: "TO",
-      optional: true,
-      arguments: [
-        { name: "host", type: "string" },
-        { name: "port", type: "integer" },
-        { name: "force", type: "pure-token", token: "FORCE", optional: true },
-      ],
-    },
-    { name: "abort", type: "pure-token", token: "ABORT", optional: true },
-    { name: "milliseconds", type: "integer", token: "TIMEOUT", optional: true },
-  ],
+  syntax: "[TO target=<host port:int [FORCE]>] [ABORT] [TIMEOUT milliseconds:int]",
   run(context, args) {
     const { cluster, client, reply } = context;
     const options = failoverOptions(args);
@@ -150,7 +109,7 @@ const failover: LocalCommand = {
       later.answer((out) => (error === null ? out.ok() : out.error(error))),
     );
   },
-};
+});
 
 interface FailoverOptions {
   /** Null for any other node. */

@@ -1,24 +1,20 @@
 // Commands about this process: INFO, TIME, SHUTDOWN.
 
 import { errors } from "../../resp/errors.ts";
-import type { Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { askDatabases, shardsFor } from "./other-shards.ts";
 
-const info: LocalCommand = {
+const info = localCommand({
   name: "info",
   summary: "Returns this node's state and counters as text, in sections.",
   since: "1.0.0",
   history: [["7.0.0", "Takes several sections."]],
   group: "server",
-  complexity: "O(1)",
-  arity: -1,
   flags: ["loading", "stale"],
   categories: ["dangerous"],
-  keySpecs: [],
-  arguments: [{ name: "section", type: "string", optional: true, multiple: true }],
+  syntax: "[section...]",
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
-  scope: "local",
   isAllowedForNodes: true,
   run(context, args) {
     const { client, cluster, reply, server } = context;
@@ -32,7 +28,7 @@ const info: LocalCommand = {
       later.answer((out) => out.verbatim("txt", server.info(sections, client.link, databases))),
     );
   },
-};
+});
 
 /** Whether the sections include the keyspace. Who names a `raft` section knows of shards, and gets this shard's keys. */
 function countsAllShards(sections: readonly string[]): boolean {
@@ -40,18 +36,13 @@ function countsAllShards(sections: readonly string[]): boolean {
   return sections.length === 0 || sections.some((name) => /^(keyspace|default|all|everything)$/i.test(name));
 }
 
-const time: LocalCommand = {
+const time = localCommand({
   name: "time",
   summary: "Returns the time in Unix seconds and microseconds.",
   since: "2.6.0",
   group: "server",
-  complexity: "O(1)",
-  arity: 1,
   flags: ["loading", "stale", "fast"],
-  keySpecs: [],
-  arguments: [],
   tips: ["nondeterministic_output"],
-  scope: "local",
   runInScript({ nowMs, reply }) {
     reply.array(2);
     reply.bulk(String(Math.floor(nowMs / 1000)));
@@ -63,35 +54,19 @@ const time: LocalCommand = {
     reply.bulk(String(Math.floor(micros / 1_000_000)));
     reply.bulk(String(micros % 1_000_000));
   },
-};
+});
 
-const shutdown: LocalCommand = {
+const shutdown = localCommand({
   name: "shutdown",
   summary: "Makes this node exit; a leader first transfers leadership.",
   since: "1.0.0",
   history: [["7.0.0", "Takes `NOW`, `FORCE` and `ABORT`."]],
   group: "server",
   complexity: "O(1): no snapshot is written, since the data are in the log",
-  arity: -1,
   flags: ["admin", "noscript", "loading", "stale", "no_multi", "allow_busy"],
-  keySpecs: [],
-  arguments: [
-    {
-      name: "save-selector",
-      type: "oneof",
-      optional: true,
-      arguments: [
-        { name: "nosave", type: "pure-token", token: "NOSAVE" },
-        { name: "save", type: "pure-token", token: "SAVE" },
-      ],
-    },
-    { name: "now", type: "pure-token", token: "NOW", since: "7.0.0", optional: true },
-    { name: "force", type: "pure-token", token: "FORCE", since: "7.0.0", optional: true },
-    { name: "abort", type: "pure-token", token: "ABORT", since: "7.0.0", optional: true },
-  ],
-  scope: "local",
+  syntax: "save-selector=[NOSAVE | SAVE] [NOW]@7.0.0 [FORCE]@7.0.0 [ABORT]@7.0.0",
   run: runShutdown,
-};
+});
 
 // SAVE, NOSAVE and FORCE are understood and change nothing: what was acknowledged is in the log, on disk, already, so
 // there is no save that could fail. Neither does Valkey's FAILOVER: a leader always hands over before it exits.

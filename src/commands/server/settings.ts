@@ -9,7 +9,7 @@ import type { PlannedSet } from "../../config/config.ts";
 import { findOption, type NamedRow } from "../../config/options.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { Command, DataCommand, Forwarded } from "../../engine/command.ts";
+import { type Command, dataCommand, type Forwarded } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { setDefaultPassword } from "./default-password.ts";
 import { outcomeLater } from "../outcome-later.ts";
@@ -19,46 +19,19 @@ import type { ShardsPort } from "../../engine/ports/shards-port.ts";
  * `RAFT.SETTINGS SET { name text } …` and `RAFT.SETTINGS RESET name …`, the names and texts being those of the option table.
  * `INHERIT` is `SET` for a shard without slots, and only of the options that it has not set.
  */
-export const settingsCommand: DataCommand = {
+export const settingsCommand = dataCommand({
   name: "raft.settings",
-  scope: "data",
   summary: "Internal: sets or resets cluster-wide settings.",
   since: "0.1.0",
   group: "raft",
   complexity: "O(N) with N options",
-  arity: -3,
   flags: ["write", "noscript", "no_multi"],
   effects: "none",
   internal: true,
   level: sharedSettingsLevel,
   isForAnyNode: true,
   isAwaitedHere: true,
-  keySpecs: [],
-  arguments: [
-    {
-      name: "operation",
-      type: "oneof",
-      arguments: [
-        {
-          name: "set",
-          type: "block",
-          token: "SET",
-          arguments: [
-            {
-              name: "data",
-              type: "block",
-              multiple: true,
-              arguments: [
-                { name: "name", type: "string" },
-                { name: "text", type: "string" },
-              ],
-            },
-          ],
-        },
-        { name: "name", type: "string", token: "RESET", multiple: true },
-      ],
-    },
-  ],
+  syntax: "operation=<SET <data=<name text>...> | RESET name...>",
   run(context, args) {
     const { reply, keyspace } = context;
     const { settings } = keyspace;
@@ -73,7 +46,7 @@ export const settingsCommand: DataCommand = {
     context.settingsChanged();
     reply.ok();
   },
-};
+});
 
 /** The cluster's part of a CONFIG SET, whose `given` are names and values in turn; null when `runSet` does it. */
 export function forwardedSet(context: LocalContext, given: readonly string[]): Forwarded | null {

@@ -5,31 +5,23 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { effectsLevel } from "../../base/version.ts";
 import { ReplicationStream } from "../../keyspace/replication/replication-stream.ts";
 import { errors } from "../../resp/errors.ts";
-import type { DataCommand } from "../../engine/command.ts";
+import { dataCommand } from "../../engine/command.ts";
 
 /** Entries of one node come a little more or less than a period apart. */
 const pingTolerance = 0.9;
 
-export const streamRenewalCommand: DataCommand = {
+export const streamRenewalCommand = dataCommand({
   name: "raft.stream",
-  scope: "data",
   summary: "Internal: starts or renews the replication stream for Redis replicas.",
   since: "0.13.0",
   group: "raft",
-  complexity: "O(1)",
-  arity: 4,
   flags: ["write", "noscript", "no_multi", "skip_slowlog"],
   internal: true,
   level: effectsLevel,
   isForAnyNode: true,
   isAwaitedHere: true,
   effects: "none",
-  keySpecs: [],
-  arguments: [
-    { name: "replication-id", type: "string" },
-    { name: "keep-milliseconds", type: "integer" },
-    { name: "ping-period-milliseconds", type: "integer" },
-  ],
+  syntax: "replication-id keep-milliseconds:int ping-period-milliseconds:int",
   run({ keyspace, reply }, [, id = "", keepText = "", periodText = ""]) {
     const keepMs = parseSafeInteger(keepText) ?? 0;
     const periodMs = parseSafeInteger(periodText) ?? 0;
@@ -43,7 +35,7 @@ export const streamRenewalCommand: DataCommand = {
     }
     reply.ok();
   },
-};
+});
 
 /** The entry that keeps the stream until `ttlSeconds` after the next renewal is due; with 0, for ever. */
 export function renewalArgs(id: string, ttlSeconds: number, periodSeconds: number): readonly string[] {

@@ -3,9 +3,8 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { keyRange, oneKey } from "../../engine/key-specs.ts";
 import { readCollection, storeCollection } from "../typed-entry.ts";
 import {
   countedIntersection,
@@ -19,22 +18,16 @@ import {
 import { commonMembers, differenceOf, intersectionOf, type MaybeSet, unionOf } from "./algebra.ts";
 import { answerMembers } from "./listing.ts";
 
-const keys: ArgumentSpec = { name: "key", type: "key", multiple: true, keySpecIndex: 0 };
-const destination: ArgumentSpec = { name: "destination", type: "key", keySpecIndex: 0 };
-const sources: ArgumentSpec = { name: "key", type: "key", multiple: true, keySpecIndex: 1 };
-
-const sinter = {
+const sinter = dataCommand({
   name: "sinter",
-  scope: "data",
   summary: "Returns the members that all of the sets have.",
   since: "1.0.0",
   group: "set",
   complexity: "O(N*M) with N members of the smallest set and M sets",
-  arity: -2,
   flags: ["readonly"],
   work: setIntersection,
-  keySpecs: [keyRange(1, -1, "RO", "access")],
-  arguments: [keys],
+  keys: ["RO access"],
+  syntax: "key...",
   tips: ["nondeterministic_output_order"],
   run(context, args) {
     const sets = readSets(context, args, 1);
@@ -43,30 +36,24 @@ const sinter = {
     context.reply.set(members.length);
     for (const member of members) context.reply.bulk(member);
   },
-} as const satisfies DataCommand;
+});
 
-const sintercard = {
+const sintercard = dataCommand({
   name: "sintercard",
-  scope: "data",
   summary: "Returns how many members all of the sets have, counting up to a limit if there is one.",
   since: "7.0.0",
   group: "set",
   complexity: "O(N*M) with N members of the smallest set and M sets",
-  arity: -3,
-  flags: ["readonly", "movablekeys"],
+  flags: ["readonly"],
   work: countedIntersection,
-  keySpecs: [
+  keys: [
     {
-      flags: ["RO", "access"],
+      flags: "RO access",
       beginSearch: { kind: "index", index: 1 },
       findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, step: 1 },
     },
   ],
-  arguments: [
-    { name: "numkeys", type: "integer" },
-    keys,
-    { name: "limit", type: "integer", token: "LIMIT", optional: true },
-  ],
+  syntax: "numkeys:int key... [LIMIT limit:int]",
   run(context, args) {
     const { reply } = context;
     const keyCount = parseInteger(args[1] ?? "");
@@ -84,106 +71,96 @@ const sintercard = {
     const sets = readSets(context, args, 2, end);
     if (sets !== null) reply.integer(commonMembers(sets, limit === 0 ? Infinity : Number(limit)).length);
   },
-} as const satisfies DataCommand;
+});
 
-const sunion = {
+const sunion = dataCommand({
   name: "sunion",
-  scope: "data",
   summary: "Returns the members that any of the sets has.",
   since: "1.0.0",
   group: "set",
   complexity: "O(N) with N members of all sets",
-  arity: -2,
   flags: ["readonly"],
   work: setUnion,
-  keySpecs: [keyRange(1, -1, "RO", "access")],
-  arguments: [keys],
+  keys: ["RO access"],
+  syntax: "key...",
   tips: ["nondeterministic_output_order"],
   run(context, args) {
     const sets = readSets(context, args, 1);
     if (sets !== null) answerMembers(context.reply, unionOf(sets));
   },
-} as const satisfies DataCommand;
+});
 
-const sdiff = {
+const sdiff = dataCommand({
   name: "sdiff",
-  scope: "data",
   summary: "Returns the members of the first set that none of the others has.",
   since: "1.0.0",
   group: "set",
   complexity: "O(N) with N members of all sets",
-  arity: -2,
   flags: ["readonly"],
   work: setDifference,
-  keySpecs: [keyRange(1, -1, "RO", "access")],
-  arguments: [keys],
+  keys: ["RO access"],
+  syntax: "key...",
   tips: ["nondeterministic_output_order"],
   run(context, args) {
     const sets = readSets(context, args, 1);
     if (sets !== null) answerMembers(context.reply, differenceOf(sets[0], sets.slice(1)));
   },
-} as const satisfies DataCommand;
+});
 
-const sinterstore = {
+const sinterstore = dataCommand({
   name: "sinterstore",
-  scope: "data",
   summary: "Stores the members that all of the sets have in a key, and returns how many there are.",
   since: "1.0.0",
   group: "set",
   complexity: "O(N*M) with N members of the smallest set and M sets",
-  arity: -3,
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: storedSetIntersection,
-  keySpecs: [oneKey(1, "RW", "update"), keyRange(2, -1, "RO", "access")],
-  arguments: [destination, sources],
+  keys: ["RW update", "RO access"],
+  syntax: "destination:key key...",
   stores: "copy",
   run(context, args) {
     const sets = readSets(context, args, 2);
     if (sets !== null) storeCollection(context, args[1] ?? "", intersectionOf(sets));
   },
-} as const satisfies DataCommand;
+});
 
-const sunionstore = {
+const sunionstore = dataCommand({
   name: "sunionstore",
-  scope: "data",
   summary: "Stores the members that any of the sets has in a key, and returns how many there are.",
   since: "1.0.0",
   group: "set",
   complexity: "O(N) with N members of all sets",
-  arity: -3,
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: storedSetUnion,
-  keySpecs: [oneKey(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
-  arguments: [destination, sources],
+  keys: ["OW update", "RO access"],
+  syntax: "destination:key key...",
   stores: "copy",
   run(context, args) {
     const sets = readSets(context, args, 2);
     if (sets !== null) storeCollection(context, args[1] ?? "", unionOf(sets));
   },
-} as const satisfies DataCommand;
+});
 
-const sdiffstore = {
+const sdiffstore = dataCommand({
   name: "sdiffstore",
-  scope: "data",
   summary:
     "Stores the members of the first set that none of the others has in a key, and returns how many there are.",
   since: "1.0.0",
   group: "set",
   complexity: "O(N) with N members of all sets",
-  arity: -3,
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: storedSetDifference,
-  keySpecs: [oneKey(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
-  arguments: [destination, sources],
+  keys: ["OW update", "RO access"],
+  syntax: "destination:key key...",
   stores: "copy",
   run(context, args) {
     const sets = readSets(context, args, 2);
     if (sets !== null) storeCollection(context, args[1] ?? "", differenceOf(sets[0], sets.slice(1)));
   },
-} as const satisfies DataCommand;
+});
 
 export const setCombinationCommands: readonly Command[] = [
   sinter,

@@ -1,33 +1,26 @@
 // Members of a set by name: SADD, SREM, SMOVE, and whether they are there.
 
 import { SetValue } from "../../values/set/set-value.ts";
-import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import { deleteElements } from "../elements.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, keepCollection, readCollection, valueOrNew } from "../typed-entry.ts";
 import { addsMembers, changesElements, findsElements, movesMember } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { movingMember } from "./across-shards.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const member: ArgumentSpec = { name: "member", type: "string" };
-const members: ArgumentSpec = { ...member, multiple: true };
-
-const sadd = {
+const sadd = dataCommand({
   name: "sadd",
-  scope: "data",
   summary: "Adds members to a set and returns how many of them are new.",
   since: "1.0.0",
   history: [["2.4.0", "Takes several members."]],
   group: "set",
   complexity: "O(N) with N members to add",
-  arity: -3,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: addsMembers,
-  keySpecs: [oneKey(1, "RW", "insert")],
-  arguments: [key, members],
+  keys: ["RW insert"],
+  syntax: "key member...",
   ...onBytes((context, args) => {
     const keyName = args[1] ?? "";
     const entry = findCollection(context, keyName, SetValue);
@@ -39,43 +32,34 @@ const sadd = {
     if (added > 0) keepCollection(context, keyName, entry, set);
     context.reply.integer(added);
   }),
-} as const satisfies DataCommand;
+});
 
-const srem = {
+const srem = dataCommand({
   name: "srem",
-  scope: "data",
   summary: "Removes members from a set and returns how many there were; the key goes with the last one.",
   since: "1.0.0",
   history: [["2.4.0", "Takes several members."]],
   group: "set",
   complexity: "O(N) with N members to remove",
-  arity: -3,
   flags: ["write", "fast"],
   effects: "as-called",
   work: changesElements,
-  keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [key, members],
+  keys: ["RW delete"],
+  syntax: "key member...",
   run: (context, args) => deleteElements(context, args, SetValue),
-} as const satisfies DataCommand;
+});
 
-const smove = {
+const smove = dataCommand({
   name: "smove",
-  scope: "data",
   event: "sadd",
   summary: "Takes a member out of one set and adds it to another, atomically.",
   since: "1.0.0",
   group: "set",
-  complexity: "O(1)",
-  arity: 4,
   flags: ["write", "fast"],
   effects: addMove,
   work: movesMember,
-  keySpecs: [oneKey(1, "RW", "access", "delete"), oneKey(2, "RW", "insert")],
-  arguments: [
-    { name: "source", type: "key", keySpecIndex: 0 },
-    { name: "destination", type: "key", keySpecIndex: 1 },
-    member,
-  ],
+  keys: ["RW access delete", "RW insert"],
+  syntax: "source:key destination:key member",
   conditional: movingMember,
   replayOn: ({ args }, key) => [args[1] === key ? "srem" : "sadd", key, args[3] ?? ""],
   removalAndInsertion: ([, source = "", destination = "", member = ""]) => [
@@ -98,39 +82,34 @@ const smove = {
     if (set.add(moved)) keepCollection(context, destinationName, destination, set);
     reply.integer(1);
   },
-} as const satisfies DataCommand;
+});
 
-const sismember = {
+const sismember = dataCommand({
   name: "sismember",
-  scope: "data",
   summary: "Tells whether a set has a member.",
   since: "1.0.0",
   group: "set",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["readonly", "fast"],
   work: findsElements,
-  keySpecs: [oneKey(1, "RO")],
-  arguments: [key, member],
+  keys: ["RO"],
+  syntax: "key member",
   ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", SetValue);
     if (entry === null) return;
     context.reply.integer(entry !== undefined && entry.value.has(args[2] ?? "") ? 1 : 0);
   }),
-} as const satisfies DataCommand;
+});
 
-const smismember = {
+const smismember = dataCommand({
   name: "smismember",
-  scope: "data",
   summary: "Returns for each member whether it is in a set.",
   since: "6.2.0",
   group: "set",
   complexity: "O(N) with N members to look up",
-  arity: -3,
   flags: ["readonly", "fast"],
   work: findsElements,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, members],
+  keys: ["RO access"],
+  syntax: "key member...",
   run(context, args) {
     const entry = readCollection(context, args[1] ?? "", SetValue);
     if (entry === null) return;
@@ -138,25 +117,22 @@ const smismember = {
     for (let at = 2; at < args.length; at++)
       context.reply.integer(entry !== undefined && entry.value.has(args[at] ?? "") ? 1 : 0);
   },
-} as const satisfies DataCommand;
+});
 
-const scard = {
+const scard = dataCommand({
   name: "scard",
-  scope: "data",
   summary: "Returns how many members a set has.",
   since: "1.0.0",
   group: "set",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
-  keySpecs: [oneKey(1, "RO")],
-  arguments: [key],
+  keys: ["RO"],
+  syntax: "key",
   run(context, args) {
     const entry = readCollection(context, args[1] ?? "", SetValue);
     if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
   },
-} as const satisfies DataCommand;
+});
 
 export const setMemberCommands: readonly Command[] = [sadd, srem, smove, sismember, smismember, scard];
 

@@ -3,10 +3,9 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { type PickedElements, pickElements } from "../elements.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { distinctPicks } from "../positions.ts";
 import { findCollection, readCollection, type TypedEntry } from "../typed-entry.ts";
 import { picksElements } from "../costs/elements.ts";
@@ -14,22 +13,18 @@ import { answerMembers } from "./listing.ts";
 import { addAll } from "../../engine/effects/rewrites.ts";
 import { batches } from "../../values/command-text.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const spop = {
+const spop = dataCommand({
   name: "spop",
-  scope: "data",
   summary: "Removes members drawn at random from a set and returns them.",
   since: "1.0.0",
   history: [["3.2.0", "Takes a count."]],
   group: "set",
   complexity: "O(N) with N members to remove",
-  arity: -2,
   flags: ["write", "fast"],
   effects: "from-handler",
   work: picksElements,
-  keySpecs: [oneKey(1, "RW", "access", "delete")],
-  arguments: [key, { name: "count", type: "integer", since: "3.2.0", optional: true }],
+  keys: ["RW access delete"],
+  syntax: "key [count:int]@3.2.0",
   tips: ["nondeterministic_output"],
   drawsRandom: true,
   run(context, args) {
@@ -46,22 +41,20 @@ const spop = {
     value.deleteAt(position);
     db.changed(entry);
   },
-} as const satisfies DataCommand;
+});
 
-const srandmember = {
+const srandmember = dataCommand({
   name: "srandmember",
-  scope: "data",
   summary:
     "Returns members of a set drawn at random: as many different ones, or -count of them in any repetition.",
   since: "1.0.0",
   history: [["2.6.0", "Takes a count."]],
   group: "set",
   complexity: "O(N) with N members to return",
-  arity: -2,
   flags: ["readonly"],
   work: picksElements,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, { name: "count", type: "integer", since: "2.6.0", optional: true }],
+  keys: ["RO access"],
+  syntax: "key [count:int]@2.6.0",
   tips: ["nondeterministic_output"],
   run(context, args) {
     const { reply, random } = context;
@@ -73,7 +66,7 @@ const srandmember = {
     const { value } = entry;
     value.writeMember(value.positionAt(random.below(value.size)), reply);
   },
-} as const satisfies DataCommand;
+});
 
 export const randomMemberCommands: readonly Command[] = [spop, srandmember];
 

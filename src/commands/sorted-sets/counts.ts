@@ -2,105 +2,89 @@
 
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { findsRange } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { parseRange, ranksOf } from "./member-range.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const member: ArgumentSpec = { name: "member", type: "string" };
-const withScore: ArgumentSpec = { name: "withscore", type: "pure-token", token: "WITHSCORE", optional: true };
-
-const zcard = {
+const zcard = dataCommand({
   name: "zcard",
-  scope: "data",
   summary: "Returns how many members a sorted set has.",
   since: "1.2.0",
   group: "sorted-set",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
-  keySpecs: [oneKey(1, "RO")],
-  arguments: [key],
+  keys: ["RO"],
+  syntax: "key",
   run(context, args) {
     const entry = readCollection(context, args[1] ?? "", SortedSetValue);
     if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
   },
-} as const satisfies DataCommand;
+});
 
-const zcount = {
+const zcount = dataCommand({
   name: "zcount",
-  scope: "data",
   summary: "Returns how many members of a sorted set are between two scores.",
   since: "2.0.0",
   group: "sorted-set",
   complexity: "O(log(N)) with N members of the set",
-  arity: 4,
   flags: ["readonly", "fast"],
   work: findsRange,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, { name: "min", type: "double" }, { name: "max", type: "double" }],
+  keys: ["RO access"],
+  syntax: "key min:double max:double",
   run(context, args) {
     countRange(context, args, "score");
   },
-} as const satisfies DataCommand;
+});
 
-const zlexcount = {
+const zlexcount = dataCommand({
   name: "zlexcount",
-  scope: "data",
   summary: "Returns how many members are between two texts of a sorted set in which all have one score.",
   since: "2.8.9",
   group: "sorted-set",
   complexity: "O(log(N)) with N members of the set",
-  arity: 4,
   flags: ["readonly", "fast"],
   work: findsRange,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, { name: "min", type: "string" }, { name: "max", type: "string" }],
+  keys: ["RO access"],
+  syntax: "key min max",
   run(context, args) {
     countRange(context, args, "text");
   },
-} as const satisfies DataCommand;
+});
 
-const zrank = {
+const zrank = dataCommand({
   name: "zrank",
-  scope: "data",
   summary: "Returns how many members of a sorted set come before a member, and its score if asked for.",
   since: "2.0.0",
   history: [["7.2.0", "Takes `WITHSCORE`."]],
   group: "sorted-set",
   complexity: "O(log(N)) with N members of the set",
-  arity: -3,
   flags: ["readonly", "fast"],
   work: findsRange,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, member, withScore],
+  keys: ["RO access"],
+  syntax: "key member [WITHSCORE]",
   run(context, args) {
     answerRank(context, args, false);
   },
-} as const satisfies DataCommand;
+});
 
-const zrevrank = {
+const zrevrank = dataCommand({
   name: "zrevrank",
-  scope: "data",
   summary: "Returns how many members of a sorted set come behind a member, and its score if asked for.",
   since: "2.0.0",
   history: [["7.2.0", "Takes `WITHSCORE`."]],
   group: "sorted-set",
   complexity: "O(log(N)) with N members of the set",
-  arity: -3,
   flags: ["readonly", "fast"],
   work: findsRange,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, member, withScore],
+  keys: ["RO access"],
+  syntax: "key member [WITHSCORE]",
   run(context, args) {
     answerRank(context, args, true);
   },
-} as const satisfies DataCommand;
+});
 
 export const sortedSetCountCommands: readonly Command[] = [zcard, zcount, zlexcount, zrank, zrevrank];
 

@@ -2,7 +2,7 @@
 
 import { formatDouble, formatLongDigits } from "../../base/numbers/format-double.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import {
   type PickedElements,
   pickElements,
@@ -10,58 +10,36 @@ import {
   walkArguments,
   type WalkedElements,
 } from "../elements.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { picksElements } from "../costs/elements.ts";
 import { scansScores } from "../costs/scans.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const zscan = {
+const zscan = dataCommand({
   name: "zscan",
-  scope: "data",
   summary: "Walks over the members of a sorted set and their scores step by step.",
   since: "2.8.0",
   history: [["8.0.0", "Takes `NOSCORES`, as in Valkey."]],
   group: "sorted-set",
   complexity: "O(COUNT) a step, O(N) for the whole walk with N members",
-  arity: -3,
   flags: ["readonly"],
   work: scansScores,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [
-    key,
-    ...walkArguments,
-    { name: "noscores", type: "pure-token", token: "NOSCORES", since: "8.0.0", optional: true },
-  ],
+  keys: ["RO access"],
+  syntax: `key ${walkArguments} [NOSCORES]@8.0.0`,
   tips: ["nondeterministic_output"],
   run: (context, args) => scanElements(context, args, walkedMembers),
-} as const satisfies DataCommand;
+});
 
-const zrandmember = {
+const zrandmember = dataCommand({
   name: "zrandmember",
-  scope: "data",
   summary:
     "Returns members of a sorted set drawn at random: as many different ones, or -count of them in any repetition.",
   since: "6.2.0",
   group: "sorted-set",
   complexity: "O(N) with N members to return",
-  arity: -2,
   flags: ["readonly"],
   work: picksElements,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [
-    key,
-    {
-      name: "options",
-      type: "block",
-      optional: true,
-      arguments: [
-        { name: "count", type: "integer" },
-        { name: "withscores", type: "pure-token", token: "WITHSCORES", optional: true },
-      ],
-    },
-  ],
+  keys: ["RO access"],
+  syntax: "key options=[count:int [WITHSCORES]]",
   tips: ["nondeterministic_output"],
   run(context, args) {
     if (args.length > 2) return pickElements(context, args, pickedMembers);
@@ -71,7 +49,7 @@ const zrandmember = {
     const { value } = entry;
     value.writeMember(value.positionAt(context.random.below(value.size)), context.reply);
   },
-} as const satisfies DataCommand;
+});
 
 export const sortedSetListingCommands: readonly Command[] = [zscan, zrandmember];
 

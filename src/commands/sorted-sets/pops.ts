@@ -3,10 +3,9 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { popFacts } from "../../engine/slots/pops.ts";
-import { countedKeys, oneKey } from "../../engine/key-specs.ts";
 import { type PopArguments, readPopArguments } from "../../engine/pop-arguments.ts";
 import { findCollection, type TypedEntry } from "../typed-entry.ts";
 import { popsMembers } from "../costs/elements.ts";
@@ -15,79 +14,57 @@ import { answerMembers, formOf, type MemberForm } from "./results.ts";
 /** From which end of the scores. */
 export type ScoreEnd = "min" | "max";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-export const scoreEndArgument: ArgumentSpec = {
-  name: "where",
-  type: "oneof",
-  arguments: [
-    { name: "min", type: "pure-token", token: "MIN" },
-    { name: "max", type: "pure-token", token: "MAX" },
-  ],
-};
-
-const zpopmin = {
+const zpopmin = dataCommand({
   name: "zpopmin",
-  scope: "data",
   summary: "Removes the members with the lowest scores from a sorted set and returns them.",
   since: "5.0.0",
   group: "sorted-set",
   complexity: "O(log(N)+M) with N members of the set and M to remove",
-  arity: -2,
   flags: ["write", "fast"],
   effects: "as-called",
   work: popsMembers,
-  keySpecs: [oneKey(1, "RW", "access", "delete")],
-  arguments: [key, { name: "count", type: "integer", optional: true }],
+  keys: ["RW access delete"],
+  syntax: "key [count:int]",
   run(context, args) {
     popFromOne(context, args, "min");
   },
-} as const satisfies DataCommand;
+});
 
-const zpopmax = {
+const zpopmax = dataCommand({
   name: "zpopmax",
-  scope: "data",
   summary: "Removes the members with the highest scores from a sorted set and returns them.",
   since: "5.0.0",
   group: "sorted-set",
   complexity: "O(log(N)+M) with N members of the set and M to remove",
-  arity: -2,
   flags: ["write", "fast"],
   effects: "as-called",
   work: popsMembers,
-  keySpecs: [oneKey(1, "RW", "access", "delete")],
-  arguments: [key, { name: "count", type: "integer", optional: true }],
+  keys: ["RW access delete"],
+  syntax: "key [count:int]",
   run(context, args) {
     popFromOne(context, args, "max");
   },
-} as const satisfies DataCommand;
+});
 
-const zmpop = {
+const zmpop = dataCommand({
   name: "zmpop",
-  scope: "data",
   summary:
     "Removes members with the lowest or highest scores from the first sorted set that there is, and returns them.",
   since: "7.0.0",
   group: "sorted-set",
   complexity: "O(K+log(N)+M) with K keys, N members of the set and M to remove",
-  arity: -4,
-  flags: ["write", "movablekeys"],
+  flags: ["write"],
   effects: "from-handler",
   work: popsMembers,
-  keySpecs: [countedKeys(1, "RW", "access", "delete")],
-  arguments: [
-    { name: "numkeys", type: "integer" },
-    { ...key, multiple: true },
-    scoreEndArgument,
-    { name: "count", type: "integer", token: "COUNT", optional: true },
-  ],
+  keys: ["RW access delete"],
+  syntax: "numkeys:int key... where=<MIN | MAX> [COUNT count:int]",
   ...popFacts("zset", 1),
   run(context, args) {
     const wanted = readPopArguments(args, 1, parseScoreEnd);
     if (typeof wanted === "string") context.reply.error(wanted);
     else if (!popFromFirst(context, wanted)) context.reply.nilArray();
   },
-} as const satisfies DataCommand;
+});
 
 export const sortedSetPopCommands: readonly Command[] = [zpopmin, zpopmax, zmpop];
 

@@ -1,68 +1,59 @@
 // Ranges of members taken out of a sorted set: ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX.
 
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection } from "../typed-entry.ts";
 import { removesRange } from "../costs/elements.ts";
 import { parseRange, type RangeOrder, ranksOf } from "./member-range.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const zremrangebyrank = {
+const zremrangebyrank = dataCommand({
   name: "zremrangebyrank",
-  scope: "data",
   summary: "Removes the members of a sorted set between two ranks and returns how many.",
   since: "2.0.0",
   group: "sorted-set",
   complexity: "O(log(N)+M) with N members of the set and M to remove",
-  arity: 4,
   flags: ["write"],
   effects: "from-handler",
   work: removesRange,
-  keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [key, { name: "start", type: "integer" }, { name: "stop", type: "integer" }],
+  keys: ["RW delete"],
+  syntax: "key start:int stop:int",
   run(context, args) {
     removeRange(context, args, "rank");
   },
-} as const satisfies DataCommand;
+});
 
-const zremrangebyscore = {
+const zremrangebyscore = dataCommand({
   name: "zremrangebyscore",
-  scope: "data",
   summary: "Removes the members of a sorted set between two scores and returns how many.",
   since: "1.2.0",
   group: "sorted-set",
   complexity: "O(log(N)+M) with N members of the set and M to remove",
-  arity: 4,
   flags: ["write"],
   effects: "from-handler",
   work: removesRange,
-  keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [key, { name: "min", type: "double" }, { name: "max", type: "double" }],
+  keys: ["RW delete"],
+  syntax: "key min:double max:double",
   run(context, args) {
     removeRange(context, args, "score");
   },
-} as const satisfies DataCommand;
+});
 
-const zremrangebylex = {
+const zremrangebylex = dataCommand({
   name: "zremrangebylex",
-  scope: "data",
   summary: "Removes the members between two texts from a sorted set in which all have one score.",
   since: "2.8.9",
   group: "sorted-set",
   complexity: "O(log(N)+M) with N members of the set and M to remove",
-  arity: 4,
   flags: ["write"],
   effects: "from-handler",
   work: removesRange,
-  keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [key, { name: "min", type: "string" }, { name: "max", type: "string" }],
+  keys: ["RW delete"],
+  syntax: "key min max",
   run(context, args) {
     removeRange(context, args, "text");
   },
-} as const satisfies DataCommand;
+});
 
 export const sortedSetRemovalCommands: readonly Command[] = [
   zremrangebyrank,

@@ -2,86 +2,70 @@
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { popFacts } from "../../engine/slots/pops.ts";
-import { countedKeys, keyRange } from "../../engine/key-specs.ts";
 import { readPopArguments } from "../../engine/pop-arguments.ts";
 import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsMembers } from "../costs/elements.ts";
-import { parseScoreEnd, popFromFirst, type ScoreEnd, scoreEndArgument } from "./pops.ts";
+import { parseScoreEnd, popFromFirst, type ScoreEnd } from "./pops.ts";
 import { formatDouble } from "../../base/numbers/format-double.ts";
 
-const keys: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0, multiple: true };
-const timeout: ArgumentSpec = { name: "timeout", type: "double" };
-
-const bzpopmin = {
+const bzpopmin = dataCommand({
   name: "bzpopmin",
-  scope: "data",
   summary:
     "As ZPOPMIN on the first of several sorted sets that is not empty; waits for a member if all are empty.",
   since: "5.0.0",
   history: [["6.0.0", "`timeout` may have a fraction."]],
   group: "sorted-set",
   complexity: "O(log(N)) with N members of the set",
-  arity: -3,
   flags: ["write", "blocking", "fast"],
   effects: "from-handler",
   work: popsMembers,
-  keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
-  arguments: [keys, timeout],
+  keys: ["RW access delete"],
+  syntax: "key... timeout:double",
   waits: always,
   ...popFacts("zset", 0),
   run(context, args) {
     popOne(context, args, "min");
   },
   requeue: putBack,
-} as const satisfies DataCommand;
+});
 
-const bzpopmax = {
+const bzpopmax = dataCommand({
   name: "bzpopmax",
-  scope: "data",
   summary:
     "As ZPOPMAX on the first of several sorted sets that is not empty; waits for a member if all are empty.",
   since: "5.0.0",
   history: [["6.0.0", "`timeout` may have a fraction."]],
   group: "sorted-set",
   complexity: "O(log(N)) with N members of the set",
-  arity: -3,
   flags: ["write", "blocking", "fast"],
   effects: "from-handler",
   work: popsMembers,
-  keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
-  arguments: [keys, timeout],
+  keys: ["RW access delete"],
+  syntax: "key... timeout:double",
   waits: always,
   ...popFacts("zset", 0),
   run(context, args) {
     popOne(context, args, "max");
   },
   requeue: putBack,
-} as const satisfies DataCommand;
+});
 
-const bzmpop = {
+const bzmpop = dataCommand({
   name: "bzmpop",
-  scope: "data",
   summary:
     "Removes members with the lowest or highest scores from the first of several sorted sets that has some, and waits for them if none does.",
   since: "7.0.0",
   group: "sorted-set",
   complexity: "O(K+log(N)+M) with K keys, N members of the set and M to remove",
-  arity: -5,
-  flags: ["write", "blocking", "movablekeys"],
+  flags: ["write", "blocking"],
   effects: "from-handler",
   work: popsMembers,
-  keySpecs: [countedKeys(2, "RW", "access", "delete")],
-  arguments: [
-    timeout,
-    { name: "numkeys", type: "integer" },
-    keys,
-    scoreEndArgument,
-    { name: "count", type: "integer", token: "COUNT", optional: true },
-  ],
+  keys: ["RW access delete"],
+  syntax: "timeout:double numkeys:int key... where=<MIN | MAX> [COUNT count:int]",
   waits: always,
   ...popFacts("zset", 2),
   run(context, args) {
@@ -94,7 +78,7 @@ const bzmpop = {
       waitOrAnswerNull(context, { type: "zset", keys: wanted.keys, deadlineMs, args }, 1);
   },
   requeue: putBack,
-} as const satisfies DataCommand;
+});
 
 export const sortedSetWaitingPopCommands: readonly Command[] = [bzpopmin, bzpopmax, bzmpop];
 

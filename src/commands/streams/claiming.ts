@@ -6,9 +6,8 @@ import { compareIds, idAfter, minStreamId, type StreamId } from "../../values/st
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { holds, readCollection } from "../typed-entry.ts";
 import { claimsEntries, walksStream } from "../costs/streams.ts";
 import { type ClaimOptions, isTooMany, readAutoClaimOptions, readClaimOptions } from "./claim-arguments.ts";
@@ -16,45 +15,25 @@ import { consumerOf, nextDeliveryCount } from "./consumers.ts";
 import { answerEntry, answerId } from "./entry-reply.ts";
 import { addAcks, addClaims, addGroupPosition } from "./stream-effects.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const group: ArgumentSpec = { name: "group", type: "string" };
-const consumer: ArgumentSpec = { name: "consumer", type: "string" };
-const minIdleTime: ArgumentSpec = { name: "min-idle-time", type: "string" };
-const justId: ArgumentSpec = { name: "justid", type: "pure-token", token: "JUSTID", optional: true };
-
-const xclaim = {
+const xclaim = dataCommand({
   name: "xclaim",
-  scope: "data",
   event: "",
   summary: "Gives entries to another consumer of the group when they have been pending for long enough.",
   since: "5.0.0",
   group: "stream",
   complexity: "O(log N) for each ID with N entries pending in the group",
-  arity: -6,
   flags: ["write", "fast"],
   effects: "from-handler",
   work: claimsEntries,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [
-    key,
-    group,
-    consumer,
-    minIdleTime,
-    { name: "id", type: "string", multiple: true },
-    { name: "ms", type: "integer", token: "IDLE", optional: true },
-    { name: "unix-time-milliseconds", type: "unix-time", token: "TIME", optional: true },
-    { name: "count", type: "integer", token: "RETRYCOUNT", optional: true },
-    { name: "force", type: "pure-token", token: "FORCE", optional: true },
-    justId,
-    { name: "lastid", type: "string", token: "LASTID", optional: true },
-  ],
+  keys: ["RW update"],
+  syntax: `key group consumer min-idle-time id... [IDLE ms:int] [TIME unix-time-milliseconds:unix-time]
+    [RETRYCOUNT count:int] [FORCE] [JUSTID] [LASTID lastid]`,
   tips: ["nondeterministic_output"],
   run: claimByIds,
-} as const satisfies DataCommand;
+});
 
-const xautoclaim = {
+const xautoclaim = dataCommand({
   name: "xautoclaim",
-  scope: "data",
   event: "",
   summary:
     "Finds entries that have been pending for long enough and gives them to another consumer of the group.",
@@ -62,23 +41,14 @@ const xautoclaim = {
   history: [["7.0.0", "Returns the IDs of deleted entries that were pending."]],
   group: "stream",
   complexity: "O(M log N) with `COUNT` M and N entries pending in the group",
-  arity: -6,
   flags: ["write", "fast"],
   effects: "from-handler",
   work: walksStream,
-  keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [
-    key,
-    group,
-    consumer,
-    minIdleTime,
-    { name: "start", type: "string" },
-    { name: "count", type: "integer", token: "COUNT", optional: true },
-    justId,
-  ],
+  keys: ["RW delete"],
+  syntax: "key group consumer min-idle-time start [COUNT count:int] [JUSTID]",
   tips: ["nondeterministic_output"],
   run: claimFrom,
-} as const satisfies DataCommand;
+});
 
 export const streamClaimingCommands: readonly Command[] = [xclaim, xautoclaim];
 

@@ -6,24 +6,20 @@ import { type ReferencePolicy, StreamRemovals } from "../../values/stream/stream
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { deletesEntries } from "../costs/streams.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, readCollection, type TypedEntry } from "../typed-entry.ts";
 import { readDeletionOptions } from "./deletion-arguments.ts";
-import { countedIdsArgument, parseIds } from "./ids.ts";
+import { parseIds } from "./ids.ts";
 import { policyArgument } from "./reference-policy.ts";
 import { addRemovals } from "./stream-effects.ts";
-
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
 /** What the reply says of each ID. */
 const outcomes = { missing: -1, deleted: 1, referenced: 2 } as const;
 
-const xdelex = {
+const xdelex = dataCommand({
   name: "xdelex",
-  scope: "data",
   event: "xdel",
   summary:
     "Deletes entries of a stream; can remove them from all groups too, or keep those that a group still needs.",
@@ -31,13 +27,12 @@ const xdelex = {
   group: "stream",
   complexity:
     "O(log N) for each ID with N entries of the stream; with `DELREF` or `ACKED`, that for each group",
-  arity: -5,
   flags: ["write", "fast"],
   effects: "from-handler",
   work: deletesEntries(2),
   level: redis8Level,
-  keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [key, policyArgument, countedIdsArgument],
+  keys: ["RW delete"],
+  syntax: `key ${policyArgument} IDS <numids:int id...>`,
   run(context, args) {
     const { reply } = context;
     const entry = findCollection(context, args[1]!, StreamValue);
@@ -58,24 +53,22 @@ const xdelex = {
     markChanged(context, entry, { size, dataBytes });
     if (removals !== null) addRemovals(context, entry.key, removals);
   },
-} as const satisfies DataCommand;
+});
 
-const xackdel = {
+const xackdel = dataCommand({
   name: "xackdel",
-  scope: "data",
   event: "xdel",
   summary: "Acknowledges pending entries of a group and deletes them from the stream.",
   since: "8.2.0",
   group: "stream",
   complexity:
     "O(log N) for each ID with N entries of the stream; with `DELREF` or `ACKED`, that for each group",
-  arity: -6,
   flags: ["write", "fast"],
   effects: "from-handler",
   work: deletesEntries(3),
   level: redis8Level,
-  keySpecs: [oneKey(1, "RW", "update", "delete")],
-  arguments: [key, { name: "group", type: "string" }, policyArgument, countedIdsArgument],
+  keys: ["RW update delete"],
+  syntax: `key group ${policyArgument} IDS <numids:int id...>`,
   run(context, args) {
     const { reply } = context;
     const entry = readCollection(context, args[1]!, StreamValue);
@@ -105,7 +98,7 @@ const xackdel = {
     markChanged(context, entry, { size, dataBytes });
     if (removals !== null) addRemovals(context, entry.key, removals);
   },
-} as const satisfies DataCommand;
+});
 
 export const streamDeletionCommands: readonly Command[] = [xdelex, xackdel];
 

@@ -7,9 +7,8 @@ import type { Uint64 } from "../../base/numbers/uint64.ts";
 import { compareIds, idAfter, idText, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
 import { entryBytesMax, StreamValue, textBytesOf } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, keepCollection, readCollection } from "../typed-entry.ts";
 import { addsEntry, walksStream } from "../costs/streams.ts";
 import { plain } from "../../engine/limits/work.ts";
@@ -28,11 +27,8 @@ import { readTrimOptions, trimArguments, type TrimOptions } from "./trim-argumen
 import { StreamRemovals } from "../../values/stream/stream-references.ts";
 import { addDeletions, addStreamCounters, addTrim, needsRemovals } from "./stream-effects.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const xadd = {
+const xadd = dataCommand({
   name: "xadd",
-  scope: "data",
   summary: "Adds an entry to the end of a stream and returns its ID; may trim the beginning.",
   since: "5.0.0",
   history: [
@@ -42,69 +38,27 @@ const xadd = {
   ],
   group: "stream",
   complexity: "O(1), and O(N) with N entries to trim",
-  arity: -5,
   flags: ["write", "denyoom", "fast"],
   effects: "from-handler",
   work: addsEntry,
-  keySpecs: [{ ...oneKey(1, "RW", "update"), notes: "Trimming can remove existing entries." }],
-  arguments: [
-    key,
-    { name: "nomkstream", type: "pure-token", token: "NOMKSTREAM", since: "6.2.0", optional: true },
-    policyArgument,
-    {
-      name: "idmp",
-      type: "oneof",
-      since: "8.6.0",
-      optional: true,
-      arguments: [
-        { name: "pid", type: "string", token: "IDMPAUTO" },
-        {
-          name: "idmp",
-          type: "block",
-          token: "IDMP",
-          arguments: [
-            { name: "pid", type: "string" },
-            { name: "iid", type: "string" },
-          ],
-        },
-      ],
-    },
-    { name: "trim", type: "block", optional: true, arguments: trimArguments },
-    {
-      name: "id-selector",
-      type: "oneof",
-      arguments: [
-        { name: "auto-id", type: "pure-token", token: "*" },
-        { name: "id", type: "string" },
-      ],
-    },
-    {
-      name: "data",
-      type: "block",
-      multiple: true,
-      arguments: [
-        { name: "field", type: "string" },
-        { name: "value", type: "string" },
-      ],
-    },
-  ],
+  keys: [{ flags: "RW update", notes: "Trimming can remove existing entries." }],
+  syntax: `key [NOMKSTREAM]@6.2.0 ${policyArgument} idmp=[IDMPAUTO pid | IDMP <pid iid>]@8.6.0
+    trim=[${trimArguments}] id-selector=<auto-id='*' | id> data=<field value>...`,
   tips: ["nondeterministic_output"],
   ...onBytes(addEntry),
-} as const satisfies DataCommand;
+});
 
-const xdel = {
+const xdel = dataCommand({
   name: "xdel",
-  scope: "data",
   summary: "Deletes entries of a stream and returns how many there were.",
   since: "5.0.0",
   group: "stream",
   complexity: "O(log N) for each ID with N entries of the stream",
-  arity: -3,
   flags: ["write", "fast"],
   effects: "from-handler",
   work: walksStream,
-  keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [key, { name: "id", type: "string", multiple: true }],
+  keys: ["RW delete"],
+  syntax: "key id...",
   run(context, args) {
     const { reply } = context;
     const entry = findCollection(context, args[1] ?? "", StreamValue);
@@ -118,11 +72,10 @@ const xdel = {
     if (count > 0 && context.effects.isOn) addDeletions(context, entry.key, ids);
     reply.integer(count);
   },
-} as const satisfies DataCommand;
+});
 
-const xtrim = {
+const xtrim = dataCommand({
   name: "xtrim",
-  scope: "data",
   summary: "Removes the oldest entries of a stream, down to a length or up to an ID, and returns how many.",
   since: "5.0.0",
   history: [
@@ -131,12 +84,11 @@ const xtrim = {
   ],
   group: "stream",
   complexity: "O(N) with N entries to remove; they go by the hundred where possible",
-  arity: -4,
   flags: ["write"],
   effects: "from-handler",
   work: walksStream,
-  keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [key, { name: "trim", type: "block", arguments: [...trimArguments, policyArgument] }],
+  keys: ["RW delete"],
+  syntax: `key trim=<${trimArguments} ${policyArgument}>`,
   tips: ["nondeterministic_output"],
   run(context, args) {
     const { reply } = context;
@@ -152,47 +104,36 @@ const xtrim = {
     }
     reply.integer(count);
   },
-} as const satisfies DataCommand;
+});
 
-const xsetid = {
+const xsetid = dataCommand({
   name: "xsetid",
-  scope: "data",
   summary: "Sets the last ID of a stream and what it counts; Redis uses it to copy streams.",
   since: "5.0.0",
   history: [["7.0.0", "Knows `ENTRIESADDED` and `MAXDELETEDID`."]],
   group: "stream",
-  complexity: "O(1)",
-  arity: -3,
   flags: ["write", "denyoom", "fast"],
   effects: "from-handler",
   work: walksStream,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [
-    key,
-    { name: "last-id", type: "string" },
-    { name: "entries-added", type: "integer", token: "ENTRIESADDED", since: "7.0.0", optional: true },
-    { name: "max-deleted-id", type: "string", token: "MAXDELETEDID", since: "7.0.0", optional: true },
-  ],
+  keys: ["RW update"],
+  syntax: "key last-id [ENTRIESADDED entries-added:int]@7.0.0 [MAXDELETEDID max-deleted-id]@7.0.0",
   run: setCounters,
-} as const satisfies DataCommand;
+});
 
-const xlen = {
+const xlen = dataCommand({
   name: "xlen",
-  scope: "data",
   summary: "Returns how many entries a stream has.",
   since: "5.0.0",
   group: "stream",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
-  keySpecs: [oneKey(1, "RO")],
-  arguments: [key],
+  keys: ["RO"],
+  syntax: "key",
   run(context, args) {
     const entry = readCollection(context, args[1] ?? "", StreamValue);
     if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
   },
-} as const satisfies DataCommand;
+});
 
 export const streamEntryCommands: readonly Command[] = [xadd, xdel, xtrim, xsetid, xlen];
 

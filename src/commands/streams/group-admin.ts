@@ -6,10 +6,9 @@ import { StreamGroup } from "../../values/stream/stream-group.ts";
 import { minStreamId } from "../../values/stream/stream-id.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, ContainerCommand, DataCommand } from "../../engine/command.ts";
+import { type Command, containerCommand, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection, keepCollection, type TypedEntry } from "../typed-entry.ts";
 import { removesPending } from "../costs/streams.ts";
 import { changesKeys } from "../costs/values.ts";
@@ -18,63 +17,33 @@ import { newStream } from "./idempotency.ts";
 import { parseId, parseIdOrEdge } from "./ids.ts";
 import { addGroupPosition, addNewGroup } from "./stream-effects.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const group: ArgumentSpec = { name: "group", type: "string" };
-const consumer: ArgumentSpec = { name: "consumer", type: "string" };
-const idSelector: ArgumentSpec = {
-  name: "id-selector",
-  type: "oneof",
-  arguments: [
-    { name: "id", type: "string" },
-    { name: "new-id", type: "pure-token", token: "$" },
-  ],
-};
-const entriesRead: ArgumentSpec = {
-  name: "entriesread",
-  type: "integer",
-  token: "ENTRIESREAD",
-  optional: true,
-};
-
-const create = {
-  name: "create",
-  scope: "data",
+const create = dataCommand({
+  name: "xgroup|create",
   event: "xgroup-create",
   summary: "Creates a consumer group that begins behind an ID, `$` being the last one of the stream.",
   since: "5.0.0",
   history: [["7.0.0", "Knows `ENTRIESREAD`."]],
   group: "stream",
-  complexity: "O(1)",
-  arity: -5,
   flags: ["write", "denyoom"],
   effects: "from-handler",
   work: changesKeys,
-  keySpecs: [oneKey(2, "RW", "insert")],
-  arguments: [
-    key,
-    group,
-    idSelector,
-    { name: "mkstream", type: "pure-token", token: "MKSTREAM", optional: true },
-    { ...entriesRead, name: "entries-read" },
-  ],
+  keys: ["RW insert"],
+  syntax: "key group id-selector=<id | new-id='$'> [MKSTREAM] [ENTRIESREAD entries-read:int]",
   run: createGroup,
-} as const satisfies DataCommand;
+});
 
-const setid = {
-  name: "setid",
-  scope: "data",
+const setid = dataCommand({
+  name: "xgroup|setid",
   event: "xgroup-setid",
   summary: "Moves a consumer group's position, so that it next reads the entries after the given ID.",
   since: "5.0.0",
   history: [["7.0.0", "Knows `ENTRIESREAD`."]],
   group: "stream",
-  complexity: "O(1)",
-  arity: -5,
   flags: ["write"],
   effects: "from-handler",
   work: changesKeys,
-  keySpecs: [oneKey(2, "RW", "update")],
-  arguments: [key, group, idSelector, entriesRead],
+  keys: ["RW update"],
+  syntax: "key group id-selector=<id | new-id='$'> [ENTRIESREAD entriesread:int]",
   run(context, args) {
     const { reply } = context;
     const options = readGroupOptions(args, "setid");
@@ -90,22 +59,19 @@ const setid = {
     if (context.effects.isOn) addGroupPosition(context, found.entry.key, found.group);
     reply.ok();
   },
-} as const satisfies DataCommand;
+});
 
-const destroy = {
-  name: "destroy",
-  scope: "data",
+const destroy = dataCommand({
+  name: "xgroup|destroy",
   event: "xgroup-destroy",
   summary: "Removes a consumer group and returns how many there were.",
   since: "5.0.0",
   group: "stream",
-  complexity: "O(1)",
-  arity: 4,
   flags: ["write"],
   effects: "as-called",
   work: changesKeys,
-  keySpecs: [oneKey(2, "RW", "delete")],
-  arguments: [key, group],
+  keys: ["RW delete"],
+  syntax: "key group",
   run(context, args) {
     const { reply } = context;
     const entry = findCollection(context, args[2]!, StreamValue);
@@ -117,22 +83,19 @@ const destroy = {
     context.db.changed(entry);
     reply.integer(1);
   },
-} as const satisfies DataCommand;
+});
 
-const createconsumer = {
-  name: "createconsumer",
-  scope: "data",
+const createconsumer = dataCommand({
+  name: "xgroup|createconsumer",
   event: "",
   summary: "Creates a consumer in a group and returns how many are new.",
   since: "6.2.0",
   group: "stream",
-  complexity: "O(1)",
-  arity: 5,
   flags: ["write", "denyoom"],
   effects: "from-handler",
   work: changesKeys,
-  keySpecs: [oneKey(2, "RW", "insert")],
-  arguments: [key, group, consumer],
+  keys: ["RW insert"],
+  syntax: "key group consumer",
   run(context, args) {
     const found = findGroup(context, args);
     if (found === null) return;
@@ -144,22 +107,20 @@ const createconsumer = {
     }
     context.reply.integer(isNew ? 1 : 0);
   },
-} as const satisfies DataCommand;
+});
 
-const delconsumer = {
-  name: "delconsumer",
-  scope: "data",
+const delconsumer = dataCommand({
+  name: "xgroup|delconsumer",
   event: "xgroup-delconsumer",
   summary: "Removes a consumer from a group and returns how many entries were pending with it.",
   since: "5.0.0",
   group: "stream",
   complexity: "O(N log M) with N entries pending with the consumer and M in the group",
-  arity: 5,
   flags: ["write"],
   effects: "as-called",
   work: removesPending,
-  keySpecs: [oneKey(2, "RW", "delete")],
-  arguments: [key, group, consumer],
+  keys: ["RW delete"],
+  syntax: "key group consumer",
   run(context, args) {
     const found = findGroup(context, args);
     if (found === null) return;
@@ -170,23 +131,17 @@ const delconsumer = {
     }
     context.reply.integer(doomed?.pending.size ?? 0);
   },
-} as const satisfies DataCommand;
+});
 
 const help = helpSubcommand({ container: "xgroup", group: "stream" });
 
-const xgroup = {
+const xgroup = containerCommand({
   name: "xgroup",
-  scope: "container",
   summary: "Makes, changes and removes the consumer groups of a stream.",
   since: "5.0.0",
   group: "stream",
-  complexity: "See each subcommand.",
-  arity: -2,
-  flags: [],
-  keySpecs: [],
-  arguments: [],
   subcommands: [create, setid, destroy, createconsumer, delconsumer, help],
-} as const satisfies ContainerCommand;
+});
 
 export const streamGroupCommands: readonly Command[] = [xgroup];
 

@@ -10,39 +10,29 @@ import { idempotencyRecordsCeiling, idempotencySecondsCeiling } from "../../valu
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { walksStream } from "../costs/streams.ts";
 import { changesKeys } from "../costs/values.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection } from "../typed-entry.ts";
 import { parseId } from "./ids.ts";
-
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
 
 /** What it takes to add or free a record; see values/collections/visits.ts. */
 const visitsPerRecord = 100;
 
-const xcfgset = {
+const xcfgset = dataCommand({
   name: "xcfgset",
-  scope: "data",
   event: "",
   summary:
     "Sets how many messages of each producer a stream remembers for idempotent adding, and for how long.",
   since: "8.6.0",
   group: "stream",
-  complexity: "O(1)",
-  arity: -2,
   flags: ["write", "fast"],
   effects: "none",
   work: changesKeys,
   level: redis8Level,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [
-    key,
-    { name: "idmp-duration", type: "integer", token: "IDMP-DURATION", optional: true },
-    { name: "idmp-maxsize", type: "integer", token: "IDMP-MAXSIZE", optional: true },
-  ],
+  keys: ["RW update"],
+  syntax: "key [IDMP-DURATION idmp-duration:int] [IDMP-MAXSIZE idmp-maxsize:int]",
   run(context, args) {
     const { reply } = context;
     const entry = findCollection(context, args[1]!, StreamValue);
@@ -61,28 +51,21 @@ const xcfgset = {
     }
     reply.ok();
   },
-} as const satisfies DataCommand;
+});
 
-const xidmprecord = {
+const xidmprecord = dataCommand({
   name: "xidmprecord",
-  scope: "data",
   event: "",
   summary: "Records which message of a producer an entry is; Redis uses it in append-only files.",
   since: "8.6.2",
   group: "stream",
   complexity: "O(log N) with N entries of the stream",
-  arity: 5,
   flags: ["write", "denyoom", "fast"],
   effects: "none",
   work: walksStream,
   level: redis8Level,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [
-    key,
-    { name: "pid", type: "string" },
-    { name: "iid", type: "string" },
-    { name: "stream-id", type: "string" },
-  ],
+  keys: ["RW update"],
+  syntax: "key pid iid stream-id",
   run(context, args) {
     const { reply, nowMs, isImported } = context;
     const [, keyName = "", producer = "", messageId = "", idText = ""] = args;
@@ -104,7 +87,7 @@ const xidmprecord = {
     context.db.changed(entry);
     reply.ok();
   },
-} as const satisfies DataCommand;
+});
 
 export const streamIdempotencyCommands: readonly Command[] = [xcfgset, xidmprecord];
 

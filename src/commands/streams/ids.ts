@@ -5,7 +5,6 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { type Uint64, uint64Max, uint64Of } from "../../base/numbers/uint64.ts";
 import { idAfter, idBefore, maxStreamId, minStreamId, type StreamId } from "../../values/stream/stream-id.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec } from "../../engine/command.ts";
 
 const idLengthMax = 127;
 
@@ -78,17 +77,6 @@ export function parseIds(args: readonly string[], at: number): StreamId[] | null
   }
   return ids;
 }
-
-/** `IDS numids id …`, as COMMAND DOCS describes it. */
-export const countedIdsArgument: ArgumentSpec = {
-  name: "ids",
-  type: "block",
-  token: "IDS",
-  arguments: [
-    { name: "numids", type: "integer" },
-    { name: "id", type: "string", multiple: true },
-  ],
-};
 
 /** White space, a sign and digits. */
 const numberPattern = /^[ \t-\r]*([+-]?)([0-9]+)$/;

@@ -8,20 +8,16 @@ import { lagOf } from "../../values/stream/stream-progress.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { ArgumentSpec, Command, ContainerCommand, DataCommand } from "../../engine/command.ts";
+import { type Command, containerCommand, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { wideInteger } from "../wide-integer.ts";
 import { describesStream } from "../costs/streams.ts";
 import { answerEntries, answerEntry, answerId, take } from "./entry-reply.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const stream = {
-  name: "stream",
-  scope: "data",
+const stream = dataCommand({
+  name: "xinfo|stream",
   summary:
     "Returns the length, the IDs and the first and last entry of a stream; with `FULL`, its whole state.",
   since: "5.0.0",
@@ -34,22 +30,10 @@ const stream = {
   ],
   group: "stream",
   complexity: "O(log N) with N entries of the stream; with `FULL`, O(M) with M things to return",
-  arity: -3,
   flags: ["readonly"],
   work: describesStream,
-  keySpecs: [oneKey(2, "RO", "access")],
-  arguments: [
-    key,
-    {
-      name: "full-block",
-      type: "block",
-      optional: true,
-      arguments: [
-        { name: "full", type: "pure-token", token: "FULL" },
-        { name: "count", type: "integer", token: "COUNT", optional: true },
-      ],
-    },
-  ],
+  keys: ["RO access"],
+  syntax: "key full-block=[FULL [COUNT count:int]]",
   run(context, args) {
     const entry = findStream(context, args);
     if (entry === null) return;
@@ -62,21 +46,19 @@ const stream = {
     if (count === null) return context.reply.error(errors.notAnInteger);
     answerAll(context, entry, count < 0 ? shownDefault : count);
   },
-} as const satisfies DataCommand;
+});
 
-const groups = {
-  name: "groups",
-  scope: "data",
+const groups = dataCommand({
+  name: "xinfo|groups",
   summary: "Lists the consumer groups of a stream and how far they have come.",
   since: "5.0.0",
   history: [["7.0.0", "Tells `entries-read` and `lag`."]],
   group: "stream",
   complexity: "O(N) with N groups",
-  arity: 3,
   flags: ["readonly"],
   work: describesStream,
-  keySpecs: [oneKey(2, "RO", "access")],
-  arguments: [key],
+  keys: ["RO access"],
+  syntax: "key",
   run(context, args) {
     const { reply } = context;
     const value = findStream(context, args);
@@ -90,21 +72,19 @@ const groups = {
       answerProgress(reply, value, group);
     }
   },
-} as const satisfies DataCommand;
+});
 
-const consumers = {
-  name: "consumers",
-  scope: "data",
+const consumers = dataCommand({
+  name: "xinfo|consumers",
   summary: "Lists the consumers of a group and for how long they have been idle.",
   since: "5.0.0",
   history: [["7.2.0", "Tells `inactive`, since when a consumer has got nothing."]],
   group: "stream",
   complexity: "O(N) with N consumers",
-  arity: 4,
   flags: ["readonly"],
   work: describesStream,
-  keySpecs: [oneKey(2, "RO", "access")],
-  arguments: [key, { name: "group", type: "string" }],
+  keys: ["RO access"],
+  syntax: "key group",
   tips: ["nondeterministic_output"],
   run(context, args) {
     const { reply, nowMs } = context;
@@ -121,23 +101,17 @@ const consumers = {
       answerNumber(reply, "inactive", activeMs < 0 ? -1 : nowMs - activeMs);
     }
   },
-} as const satisfies DataCommand;
+});
 
 const help = helpSubcommand({ container: "xinfo", group: "stream" });
 
-const xinfo = {
+const xinfo = containerCommand({
   name: "xinfo",
-  scope: "container",
   summary: "Tells about a stream, its groups and their consumers.",
   since: "5.0.0",
   group: "stream",
-  complexity: "See each subcommand.",
-  arity: -2,
-  flags: [],
-  keySpecs: [],
-  arguments: [],
   subcommands: [stream, groups, consumers, help],
-} as const satisfies ContainerCommand;
+});
 
 export const streamInspectionCommands: readonly Command[] = [xinfo];
 

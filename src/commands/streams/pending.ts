@@ -7,9 +7,8 @@ import { compareIds } from "../../values/stream/stream-id.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { wideInteger } from "../wide-integer.ts";
 import { listsPending, removesPending } from "../costs/streams.ts";
@@ -17,23 +16,18 @@ import { answerId, take } from "./entry-reply.ts";
 import { type IdRange, parseIds, parseRange } from "./ids.ts";
 import { addAcks } from "./stream-effects.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const group: ArgumentSpec = { name: "group", type: "string" };
-
-const xack = {
+const xack = dataCommand({
   name: "xack",
-  scope: "data",
   event: "",
   summary: "Acknowledges entries, which are pending in the group no more, and returns how many were.",
   since: "5.0.0",
   group: "stream",
   complexity: "O(log N) for each ID with N entries pending in the group",
-  arity: -4,
   flags: ["write", "fast"],
   effects: "from-handler",
   work: removesPending,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [key, group, { name: "id", type: "string", multiple: true }],
+  keys: ["RW update"],
+  syntax: "key group id...",
   run(context, args) {
     const { reply } = context;
     const entry = readCollection(context, args[1]!, StreamValue);
@@ -53,11 +47,10 @@ const xack = {
     if (count > 0 && context.effects.isOn) addAcks(context, entry.key, found, ids);
     reply.integer(count);
   },
-} as const satisfies DataCommand;
+});
 
-const xpending = {
+const xpending = dataCommand({
   name: "xpending",
-  scope: "data",
   summary:
     "Tells how many entries are pending in a group, or lists some with owner, idle time and deliveries.",
   since: "5.0.0",
@@ -65,26 +58,10 @@ const xpending = {
   group: "stream",
   complexity:
     "O(log N + M) with N entries pending and M to return or, with `IDLE`, to look at; O(C) with C consumers for the sum",
-  arity: -3,
   flags: ["readonly"],
   work: listsPending,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [
-    key,
-    group,
-    {
-      name: "filters",
-      type: "block",
-      optional: true,
-      arguments: [
-        { name: "min-idle-time", type: "integer", token: "IDLE", since: "6.2.0", optional: true },
-        { name: "start", type: "string" },
-        { name: "end", type: "string" },
-        { name: "count", type: "integer" },
-        { name: "consumer", type: "string", optional: true },
-      ],
-    },
-  ],
+  keys: ["RO access"],
+  syntax: "key group filters=[[IDLE min-idle-time:int]@6.2.0 start end count:int [consumer]]",
   tips: ["nondeterministic_output"],
   run(context, args) {
     const { reply } = context;
@@ -98,7 +75,7 @@ const xpending = {
     if (filter === null) answerSum(reply, found);
     else answerPending(context, found, filter);
   },
-} as const satisfies DataCommand;
+});
 
 export const streamPendingCommands: readonly Command[] = [xack, xpending];
 

@@ -3,54 +3,44 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { readCollection } from "../typed-entry.ts";
 import { walksStream } from "../costs/streams.ts";
 import { answerEntries, take } from "./entry-reply.ts";
 import { parseRange } from "./ids.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const start: ArgumentSpec = { name: "start", type: "string" };
-const end: ArgumentSpec = { name: "end", type: "string" };
-const count: ArgumentSpec = { name: "count", type: "integer", token: "COUNT", optional: true };
-
-const xrange = {
+const xrange = dataCommand({
   name: "xrange",
-  scope: "data",
   summary: "Returns the entries of a stream between two IDs, oldest first.",
   since: "5.0.0",
   history: [["6.2.0", "Takes ends that are left out, as in `(1-1`."]],
   group: "stream",
   complexity: "O(log N + M) with N entries of the stream and M to return",
-  arity: -4,
   flags: ["readonly"],
   work: walksStream,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, start, end, count],
+  keys: ["RO access"],
+  syntax: "key start end [COUNT count:int]",
   run(context, args) {
     answerRange(context, args, "forwards");
   },
-} as const satisfies DataCommand;
+});
 
-const xrevrange = {
+const xrevrange = dataCommand({
   name: "xrevrange",
-  scope: "data",
   summary: "Returns the entries of a stream between two IDs, newest first.",
   since: "5.0.0",
   history: [["6.2.0", "Takes ends that are left out, as in `(1-1`."]],
   group: "stream",
   complexity: "O(log N + M) with N entries of the stream and M to return",
-  arity: -4,
   flags: ["readonly"],
   work: walksStream,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key, end, start, count],
+  keys: ["RO access"],
+  syntax: "key end start [COUNT count:int]",
   run(context, args) {
     answerRange(context, args, "backwards");
   },
-} as const satisfies DataCommand;
+});
 
 export const streamRangeCommands: readonly Command[] = [xrange, xrevrange];
 

@@ -17,7 +17,8 @@ import type { Reply } from "../../resp/reply.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { feedErrors } from "../../resp/feed-errors.ts";
 import { streamErrors } from "../../resp/stream-errors.ts";
-import type { ArgumentSpec, Command, DataCommand, KeySpec } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
+import type { KeyDeclaration } from "../../engine/key-specs.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { nobody } from "../../engine/call.ts";
 import { pendingCountLeft } from "../../engine/feeds/memory-share.ts";
@@ -45,76 +46,46 @@ import {
 } from "./read-arguments.ts";
 import { addClaims, addGroupPosition } from "./stream-effects.ts";
 
-const count: ArgumentSpec = { name: "count", type: "integer", token: "COUNT", optional: true };
-const milliseconds: ArgumentSpec = { name: "milliseconds", type: "integer", token: "BLOCK", optional: true };
-const streams: ArgumentSpec = {
-  name: "streams",
-  type: "block",
-  token: "STREAMS",
-  arguments: [
-    { name: "key", type: "key", multiple: true, keySpecIndex: 0 },
-    { name: "id", type: "string", multiple: true },
-  ],
-};
-
-const xread = {
+const xread = dataCommand({
   name: "xread",
-  scope: "data",
   summary: "Returns the entries of streams behind the IDs given, nil when there are none.",
   since: "5.0.0",
   group: "stream",
   complexity: "O(log N + M) for each stream with N entries of it and M to return",
-  arity: -4,
-  flags: ["readonly", "blocking", "movablekeys"],
+  flags: ["readonly", "blocking"],
   work: readsStreams("xread"),
-  keySpecs: [keysBehindStreams(1)],
-  arguments: [count, milliseconds, streams],
+  keys: [keysBehindStreams(1)],
+  syntax: "[COUNT count:int] [BLOCK milliseconds:int] STREAMS <key... id...>",
   waits: hasBlock,
   split: readingStreams,
   run: readEntries,
-} as const satisfies DataCommand;
+});
 
-const xreadgroup = {
+const xreadgroup = dataCommand({
   name: "xreadgroup",
-  scope: "data",
   event: "",
   summary:
     "Delivers entries that no consumer of a group has got yet, or returns again those that one has not acknowledged.",
   since: "5.0.0",
   group: "stream",
   complexity: "O(log N + M) for each stream with N entries of it and M to return",
-  arity: -7,
-  flags: ["write", "blocking", "movablekeys"],
+  flags: ["write", "blocking"],
   effects: "from-handler",
   work: readsStreams("xreadgroup"),
-  keySpecs: [keysBehindStreams(4)],
-  arguments: [
-    {
-      name: "group-block",
-      type: "block",
-      token: "GROUP",
-      arguments: [
-        { name: "group", type: "string" },
-        { name: "consumer", type: "string" },
-      ],
-    },
-    count,
-    milliseconds,
-    { name: "min-idle-time", type: "integer", token: "CLAIM", since: "8.4.0", optional: true },
-    { name: "noack", type: "pure-token", token: "NOACK", optional: true },
-    streams,
-  ],
+  keys: [keysBehindStreams(4)],
+  syntax: `GROUP group-block=<group consumer> [COUNT count:int] [BLOCK milliseconds:int]
+    [CLAIM min-idle-time:int]@8.4.0 [NOACK] STREAMS <key... id...>`,
   waits: hasBlock,
   conditional: readingAsConsumer,
   replayOn: readOfOneStream,
   run: readAsConsumer,
-} as const satisfies DataCommand;
+});
 
 export const streamReadingCommands: readonly Command[] = [xread, xreadgroup];
 
-function keysBehindStreams(startFrom: number): KeySpec {
+function keysBehindStreams(startFrom: number): KeyDeclaration {
   return {
-    flags: ["RO", "access"],
+    flags: "RO access",
     beginSearch: { kind: "keyword", keyword: "STREAMS", startFrom, find: placeOfStreams },
     findKeys: { kind: "range", lastKey: -1, step: 1, limit: 2 },
   };

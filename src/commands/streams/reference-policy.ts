@@ -1,19 +1,8 @@
 // The options KEEPREF, DELREF and ACKED of the commands that delete entries.
 
 import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
-import type { ArgumentSpec } from "../../engine/command.ts";
 
-export const policyArgument: ArgumentSpec = {
-  name: "condition",
-  type: "oneof",
-  since: "8.2.0",
-  optional: true,
-  arguments: [
-    { name: "keepref", type: "pure-token", token: "KEEPREF" },
-    { name: "delref", type: "pure-token", token: "DELREF" },
-    { name: "acked", type: "pure-token", token: "ACKED" },
-  ],
-};
+export const policyArgument = "condition=[KEEPREF | DELREF | ACKED]@8.2.0";
 
 /** `word` is in lower case. */
 export function isPolicy(word: string): word is ReferencePolicy {

@@ -6,45 +6,27 @@ import { redis8Level } from "../../base/version.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import { releasesPending } from "../costs/streams.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { findCollection } from "../typed-entry.ts";
-import { countedIdsArgument, parseIds } from "./ids.ts";
+import { parseIds } from "./ids.ts";
 import { addClaims } from "./stream-effects.ts";
 
 const idCountMax = 0x7fff_ffff;
 
-const xnack = {
+const xnack = dataCommand({
   name: "xnack",
-  scope: "data",
   event: "",
   summary: "Takes pending entries from their consumers without acknowledging them, and returns how many.",
   since: "8.8.0",
   group: "stream",
   complexity: "O(log N) for each ID with N entries pending in the group",
-  arity: -7,
   flags: ["write", "fast"],
   effects: "from-handler",
   work: releasesPending,
   level: redis8Level,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "group", type: "string" },
-    {
-      name: "mode",
-      type: "oneof",
-      arguments: [
-        { name: "silent", type: "pure-token", token: "SILENT" },
-        { name: "fail", type: "pure-token", token: "FAIL" },
-        { name: "fatal", type: "pure-token", token: "FATAL" },
-      ],
-    },
-    countedIdsArgument,
-    { name: "count", type: "integer", token: "RETRYCOUNT", optional: true },
-    { name: "force", type: "pure-token", token: "FORCE", optional: true },
-  ],
+  keys: ["RW update"],
+  syntax: "key group mode=<SILENT | FAIL | FATAL> IDS <numids:int id...> [RETRYCOUNT count:int] [FORCE]",
   run(context, args) {
     const { reply, keyspace } = context;
     const [, keyName = "", name = ""] = args;
@@ -70,7 +52,7 @@ const xnack = {
     if (context.effects.isOn) addClaims(context, keyName, group, ids);
     reply.integer(count);
   },
-} as const satisfies DataCommand;
+});
 
 export const streamReleaseCommands: readonly Command[] = [xnack];
 

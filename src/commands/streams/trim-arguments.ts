@@ -7,7 +7,6 @@ import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
 import type { StreamTrim } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";
-import type { ArgumentSpec } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { type OpenId, parseId, parseOpenId } from "./ids.ts";
 import { isPolicy } from "./reference-policy.ts";
@@ -19,27 +18,8 @@ const limitDefaultMax = 1_000_000;
 /** The same where nodes have no limit on their entries. */
 const limitOfUnlimitedNodes = 10_000;
 
-export const trimArguments: readonly ArgumentSpec[] = [
-  {
-    name: "strategy",
-    type: "oneof",
-    arguments: [
-      { name: "maxlen", type: "pure-token", token: "MAXLEN" },
-      { name: "minid", type: "pure-token", token: "MINID", since: "6.2.0" },
-    ],
-  },
-  {
-    name: "operator",
-    type: "oneof",
-    optional: true,
-    arguments: [
-      { name: "equal", type: "pure-token", token: "=" },
-      { name: "approximately", type: "pure-token", token: "~" },
-    ],
-  },
-  { name: "threshold", type: "string" },
-  { name: "count", type: "integer", token: "LIMIT", since: "6.2.0", optional: true },
-];
+export const trimArguments = `strategy=<MAXLEN | MINID@6.2.0> operator=[equal='=' | approximately='~']
+    threshold [LIMIT count:int]@6.2.0`;
 
 export interface TrimOptions {
   /** null: nothing is to be trimmed. */

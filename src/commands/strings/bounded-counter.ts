@@ -5,45 +5,27 @@ import { redis8Level } from "../../base/version.ts";
 import { sliceOf, type StoredString } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { addsWithinBounds } from "../costs/strings.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { type Arithmetic, floats, integers } from "./bounded-arithmetic.ts";
-import { type DeadlineUnit, expirationArgument, isDeadlineUnit, readDeadline } from "./deadline.ts";
+import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "./deadline.ts";
 import { findString, type StringEntry } from "./string-value.ts";
 
-const increx = {
+const increx = dataCommand({
   name: "increx",
-  scope: "data",
   summary:
     "Adds to the number that a key holds, within bounds, and sets the key's expiry; returns the number and what was added.",
   since: "8.8.0",
   group: "string",
-  complexity: "O(1)",
-  arity: -2,
   flags: ["write", "denyoom", "fast"],
   effects: "result",
   work: addsWithinBounds,
   level: redis8Level,
-  keySpecs: [oneKey(1, "RW", "access", "update")],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    {
-      name: "increment",
-      type: "oneof",
-      optional: true,
-      arguments: [
-        { name: "float", type: "double", token: "BYFLOAT" },
-        { name: "integer", type: "integer", token: "BYINT" },
-      ],
-    },
-    { name: "saturate", type: "pure-token", token: "SATURATE", optional: true },
-    { name: "lowerbound", type: "string", token: "LBOUND", optional: true },
-    { name: "upperbound", type: "string", token: "UBOUND", optional: true },
-    expirationArgument("persist"),
-    { name: "enx", type: "pure-token", token: "ENX", optional: true },
-  ],
+  keys: ["RW access update"],
+  syntax: `key increment=[BYFLOAT float:double | BYINT integer:int] [SATURATE] [LBOUND lowerbound]
+    [UBOUND upperbound] expiration=[EX seconds:int | PX milliseconds:int |
+    EXAT unix-time-seconds:unix-time | PXAT unix-time-milliseconds:unix-time | PERSIST] [ENX]`,
   run(context, args) {
     const options = readOptions(args);
     if (typeof options === "string") return context.reply.error(options);
@@ -55,7 +37,7 @@ const increx = {
         : add(context, { name, options, increment }, floats);
     if (error !== null) context.reply.error(error);
   },
-} as const satisfies DataCommand;
+});
 
 export const boundedCounterCommands: readonly Command[] = [increx];
 

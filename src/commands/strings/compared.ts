@@ -3,54 +3,48 @@
 import { redis8Level } from "../../base/version.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { deletesIfEqual, digestsString } from "../costs/strings.ts";
-import { oneKey } from "../../engine/key-specs.ts";
-import { comparisonArguments, digestOf, isComparisonKind, meets } from "./comparison.ts";
+import { digestOf, isComparisonKind, meets } from "./comparison.ts";
 import { findString, isStringEntry, readString } from "./string-value.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const delex = {
+const delex = dataCommand({
   name: "delex",
-  scope: "data",
   summary:
     "Deletes a key, optionally only if its string or the digest of it equals, or differs from, a given one.",
   since: "8.4.0",
   group: "string",
   complexity: "O(N) with N bytes of the string for a comparison, otherwise O(1)",
-  arity: -2,
   flags: ["write", "fast"],
   effects: "result",
   work: deletesIfEqual,
   level: redis8Level,
-  keySpecs: [
+  keys: [
     {
-      ...oneKey(1, "RW", "delete", "variable_flags"),
+      flags: "RW delete variable_flags",
       notes: "Without a condition the value is not used.",
       flagsOf: (args) =>
         args.slice(2).some((arg) => isComparisonKind(arg.toLowerCase())) ? null : ["RM", "delete"],
     },
   ],
-  arguments: [key, { name: "condition", type: "oneof", optional: true, arguments: comparisonArguments }],
+  syntax: `key condition=[IFEQ ifeq-value@8.4.0 | IFNE ifne-value@8.4.0 | IFDEQ ifdeq-digest:int@8.4.0 |
+    IFDNE ifdne-digest:int@8.4.0]`,
   run: deleteIf,
-} as const satisfies DataCommand;
+});
 
-const delifeq = {
+const delifeq = dataCommand({
   name: "delifeq",
-  scope: "data",
   summary: "Deletes a key if it holds the given string.",
   since: "9.0.0",
   group: "string",
   complexity: "O(N) with N bytes of the given string",
-  arity: 3,
   flags: ["write", "fast"],
   effects: "result",
   work: deletesIfEqual,
   level: redis8Level,
-  keySpecs: [oneKey(1, "RM", "delete")],
-  arguments: [key, { name: "value", type: "string" }],
+  keys: ["RM delete"],
+  syntax: "key value",
   run(context, args) {
     const entry = findString(context, args[1] ?? "");
     if (entry === null) return;
@@ -58,27 +52,25 @@ const delifeq = {
     if (isEqual) context.db.remove(args[1] ?? "");
     context.reply.integer(isEqual ? 1 : 0);
   },
-} as const satisfies DataCommand;
+});
 
-const digest = {
+const digest = dataCommand({
   name: "digest",
-  scope: "data",
   summary: "Returns the XXH3 hash of the string that a key holds, in hexadecimal.",
   since: "8.4.0",
   group: "string",
   complexity: "O(N) with N bytes of the string",
-  arity: 2,
   flags: ["readonly", "fast"],
   work: digestsString,
   level: redis8Level,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key],
+  keys: ["RO access"],
+  syntax: "key",
   run(context, args) {
     const entry = readString(context, args[1] ?? "");
     if (entry === undefined) context.reply.nil();
     else if (entry !== null) context.reply.bulk(digestOf(entry.value));
   },
-} as const satisfies DataCommand;
+});
 
 export const comparedStringCommands: readonly Command[] = [delex, delifeq, digest];
 

@@ -2,7 +2,6 @@
 
 import { bytesOf } from "../../base/byte-strings.ts";
 import { lengthOf, stringOf, type StringValue } from "../../values/string/string-value.ts";
-import type { ArgumentSpec } from "../../engine/command.ts";
 
 /** The options by their names in lower case. */
 export type ComparisonKind = "ifeq" | "ifne" | "ifdeq" | "ifdne";
@@ -14,13 +13,6 @@ export interface Comparison {
 }
 
 const digestLength = 16;
-
-export const comparisonArguments: readonly ArgumentSpec[] = [
-  { name: "ifeq-value", type: "string", token: "IFEQ", since: "8.4.0" },
-  { name: "ifne-value", type: "string", token: "IFNE", since: "8.4.0" },
-  { name: "ifdeq-digest", type: "integer", token: "IFDEQ", since: "8.4.0" },
-  { name: "ifdne-digest", type: "integer", token: "IFDNE", since: "8.4.0" },
-];
 
 /** Whether `word`, in lower case, is one of the options. */
 export function isComparisonKind(word: string): word is ComparisonKind {

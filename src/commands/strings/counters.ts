@@ -18,110 +18,92 @@ import {
   stringOf,
   type StringValue,
 } from "../../values/string/string-value.ts";
-import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { addsFloat } from "../costs/strings.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { findString, isStringEntry, type StringEntry } from "./string-value.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const incr = {
+const incr = dataCommand({
   name: "incr",
-  scope: "data",
   event: "incrby",
   summary: "Adds one to the integer that a key holds; a missing key counts as 0.",
   since: "1.0.0",
   group: "string",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: plain,
-  keySpecs: [oneKey(1, "RW", "access", "update")],
-  arguments: [key],
+  keys: ["RW access update"],
+  syntax: "key",
   ...onBytes((context, args) => {
     addInteger(context, args[1] ?? "", 1);
   }),
-} as const satisfies DataCommand;
+});
 
-const decr = {
+const decr = dataCommand({
   name: "decr",
-  scope: "data",
   event: "incrby",
   summary: "Subtracts one from the integer that a key holds; a missing key counts as 0.",
   since: "1.0.0",
   group: "string",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: plain,
-  keySpecs: [oneKey(1, "RW", "access", "update")],
-  arguments: [key],
+  keys: ["RW access update"],
+  syntax: "key",
   ...onBytes((context, args) => {
     addInteger(context, args[1] ?? "", -1);
   }),
-} as const satisfies DataCommand;
+});
 
-const incrby = {
+const incrby = dataCommand({
   name: "incrby",
-  scope: "data",
   summary: "Adds an integer to the one that a key holds; a missing key counts as 0.",
   since: "1.0.0",
   group: "string",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: plain,
-  keySpecs: [oneKey(1, "RW", "access", "update")],
-  arguments: [key, { name: "increment", type: "integer" }],
+  keys: ["RW access update"],
+  syntax: "key increment:int",
   ...onBytes((context, args) => {
     const amount = parseInteger(args[2] ?? "");
     if (amount === null) return context.reply.error(errors.notAnInteger);
     addInteger(context, args[1] ?? "", amount);
   }),
-} as const satisfies DataCommand;
+});
 
-const decrby = {
+const decrby = dataCommand({
   name: "decrby",
-  scope: "data",
   event: "incrby",
   summary: "Subtracts an integer from the one that a key holds; a missing key counts as 0.",
   since: "1.0.0",
   group: "string",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: plain,
-  keySpecs: [oneKey(1, "RW", "access", "update")],
-  arguments: [key, { name: "decrement", type: "integer" }],
+  keys: ["RW access update"],
+  syntax: "key decrement:int",
   ...onBytes((context, args) => {
     const amount = parseInteger(args[2] ?? "");
     if (amount === null) return context.reply.error(errors.notAnInteger);
     if (amount === int64Min) return context.reply.error(errors.decrementOverflow);
     addInteger(context, args[1] ?? "", -amount);
   }),
-} as const satisfies DataCommand;
+});
 
-const incrbyfloat = {
+const incrbyfloat = dataCommand({
   name: "incrbyfloat",
-  scope: "data",
   summary: "Adds a floating-point number to the one that a key holds; a missing key counts as 0.",
   since: "2.6.0",
   group: "string",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["write", "denyoom", "fast"],
   effects: addFloatResult,
   work: addsFloat,
-  keySpecs: [oneKey(1, "RW", "access", "update")],
-  arguments: [key, { name: "increment", type: "double" }],
+  keys: ["RW access update"],
+  syntax: "key increment:double",
   run: addFloat,
-} as const satisfies DataCommand;
+});
 
 export const counterCommands: readonly Command[] = [incr, decr, incrby, decrby, incrbyfloat];
 

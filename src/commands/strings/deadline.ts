@@ -3,27 +3,10 @@
 import type { ByteString } from "../../base/byte-range.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec } from "../../engine/command.ts";
 import { deadlineOf, type DeadlineScale } from "../deadline.ts";
 
 /** The options by their names in lower case: seconds or milliseconds, from now on or since 1970. */
 export type DeadlineUnit = "ex" | "px" | "exat" | "pxat";
-
-/** The argument of a command that takes the four units, or the option `other` in their place. */
-export function expirationArgument(other: "keepttl" | "persist"): ArgumentSpec {
-  return {
-    name: "expiration",
-    type: "oneof",
-    optional: true,
-    arguments: [
-      { name: "seconds", type: "integer", token: "EX" },
-      { name: "milliseconds", type: "integer", token: "PX" },
-      { name: "unix-time-seconds", type: "unix-time", token: "EXAT" },
-      { name: "unix-time-milliseconds", type: "unix-time", token: "PXAT" },
-      { name: other, type: "pure-token", token: other.toUpperCase() },
-    ],
-  };
-}
 
 /** Whether `word`, in lower case, is one of the options. */
 export function isDeadlineUnit(word: string): word is DeadlineUnit {

@@ -1,69 +1,57 @@
 // Reading one string: GET, STRLEN, and the reads that also change the key's existence or expiry.
 
 import { errors } from "../../resp/errors.ts";
-import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { changesKeys } from "../costs/values.ts";
 import { plain } from "../../engine/limits/work.ts";
-import { type DeadlineUnit, expirationArgument, isDeadlineUnit, readDeadline } from "./deadline.ts";
+import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "./deadline.ts";
 import { readString } from "./string-value.ts";
 import { addExpiry } from "../../engine/effects/rewrites.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-const get = {
+const get = dataCommand({
   name: "get",
-  scope: "data",
   summary: "Returns the string that a key holds.",
   since: "1.0.0",
   group: "string",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [key],
+  keys: ["RO access"],
+  syntax: "key",
   ...onBytes((context, args) => {
     const entry = readString(context, args[1] ?? "");
     if (entry === undefined) context.reply.nil();
     else if (entry !== null) entry.writeString(context.reply);
   }),
-} as const satisfies DataCommand;
+});
 
-const strlen = {
+const strlen = dataCommand({
   name: "strlen",
-  scope: "data",
   summary: "Returns the length in bytes of the string that a key holds, 0 without the key.",
   since: "2.2.0",
   group: "string",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["readonly", "fast"],
   work: plain,
   ignoresValues: true,
-  keySpecs: [oneKey(1, "RO")],
-  arguments: [key],
+  keys: ["RO"],
+  syntax: "key",
   ...onBytes((context, args) => {
     const entry = readString(context, args[1] ?? "");
     if (entry === undefined) context.reply.integer(0);
     else if (entry !== null) context.reply.integer(entry.stringLength);
   }),
-} as const satisfies DataCommand;
+});
 
-const getdel = {
+const getdel = dataCommand({
   name: "getdel",
-  scope: "data",
   summary: "Returns the string that a key holds and deletes the key.",
   since: "6.2.0",
   group: "string",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["write", "fast"],
   effects: "result",
   work: changesKeys,
-  keySpecs: [oneKey(1, "RW", "access", "delete")],
-  arguments: [key],
+  keys: ["RW access delete"],
+  syntax: "key",
   run(context, args) {
     const entry = readString(context, args[1] ?? "");
     if (entry === undefined) return context.reply.nil();
@@ -71,23 +59,21 @@ const getdel = {
     entry.writeString(context.reply);
     context.db.remove(entry.key);
   },
-} as const satisfies DataCommand;
+});
 
-const getex = {
+const getex = dataCommand({
   name: "getex",
-  scope: "data",
   summary: "Returns the string that a key holds, and sets or removes the key's expiry.",
   since: "6.2.0",
   group: "string",
-  complexity: "O(1)",
-  arity: -2,
   flags: ["write", "fast"],
   effects: addExpiry,
   work: changesKeys,
-  keySpecs: [{ ...oneKey(1, "RW", "access", "update"), notes: "The update is that of the expiry." }],
-  arguments: [key, expirationArgument("persist")],
+  keys: [{ flags: "RW access update", notes: "The update is that of the expiry." }],
+  syntax: `key expiration=[EX seconds:int | PX milliseconds:int | EXAT unix-time-seconds:unix-time |
+    PXAT unix-time-milliseconds:unix-time | PERSIST]`,
   run: getAndExpire,
-} as const satisfies DataCommand;
+});
 
 export const getCommands: readonly Command[] = [get, strlen, getdel, getex];
 

@@ -4,34 +4,24 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
 import { stringOf } from "../../values/string/string-value.ts";
 import { stringBytesMax } from "../../values/value.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { keyRange } from "../../engine/key-specs.ts";
 import { fillsTable } from "../costs/strings.ts";
 import { type CommonRange, CommonSubsequence, tableBytes } from "./longest-common-subsequence.ts";
 import { isStringEntry } from "./string-value.ts";
 
-const lcs = {
+const lcs = dataCommand({
   name: "lcs",
-  scope: "data",
   summary: "Finds the longest common subsequence of two strings: the text, its length or its places.",
   since: "7.0.0",
   group: "string",
   complexity: "O(N*M) with N and M the lengths of the strings",
-  arity: -3,
   flags: ["readonly"],
   work: fillsTable,
-  keySpecs: [keyRange(1, 1, "RO", "access")],
-  arguments: [
-    { name: "key1", type: "key", keySpecIndex: 0 },
-    { name: "key2", type: "key", keySpecIndex: 0 },
-    { name: "len", type: "pure-token", token: "LEN", optional: true },
-    { name: "idx", type: "pure-token", token: "IDX", optional: true },
-    { name: "min-match-len", type: "integer", token: "MINMATCHLEN", optional: true },
-    { name: "withmatchlen", type: "pure-token", token: "WITHMATCHLEN", optional: true },
-  ],
+  keys: ["RO access"],
+  syntax: "key1:key key2:key#0 [LEN] [IDX] [MINMATCHLEN min-match-len:int] [WITHMATCHLEN]",
   run: findCommonSubsequence,
-} as const satisfies DataCommand;
+});
 
 export const lcsCommands: readonly Command[] = [lcs];
 

@@ -5,57 +5,41 @@ import { redis8Level } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
 import { storedString } from "../../values/string/string-value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { listingKeys } from "../../engine/slots/splits.ts";
-import { keyRange, keyRangeWithStep } from "../../engine/key-specs.ts";
 import { readsStrings, storesCountedPairs, storesPairs } from "../costs/strings.ts";
 import { settingIfNew, settingPairs, settingWithOptions } from "./across-shards.ts";
-import { expirationArgument } from "./deadline.ts";
 import { deadlineIn, parseSetOptions } from "./set-options.ts";
 import { isStringEntry } from "./string-value.ts";
 
-const pairs: ArgumentSpec = {
-  name: "data",
-  type: "block",
-  multiple: true,
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "value", type: "string" },
-  ],
-};
-
-const mget = {
+const mget = dataCommand({
   name: "mget",
-  scope: "data",
   summary: "Returns the strings that several keys hold; nil for those without one.",
   since: "1.0.0",
   group: "string",
   complexity: "O(N) with N the number of keys",
-  arity: -2,
   flags: ["readonly", "fast"],
   work: readsStrings,
-  keySpecs: [keyRange(1, -1, "RO", "access")],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0, multiple: true }],
+  keys: ["RO access"],
+  syntax: "key...",
   tips: ["request_policy:multi_shard"],
   split: listingKeys,
   run: getAll,
-} as const satisfies DataCommand;
+});
 
-const mset = {
+const mset = dataCommand({
   name: "mset",
-  scope: "data",
   event: "set",
   summary: "Stores a string in each of several keys, whatever they held before.",
   since: "1.0.1",
   group: "string",
   complexity: "O(N) with N the number of keys",
-  arity: -3,
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: storesPairs,
-  keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 2 }, "OW", "update")],
-  arguments: [pairs],
+  keys: ["OW update"],
+  syntax: "data=<key value>...",
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
   split: settingPairs,
   effectOnKey: setOfPair,
@@ -64,22 +48,20 @@ const mset = {
     setAll(context, args);
     context.reply.ok();
   },
-} as const satisfies DataCommand;
+});
 
-const msetnx = {
+const msetnx = dataCommand({
   name: "msetnx",
-  scope: "data",
   event: "set",
   summary: "Stores a string in each of several keys, if none of them exists.",
   since: "1.0.1",
   group: "string",
   complexity: "O(N) with N the number of keys",
-  arity: -3,
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: storesPairs,
-  keySpecs: [keyRangeWithStep({ index: 1, lastKey: -1, step: 2 }, "OW", "insert")],
-  arguments: [pairs],
+  keys: ["OW insert"],
+  syntax: "data=<key value>...",
   conditional: settingIfNew,
   effectOnKey: setOfPair,
   run(context, args) {
@@ -90,43 +72,30 @@ const msetnx = {
     setAll(context, args);
     context.reply.integer(1);
   },
-} as const satisfies DataCommand;
+});
 
-const msetex = {
+const msetex = dataCommand({
   name: "msetex",
-  scope: "data",
   event: "set",
   summary:
     "Stores a string in each of several keys with one expiry, optionally only if all of them exist or none does.",
   since: "8.4.0",
   group: "string",
   complexity: "O(N) with N the number of keys",
-  arity: -4,
-  flags: ["write", "denyoom", "movablekeys"],
+  flags: ["write", "denyoom"],
   effects: "result",
   work: storesCountedPairs,
   level: redis8Level,
-  keySpecs: [
+  keys: [
     {
-      flags: ["OW", "update"],
+      flags: "OW update",
       beginSearch: { kind: "index", index: 1 },
       findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, step: 2 },
     },
   ],
-  arguments: [
-    { name: "numkeys", type: "integer" },
-    pairs,
-    {
-      name: "condition",
-      type: "oneof",
-      optional: true,
-      arguments: [
-        { name: "nx", type: "pure-token", token: "NX" },
-        { name: "xx", type: "pure-token", token: "XX" },
-      ],
-    },
-    expirationArgument("keepttl"),
-  ],
+  syntax: `numkeys:int data=<key value>... condition=[NX | XX]
+    expiration=[EX seconds:int | PX milliseconds:int | EXAT unix-time-seconds:unix-time |
+    PXAT unix-time-milliseconds:unix-time | KEEPTTL]`,
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
   conditional: settingWithOptions,
   effectOnKey: (args, at) => [
@@ -137,7 +106,7 @@ const msetex = {
     ...args.slice(2 + 2 * Number(args[1])),
   ],
   run: setAllWithOptions,
-} as const satisfies DataCommand;
+});
 
 function setOfPair(args: readonly string[], at: number): readonly string[] {
   return ["SET", args[at]!, args[at + 1]!];

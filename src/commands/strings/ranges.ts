@@ -5,86 +5,67 @@ import { errors } from "../../resp/errors.ts";
 import { editableBytes } from "../../values/string/string-bytes.ts";
 import { lengthOf, sliceOf, storedString } from "../../values/string/string-value.ts";
 import { stringBytesMax } from "../../values/value.ts";
-import type { ArgumentSpec, Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { editsString, readsPart } from "../costs/strings.ts";
 import { findString, keepBytes, readString } from "./string-value.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const value: ArgumentSpec = { name: "value", type: "string" };
-
-const rangeArguments: readonly ArgumentSpec[] = [
-  key,
-  { name: "start", type: "integer" },
-  { name: "end", type: "integer" },
-];
-
-const getrange = {
+const getrange = dataCommand({
   name: "getrange",
-  scope: "data",
   summary:
     "Returns the bytes of a string from one position to another, both included; negative ones count from the end.",
   since: "2.4.0",
   group: "string",
   complexity: "O(N) with N the length of the returned string",
-  arity: 4,
   flags: ["readonly"],
   work: readsPart,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: rangeArguments,
+  keys: ["RO access"],
+  syntax: "key start:int end:int",
   run: getRange,
-} as const satisfies DataCommand;
+});
 
-const substr = {
+const substr = dataCommand({
   name: "substr",
-  scope: "data",
   summary: "The old name of GETRANGE.",
   since: "1.0.0",
   deprecated: { since: "2.0.0", replacedBy: "`GETRANGE`" },
   group: "string",
   complexity: "O(N) with N the length of the returned string",
-  arity: 4,
   flags: ["readonly"],
   work: readsPart,
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: rangeArguments,
+  keys: ["RO access"],
+  syntax: "key start:int end:int",
   run: getRange,
-} as const satisfies DataCommand;
+});
 
-const setrange = {
+const setrange = dataCommand({
   name: "setrange",
-  scope: "data",
   summary:
     "Overwrites a string from a position on, after filling it up to there with zero bytes; creates the key if need be.",
   since: "2.2.0",
   group: "string",
   complexity: "O(N) with N the length of the resulting string",
-  arity: 4,
   flags: ["write", "denyoom"],
   effects: "as-called",
   work: editsString,
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [key, { name: "offset", type: "integer" }, value],
+  keys: ["RW update"],
+  syntax: "key offset:int value",
   addedBytes: (args, argumentBytes, { zerosOf }) => argumentBytes + zerosOf(Number(args[2]) || 0),
   run: setRange,
-} as const satisfies DataCommand;
+});
 
-const append = {
+const append = dataCommand({
   name: "append",
-  scope: "data",
   summary: "Appends to the string that a key holds; creates the key if need be.",
   since: "2.0.0",
   group: "string",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["write", "denyoom", "fast"],
   effects: "as-called",
   work: editsString,
-  keySpecs: [oneKey(1, "RW", "insert")],
-  arguments: [key, value],
+  keys: ["RW insert"],
+  syntax: "key value",
   run: appendTo,
-} as const satisfies DataCommand;
+});
 
 export const rangeCommands: readonly Command[] = [getrange, substr, setrange, append];
 

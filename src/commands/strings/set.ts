@@ -4,21 +4,16 @@ import type { Arguments } from "../../base/argument-views.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { storedArgument, storedString } from "../../values/string/string-value.ts";
-import { type ArgumentSpec, type Command, type DataCommand, onBytes } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { storesValue, storesValueIf } from "../costs/strings.ts";
-import { comparisonArguments, isComparisonKind, meets } from "./comparison.ts";
+import { isComparisonKind, meets } from "./comparison.ts";
 import { deadlineIn, parseSetOptions } from "./set-options.ts";
 import { type DeadlineUnit, readDeadline } from "./deadline.ts";
 import { isStringEntry, readString } from "./string-value.ts";
 
-const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-const value: ArgumentSpec = { name: "value", type: "string" };
-
-const set = {
+const set = dataCommand({
   name: "set",
-  scope: "data",
   summary: "Stores a string in a key, whatever it held before; creates the key if need be.",
   since: "1.0.0",
   history: [
@@ -29,14 +24,12 @@ const set = {
     ["8.4.0", "Takes `IFEQ`, `IFNE`, `IFDEQ` and `IFDNE`."],
   ],
   group: "string",
-  complexity: "O(1)",
-  arity: -3,
   flags: ["write", "denyoom"],
   effects: addSet,
   work: storesValueIf,
-  keySpecs: [
+  keys: [
     {
-      ...oneKey(1, "RW", "access", "update", "variable_flags"),
+      flags: "RW access update variable_flags",
       notes: "Without `GET` the key is not read.",
       flagsOf(args) {
         const options = args.slice(3).map((arg) => arg.toLowerCase());
@@ -44,125 +37,89 @@ const set = {
       },
     },
   ],
-  arguments: [
-    key,
-    value,
-    {
-      name: "condition",
-      type: "oneof",
-      since: "2.6.12",
-      optional: true,
-      arguments: [
-        { name: "nx", type: "pure-token", token: "NX" },
-        { name: "xx", type: "pure-token", token: "XX" },
-        ...comparisonArguments,
-      ],
-    },
-    { name: "get", type: "pure-token", token: "GET", since: "6.2.0", optional: true },
-    {
-      name: "expiration",
-      type: "oneof",
-      optional: true,
-      arguments: [
-        { name: "seconds", type: "integer", token: "EX", since: "2.6.12" },
-        { name: "milliseconds", type: "integer", token: "PX", since: "2.6.12" },
-        { name: "unix-time-seconds", type: "unix-time", token: "EXAT", since: "6.2.0" },
-        { name: "unix-time-milliseconds", type: "unix-time", token: "PXAT", since: "6.2.0" },
-        { name: "keepttl", type: "pure-token", token: "KEEPTTL", since: "6.0.0" },
-      ],
-    },
-  ],
+  syntax: `key value condition=[NX | XX | IFEQ ifeq-value@8.4.0 | IFNE ifne-value@8.4.0 |
+    IFDEQ ifdeq-digest:int@8.4.0 | IFDNE ifdne-digest:int@8.4.0]@2.6.12 [GET]@6.2.0
+    expiration=[EX seconds:int@2.6.12 | PX milliseconds:int@2.6.12 |
+    EXAT unix-time-seconds:unix-time@6.2.0 | PXAT unix-time-milliseconds:unix-time@6.2.0 | KEEPTTL@6.0.0]`,
   ...onBytes((context, args) => {
     if (args.length > 3) return setWithOptions(context, args);
     context.db.put(args[1] ?? "", storedArgument(args[2]!));
     context.reply.ok();
   }),
-} as const satisfies DataCommand;
+});
 
-const setex = {
+const setex = dataCommand({
   name: "setex",
-  scope: "data",
   event: "set",
   summary: "Stores a string in a key that expires after the given seconds.",
   since: "2.0.0",
   deprecated: { since: "2.6.12", replacedBy: "`SET` with `EX`" },
   group: "string",
-  complexity: "O(1)",
-  arity: 4,
   flags: ["write", "denyoom"],
   effects: "result",
   work: storesValue,
-  keySpecs: [oneKey(1, "OW", "update")],
-  arguments: [key, { name: "seconds", type: "integer" }, value],
+  keys: ["OW update"],
+  syntax: "key seconds:int value",
   ...onBytes((context, args) => {
     setUntil(context, args, "ex", "setex");
   }),
-} as const satisfies DataCommand;
+});
 
-const psetex = {
+const psetex = dataCommand({
   name: "psetex",
-  scope: "data",
   event: "set",
   summary: "Stores a string in a key that expires after the given milliseconds.",
   since: "2.6.0",
   deprecated: { since: "2.6.12", replacedBy: "`SET` with `PX`" },
   group: "string",
-  complexity: "O(1)",
-  arity: 4,
   flags: ["write", "denyoom"],
   effects: "result",
   work: storesValue,
-  keySpecs: [oneKey(1, "OW", "update")],
-  arguments: [key, { name: "milliseconds", type: "integer" }, value],
+  keys: ["OW update"],
+  syntax: "key milliseconds:int value",
   ...onBytes((context, args) => {
     setUntil(context, args, "px", "psetex");
   }),
-} as const satisfies DataCommand;
+});
 
-const setnx = {
+const setnx = dataCommand({
   name: "setnx",
-  scope: "data",
   event: "set",
   summary: "Stores a string in a key unless the key exists.",
   since: "1.0.0",
   deprecated: { since: "2.6.12", replacedBy: "`SET` with `NX`" },
   group: "string",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["write", "denyoom", "fast"],
   effects: "result",
   work: storesValue,
-  keySpecs: [oneKey(1, "OW", "insert")],
-  arguments: [key, value],
+  keys: ["OW insert"],
+  syntax: "key value",
   run(context, args) {
     const keyName = args[1] ?? "";
     const exists = context.db.find(keyName) !== undefined;
     if (!exists) context.db.set(keyName, storedString(args[2] ?? "")).packText();
     context.reply.integer(exists ? 0 : 1);
   },
-} as const satisfies DataCommand;
+});
 
-const getset = {
+const getset = dataCommand({
   name: "getset",
-  scope: "data",
   event: "set",
   summary: "Stores a string in a key and returns the one that was there.",
   since: "1.0.0",
   deprecated: { since: "6.2.0", replacedBy: "`SET` with `GET`" },
   group: "string",
-  complexity: "O(1)",
-  arity: 3,
   flags: ["write", "denyoom", "fast"],
   effects: "result",
   work: storesValue,
-  keySpecs: [oneKey(1, "RW", "access", "update")],
-  arguments: [key, value],
+  keys: ["RW access update"],
+  syntax: "key value",
   run(context, args) {
     const keyName = args[1] ?? "";
     if (!answerOldValue(context, keyName)) return;
     context.db.set(keyName, storedString(args[2] ?? "")).packText();
   },
-} as const satisfies DataCommand;
+});
 
 export const setCommands: readonly Command[] = [set, setex, psetex, setnx, getset];
 

@@ -1,33 +1,25 @@
 // The commands on suggestion dictionaries, which are ordinary keys and belong to no search index: FT.SUGADD, FT.SUGDEL and FT.SUGLEN.
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
-import { oneKey } from "../../engine/key-specs.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { storedText, SuggestionDictionary } from "../../values/suggestions/dictionary.ts";
 import { findCollection, keepCollection, readCollection } from "../typed-entry.ts";
-import { flagArgument, key, suggestionFacts } from "./definition.ts";
+import { suggestionFacts } from "./definition.ts";
 import { suggestionErrors } from "./errors.ts";
 import { sugGet } from "./getting.ts";
 
 const complexity = "O(L) with L characters in the suggestion";
 
-const sugAdd: DataCommand = {
+const sugAdd = dataCommand({
   ...suggestionFacts,
   name: "ft.sugadd",
   summary: "Adds a suggestion or changes its score, and returns the size of the dictionary.",
   complexity,
-  arity: -4,
   flags: ["write", "denyoom"],
   effects: "as-called",
-  keySpecs: [oneKey(1, "RW", "update")],
-  arguments: [
-    key,
-    { name: "string", type: "string" },
-    { name: "score", type: "double" },
-    flagArgument("INCR"),
-    { name: "payload", type: "string", token: "PAYLOAD", optional: true },
-  ],
+  keys: ["RW update"],
+  syntax: "key string score:double [INCR] [PAYLOAD payload]",
   run(context, args) {
     const { reply } = context;
     const options = readOptions(args);
@@ -46,18 +38,17 @@ const sugAdd: DataCommand = {
     keepCollection(context, args[1]!, entry, dictionary);
     reply.integer(dictionary.size);
   },
-};
+});
 
-const sugDel: DataCommand = {
+const sugDel = dataCommand({
   ...suggestionFacts,
   name: "ft.sugdel",
   summary: "Deletes a suggestion, and the key with the last one.",
   complexity,
-  arity: 3,
   flags: ["write"],
   effects: "as-called",
-  keySpecs: [oneKey(1, "RW", "delete")],
-  arguments: [key, { name: "string", type: "string" }],
+  keys: ["RW delete"],
+  syntax: "key string",
   run(context, args) {
     const entry = findCollection(context, args[1]!, SuggestionDictionary);
     if (entry === null) return;
@@ -66,22 +57,20 @@ const sugDel: DataCommand = {
     if (isDeleted) context.db.changed(entry);
     context.reply.integer(isDeleted ? 1 : 0);
   },
-};
+});
 
-const sugLen: DataCommand = {
+const sugLen = dataCommand({
   ...suggestionFacts,
   name: "ft.suglen",
   summary: "Returns the number of suggestions in a dictionary.",
-  complexity: "O(1)",
-  arity: 2,
   flags: ["readonly"],
-  keySpecs: [oneKey(1, "RO")],
-  arguments: [key],
+  keys: ["RO"],
+  syntax: "key",
   run(context, args) {
     const entry = readCollection(context, args[1]!, SuggestionDictionary);
     if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
   },
-};
+});
 
 export const suggestionCommands: readonly Command[] = [sugAdd, sugGet, sugDel, sugLen];
 

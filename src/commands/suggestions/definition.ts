@@ -1,23 +1,15 @@
 // What all suggestion commands have in common: their facts, and their charge in scripts.
 
 import { guaranteesLevel } from "../../base/version.ts";
-import type { ArgumentSpec, DataCommand } from "../../engine/command.ts";
+import type { DataCommand, Declaration } from "../../engine/command.ts";
 import { plainWith } from "../../engine/limits/work.ts";
 import { SuggestionDictionary } from "../../values/suggestions/dictionary.ts";
-
-export const key: ArgumentSpec = { name: "key", type: "key", keySpecIndex: 0 };
-
-/** An option without a value. */
-export function flagArgument(token: string): ArgumentSpec {
-  return { name: token.toLowerCase(), type: "pure-token", token, optional: true };
-}
 
 /** Only the text is decoded and folded; a payload is copied. */
 const foldedBytesMax = 512;
 const stepsPerFoldedByte = 12;
 
 export const suggestionFacts = {
-  scope: "data",
   group: "suggestion",
   since: "1.0.0",
   level: guaranteesLevel,
@@ -30,4 +22,4 @@ export const suggestionFacts = {
     },
     after: (call) => call.context.budget.spentSteps,
   }),
-} as const satisfies Partial<DataCommand>;
+} as const satisfies Partial<Declaration<DataCommand>>;

@@ -1,13 +1,12 @@
 // FT.SUGGET: the best suggestions for a prefix.
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
-import type { DataCommand } from "../../engine/command.ts";
-import { oneKey } from "../../engine/key-specs.ts";
+import { dataCommand } from "../../engine/command.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { type Completion, completionsOf, foldedPrefix } from "../../values/suggestions/completion.ts";
 import { SuggestionDictionary } from "../../values/suggestions/dictionary.ts";
 import { readCollection } from "../typed-entry.ts";
-import { flagArgument, key, suggestionFacts } from "./definition.ts";
+import { suggestionFacts } from "./definition.ts";
 import { suggestionErrors } from "./errors.ts";
 
 /** As in RediSearch. */
@@ -26,20 +25,14 @@ interface Options {
   readonly count: number;
 }
 
-export const sugGet: DataCommand = {
+export const sugGet = dataCommand({
   ...suggestionFacts,
   name: "ft.sugget",
   summary: "Returns the best suggestions for a prefix.",
   complexity: "About O(M log M) with M suggestions returned; at worst a pass over the dictionary",
-  arity: -3,
   flags: ["readonly"],
-  keySpecs: [oneKey(1, "RO", "access")],
-  arguments: [
-    key,
-    { name: "prefix", type: "string" },
-    ...flagWords.map(flagArgument),
-    { name: "max", type: "integer", token: "MAX", optional: true },
-  ],
+  keys: ["RO access"],
+  syntax: "key prefix [FUZZY] [WITHSCORES] [WITHPAYLOADS] [TRIM] [OPTIMIZE] [MAX max:int]",
   run(context, args) {
     const { budget, reply } = context;
     const prefix = args[2]!;
@@ -68,7 +61,7 @@ export const sugGet: DataCommand = {
       else if (hasPayloads) reply.bulk(suggestion.payload);
     }
   },
-};
+});
 
 /** Without those that rank far below the best. */
 function trimmed(completions: readonly Completion[]): readonly Completion[] {

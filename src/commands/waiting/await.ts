@@ -1,8 +1,7 @@
 // What the coordinator of a blocking command on several shards asks of each shard.
 
-import type { DataCommand } from "../../engine/command.ts";
+import { dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { type NamedKey, TextReader, type TextWriter } from "../../engine/slots/text-lists.ts";
 import { errors } from "../../resp/errors.ts";
 import { readUsedKeys, requestWriter } from "../../sharding/entries/cross-shard/messages.ts";
@@ -50,7 +49,7 @@ export function isReady({ db }: DataContext, { keys, type, group, ids }: Awaited
   return hasNewEntries(entry.value as StreamValue, group, ids[at] ?? "");
 }
 
-export const awaitCommand: DataCommand = {
+export const awaitCommand = dataCommand({
   ...readFacts,
   name: "raft.await",
   summary: "Internal: waits until a blocking command may find something in one of the keys.",
@@ -65,7 +64,7 @@ export const awaitCommand: DataCommand = {
     if (!context.mayWait || keys.some((_, at) => isReady(context, awaited, at))) context.reply.integer(1);
     else context.waitFor({ type, keys, deadlineMs: Infinity, args, group });
   },
-};
+});
 
 function hasNewEntries(stream: StreamValue, group: string | null, seenId: string): boolean {
   const lastId = group === null ? parseId(seenId) : stream.groups.find({ name: group })?.lastId;
@@ -75,17 +74,16 @@ function hasNewEntries(stream: StreamValue, group: string | null, seenId: string
 }
 
 /** What `$` stands for in XREAD. */
-export const lastIdCommand: DataCommand = {
+export const lastIdCommand = dataCommand({
   ...readFacts,
   name: "raft.lastid",
   summary: "Internal: returns the last ID of a stream, or 0-0.",
+  keys: ["RO"],
   complexity: "O(1)",
-  arity: 2,
-  keySpecs: [oneKey(1, "RO")],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  syntax: "key",
   run({ db, reply }, args) {
     const entry = db.peek(args[1]!, true);
     const value = entry?.type === "stream" ? entry.value : null;
     reply.simple(idText(value instanceof StreamValue ? value.lastId : minStreamId));
   },
-};
+});

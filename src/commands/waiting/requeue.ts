@@ -5,28 +5,21 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { sharedSettingsLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 
 /** `RAFT.GIVEBACK count text … command argument …`: so many texts of the answer, then the command that they were for. */
-export const requeueCommand: DataCommand = {
+export const requeueCommand = dataCommand({
   name: "raft.giveback",
-  scope: "data",
   summary: "Internal: requeues elements that were popped for a client that had disconnected.",
   since: "0.1.0",
   group: "raft",
   complexity: "O(N) with N elements; O(N log M) for a sorted set of M members",
-  arity: -4,
   flags: ["write", "noscript", "no_multi"],
   effects: "from-handler",
   internal: true,
   level: sharedSettingsLevel,
-  keySpecs: [],
-  arguments: [
-    { name: "count", type: "integer" },
-    { name: "text", type: "string", multiple: true },
-    { name: "command", type: "string" },
-    { name: "argument", type: "string", multiple: true },
-  ],
+  arity: -4,
+  syntax: "count:int text... command argument...",
   innerCall: requeuedCall,
   run(context, args) {
     const { reply } = context;
@@ -37,7 +30,7 @@ export const requeueCommand: DataCommand = {
     found.command.requeue(context, call, args.slice(2, args.length - call.length));
     reply.ok();
   },
-};
+});
 
 /** The original call whose popped elements these arguments requeue. */
 function requeuedCall(args: readonly string[]): readonly string[] {

@@ -4,9 +4,8 @@
 // reservation is no lock. One whose coordinator has died ends like an abandoned transaction.
 
 import { reservationsLevel } from "../../base/version.ts";
-import type { DataCommand } from "../../engine/command.ts";
+import { type DataCommand, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { oneKey } from "../../engine/key-specs.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
 import { reserveName } from "../../keyspace/waiters.ts";
 import { errors } from "../../resp/errors.ts";
@@ -32,7 +31,7 @@ export function reserveArgs(id: string, usedId: string, awaited: Awaited): reado
   return awaitedWriter(reserve.name, awaited).text(usedId).text(id).texts;
 }
 
-const reserve: DataCommand = {
+const reserve = dataCommand({
   ...entryFacts,
   ...facts,
   name: reserveName,
@@ -54,7 +53,7 @@ const reserve: DataCommand = {
     // Last, so that the same waiters are tried again on every replica.
     if (used !== undefined) endPart(keyspace, usedId, false);
   },
-};
+});
 
 function reserveOrWait(
   context: DataContext,
@@ -81,7 +80,7 @@ export function releaseArgs(id: string, key: string): readonly string[] {
   return requestWriter(release.name, 0).text(id).text(key).texts;
 }
 
-const release: DataCommand = {
+const release = dataCommand({
   ...entryFacts,
   ...facts,
   name: "raft.release",
@@ -94,7 +93,7 @@ const release: DataCommand = {
     if (endPart(context.keyspace, id, false) === undefined) endWait(context, id, key);
     context.reply.ok();
   },
-};
+});
 
 function endWait(context: DataContext, id: string, key: string): void {
   for (const { id: waiterId, wait } of context.keyspace.waiters.waitingFor({ dbIndex: context.dbIndex, key }))
@@ -103,18 +102,14 @@ function endWait(context: DataContext, id: string, key: string): void {
 }
 
 /** `RAFT.READY key id` replies with a `readiness`. A key that is reserved under that id is available. */
-export const readyCommand: DataCommand = {
+export const readyCommand = dataCommand({
   ...readFacts,
   ...facts,
   name: "raft.ready",
   summary: "Internal: tells whether a key exists, and whether it is reserved for another client.",
+  keys: ["RO"],
   complexity: "O(1)",
-  arity: 3,
-  keySpecs: [oneKey(1, "RO")],
-  arguments: [
-    { name: "key", type: "key", keySpecIndex: 0 },
-    { name: "id", type: "string" },
-  ],
+  syntax: "key id",
   run({ db, keyspace: { shard }, reply }, [, key = "", id = ""]) {
     if (db.peek(key, true) === undefined) return reply.integer(readiness.nothing);
     const isOwn = shard?.transactions.prepared.get(id)?.keys[0] === key;
@@ -122,6 +117,6 @@ export const readyCommand: DataCommand = {
       isOwn || shard?.transactions.reserved.has(key) !== true ? readiness.available : readiness.reserved,
     );
   },
-};
+});
 
 export const reservationCommands: readonly DataCommand[] = [reserve, release, readyCommand];

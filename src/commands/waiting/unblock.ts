@@ -5,7 +5,7 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 
 /**
  * What the waiting command answers: null, as if its time were up; an error; nothing, as the node that leads has lost the way to
@@ -21,30 +21,16 @@ export const unblockedAnswers: Readonly<Record<Unblocking, ((reply: Reply) => vo
 };
 
 /** `RAFT.UNBLOCK number how`. */
-export const unblockCommand: DataCommand = {
+export const unblockCommand = dataCommand({
   name: "raft.unblock",
-  scope: "data",
   summary: "Internal: unblocks a blocked command on all nodes.",
   since: "0.1.0",
   group: "raft",
   complexity: "O(N) with N keys that the client waits for",
-  arity: 3,
   flags: ["write", "noscript", "no_multi"],
   effects: "none",
   internal: true,
-  keySpecs: [],
-  arguments: [
-    { name: "waiter", type: "integer" },
-    {
-      name: "how",
-      type: "oneof",
-      arguments: [
-        { name: "timeout", type: "pure-token", token: "timeout" },
-        { name: "error", type: "pure-token", token: "error" },
-        { name: "drop", type: "pure-token", token: "drop" },
-      ],
-    },
-  ],
+  syntax: "waiter:int how=<'timeout' | 'error' | 'drop'>",
   run(context, args) {
     const { reply } = context;
     const waiterId = parseSafeInteger(args[1] ?? "") ?? 0;
@@ -53,7 +39,7 @@ export const unblockCommand: DataCommand = {
     // Below 0 are each node's own reads.
     reply.integer(waiterId > 0 && context.end(waiterId, unblockedAnswers[how]) ? 1 : 0);
   },
-};
+});
 
 /** Whether `how` is a word for it. */
 export function isUnblocking(how: string): how is Unblocking {

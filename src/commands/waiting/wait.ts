@@ -3,44 +3,36 @@
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { ArgumentSpec, Command, LocalCommand } from "../../engine/command.ts";
+import { type Command, type Declaration, type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 
-const replicas: ArgumentSpec = { name: "numreplicas", type: "integer" };
-const timeout: ArgumentSpec = { name: "timeout", type: "integer" };
-
 const facts = {
-  scope: "local",
   group: "generic",
-  complexity: "O(1)",
   flags: ["noscript", "blocking"],
   categories: ["connection"],
-  keySpecs: [],
   tips: ["request_policy:all_shards", "response_policy:agg_min"],
-} as const satisfies Partial<LocalCommand>;
+} as const satisfies Partial<Declaration<LocalCommand>>;
 
-const wait: LocalCommand = {
+const wait = localCommand({
   ...facts,
   name: "wait",
   summary: "Waits until a number of other nodes have this connection's writes, and returns how many do.",
   since: "3.0.0",
-  arity: 3,
-  arguments: [replicas, timeout],
+  syntax: "numreplicas:int timeout:int",
   run(context, args) {
     const wanted = parseInteger(args[1] ?? "");
     if (wanted === null) return context.reply.error(errors.notAnInteger);
     waitFor(context, Number(wanted), args[2] ?? "", (answer, count) => answer.integer(count));
   },
-};
+});
 
-const waitAof: LocalCommand = {
+const waitAof = localCommand({
   ...facts,
   name: "waitaof",
   summary:
     "Waits until this connection's writes are on the disks of this node and of a number of other nodes.",
   since: "7.2.0",
-  arity: 4,
-  arguments: [{ name: "numlocal", type: "integer" }, replicas, timeout],
+  syntax: "numlocal:int numreplicas:int timeout:int",
   run(context, args) {
     const local = parseInteger(args[1] ?? "");
     if (local === null) return context.reply.error(errors.notAnInteger);
@@ -54,7 +46,7 @@ const waitAof: LocalCommand = {
       answer.integer(count);
     });
   },
-};
+});
 
 export const waitCommands: readonly Command[] = [wait, waitAof];
 

@@ -4,7 +4,8 @@
 import type { Database } from "../../keyspace/database.ts";
 import { collectionTypeOfGroup, collectionTypes } from "../../values/table.ts";
 import { isString } from "../../values/value.ts";
-import type { CommandFacts, KeySpec } from "../command.ts";
+import type { CommandFacts } from "../command.ts";
+import type { KeySpec } from "../key-specs.ts";
 import { keysOf } from "../keys-of.ts";
 
 /** What an argument may take in addition to its bytes. It also covers a number that grows when it is incremented. */

@@ -22,7 +22,7 @@ import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { formatPins, noPins, parsePins, type Pins } from "../state/pins.ts";
 import { isBootstrapShard } from "../state/sharded-cluster.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import { compiledLibrary } from "../../engine/scripts/programs.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { addAllLibraries } from "../../engine/effects/rewrites.ts";
@@ -38,18 +38,14 @@ interface GossipedDefinition extends DefinitionVersion {
 const wordsEach = 6;
 const pinsWord = "pins";
 
-export const defineCommand: DataCommand = {
+export const defineCommand = dataCommand({
   ...shardEntryFacts,
   name: "raft.define",
   effects: "from-handler",
   summary: "Internal: applies ACL users and functions from another shard.",
   complexity: "O(N) with N users and libraries",
-  arity: -2,
   level: sharedDefinitionsLevel,
-  arguments: [
-    { name: "word", type: "string" },
-    { name: "argument", type: "string", optional: true, multiple: true },
-  ],
+  syntax: "word [argument...]",
   run(context, [, word, ...rest]) {
     const { keyspace, reply } = context;
     if (keyspace.shard === null) return reply.error(shardErrors.notOneOfSeveral);
@@ -86,7 +82,7 @@ export const defineCommand: DataCommand = {
     }
     reply.ok();
   },
-};
+});
 
 /**
  * The versions of the definitions that exist before `begin`. They count as old, except on the bootstrap shard, so a joining

@@ -3,18 +3,12 @@
 import { shardsLevel } from "../../base/version.ts";
 
 export const shardEntryFacts = {
-  scope: "data",
   since: "0.1.0",
   group: "raft",
-  arity: -3,
   flags: ["write", "noscript", "no_multi"],
   effects: "none",
   internal: true,
   isForAnyNode: true,
   level: shardsLevel,
-  keySpecs: [],
-  arguments: [
-    { name: "word", type: "string" },
-    { name: "argument", type: "string", multiple: true },
-  ],
+  syntax: "word argument...",
 } as const;

@@ -20,7 +20,7 @@ import { slotOfKey } from "../state/pins.ts";
 import { stepwise } from "../state/progress.ts";
 import type { Shard } from "../state/shard.ts";
 import { hasSlot, overlap, parseSlots, rangesOf, type SlotRange } from "../state/slots.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { acceptFeeds } from "./migrating-feeds.ts";
 import { decodeAccept } from "./accept-codec.ts";
@@ -36,7 +36,7 @@ export type SourceWord = "begin" | "fence" | "release" | "lift" | "cancel" | "en
 /** The subcommands in the target's log. */
 export type TargetWord = "prepare" | "piece" | "accept" | "refuse" | "forget";
 
-export const migrationEntryCommand: DataCommand = {
+export const migrationEntryCommand = dataCommand({
   ...shardEntryFacts,
   name: "raft.move",
   effects: "from-handler",
@@ -68,7 +68,7 @@ export const migrationEntryCommand: DataCommand = {
     const isUnready = word === "prepare" && status.stage === "gone";
     reply.bulk(formatStatus(isUnready ? { ...status, stage: "unready" } : status));
   },
-};
+});
 
 /** Applies an entry of the source; `rest` follows the migration's id. False if the entry is void. */
 type SourceEntry = (context: DataContext, shard: Shard, id: string, rest: readonly string[]) => boolean;

@@ -14,11 +14,11 @@ import { Shard } from "../state/shard.ts";
 import { formatSlots, parseSlots } from "../state/slots.ts";
 import { isPledged, mayLeave, noShardedCluster } from "../state/sharded-cluster.ts";
 import { isOverruled, markReplaced } from "../state/takeover.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { shardEntryFacts } from "./facts.ts";
 
-export const shardCommand: DataCommand = {
+export const shardCommand = dataCommand({
   ...shardEntryFacts,
   name: "raft.shard",
   summary: "Internal: makes this cluster a shard, or records another shard.",
@@ -46,7 +46,7 @@ export const shardCommand: DataCommand = {
     else if (gossip !== null) keyspace.shard.hear(gossip);
     reply.ok();
   },
-};
+});
 
 /** Applies `markReplaced`. Blocked commands are retried, and then refused. */
 export function stopReplacedShard(context: DataContext, shard: Shard): void {

@@ -29,7 +29,7 @@ import {
   pledge,
   withdraw,
 } from "../state/sharded-cluster.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { gossipOf } from "./shard-entries.ts";
 
@@ -107,7 +107,7 @@ function ownSlots({ id, table }: Shard): string {
   return formatSlots(rangesOf((slot) => table.ownerOf(slot) === id));
 }
 
-export const shardedClusterCommand: DataCommand = {
+export const shardedClusterCommand = dataCommand({
   ...shardEntryFacts,
   name: "raft.union",
   summary: "Internal: assigns unowned slots, or merges clusters that own different slots.",
@@ -123,7 +123,7 @@ export const shardedClusterCommand: DataCommand = {
     // An unsharded cluster stays unsharded unless it has pledged.
     if (isPledged(shard)) keyspace.shard = shard;
   },
-};
+});
 
 export function isShardedClusterWord(word: string): word is ShardedClusterWord {
   return Object.hasOwn(entries, word);

@@ -3,41 +3,31 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { guaranteesLevel } from "../../base/version.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { readFacts } from "./cross-shard/parts.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { listenersCommand } from "./subscriber-entries.ts";
 
 /** `RAFT.SPREAD channel message …`, while some shard is below feature level 15. */
-export const spreadCommand: DataCommand = {
+export const spreadCommand = dataCommand({
   ...shardEntryFacts,
   name: "raft.spread",
   effects: "from-handler",
   summary: "Internal: delivers messages that were published on another shard.",
   complexity: "As PUBLISH, for each message.",
-  arguments: [
-    {
-      name: "message",
-      type: "block",
-      multiple: true,
-      arguments: [
-        { name: "channel", type: "string" },
-        { name: "message", type: "string" },
-      ],
-    },
-  ],
+  syntax: "message=<channel message>...",
   run(context, args) {
     for (let at = 1; at + 1 < args.length; at += 2) deliver(context, args[at]!, args[at + 1]!);
     context.reply.ok();
   },
-};
+});
 
 /**
  * `RAFT.MESSAGES source index ordinal { index ordinal channel message } …`. The index of a message's entry at its source and its ordinal
  * there ascend, so a message that is sent again is delivered once. The first position is that of the newest message that the source has dropped.
  */
-export const messagesCommand: DataCommand = {
+export const messagesCommand = dataCommand({
   ...shardEntryFacts,
   name: "raft.messages",
   since: "0.15.0",
@@ -65,19 +55,18 @@ export const messagesCommand: DataCommand = {
       if (advance(at)) deliver(context, args[at + 2]!, args[at + 3]!);
     context.reply.ok();
   },
-};
+});
 
 /** `RAFT.RELAYED index`. The leader holds it until the other shards have the messages and the subscriber counts up to that entry. */
-export const relayedCommand: DataCommand = {
+export const relayedCommand = dataCommand({
   ...readFacts,
   name: "raft.relayed",
   since: "0.15.0",
-  arity: 2,
   summary: "Internal: waits until the other shards have the messages that were published here.",
   complexity: "O(1)",
-  arguments: [{ name: "index", type: "integer" }],
+  syntax: "index:int",
   run: ({ reply }) => reply.ok(),
-};
+});
 
 function deliver(context: DataContext, channel: string, message: string): void {
   context.publish(channel, message, false, true);

@@ -2,7 +2,7 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { guaranteesLevel } from "../../base/version.ts";
-import type { DataCommand } from "../../engine/command.ts";
+import { dataCommand } from "../../engine/command.ts";
 import { type RemoteCount, remoteKinds, type SubscriberUpdate } from "../../keyspace/remote-subscribers.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -18,7 +18,7 @@ export function listenersArgs(
 }
 
 /** The reply is 1, or 0 if this shard needs all counts. */
-export const listenersCommand: DataCommand = {
+export const listenersCommand = dataCommand({
   ...shardEntryFacts,
   name: "raft.listeners",
   since: "0.15.0",
@@ -33,7 +33,7 @@ export const listenersCommand: DataCommand = {
     reply.integer(remoteSubscribers.update(source, { fromIndex, toIndex, counts }) ? 1 : 0);
     remoteSubscribers.prune(shard);
   },
-};
+});
 
 /** Null for what `listenersArgs` has not written. */
 function countsIn(text: string): readonly RemoteCount[] | null {

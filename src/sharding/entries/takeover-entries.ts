@@ -20,7 +20,7 @@ import type { Shard } from "../state/shard.ts";
 import type { ShardId } from "../state/slot-table.ts";
 import { type Survey, surveyOf } from "../state/takeover-plan.ts";
 import { declareLost, isNewLoss, isReplaced, replace } from "../state/takeover.ts";
-import type { Command, DataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand } from "../../engine/command.ts";
 import { allDefinitionWords } from "./definition-entries.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { gossipArgs, gossipOf, stopReplacedShard } from "./shard-entries.ts";
@@ -28,7 +28,7 @@ import { gossipArgs, gossipOf, stopReplacedShard } from "./shard-entries.ts";
 const gossipLength = 4;
 const shardIdPattern = /^\w+$/;
 
-export const takeoverCommand: DataCommand = {
+export const takeoverCommand = dataCommand({
   ...shardEntryFacts,
   name: "raft.takeover",
   since: "0.11.0",
@@ -60,7 +60,7 @@ export const takeoverCommand: DataCommand = {
     else declareLost(shard, id, { successor, nodes });
     reply.ok();
   },
-};
+});
 
 /** The arguments of the entry that declares a shard lost. */
 export function declareLostArgs(shardedClusterId: ShardId, id: ShardId, lost: LostShard): readonly string[] {

@@ -2,7 +2,8 @@
 // then damaged, so that errors are reached as well. Equal seeds give equal sequences.
 
 import { SeededRandom } from "../../../src/base/random.ts";
-import type { ArgumentSpec, Command, CommandGroup, DataCommand } from "../../../src/engine/command.ts";
+import type { Command, CommandGroup, DataCommand } from "../../../src/engine/command.ts";
+import type { ArgumentSpec } from "../../../src/engine/syntax-line.ts";
 import { parseDouble } from "../../../src/base/numbers/parse-double.ts";
 import { placeOfBlock } from "../../../src/commands/streams/read-arguments.ts";
 import { hasNoReference, laterPreparations } from "./later-calls.ts";

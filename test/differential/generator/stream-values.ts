@@ -1,6 +1,6 @@
 // Values for the arguments of stream commands, and what else random calls of them need to meet on entries and groups.
 
-import type { ArgumentSpec } from "../../../src/engine/command.ts";
+import type { ArgumentSpec } from "../../../src/engine/syntax-line.ts";
 import type { SeededRandom } from "../../../src/base/random.ts";
 import type { Args } from "../targets/target.ts";
 import { chance, pick } from "./values.ts";

@@ -1,6 +1,7 @@
 // What the generator puts into arguments: ordinary values, and those at which implementations differ.
 
-import type { ArgumentSpec, CommandGroup } from "../../../src/engine/command.ts";
+import type { CommandGroup } from "../../../src/engine/command.ts";
+import type { ArgumentSpec } from "../../../src/engine/syntax-line.ts";
 import { bytesOf, byteStringOf } from "../../../src/base/byte-strings.ts";
 import type { SeededRandom } from "../../../src/base/random.ts";
 import { laterValueFor } from "./later-calls.ts";

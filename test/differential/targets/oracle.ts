@@ -1,6 +1,7 @@
 // Which real server each command and option is compared with. It follows from the `since` in their facts.
 
-import type { ArgumentSpec, Command, CommandFacts } from "../../../src/engine/command.ts";
+import type { Command, CommandFacts } from "../../../src/engine/command.ts";
+import type { ArgumentSpec } from "../../../src/engine/syntax-line.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import type { Release } from "./real-servers.ts";
 

@@ -2,7 +2,7 @@
 // a participant's log; and the read RAFT.RENEW, which postpones the end. A duplicate or late entry only repeats the answer.
 
 import { guaranteesLevel } from "../../../base/version.ts";
-import type { DataCommand } from "../../../engine/command.ts";
+import { type DataCommand, dataCommand } from "../../../engine/command.ts";
 import type { DataContext } from "../../../engine/context.ts";
 import type { TextReader } from "../../../engine/slots/text-lists.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
@@ -40,7 +40,7 @@ function entry(
   summary: string,
   apply: (context: DataContext, shard: Shard, reader: TextReader) => Result,
 ): DataCommand {
-  return {
+  return dataCommand({
     ...entryFacts,
     name,
     summary,
@@ -59,7 +59,7 @@ function entry(
         outcomeTexts({ outcome: outcomeOf(keyspace.shard, id), clockMs, replies, endings, needs }),
       );
     },
-  };
+  });
 }
 
 function outcomeOf({ transactions: { decisions, ended } }: Shard, id: string): Outcome["outcome"] {
@@ -160,7 +160,7 @@ const finish = entry(
 );
 
 /** A read, so that waiting transactions add no entries to the log that they wait for. Only the leader needs to know of it. */
-export const renewCommand: DataCommand = {
+export const renewCommand = dataCommand({
   ...readFacts,
   name: "raft.renew",
   summary: "Internal: tells that the coordinator of a transaction is alive.",
@@ -176,9 +176,9 @@ export const renewCommand: DataCommand = {
       outcomeTexts({ outcome, clockMs: Math.ceil(clockMs), replies: [], endings: new Map() }),
     );
   },
-};
+});
 
-const forget: DataCommand = {
+const forget = dataCommand({
   ...entryFacts,
   name: "raft.forget",
   summary: "Internal: forgets cross-shard transactions that all shards have finished.",
@@ -188,6 +188,6 @@ const forget: DataCommand = {
       context.keyspace.shard?.transactions.decisions.delete(id);
     context.reply.ok();
   },
-};
+});
 
 export const decisionCommands: readonly DataCommand[] = [renewCommand, commit, resolve, finish, forget];

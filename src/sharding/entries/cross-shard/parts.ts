@@ -10,7 +10,7 @@ import { ReplyBuffer } from "../../../resp/reply-buffer.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { denialFor } from "../../../engine/permissions/permission.ts";
 import { restrictedCaller } from "../../../engine/permissions/users.ts";
-import type { DataCommand } from "../../../engine/command.ts";
+import type { DataCommand, Declaration } from "../../../engine/command.ts";
 import type { DataContext } from "../../../engine/context.ts";
 import { TransactionBudget } from "../../../engine/limits/limit.ts";
 import { type Opening, readUsedKeys } from "./messages.ts";
@@ -18,19 +18,13 @@ import { actualReplyBytesMax, mayReplyTooMuch } from "./pipelines.ts";
 import { TextReader } from "../../../engine/slots/text-lists.ts";
 
 export const readFacts = {
-  scope: "data",
   since: "0.12.0",
   group: "raft",
   complexity: "Depends on the commands in it.",
-  arity: -3,
   flags: ["noscript", "no_multi", "skip_slowlog"],
   internal: true,
-  keySpecs: [],
-  arguments: [
-    { name: "clock", type: "integer" },
-    { name: "content", type: "string", multiple: true },
-  ],
-} as const satisfies Partial<DataCommand>;
+  syntax: "clock:int content...",
+} as const satisfies Partial<Declaration<DataCommand>>;
 
 export const entryFacts = {
   ...readFacts,
@@ -38,7 +32,7 @@ export const entryFacts = {
   effects: "none",
   level: crossShardLevel,
   carriesClock: true,
-} as const satisfies Partial<DataCommand>;
+} as const satisfies Partial<Declaration<DataCommand>>;
 
 /** For `DataCommand.usedKeys`. */
 export function usedKeysIn(args: readonly string[]): UsedKeys {

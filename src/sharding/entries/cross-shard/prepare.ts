@@ -13,7 +13,7 @@ import type { Shard } from "../../state/shard.ts";
 import { roundOf, startMsOf } from "../../state/transaction-ids.ts";
 import { transactionAgeMsMax } from "../../state/transactions.ts";
 import { HashValue } from "../../../values/hash/hash-value.ts";
-import type { DataCommand } from "../../../engine/command.ts";
+import { dataCommand } from "../../../engine/command.ts";
 import type { DataContext } from "../../../engine/context.ts";
 import { foundCalls, lockedNamesOf, namedKeysOf } from "../../../engine/slots/footprint.ts";
 import { keysTakenByCall } from "../../../engine/slots/reserved-keys.ts";
@@ -31,7 +31,7 @@ import { type NamedKey, TextWriter } from "../../../engine/slots/text-lists.ts";
 import { storedPartOf, tryPart } from "./stored-parts.ts";
 import { piecesOf, refusalOfTypes, sizeOfKeys, typesOfKeys } from "./travelling-values.ts";
 
-export const prepareCommand: DataCommand = {
+export const prepareCommand = dataCommand({
   ...entryFacts,
   name: "raft.prepare",
   summary: "Internal: locks keys for a cross-shard transaction.",
@@ -54,7 +54,7 @@ export const prepareCommand: DataCommand = {
     shard.transactions.end(prepare.id, false, keyspace.clockMs);
     reply.error(needs);
   },
-};
+});
 
 type Found = Omit<Prepared, "outcome" | "clockMs">;
 

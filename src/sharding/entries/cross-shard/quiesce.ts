@@ -4,24 +4,23 @@
 // succeeds under load.
 
 import { parseSafeInteger } from "../../../base/numbers/parse-integer.ts";
-import type { DataCommand } from "../../../engine/command.ts";
+import { dataCommand } from "../../../engine/command.ts";
 import { readFacts } from "./parts.ts";
 
 const pauseMsMax = 4000;
 
 /** `RAFT.QUIESCE milliseconds`, which waits for all locks of the shard. Clients send RAFT.SNAPSHOT QUIESCE. */
-export const quiesceCommand: DataCommand = {
+export const quiesceCommand = dataCommand({
   ...readFacts,
   name: "raft.quiesce",
   summary: "Internal: returns how many parts of cross-shard transactions the shard has prepared.",
   complexity: "O(1)",
-  arity: 2,
-  arguments: [{ name: "milliseconds", type: "integer" }],
+  syntax: "milliseconds:int",
   usedKeys: () => ({ keys: [], isWhole: true }),
   run({ keyspace, reply }) {
     reply.integer(keyspace.shard?.transactions.preparedCount ?? 0);
   },
-};
+});
 
 /** For how long a leader refuses PREPAREs after that request. */
 export function pauseMsOf(args: readonly string[]): number {

@@ -7,7 +7,7 @@ import { errors } from "../../../resp/errors.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
 import { type Pins, slotOfKey } from "../../state/pins.ts";
 import type { Shard } from "../../state/shard.ts";
-import type { DataCommand } from "../../../engine/command.ts";
+import { type DataCommand, dataCommand } from "../../../engine/command.ts";
 import { type Opening, openingWriter, readOpening, readUsedKeys, requestWriter } from "./messages.ts";
 import { answerTexts, readFacts, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
 import { runSeparately } from "./pipelines.ts";
@@ -32,7 +32,7 @@ export function readResultOf(reader: TextReader): ReadResult {
   return { position, replies: reader.flag() ? reader.textList() : null };
 }
 
-const read: DataCommand = {
+const read = dataCommand({
   ...readFacts,
   name: "raft.read",
   summary: "Internal: runs one shard's part of a cross-shard read.",
@@ -55,14 +55,14 @@ const read: DataCommand = {
     else writer.flag(true).textList((isPipeline ? runSeparately : runCalls)(context, calls, protocol));
     answerTexts(reply, writer.texts);
   },
-};
+});
 
 /** The reply is 1 if none of the keys has changed since `position`, and else 0. */
 export function validateArgs(used: UsedKeys, position: readonly string[]): readonly string[] {
   return [...requestWriter(validate.name, 0, used).texts, ...position];
 }
 
-const validate: DataCommand = {
+const validate = dataCommand({
   ...readFacts,
   name: "raft.validate",
   summary: "Internal: tells whether keys have changed since they were read.",
@@ -78,7 +78,7 @@ const validate: DataCommand = {
       mayHaveChanged(keyspace, dbIndex, key, { revision, exists: existing[at + 1] === "1" });
     reply.integer(isValid && existing.startsWith("=") && !keys.some(isChanged) ? 1 : 0);
   },
-};
+});
 
 /** It grows whenever one of the slots migrates, and changes with the pins. */
 function epochSumOf({ table }: Shard, pins: Pins, keys: readonly NamedKey[]): number {

@@ -1,8 +1,11 @@
 // The arguments of one command as ranges of the bytes in which it came. One object serves command after command, and allocates nothing
 // until somebody asks for strings.
 
+import { assert } from "./assert.ts";
 import { ByteRange, type ByteString, uint32At } from "./byte-range.ts";
+import type { SharedBytes } from "./free-bytes.ts";
 import { RecentArguments } from "./recent-arguments.ts";
+import { Spares } from "./spares.ts";
 
 /** The name of a command and its arguments, for a handler that can take them as bytes. */
 export type Arguments = readonly ByteString[];
@@ -11,31 +14,90 @@ export type Arguments = readonly ByteString[];
 export const viewedArgumentsMax = 64;
 
 const recent = new RecentArguments();
+const noArguments: ByteString[] = [];
 
-/** Filled by `begin` and `set`. */
+/** By their count of arguments. */
+const spareViews = Array.from(
+  { length: viewedArgumentsMax + 1 },
+  (_, count) => new Spares<ArgumentViews>(240 + 80 * count),
+);
+
+/** Filled by `begin`, and then by `set` or `setText` for each argument in order. */
 export class ArgumentViews {
-  /** Valid until the next `begin`. */
-  all: Arguments = [];
+  #all = noArguments;
   readonly #ranges: ByteRange[] = [];
-  /** By count, an array of the first so many ranges: changing the length of one array would reallocate it. */
-  readonly #byCount: (readonly ByteRange[] | undefined)[] = [];
+  /** By count, an array for `all`: changing the length of one array would reallocate it. */
+  readonly #byCount: (ByteString[] | undefined)[] = [];
   #strings: string[] | null = null;
+  /** For views from `take`: who has yet to call `release`, and the large buffers that the ranges refer to. */
+  #userCount = 0;
+  #buffers: SharedBytes[] | null = null;
 
-  /** Begins a command of `count` arguments, each of which is then given to `set`, in order. */
+  /**
+   * Views that have begun a command of `count` arguments, and stay valid until the caller and each caller of `hold` have called `release`.
+   * Views that are never released are simply not reused.
+   */
+  static take(count: number): ArgumentViews {
+    const views = spareViews[count > viewedArgumentsMax ? 0 : count]!.take() ?? new ArgumentViews();
+    views.#userCount = 1;
+    views.begin(count);
+    return views;
+  }
+
+  /** As `take`, for arguments that are there already. Ranges among them remain their owner's. */
+  static of(all: ByteString[]): ArgumentViews {
+    const views = ArgumentViews.take(0);
+    views.#all = all;
+    return views;
+  }
+
+  hold(): this {
+    this.#userCount++;
+    return this;
+  }
+
+  release(): void {
+    assert(this.#userCount > 0, "views that are released once for each user");
+    if (--this.#userCount > 0) return;
+    this.clear();
+    while (this.#buffers !== null && this.#buffers.length > 0) this.#buffers.pop()!.release();
+    spareViews[this.#ranges.length]!.put(this);
+  }
+
+  /** Valid until the next `begin`. */
+  get all(): Arguments {
+    return this.#all;
+  }
+
   begin(count: number): void {
-    if (count > viewedArgumentsMax) this.all = this.#strings = [];
+    if (count > viewedArgumentsMax) this.#all = this.#strings = [];
     else {
-      this.all = this.#byCount[count] ?? this.#makeRanges(count);
+      this.#all = this.#byCount[count] ?? this.#makeRanges(count);
       this.#strings = null;
     }
   }
 
   set(index: number, bytes: Uint8Array, from: number, length: number): void {
-    if (this.#strings === null) this.#ranges[index]!.set(bytes, from, length);
+    if (this.#strings === null) this.#all[index] = this.#ranges[index]!.set(bytes, from, length);
     else this.#strings.push(recent.stringOf(index, bytes, from, from + length));
   }
 
-  /** Takes `count` arguments at `offset`, each a 32-bit length and its bytes, as the log and the proxy encode them. Returns their end. */
+  /** A range remains its owner's, and must stay valid as long as these views. */
+  setText(index: number, text: ByteString): void {
+    if (this.#strings === null) this.#all[index] = text;
+    else this.#strings.push(stringOf(index, text));
+  }
+
+  /** Keeps `buffer`, to which a range refers, from being freed until these views are released. */
+  keep(buffer: SharedBytes): void {
+    if (this.#strings !== null) return;
+    const buffers = (this.#buffers ??= []);
+    if (buffers.length > 0 && buffers[buffers.length - 1] === buffer) return;
+    buffer.hold();
+    buffers.push(buffer);
+  }
+
+  /** Sets all `count` arguments from `offset` on, each a 32-bit length and its bytes, as the log and the proxy encode them. Returns their end. */
   readList(bytes: Uint8Array, offset: number, count: number): number {
     this.begin(count);
     let at = offset;
@@ -47,14 +109,10 @@ export class ArgumentViews {
     return at;
   }
 
-  /** The command that is `count` of the arguments of another, from `from` on: as these views, or as strings if `outer` has strings. */
-  partOf(outer: Arguments, from: number, count: number): GivenArguments {
-    if (typeof outer[from] === "string") return outer.slice(from, from + count) as string[];
+  /** Becomes the command that is `count` of the arguments of another, from `from` on. */
+  partOf(outer: Arguments, from: number, count: number): this {
     this.begin(count);
-    for (let index = 0; index < count; index++) {
-      const range = outer[from + index] as ByteRange;
-      this.#ranges[index]!.set(range.bytes, range.from, range.length).keyHash = range.keyHash;
-    }
+    for (let index = 0; index < count; index++) this.setText(index, outer[from + index]!);
     return this;
   }
 
@@ -65,27 +123,46 @@ export class ArgumentViews {
 
   /** Drops the references to the last command, whose bytes may be large. */
   clear(): void {
-    for (let at = 0; at < this.#ranges.length; at++) this.#ranges[at]!.clear();
-    this.begin(0);
+    const all = this.#all;
+    const ranges = this.#ranges;
+    for (let at = 0; at < ranges.length; at++) ranges[at]!.clear();
+    if (all.length <= ranges.length) for (let at = 0; at < all.length; at++) all[at] = ranges[at]!;
+    this.#all = noArguments;
+    this.#strings = null;
   }
 
-  #makeRanges(count: number): readonly ByteRange[] {
+  #makeRanges(count: number): ByteString[] {
     while (this.#ranges.length < count) this.#ranges.push(new ByteRange());
     return (this.#byCount[count] = this.#ranges.slice(0, count));
   }
 
   #makeStrings(): readonly string[] {
-    const strings = new Array<string>(this.all.length);
-    for (let at = 0; at < strings.length; at++) {
-      const { bytes, from, length } = this.#ranges[at]!;
-      strings[at] = recent.stringOf(at, bytes, from, from + length);
-    }
+    const all = this.#all;
+    const strings = new Array<string>(all.length);
+    for (let at = 0; at < all.length; at++) strings[at] = stringOf(at, all[at]!);
     return (this.#strings = strings);
   }
 }
 
+function stringOf(index: number, text: ByteString): string {
+  return typeof text === "string"
+    ? text
+    : recent.stringOf(index, text.bytes, text.from, text.from + text.length);
+}
+
 /** A command as it is handed to the engine. */
 export type GivenArguments = ArgumentViews | readonly string[];
+
+/** Anything that carries a command's arguments. With `views`, reading `args` makes strings. */
+export interface WithArguments {
+  readonly args: readonly string[];
+  readonly views?: ArgumentViews | null;
+}
+
+/** Without making strings. */
+export function givenIn(call: WithArguments): GivenArguments {
+  return call.views ?? call.args;
+}
 
 /** Without making strings. */
 export function argumentsOf(args: GivenArguments): Arguments {
@@ -95,4 +172,9 @@ export function argumentsOf(args: GivenArguments): Arguments {
 /** Valid for good. */
 export function stringsOf(args: GivenArguments): readonly string[] {
   return args instanceof ArgumentViews ? args.strings : args;
+}
+
+/** For whoever has taken or held `args`, if they are views. */
+export function releaseArguments(args: GivenArguments): void {
+  if (args instanceof ArgumentViews) args.release();
 }

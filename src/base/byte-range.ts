@@ -48,6 +48,17 @@ export function asString(text: ByteString): string {
   return typeof text === "string" ? text : latin1Slice.call(text.bytes, text.from, text.from + text.length);
 }
 
+/** The bytes of a range, or the array itself. Nothing is copied. */
+export function asBytes(bytes: Uint8Array | ByteRange): Uint8Array {
+  return bytes instanceof ByteRange ? bytes.bytes.subarray(bytes.from, bytes.from + bytes.length) : bytes;
+}
+
+/** Whether `text` begins with `prefix`. */
+export function startsWith(text: ByteString, prefix: string): boolean {
+  if (typeof text === "string") return text.startsWith(prefix);
+  return text.length >= prefix.length && commonBytes(text.bytes, text.from, prefix) === prefix.length;
+}
+
 /** Copies `text` into `target`, which has space for it at `offset`. */
 export function writeBytes(target: Buffer, offset: number, text: ByteString): void {
   const { length } = text;

@@ -11,3 +11,21 @@ export function freeBytes(bytes: ArrayBufferView): void {
   const { buffer, byteLength } = bytes;
   if (byteLength > 0 && buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0);
 }
+
+/** A buffer with several users, which is freed when the last one releases it. Its creator is the first user. */
+export class SharedBytes {
+  readonly #bytes: Uint8Array;
+  #userCount = 1;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
+  }
+
+  hold(): void {
+    this.#userCount++;
+  }
+
+  release(): void {
+    if (--this.#userCount === 0) freeBytes(this.#bytes);
+  }
+}

@@ -1,14 +1,14 @@
 // Refusing a call because of one command: the call itself or, as Redis discards a transaction as a whole, any command of its transaction.
 
+import type { WithArguments } from "../base/argument-views.ts";
 import { errorFor } from "../resp/errors.ts";
 import type { DataCommand } from "./command.ts";
 import type { CommandTable } from "./table.ts";
 import { transactionOf } from "./transactions/codec.ts";
 
 /** A command with its arguments. */
-export interface Invocation {
+export interface Invocation extends WithArguments {
   readonly command: DataCommand;
-  readonly args: readonly string[];
 }
 
 /** The error reply to `call` if `isRefused` holds for it, which is `error`, or for a command of its transaction; else null. */

@@ -1,6 +1,5 @@
 // A data command with its arguments, its database and its caller: what `Execution` is given to run.
 
-import type { ArgumentViews } from "../base/argument-views.ts";
 import type { Caller } from "../keyspace/waiters.ts";
 import type { ReportedCall } from "./call-report.ts";
 import type { SlottedCall } from "./slots/ownership.ts";
@@ -8,8 +7,6 @@ import type { Continuation } from "./ports/continuation.ts";
 
 /** A data command as it is to run. */
 export interface Call extends SlottedCall, ReportedCall {
-  /** The arguments as bytes, where they are. Reading `args` then makes strings of them. */
-  readonly views?: ArgumentViews | null;
   readonly dbIndex: number;
   readonly caller: Caller;
   readonly returnable?: Returnable;

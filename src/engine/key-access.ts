@@ -2,7 +2,7 @@
 // specifications.
 
 import type { CommandFacts } from "./command.ts";
-import { keysOf } from "./keys-of.ts";
+import { keysOfSpec } from "./keys-of.ts";
 
 /** A key and the flags of its access (`RO`, `access`, …). */
 export interface KeyAccess {
@@ -19,7 +19,7 @@ const notAccess: ReadonlySet<string> = new Set(["not_key", "incomplete", "variab
 export function keyAccesses(command: CommandFacts, args: readonly string[]): KeyAccess[] {
   return command.keySpecs.flatMap((spec) => {
     const flags = spec.flagsOf?.(args) ?? spec.flags.filter((flag) => !notAccess.has(flag));
-    return keysOf({ ...command, keySpecs: [spec] }, args).map((position) => ({
+    return (keysOfSpec(spec, args) ?? []).map((position) => ({
       key: args[position] as string,
       position,
       flags,

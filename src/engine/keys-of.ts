@@ -1,39 +1,50 @@
 // Which arguments of a command are keys, from its key specifications: for redirects, expiry checks, permissions and COMMAND
 // GETKEYS. Reads only facts; knows no command by name.
 
+import { type Arguments, argumentsOf, type GivenArguments, stringsOf } from "../base/argument-views.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 import type { CommandFacts } from "./command.ts";
 import type { KeySpec } from "./key-specs.ts";
 
 const none: readonly number[] = [];
+/** The positions of ranges that end below this are made once, so that finding the keys of a short command allocates nothing. */
+const sharedPositionsMax = 64;
+const sharedPositions = new Map<number, readonly number[]>();
 const firstArgument: readonly number[] = [1];
-/** Specifications of the last command that was asked for, and whether they say no more than that: the next is often the same one. */
-let lastSpecs: readonly KeySpec[] = [];
-let lastIsPlain = false;
 
 /**
  * Positions in `args` of the command's keys, `args[0]` being its name; in order of the specifications. A specification
  * whose keyword is missing adds nothing; one with a fixed place that these arguments do not fit leaves none at all, as in Redis.
  */
-export function keysOf(command: CommandFacts, args: readonly string[]): readonly number[] {
-  const specs = command.keySpecs;
-  if (specs.length === 0) return none;
-  if (specs !== lastSpecs) {
-    lastSpecs = specs;
-    lastIsPlain = hasOneKeyAtMost(command);
-  }
-  if (lastIsPlain) return args.length > 1 ? firstArgument : none;
-  const positions: number[] = [];
-  for (const spec of specs) {
-    const added = addKeys(spec, args, positions);
-    if (!added && spec.beginSearch.kind === "index") return none;
+export function keysOf({ keySpecs }: CommandFacts, args: GivenArguments): readonly number[] {
+  let positions = none;
+  for (let at = 0; at < keySpecs.length; at++) {
+    const spec = keySpecs[at]!;
+    const added = keysOfSpec(spec, args);
+    if (added !== null) positions = positions.length === 0 ? added : positions.concat(added);
+    else if (spec.beginSearch.kind === "index") return none;
   }
   return positions;
 }
 
+/** The positions by one specification; null when the arguments do not fit it. */
+export function keysOfSpec(spec: KeySpec, args: GivenArguments): readonly number[] | null {
+  const { beginSearch, findKeys } = spec;
+  if (isFirstArgument(spec)) return argumentsOf(args).length > 1 ? firstArgument : null;
+  if (isNotKey(spec)) return none;
+  if (beginSearch.kind === "index" && beginSearch.isUsed?.(stringsOf(args)) === false) return none;
+  if (findKeys.kind === "unknown") return findKeys.positions?.(stringsOf(args)) ?? none;
+  const begin = beginSearch.kind === "index" ? beginSearch.index : searchBegin(beginSearch, stringsOf(args));
+  return begin === null ? null : keysFrom(findKeys, begin, argumentsOf(args));
+}
+
 /** Whether the command may read keys that its arguments do not name, as SORT does with BY and GET. */
 export function hasHiddenKeys({ keySpecs }: CommandFacts): boolean {
-  return keySpecs.some(({ findKeys }) => findKeys.kind === "unknown" && findKeys.positions === undefined);
+  return keySpecs.some(isHidden);
+}
+
+function isHidden({ findKeys }: KeySpec): boolean {
+  return findKeys.kind === "unknown" && findKeys.positions === undefined;
 }
 
 /** Whether every call of the command has one key at most. */
@@ -59,25 +70,8 @@ function isNotKey(spec: KeySpec): boolean {
   return spec.flags.length > 0 && spec.flags.includes("not_key");
 }
 
-/** False when the arguments do not fit. */
-function addKeys(spec: KeySpec, args: readonly string[], positions: number[]): boolean {
-  if (isNotKey(spec)) return true;
-  if (spec.beginSearch.kind === "index" && spec.beginSearch.isUsed?.(args) === false) return true;
-  if (spec.findKeys.kind === "unknown") {
-    positions.push(...(spec.findKeys.positions?.(args) ?? []));
-    return true;
-  }
-  const begin = searchBegin(spec.beginSearch, args);
-  if (begin === null) return false;
-  const range = keyRange(spec.findKeys, begin, args);
-  if (range === null || range.last >= args.length || range.last < range.first) return false;
-  for (let at = range.first; at <= range.last; at += range.step) positions.push(at);
-  return true;
-}
-
 function searchBegin(beginSearch: KeySpec["beginSearch"], args: readonly string[]): number | null {
-  if (beginSearch.kind === "index") return beginSearch.index;
-  if (beginSearch.kind === "unknown") return null;
+  if (beginSearch.kind !== "keyword") return null;
   const { find, startFrom } = beginSearch;
   if (find !== undefined) {
     const place = find(args);
@@ -92,28 +86,31 @@ function searchBegin(beginSearch: KeySpec["beginSearch"], args: readonly string[
   return null;
 }
 
-interface PositionRange {
-  readonly first: number;
-  readonly last: number;
-  readonly step: number;
-}
-
-function keyRange(
-  findKeys: KeySpec["findKeys"],
+function keysFrom(
+  findKeys: Exclude<KeySpec["findKeys"], { readonly kind: "unknown" }>,
   begin: number,
-  args: readonly string[],
-): PositionRange | null {
-  if (findKeys.kind === "unknown") return null;
+  args: Arguments,
+): readonly number[] | null {
+  const { step } = findKeys;
   if (findKeys.kind === "keynum") {
     const count = parseSafeInteger(args[begin + findKeys.keyNumberIndex] ?? "");
-    if (count === null || count < 1) return null;
     const first = begin + findKeys.firstKey;
-    return { first, last: first + (count - 1) * findKeys.step, step: findKeys.step };
+    return count === null ? null : positionsIn(args, first, first + (count - 1) * step, step);
   }
-  const { lastKey, step, limit } = findKeys;
-  if (lastKey >= 0) return { first: begin, last: begin + lastKey, step };
+  const { lastKey, limit } = findKeys;
+  if (lastKey >= 0) return positionsIn(args, begin, begin + lastKey, step);
   // With a limit, only that part of the rest are keys: 2 means the first half (XREAD).
-  const last =
-    limit === 0 ? args.length + lastKey : begin + Math.floor((args.length - begin) / limit) + lastKey;
-  return { first: begin, last, step };
+  const end = limit === 0 ? args.length : begin + Math.floor((args.length - begin) / limit);
+  return positionsIn(args, begin, end + lastKey, step);
+}
+
+function positionsIn(args: Arguments, first: number, last: number, step: number): readonly number[] | null {
+  if (last >= args.length || last < first) return null;
+  const id = last < sharedPositionsMax ? (step * sharedPositionsMax + first) * sharedPositionsMax + last : -1;
+  const shared = sharedPositions.get(id);
+  if (shared !== undefined) return shared;
+  const positions: number[] = [];
+  for (let at = first; at <= last; at += step) positions.push(at);
+  if (id >= 0) sharedPositions.set(id, positions);
+  return positions;
 }

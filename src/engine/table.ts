@@ -3,7 +3,6 @@
 
 import { type Arguments, argumentsOf, type GivenArguments, stringsOf } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
-import type { ByteString } from "../base/byte-range.ts";
 import { rulesAt } from "../base/level-rules.ts";
 import { effectsLevel, featureLevel, redis8Level } from "../base/version.ts";
 import { errorFor } from "../resp/errors.ts";
@@ -15,7 +14,6 @@ import {
   type RunnableCommand,
 } from "./command.ts";
 import { NameTable } from "./name-table.ts";
-import { isSingleKey } from "./single-key.ts";
 
 /** A command found, with what dispatch asks of it at every request. The table owns it; it never changes. */
 export interface FoundCommand {
@@ -27,8 +25,6 @@ export interface FoundCommand {
   readonly isWrite: boolean;
   /** A data command that only nodes give, in the place of others that were looked at first. */
   readonly isForNodes: boolean;
-  /** See single-key.ts. */
-  readonly isSingleKey: boolean;
   /** See `DataCommand.beforeLogging`; null for nearly all. */
   readonly beforeLogging: ((args: readonly string[]) => readonly string[]) | null;
 }
@@ -75,12 +71,6 @@ export class CommandTable {
     if (count < 2) return found.alone;
     const subcommand = found.subcommands.get(args[1]!);
     return subcommand !== undefined && fitsArity(subcommand.command, count) ? subcommand : null;
-  }
-
-  /** Whether `count` arguments, the first of which is `name`, call a single-key command. */
-  isSingleKeyCall(name: ByteString, count: number): boolean {
-    const found = this.#byName.get(name);
-    return found?.kind === "command" && found.isSingleKey && fitsArity(found.command, count);
   }
 
   #errorFor(args: readonly string[]): LookupError {
@@ -142,15 +132,7 @@ function commandOf(command: RunnableCommand, fullName: string): FoundCommand {
   );
   const beforeLogging = (command.scope === "data" && command.beforeLogging) || null;
   const isForNodes = command.scope === "data" && command.group === "raft" && command.internal === true;
-  return {
-    kind: "command",
-    command,
-    fullName,
-    isWrite,
-    isForNodes,
-    beforeLogging,
-    isSingleKey: isSingleKey(command),
-  };
+  return { kind: "command", command, fullName, isWrite, isForNodes, beforeLogging };
 }
 
 function containerOf(command: ContainerCommand): FoundContainer {

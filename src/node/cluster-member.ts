@@ -13,7 +13,6 @@ import { haltErrors } from "../resp/halt-errors.ts";
 import { Administration } from "./membership/administration.ts";
 import type { Archiver } from "./archiving/archiver.ts";
 import { BlockedRequests } from "./requests/blocked-requests.ts";
-import { RunAdmission } from "./run-admission.ts";
 import { Compactor } from "./snapshots/compactor.ts";
 import { CopyWaits } from "./requests/copy-waits.ts";
 import { followOptions, onLinksEncrypted, tlsPortOf, transportOptionsOf } from "./configured.ts";
@@ -95,7 +94,6 @@ export class ClusterMember {
   readonly haltRecovery: HaltRecovery;
   readonly ownSettings: OwnSettings;
   readonly blocked: BlockedRequests;
-  readonly runs = new RunAdmission(this);
   readonly limits: LeaderLimits;
   disposition: MemberDisposition = "wait";
   readonly checkpoint: IdleCheckpoint;

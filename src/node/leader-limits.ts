@@ -11,7 +11,7 @@ import { LeaderStreamSettings } from "./leader-stream-settings.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { OwnCall } from "./requests/own-call.ts";
 import { Request } from "./requests/request.ts";
-import { refusalOfWrite } from "./requests/write-admission.ts";
+import { admitWrite, refusalWhenFull } from "./requests/write-admission.ts";
 
 export type LeaderLimitsOptions = EvictionOptions & Pick<ClusterMemberOptions, "commands" | "logger">;
 
@@ -56,14 +56,9 @@ export class LeaderLimits {
     const { commands, member } = this.#options;
     const { keyspace } = member.replica.stateMachine;
     const isMemoryFull = isOutOfMemory(keyspace, this.#usable);
-    return refusalOfWrite(request, { commands, level: member.level, isMemoryFull, keyspace });
-  }
-
-  /** Whether `refusalOf` would be null for any single-key command of the cluster's level. */
-  admitsAllWrites(): boolean {
-    this.#replicateLimits();
-    const { keyspace } = this.#options.member.replica.stateMachine;
-    return !keyspace.isFull && !isOutOfMemory(keyspace, this.#usable);
+    const refusal = admitWrite(request, commands, member.level);
+    if (refusal !== null || !(isMemoryFull || keyspace.isFull)) return refusal;
+    return refusalWhenFull(request, commands, member.level, keyspace);
   }
 
   /** The configured limits, without eviction while a member's build is too old for it. */
@@ -93,7 +88,11 @@ export class LeaderLimits {
     const { member } = this.#options;
     const limits = this.#configured;
     if (areSameLimits(limits, this.#proposed ?? member.replica.stateMachine.keyspace.limits)) return;
-    if (member.disposition !== "serve" || !member.rules.replicatesLimits) return;
+    if (member.disposition === "serve" && member.rules.replicatesLimits) this.#propose(limits);
+  }
+
+  #propose(limits: Limits): void {
+    const { member } = this.#options;
     const call = new OwnCall(() => {
       if (this.#proposed === limits) this.#proposed = null;
     });

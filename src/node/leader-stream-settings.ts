@@ -41,7 +41,11 @@ export class LeaderStreamSettings {
     const settings = this.#configured;
     const replicated = this.#proposed ?? member.replica.stateMachine.keyspace.streamSettings;
     if (areSameStreamSettings(settings, replicated)) return;
-    if (member.disposition !== "serve" || !member.rules.replicatesStreamSettings) return;
+    if (member.disposition === "serve" && member.rules.replicatesStreamSettings) this.#propose(settings);
+  }
+
+  #propose(settings: StreamSettings): void {
+    const { member } = this.#options;
     const call = new OwnCall(() => {
       if (this.#proposed === settings) this.#proposed = null;
     });

@@ -59,7 +59,6 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
   const { clock, commands, executedFor } = options;
   return new ProxyTarget({
     commands,
-    runs: member.runs,
     standing: () => proxyStandingOf(member),
     ...(executedFor === undefined ? {} : { executed: executedFor }),
     waitRefusal: () => (member.disposition === "serve" ? member.sharding.holdRefusal : member.waitRefusal),

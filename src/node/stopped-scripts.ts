@@ -46,7 +46,10 @@ export class StoppedScripts implements ScriptStops {
 
   /** The error reply to a write that calls one of these scripts, by itself or in a transaction; null for others. */
   refusalOf(call: Call, keyspace: Keyspace): string | null {
-    if (call.command.runsOthers !== true || !this.#hasAny()) return null;
+    return call.command.runsOthers === true && this.#hasAny() ? this.#refusalOfScripts(call, keyspace) : null;
+  }
+
+  #refusalOfScripts(call: Call, keyspace: Keyspace): string | null {
     return refusalOfCalls(call, this.#options.commands, scriptErrors.refusedAfterStop, (each) =>
       this.#untilMs.has(scriptIdOf(each, keyspace) ?? ""),
     );

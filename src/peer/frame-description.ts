@@ -92,16 +92,20 @@ function describeRejection(response: AppendEntriesResponse, requestTerm: Term): 
 function describeRequests(fields: readonly HeaderField[], body: readonly Uint8Array[]): string {
   const items = decodeRequests(fields, wholeOf(body));
   if (typeof items === "string") return malformed("client commands", items);
-  const ids = items.flatMap((item) => (item.kind === "request" ? [item.requestId] : []));
+  const ids: number[] = [];
+  let closedCount = 0;
+  items.forEach((item) => (item.kind === "request" ? ids.push(item.requestId) : closedCount++));
   const parts = [];
   if (ids.length > 0) parts.push(`${countOf(ids.length, "client command")}, ${requestsOf(ids)}`);
-  if (ids.length < items.length) parts.push(`${countOf(items.length - ids.length, "client")} disconnected`);
+  if (closedCount > 0) parts.push(`${countOf(closedCount, "client")} disconnected`);
   return `${parts.join(", ")}, ${bytesOf(body)} bytes`;
 }
 
 function describeResponses(fields: readonly HeaderField[], body: readonly Uint8Array[]): string {
-  const responses = decodeResponses(fields, wholeOf(body));
-  if (typeof responses === "string") return malformed("replies to clients", responses);
+  const items = decodeResponses(fields, wholeOf(body));
+  if (typeof items === "string") return malformed("replies to clients", items);
+  const responses: { readonly kind: string; readonly requestId: number }[] = [];
+  items.forEach(({ kind, requestId }) => responses.push({ kind, requestId }));
   const part = (kind: string, words: string): string => {
     const count = responses.filter((response) => response.kind === kind).length;
     return count === 0 ? "" : `, ${count} ${words}`;

@@ -14,13 +14,13 @@
 // Numbers are little-endian; "u16 + user" is a length and that many bytes. Strings are byte strings (one char per byte,
 // below 256), written as those bytes: UTF-8 would double every byte from 128 on.
 
-import type { Arguments } from "../base/argument-views.ts";
+import type { Arguments, GivenArguments } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
 import { ByteRange, type ByteString, writeBytes } from "../base/byte-range.ts";
 import type { Term } from "../raft/types.ts";
 
 /** One command of one client of the sending node. */
-export interface ProxyRequest<Args extends Arguments = readonly string[]> {
+export interface ProxyRequest<Args = GivenArguments> {
   readonly kind: "request";
   /** Chosen by the sender, unique on the link; the response carries it. A safe integer from 0. */
   readonly requestId: number;
@@ -53,9 +53,9 @@ export interface ProxyClientClosed {
 
 export type ProxyRequestItem = ProxyRequest | ProxyClientClosed;
 
-export type ProxyResponse<Bytes extends Uint8Array | ByteRange = Uint8Array> =
+export type ProxyResponse =
   /** The whole reply in the request's protocol. */
-  | { readonly kind: "reply"; readonly requestId: number; readonly bytes: Bytes }
+  | { readonly kind: "reply"; readonly requestId: number; readonly bytes: Uint8Array | ByteRange }
   /** Surely not executed and never will be: it may be sent again, here or elsewhere. */
   | { readonly kind: "notExecuted"; readonly requestId: number }
   /** Executed, not executed, or yet to be executed: nobody can tell. */
@@ -65,9 +65,13 @@ export type ProxyResponse<Bytes extends Uint8Array | ByteRange = Uint8Array> =
   /** Comes right before the reply, if the request has asked for it and there is something to tell. */
   | { readonly kind: "report"; readonly requestId: number; readonly bytes: Uint8Array };
 
-/** What can be sent: the bytes of a request's arguments or of a reply may be ranges, which are copied at once. */
+/** What can be sent: its arguments may be ranges, which are copied at once. */
 export type SentRequest = ProxyRequest<Arguments>;
-export type SentResponse = ProxyResponse<Uint8Array | ByteRange>;
+
+/** The items of a frame. An item may be valid only during its visit, and whoever keeps its views holds them. */
+export interface FrameItems<Item> {
+  forEach(visit: (item: Item) => void): void;
+}
 
 export const requestKind = 0;
 export const clientClosedKind = 1;
@@ -138,7 +142,7 @@ export class ProxyBatch {
   }
 
   /** Adds a response; the bytes of its reply are copied. */
-  response(response: SentResponse): void {
+  response(response: ProxyResponse): void {
     const bytes = "bytes" in response ? response.bytes : noBytes;
     assert(bytes.length <= lengthMax, "a reply is below 4 GB");
     this.#reserve(responseHeadBytes + bytes.length);

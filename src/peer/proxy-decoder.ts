@@ -1,11 +1,14 @@
-// Reads the frames of the proxy channel, whose format is in proxy-codec.ts. The items of a pipeline can be left undecoded, as a *group*.
+// Reads the frames of the proxy channel, whose format is in proxy-codec.ts. A frame is first checked as a whole, so nothing of a malformed
+// one is handed out. Its commands and replies then stay bytes, and one object stands for one item after the other.
 
-import { type ArgumentViews, viewedArgumentsMax } from "../base/argument-views.ts";
-import { type ByteRange, uint32At } from "../base/byte-range.ts";
+import { ArgumentViews } from "../base/argument-views.ts";
+import { ByteRange, commonBytes, uint32At } from "../base/byte-range.ts";
+import { freedBytesMin, SharedBytes } from "../base/free-bytes.ts";
 import type { Term } from "../raft/types.ts";
 import { FieldReader, type HeaderField } from "./header-codec.ts";
 import {
   clientClosedKind,
+  type FrameItems,
   oneServerFlag,
   oneShardFlag,
   type ProxyRequest,
@@ -13,217 +16,128 @@ import {
   type ProxyResponse,
   reportKinds,
   requestKind,
-  responseHeadBytes,
   responseKinds,
   termRequestKind,
 } from "./proxy-codec.ts";
 
-/** Consecutive requests of one client that differ only in their commands, and whose ids count up from `requestId`. They are not decoded yet. */
-export interface RequestGroup extends Omit<ProxyRequest, "kind" | "args"> {
-  readonly kind: "requests";
-  /** Their items; a view of the frame. */
-  readonly bytes: Buffer;
-  /** Of each item, up to its count of arguments. */
-  readonly headBytes: number;
-}
+/** The memory of a frame is reused, so views need a copy of it. The arguments in a larger frame become strings instead. */
+const copiedBytesMax = 2 * 1024 * 1024;
 
-/** Replies whose request ids count up from `requestId`, as their items; a view of the frame. */
-export interface ReplyGroup {
-  readonly kind: "replies";
-  readonly requestId: number;
-  readonly bytes: Buffer;
-}
-
-/** A group is at most so large. */
-const groupedCountMax = 1000;
-const groupedBytesMax = 256 * 1024;
-
-const replyKind = responseKinds.indexOf("reply");
 const noBytes = new Uint8Array(0);
 
-/** All items of a frame of requests, or what is wrong with it. Nothing is handed out unless all of it is sound. */
+/** The items of a frame of requests, or what is wrong with it. They can be visited while `body` is valid. */
 export function decodeRequests(
   fields: readonly HeaderField[],
   body: Uint8Array,
-): readonly ProxyRequestItem[] | string {
-  return readRequests<never>(fields, body, () => null);
-}
-
-/** As `decodeRequests`, with a group for each pipeline. */
-export function decodeRequestGroups(
-  fields: readonly HeaderField[],
-  body: Uint8Array,
-): readonly (ProxyRequestItem | RequestGroup)[] | string {
-  return readRequests(fields, body, readRequestGroup);
-}
-
-function readRequests<Group>(
-  fields: readonly HeaderField[],
-  body: Uint8Array,
-  readGroup: (reader: BodyReader) => Group | null,
-): readonly (ProxyRequestItem | Group)[] | string {
-  const reader = new BodyReader(body, itemCount(fields, body));
-  if (reader.itemsLeft === 0) return badCount;
-  const items: (ProxyRequestItem | Group)[] = [];
-  while (reader.itemsLeft > 0 && reader.error === null) {
-    const group = readGroup(reader);
-    if (group !== null) items.push(group);
-    else items.push(readRequestItem(reader));
+): FrameItems<ProxyRequestItem> | string {
+  const count = itemCount(fields, body);
+  if (count === 0) return badCount;
+  const request = new ReceivedRequest();
+  const reader = new BodyReader(body);
+  for (let left = count; left > 0 && reader.error === null; left--) {
+    if (readRequestItem(reader, request) !== request) continue;
+    const argCount = reader.uint32();
+    if (argCount === 0) reader.fail("a request without a command");
+    for (let at = 0; at < argCount && reader.error === null; at++) reader.skip(reader.uint32());
   }
-  reader.end();
-  return reader.error ?? items;
+  return reader.end() ?? { forEach: (visit) => visitRequests(body, request, visit) };
 }
 
-function readRequestItem(reader: BodyReader): ProxyRequestItem {
-  const kind = reader.beginItem();
+function visitRequests(
+  body: Uint8Array,
+  request: ReceivedRequest,
+  visit: (item: ProxyRequestItem) => void,
+): void {
+  const copy = body.length <= copiedBytesMax ? new Uint8Array(body) : null;
+  const shared = copy !== null && copy.length >= freedBytesMin ? new SharedBytes(copy) : null;
+  for (const reader = new BodyReader(body); reader.offset < body.length;) {
+    const item = readRequestItem(reader, request);
+    if (item !== request) {
+      visit(item);
+      continue;
+    }
+    const argCount = reader.uint32();
+    const views = ArgumentViews.take(argCount);
+    reader.offset = views.readList(copy ?? body, reader.offset, argCount);
+    if (shared !== null) views.keep(shared);
+    request.args = copy === null ? views.strings : views;
+    visit(request);
+    views.release();
+  }
+  shared?.release();
+}
+
+/** Returns `request`, read up to its count of arguments, or an item of another kind. */
+function readRequestItem(reader: BodyReader, request: ReceivedRequest): ProxyRequestItem {
+  const kind = reader.uint8();
   if (kind === clientClosedKind) return { kind: "clientClosed", clientId: reader.id("clientId") };
   if (kind !== requestKind && kind !== termRequestKind) reader.fail(`request kind ${kind} is unknown`);
-  const head = readHead(reader, kind);
-  const argCount = reader.uint32();
-  if (argCount === 0) reader.fail("a request without a command");
-  const args: string[] = [];
-  while (args.length < argCount && reader.error === null) args.push(reader.text(reader.uint32()));
-  return { kind: "request", ...head, args };
+  request.term = kind === termRequestKind ? readTerm(reader) : 0;
+  request.requestId = reader.id("requestId");
+  request.clientId = reader.id("clientId");
+  request.dbIndex = reader.uint16();
+  request.protocol = readProtocol(reader);
+  const flags = readFlags(reader);
+  request.noTouch = (flags & 1) === 1;
+  request.report = reportKinds[(flags & ~routingFlags) >>> 1];
+  request.seesOneServer = (flags & oneServerFlag) === 0 ? undefined : true;
+  request.assumesOneShard = (flags & oneShardFlag) === 0 ? undefined : true;
+  request.user = reader.text(reader.uint16(), request.user);
+  return request;
 }
 
-/** Null, having read nothing, unless at least two requests of a group come next. */
-function readRequestGroup(reader: BodyReader): RequestGroup | null {
-  const { body, offset: from, itemsLeft } = reader;
-  const kind = body[from];
-  if (itemsLeft < 2 || (kind !== requestKind && kind !== termRequestKind)) return null;
-  const idAt = kind === termRequestKind ? 9 : 1;
-  const userAt = idAt + 22;
-  if (from + userAt > body.length) return null;
-  const headBytes = userAt + body.readUInt16LE(from + userAt - 2);
-  const firstId = body.readDoubleLE(from + idAt);
-  let to = from;
-  let count = 0;
-  for (; count < Math.min(itemsLeft, groupedCountMax); count++) {
-    const end = endOfArguments(body, to + headBytes);
-    if (end === 0 || end - from > groupedBytesMax || body.readDoubleLE(to + idAt) !== firstId + count) break;
-    if (
-      !areEqual(body, from, to, idAt) ||
-      !areEqual(body, from + idAt + 8, to + idAt + 8, headBytes - idAt - 8)
-    )
-      break;
-    to = end;
-  }
-  if (count < 2 || !Number.isSafeInteger(firstId + count)) return null;
-  const head = readHead(reader, reader.beginItem());
-  reader.skip(to, count - 1);
-  return { kind: "requests", ...head, bytes: body.subarray(from, to), headBytes };
+class ReceivedRequest implements ProxyRequest {
+  readonly kind = "request";
+  requestId = 0;
+  clientId = 0;
+  dbIndex = 0;
+  protocol: 2 | 3 = 2;
+  noTouch = false;
+  seesOneServer: true | undefined = undefined;
+  assumesOneShard: true | undefined = undefined;
+  report: ProxyRequest["report"] = undefined;
+  user = "";
+  args: ProxyRequest["args"] = [];
+  term: Term = 0;
 }
 
-/** Where the arguments end whose count stands at `offset`; 0 if they are truncated, none, or too many for views. */
-function endOfArguments(body: Buffer, offset: number): number {
-  const count = offset + 4 <= body.length ? uint32At(body, offset) : 0;
-  if (count === 0 || count > viewedArgumentsMax) return 0;
-  let at = offset + 4;
-  for (let left = count; left > 0; left--) {
-    if (at + 4 > body.length) return 0;
-    at += 4 + uint32At(body, at);
-  }
-  return at <= body.length ? at : 0;
-}
-
-function areEqual(body: Buffer, one: number, other: number, length: number): boolean {
-  for (let at = 0; at < length; at++) if (body[one + at] !== body[other + at]) return false;
-  return true;
-}
-
-/** Gives `views` the command of the item at `offset` of a group's bytes, and returns where the item ends. */
-export function readGroupedRequest(
-  bytes: Uint8Array,
-  offset: number,
-  headBytes: number,
-  views: ArgumentViews,
-): number {
-  return views.readList(bytes, offset + headBytes + 4, uint32At(bytes, offset + headBytes));
-}
-
-/** The id in the item at `offset` of a group's bytes. */
-export function idOfGroupedRequest(bytes: Buffer, offset: number): number {
-  return bytes.readDoubleLE(offset + (bytes[offset] === termRequestKind ? 9 : 1));
-}
-
-/** The requests of a group, each by itself. */
-export function requestsOfGroup({ bytes }: RequestGroup): ProxyRequest[] {
-  const reader = new BodyReader(bytes, groupedCountMax);
-  const requests: ProxyRequest[] = [];
-  while (reader.offset < bytes.length) requests.push(readRequestItem(reader) as ProxyRequest);
-  return requests;
-}
-
-/** Makes `reply` the reply of the item at `offset` of a group's bytes, and returns where the item ends. */
-export function readGroupedReply({ bytes }: ReplyGroup, offset: number, reply: ByteRange): number {
-  reply.set(bytes, offset + responseHeadBytes, uint32At(bytes, offset + responseHeadBytes - 4));
-  return reply.from + reply.length;
-}
-
-/** All responses of a frame, or what is wrong with it. The replies' bytes are views of `body`. */
+/** As `decodeRequests`, for responses. Their bytes are views of `body`. */
 export function decodeResponses(
   fields: readonly HeaderField[],
   body: Uint8Array,
-): readonly ProxyResponse[] | string {
-  return readResponses<never>(fields, body, () => null);
+): FrameItems<ProxyResponse> | string {
+  const count = itemCount(fields, body);
+  if (count === 0) return badCount;
+  const error = readResponses(body, count, () => undefined);
+  return error ?? { forEach: (visit) => void readResponses(body, count, visit) };
 }
 
-/** As `decodeResponses`, with a group for the replies to each pipeline. */
-export function decodeReplyGroups(
-  fields: readonly HeaderField[],
+/** Returns what is wrong, or null. */
+function readResponses(
   body: Uint8Array,
-): readonly (ProxyResponse | ReplyGroup)[] | string {
-  return readResponses(fields, body, readReplyGroup);
-}
-
-/** As `readRequestGroup`. */
-function readReplyGroup(reader: BodyReader): ReplyGroup | null {
-  const { body, offset: from, itemsLeft } = reader;
-  if (itemsLeft < 2 || from + responseHeadBytes > body.length) return null;
-  const requestId = body.readDoubleLE(from + 1);
-  let to = from;
-  let count = 0;
-  for (; count < itemsLeft && to + responseHeadBytes <= body.length && body[to] === replyKind; count++) {
-    const end = to + responseHeadBytes + uint32At(body, to + responseHeadBytes - 4);
-    if (end > body.length || body.readDoubleLE(to + 1) !== requestId + count) break;
-    to = end;
-  }
-  if (
-    count < 2 ||
-    requestId < 0 ||
-    !Number.isSafeInteger(requestId) ||
-    !Number.isSafeInteger(requestId + count)
-  )
-    return null;
-  reader.skip(to, count);
-  return { kind: "replies", requestId, bytes: body.subarray(from, to) };
-}
-
-function readResponses<Group>(
-  fields: readonly HeaderField[],
-  body: Uint8Array,
-  readGroup: (reader: BodyReader) => Group | null,
-): readonly (ProxyResponse | Group)[] | string {
-  const reader = new BodyReader(body, itemCount(fields, body));
-  if (reader.itemsLeft === 0) return badCount;
-  const responses: (ProxyResponse | Group)[] = [];
-  while (reader.itemsLeft > 0 && reader.error === null) {
-    const group = readGroup(reader);
-    if (group !== null) {
-      responses.push(group);
+  count: number,
+  visit: (response: ProxyResponse) => void,
+): string | null {
+  const reader = new BodyReader(body);
+  const reply = { kind: "reply" as const, requestId: 0, bytes: new ByteRange() };
+  for (let left = count; left > 0 && reader.error === null; left--) {
+    const kind = responseKinds[reader.uint8()];
+    const requestId = reader.id("requestId");
+    const length = reader.uint32();
+    if (kind === "reply") {
+      reply.requestId = requestId;
+      reply.bytes.set(body, reader.offset, length);
+      reader.skip(length);
+      visit(reply);
       continue;
     }
-    const kind = responseKinds[reader.beginItem()];
-    const requestId = reader.id("requestId");
-    const bytes = reader.bytes(reader.uint32());
+    const bytes = reader.bytes(length);
     if (kind === undefined) reader.fail("a response of unknown kind");
-    else if (kind === "reply" || kind === "waits" || kind === "report")
-      responses.push({ kind, requestId, bytes });
-    else if (bytes.length > 0) reader.fail(`bytes in a response of kind ${kind}`);
-    else responses.push({ kind, requestId });
+    else if (kind === "waits" || kind === "report") visit({ kind, requestId, bytes });
+    else if (length > 0) reader.fail(`bytes in a response of kind ${kind}`);
+    else visit({ kind, requestId });
   }
-  reader.end();
-  return reader.error ?? responses;
+  return reader.end();
 }
 
 const badCount = "invalid number of items";
@@ -237,32 +151,6 @@ function itemCount(fields: readonly HeaderField[], body: Uint8Array): number {
 }
 
 const routingFlags = oneServerFlag | oneShardFlag;
-
-function readHead(reader: BodyReader, kind: number): Omit<ProxyRequest, "kind" | "args"> {
-  const term = kind === termRequestKind ? readTerm(reader) : 0;
-  const requestId = reader.id("requestId");
-  const clientId = reader.id("clientId");
-  const dbIndex = reader.uint16();
-  const protocol = readProtocol(reader);
-  const flags = readFlags(reader);
-  const noTouch = (flags & 1) === 1;
-  const report = reportKinds[(flags & ~routingFlags) >>> 1];
-  const seesOneServer = (flags & oneServerFlag) === 0 ? undefined : true;
-  const assumesOneShard = (flags & oneShardFlag) === 0 ? undefined : true;
-  const user = reader.text(reader.uint16());
-  return {
-    requestId,
-    clientId,
-    dbIndex,
-    protocol,
-    noTouch,
-    seesOneServer,
-    assumesOneShard,
-    report,
-    user,
-    term,
-  };
-}
 
 function readTerm(reader: BodyReader): Term {
   const term = reader.id("term");
@@ -287,40 +175,28 @@ function readProtocol(reader: BodyReader): 2 | 3 {
 class BodyReader {
   readonly body: Buffer;
   offset = 0;
-  itemsLeft: number;
   error: string | null = null;
 
-  constructor(body: Uint8Array, count: number) {
-    this.itemsLeft = count;
+  constructor(body: Uint8Array) {
     this.body = Buffer.from(body.buffer, body.byteOffset, body.length);
   }
 
-  /** Returns its kind. */
-  beginItem(): number {
-    this.itemsLeft--;
-    return this.uint8();
-  }
-
-  /** The caller has checked the `count` items up to `offset`. */
-  skip(offset: number, count: number): void {
-    this.offset = offset;
-    this.itemsLeft -= count;
+  skip(length: number): void {
+    if (this.#has(length)) this.offset += length;
   }
 
   uint8(): number {
-    return this.#has(1) ? this.body.readUInt8(this.offset++) : 0;
+    return this.#has(1) ? this.body[this.offset++]! : 0;
   }
 
   uint16(): number {
-    if (!this.#has(2)) return 0;
-    this.offset += 2;
-    return this.body.readUInt16LE(this.offset - 2);
+    return this.uint8() + 256 * this.uint8();
   }
 
   uint32(): number {
     if (!this.#has(4)) return 0;
     this.offset += 4;
-    return this.body.readUInt32LE(this.offset - 4);
+    return uint32At(this.body, this.offset - 4);
   }
 
   id(name: string): number {
@@ -338,14 +214,19 @@ class BodyReader {
     return this.body.subarray(this.offset - length, this.offset);
   }
 
-  text(length: number): string {
+  /** Returns `last` if that has the same bytes. */
+  text(length: number, last: string): string {
     if (!this.#has(length)) return "";
+    const from = this.offset;
     this.offset += length;
-    return this.body.latin1Slice(this.offset - length, this.offset);
+    const isSame = length === last.length && commonBytes(this.body, from, last) === length;
+    return isSame ? last : this.body.latin1Slice(from, this.offset);
   }
 
-  end(): void {
+  /** After the last item: what is wrong with the body, or null. */
+  end(): string | null {
     if (this.offset !== this.body.length) this.fail("bytes after the last item");
+    return this.error;
   }
 
   fail(error: string): void {

@@ -5,7 +5,7 @@ import { framePrefixBytes, frameType } from "./frame.ts";
 import { headerBytesMax } from "./header-codec.ts";
 import type { Link } from "./link.ts";
 import { ProxyBatch, requestSizeBytes, responseHeadBytes } from "./proxy-codec.ts";
-import type { SentRequest, SentResponse } from "./proxy-codec.ts";
+import type { SentRequest, ProxyResponse } from "./proxy-codec.ts";
 import type { TransportOptions } from "./transport-options.ts";
 
 /**
@@ -57,7 +57,7 @@ export class ProxySender {
    * that would never come, and learns so that the outcome is unknown. It is told the same about a reply too large for
    * any frame.
    */
-  response(response: SentResponse): boolean {
+  response(response: ProxyResponse): boolean {
     const sizeBytes = responseHeadBytes + ("bytes" in response ? response.bytes.length : 0);
     if (response.kind === "reply" && frameOverheadBytes + sizeBytes > this.#options.frameBytesMax) {
       return this.response({ kind: "unknownOutcome", requestId: response.requestId });

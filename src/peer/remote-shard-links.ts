@@ -23,7 +23,7 @@ import {
 import type { ProxySession } from "./incoming-link.ts";
 import { Link, type LinkOwner } from "./link.ts";
 import { PeerTrace } from "./peer-trace.ts";
-import type { ProxyRequestItem, ProxyResponse, SentRequest } from "./proxy-codec.ts";
+import type { FrameItems, ProxyRequestItem, ProxyResponse, SentRequest } from "./proxy-codec.ts";
 import { decodeRequests, decodeResponses } from "./proxy-decoder.ts";
 import { ProxySender } from "./proxy-sender.ts";
 import type { LinkEnvironment } from "./transport-options.ts";
@@ -40,11 +40,11 @@ export interface RemoteShardListener {
   /** A link has opened, or may be retried, so requests that could not be sent may be sent now. */
   changed(): void;
   /** As `TransportListener.proxyResponses`, of the node behind link `from`. */
-  responses(from: number, responses: readonly ProxyResponse[]): void;
+  responses(from: number, responses: FrameItems<ProxyResponse>): void;
   /** Link `from` has ended: no answer will come to what is outstanding there. */
   linkDown(from: number): void;
   /** As `TransportListener.proxyRequests`. */
-  requests(session: ProxySession, items: readonly ProxyRequestItem[]): void;
+  requests(session: ProxySession, items: FrameItems<ProxyRequestItem>): void;
   sessionClosed(session: ProxySession): void;
   /** Whether no answer is outstanding on any link. */
   isQuiet(): boolean;
@@ -312,13 +312,13 @@ export class RemoteShardSession implements ProxySession, LinkOwner {
   readonly from: NodeId;
   readonly link: Link;
   readonly #sender: ProxySender;
-  readonly #owner: { requests(items: readonly ProxyRequestItem[]): void; closed(): void };
+  readonly #owner: { requests(items: FrameItems<ProxyRequestItem>): void; closed(): void };
 
   constructor(
     connection: Connection,
     hello: Hello,
     { clock, heartbeats, logger, options }: LinkEnvironment,
-    owner: { requests(items: readonly ProxyRequestItem[]): void; closed(): void },
+    owner: { requests(items: FrameItems<ProxyRequestItem>): void; closed(): void },
   ) {
     this.from = hello.from;
     this.#owner = owner;

@@ -36,13 +36,8 @@ import { decodeMessage, encodeMessage, frameTypeOf } from "./message-codec.ts";
 import type { FramedMessage } from "./message-codec.ts";
 import { OutgoingPeer } from "./outgoing-peer.ts";
 import type { PeerOwner, PeerStatistics } from "./outgoing-peer.ts";
-import {
-  decodeReplyGroups,
-  decodeRequestGroups,
-  type ReplyGroup,
-  type RequestGroup,
-} from "./proxy-decoder.ts";
-import type { ProxyRequestItem, ProxyResponse, SentRequest, SentResponse } from "./proxy-codec.ts";
+import { decodeRequests, decodeResponses } from "./proxy-decoder.ts";
+import type { FrameItems, ProxyRequestItem, ProxyResponse, SentRequest } from "./proxy-codec.ts";
 import { decodeAnswer, decodeQuestion, encodeAnswer, encodeQuestion } from "./read-index-codec.ts";
 import type { ReadIndexAnswer, ReadIndexQuestion } from "./read-index-codec.ts";
 import { noSnapshots } from "./snapshots/snapshot-file.ts";
@@ -65,11 +60,11 @@ export interface TransportListener {
   /** A link has ended: our own to `id`, or the one that `id` had opened to us. Not called for links closed from here. */
   peerDisconnected(id: NodeId, channel: Channel, direction: Direction): void;
   /** Commands of clients of `session.from`, in the order in which it sent them. */
-  proxyRequests(session: ProxySession, items: readonly (ProxyRequestItem | RequestGroup)[]): void;
+  proxyRequests(session: ProxySession, items: FrameItems<ProxyRequestItem>): void;
   /** Nobody waits for answers to this session's requests any more. */
   proxySessionClosed(session: ProxySession): void;
   /** Answers to our own requests; the bytes of a reply are valid during the call. */
-  proxyResponses(from: NodeId, responses: readonly (ProxyResponse | ReplyGroup)[]): void;
+  proxyResponses(from: NodeId, responses: FrameItems<ProxyResponse>): void;
   /** The follower `session.from` has reads to answer. */
   readIndexAsked(session: ProxySession, question: ReadIndexQuestion): void;
   readIndexAnswered(from: NodeId, answer: ReadIndexAnswer): void;
@@ -364,7 +359,7 @@ export class Transport {
   }
 
   /** The reply's bytes are copied. False when the session has ended, or ends now because too much waits in it. */
-  sendProxyResponse(session: ProxySession, response: SentResponse): boolean {
+  sendProxyResponse(session: ProxySession, response: ProxyResponse): boolean {
     const incoming = this.#incoming.get(session.from, "proxy");
     return incoming === session && incoming.sender.response(response);
   }
@@ -503,14 +498,14 @@ export class Transport {
   }
 
   #proxyRequests(incoming: IncomingLink, frame: Frame): string | null {
-    const items = decodeRequestGroups(frame.fields, frame.body);
+    const items = decodeRequests(frame.fields, frame.body);
     if (typeof items === "string") return `malformed proxy requests: ${items}`;
     this.#listener.proxyRequests(incoming, items);
     return null;
   }
 
   #proxyResponses(from: NodeId, frame: Frame): string | null {
-    const responses = decodeReplyGroups(frame.fields, frame.body);
+    const responses = decodeResponses(frame.fields, frame.body);
     if (typeof responses === "string") return `malformed proxy responses: ${responses}`;
     this.#listener.proxyResponses(from, responses);
     return null;

@@ -17,7 +17,7 @@ import { freedBytesMin, freeBytes } from "../base/free-bytes.ts";
 /** Parts of a cut string at least this long become pieces as they are; smaller ones are gathered to such pieces first. */
 const pieceBytesMin = 64 * 1024;
 /** A cut string up to this length is gathered whole, which leaves no pieces for the garbage collector. */
-const wholeBytesMax = 1024 * 1024;
+export const wholeBytesMax = 1024 * 1024;
 /** The pieces of a longer string are put together only by whoever looks into it first: it takes up to a second for 512 MB. */
 const ropeBytesMin = 16 * 1024 * 1024;
 /** A gathering buffer larger than this is given back when its token is complete. */
@@ -50,8 +50,6 @@ export class ByteInput {
   #queueHead = 0;
   #queuedBytes = 0;
   #readBefore = 0;
-  /** So many bytes of the first chunk in the queue have gone into the joined one. */
-  #resumedAt = 0;
 
   #gathered: Buffer = emptyBuffer;
   #gatheredBytes = 0;
@@ -96,7 +94,7 @@ export class ByteInput {
       return false;
     }
     this.#queueHead++;
-    this.#queuedBytes -= next.length - this.#resumedAt;
+    this.#queuedBytes -= next.length;
     if (this.#queueHead === this.#queue.length) {
       this.#queue = [];
       this.#queueHead = 0;
@@ -111,15 +109,11 @@ export class ByteInput {
   /** Takes all unread bytes away, in one piece. No token may be half read. */
   takeUnread(): Uint8Array {
     assert(!this.midToken, "no token is half read");
-    const parts: Uint8Array[] = [this.chunk.subarray(this.position, this.end)];
-    for (let index = this.#queueHead; index < this.#queue.length; index++) {
-      const part = this.#queue[index];
-      if (part !== undefined) parts.push(index === this.#queueHead ? part.subarray(this.#resumedAt) : part);
-    }
+    const parts = [this.chunk.subarray(this.position, this.end), ...this.#queue.slice(this.#queueHead)];
     this.position = this.end;
     this.#queue = [];
     this.#queueHead = 0;
-    this.#queuedBytes = this.#resumedAt = 0;
+    this.#queuedBytes = 0;
     const rest = Buffer.concat(parts);
     this.advance();
     return rest;
@@ -152,13 +146,34 @@ export class ByteInput {
    * again with the same numbers until it gives a string.
    */
   readString(length: number, dropAfter: number): string | null {
+    if (!this.#collect(length, dropAfter)) return null;
+    if (this.#pieces.length === 0) return this.#takeGathered();
+    if (this.#gatheredBytes > 0) this.#addPiece(this.#takeGathered());
+    const pieces = this.#pieces;
+    this.#pieces = [];
+    this.#piecesBytes = 0;
+    if (pieces.length === 1) return pieces[0] ?? "";
+    return length < ropeBytesMin ? pieces.join("") : pieces.reduce((rope, piece) => rope + piece);
+  }
+
+  /** As `readString`, for at most `wholeBytesMax` bytes. They are at the start of a buffer that belongs to the caller. */
+  readBuffer(length: number, dropAfter: number): Buffer | null {
+    if (!this.#collect(length, dropAfter)) return null;
+    const bytes = this.#gathered;
+    this.#gathered = emptyBuffer;
+    this.#gatheredBytes = 0;
+    return bytes;
+  }
+
+  /** Reads on in a string of `length` bytes; true when it is complete, as pieces and gathered bytes. */
+  #collect(length: number, dropAfter: number): boolean {
     while (this.#dropLeft < 0) {
       const missing = length - this.#piecesBytes - this.#gatheredBytes;
       if (missing === 0) {
         this.#dropLeft = dropAfter;
         break;
       }
-      if (!this.advance()) return null;
+      if (!this.advance()) return false;
       const to = Math.min(this.end, this.position + missing);
       if (length <= wholeBytesMax) this.#gather(this.position, to, length);
       else if (this.#gatheredBytes === 0 && to - this.position >= pieceBytesMin) {
@@ -173,49 +188,16 @@ export class ByteInput {
         }
       }
     }
-    if (!this.#drop()) return null;
-    if (this.#pieces.length === 0) return this.#takeGathered();
-    if (this.#gatheredBytes > 0) this.#addPiece(this.#takeGathered());
-    const pieces = this.#pieces;
-    this.#pieces = [];
-    this.#piecesBytes = 0;
-    if (pieces.length === 1) return pieces[0] ?? "";
-    return length < ropeBytesMin ? pieces.join("") : pieces.reduce((rope, piece) => rope + piece);
-  }
-
-  /** How many chunks wait behind the one at hand. */
-  get queuedChunks(): number {
-    return this.#queue.length - this.#queueHead;
-  }
-
-  /** Makes one chunk of the next `length` bytes, which have arrived and reach beyond the chunk at hand. No token is half read. */
-  join(length: number): void {
-    const { readBytes } = this;
-    const joined = Buffer.allocUnsafeSlow(length);
-    for (let filled = 0; filled < length && this.advance();) {
-      const to = Math.min(this.end, this.position + length - filled);
-      filled += this.chunk.copy(joined, filled, this.position, to);
-      this.position = to;
-    }
-    if (this.position < this.end) {
-      this.#queue.splice(this.#queueHead, 0, this.chunk);
-      this.#queuedBytes += this.end - this.position;
-      this.#resumedAt = this.position;
-    } else this.onLeft(this.chunk);
-    this.chunk = joined;
-    this.position = 0;
-    this.end = length;
-    this.#readBefore = readBytes;
+    return this.#drop();
   }
 
   #enter(chunk: Uint8Array): void {
     this.onLeft(this.chunk);
-    this.#readBefore += this.end - this.#resumedAt;
+    this.#readBefore += this.end;
     this.chunk = Buffer.isBuffer(chunk)
       ? chunk
       : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
-    this.position = this.#resumedAt;
-    this.#resumedAt = 0;
+    this.position = 0;
     this.end = chunk.length;
   }
 
@@ -239,7 +221,7 @@ export class ByteInput {
   #gather(from: number, to: number, roomBytesMax: number): void {
     const needed = this.#gatheredBytes + to - from;
     if (needed > this.#gathered.length) {
-      const grown = Buffer.allocUnsafeSlow(Math.max(64, needed, Math.min(needed * 2, roomBytesMax)));
+      const grown = Buffer.allocUnsafeSlow(Math.max(64, needed, Math.min(needed * 4, roomBytesMax)));
       this.#gathered.copy(grown, 0, 0, this.#gatheredBytes);
       this.#replaceGathered(grown);
     }

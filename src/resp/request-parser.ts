@@ -5,19 +5,19 @@
 //   any other first byte: an inline command, up to LF (a CR before it is dropped)
 //   but a connection that begins with the byte 22 begins with a TLS handshake
 //
-// `next` makes strings of the arguments. Between two commands, the caller may instead read whole requests from the chunk itself
-// (request-scanner.ts), and `skipTo` their end.
+// An argument stays where it is, as a range of its chunk. One that the end of a chunk cuts is gathered into a string, or into a buffer
+// of its own if it is long.
 //
 // Limits and texts were compared with redis-server 7.0.15, see test/integration/clients/protocol-errors.oracle.test.ts. Where
 // Redis' verdict depends on how its reads happened to be cut, ours is that of bytes arriving one by one.
 
+import { ArgumentViews, type GivenArguments } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
+import { freeBytes, freedBytesMin, SharedBytes } from "../base/free-bytes.ts";
 import { parseInt64 } from "../base/numbers/parse-integer.ts";
-import { RecentArguments } from "../base/recent-arguments.ts";
 import { splitArguments } from "../base/split-arguments.ts";
-import { ByteInput, type LineRule } from "./byte-input.ts";
+import { ByteInput, type LineRule, wholeBytesMax } from "./byte-input.ts";
 import { errorFor } from "./errors.ts";
-import type { RequestScanner } from "./request-scanner.ts";
 
 /** Limits that may change while connections are open: the parser looks at them again for every bulk. */
 export interface RequestLimits {
@@ -33,17 +33,12 @@ const unauthenticatedBulkBytesMax = 16_384;
 const stringBytesMax = 0x7fff_ffff;
 /** Inline commands and header lines. */
 const lineBytesMax = 64 * 1024;
-/** Nothing is allocated for arguments that a header merely announces, beyond this many slots. */
-const argumentSlotsMax = 32;
 
 /** Longer numbers are left to the patient reading, and so is everything that is not a plain number. */
 const plainDigitsMax = 9;
 
-/** A cut command of at least this length is worth joining, and so many chunks may wait for that. */
-const joinedBytesMin = 4096;
-const joinedChunksMax = 1024;
-/** If arguments follow the long one, so many bytes are joined for them. */
-const joinedTailBytes = 1024;
+/** A cut argument of at least this length stays bytes: the keyspace would copy it from a string again. */
+const gatheredBytesMin = 4096;
 
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
@@ -60,13 +55,11 @@ const headerRule: LineRule = {
 };
 const inlineRule: LineRule = { terminator: lineFeed, dropAfter: 0, bytesMax: lineBytesMax, zeroHides: true };
 
-const noArguments: string[] = [];
-
 /**
  * An incremental parser of one client's requests. `push` what was received, then call `next` until it gives null.
  *
- * Buffers: a pushed chunk is not copied and must not change until `next` has returned null; from then on the parser holds
- * no reference to it, and the caller may use it again. Arguments never refer to a chunk.
+ * A pushed chunk is not copied, and belongs to the parser from then on. A large one is freed when the parser has left it and the views of
+ * its commands have been released.
  */
 export class RequestParser {
   /** Without authentication Redis allows only small requests; may change between any two calls of `next`. */
@@ -77,22 +70,21 @@ export class RequestParser {
   #error: string | null = null;
   #beginsHandshake = false;
   #kind: "none" | "count" | "inline" | "arguments" = "none";
-  #args: string[] = noArguments;
+  /** The command that is being read. */
+  #views: ArgumentViews | null = null;
+  /** The chunk at hand, if it is large and views refer to it. */
+  #shared: SharedBytes | null = null;
   #argsFilled = 0;
   #argsTotal = 0;
   /** Length of the argument whose header has been read; -1 between arguments. */
   #bulkBytes = -1;
-  readonly #recent = new RecentArguments();
   /** `readBytes` at the end of the last complete command. */
   #completeAt = 0;
-  /** `completeAt` when a command was last joined. */
-  #joinedAt = -1;
 
-  /** `onLeft` is called with each chunk that the parser will not read again. */
-  constructor(limits: RequestLimits, authenticated: boolean, onLeft?: (chunk: Buffer) => void) {
+  constructor(limits: RequestLimits, authenticated: boolean) {
     this.#limits = limits;
     this.authenticated = authenticated;
-    if (onLeft !== undefined) this.#input.onLeft = onLeft;
+    this.#input.onLeft = (chunk) => this.#left(chunk);
   }
 
   /** The error to answer before closing the connection (`ERR Protocol error: …`), once `next` has come to it; else null. */
@@ -114,8 +106,8 @@ export class RequestParser {
     this.#input.push(chunk);
   }
 
-  /** The next complete command, at least one argument, as byte strings; null when there is none, or an `error`. */
-  next(): string[] | null {
+  /** The next complete command, at least one argument; null when there is none, or an `error`. The caller releases views. */
+  next(): GivenArguments | null {
     if (this.#error !== null) return null;
     for (;;) {
       if (this.#kind === "none" && !this.#begin()) return null;
@@ -124,37 +116,8 @@ export class RequestParser {
       if (args === null) return null;
       this.#kind = "none";
       this.#completeAt = this.#input.readBytes;
-      if (args.length > 0) return args;
+      if (this.#argsTotal > 0) return args;
     }
-  }
-
-  /** The chunk in which the next command begins, at `position`; null while a command is half read, or no byte waits. */
-  get chunkAtCommand(): Buffer | null {
-    return this.#kind === "none" && this.#error === null && this.#input.advance() ? this.#input.chunk : null;
-  }
-
-  get position(): number {
-    return this.#input.position;
-  }
-
-  /** The caller has read the commands of `chunkAtCommand` up to `position`. */
-  skipTo(position: number): void {
-    this.#input.position = position;
-    this.#completeAt = this.#input.readBytes;
-  }
-
-  /**
-   * For the next command, which `scanner` has found to be cut: brings it into one chunk if it is long, so that its value needs no string.
-   * "incomplete" if more bytes have to arrive for that, "no" if it is left to `next`.
-   */
-  joinCutCommand({ cutBulkEnd, isCutInLast }: RequestScanner): "joined" | "incomplete" | "no" {
-    const input = this.#input;
-    const length = cutBulkEnd - input.position;
-    if (length < joinedBytesMin || this.#joinedAt === this.#completeAt) return "no";
-    if (input.unreadBytes < length) return input.queuedChunks < joinedChunksMax ? "incomplete" : "no";
-    input.join(Math.min(input.unreadBytes, isCutInLast ? length : length + joinedTailBytes));
-    this.#joinedAt = this.#completeAt;
-    return "joined";
   }
 
   /**
@@ -193,7 +156,9 @@ export class RequestParser {
     const line = this.#input.readLine(inlineRule);
     if (line === null) return this.#input.lineTooLong ? this.#fail("too big inline request") : null;
     const text = line.charCodeAt(line.length - 1) === carriageReturn ? line.slice(0, -1) : line;
-    return splitArguments(text) ?? this.#fail("unbalanced quotes in request");
+    const args = splitArguments(text) ?? this.#fail("unbalanced quotes in request");
+    this.#argsTotal = args?.length ?? 0;
+    return args;
   }
 
   /** Reads `*<count>` and makes room for the arguments; false when it is cut or wrong. */
@@ -218,33 +183,54 @@ export class RequestParser {
       this.#fail("unauthenticated multibulk length");
       return false;
     }
-    this.#args = new Array<string>(Math.min(count, argumentSlotsMax));
+    this.#views = ArgumentViews.take(count);
     this.#argsFilled = 0;
     this.#argsTotal = count;
     this.#kind = "arguments";
     return true;
   }
 
-  #readArguments(): string[] | null {
+  #readArguments(): ArgumentViews | null {
     const input = this.#input;
-    const args = this.#args;
+    const views = this.#views!;
     while (this.#argsFilled < this.#argsTotal) {
       if (this.#bulkBytes < 0 && !this.#readBulkHeader()) return null;
       const from = input.position;
-      const to = from + this.#bulkBytes;
-      if (to + 2 <= input.end && !input.midToken) {
-        args[this.#argsFilled] = this.#recent.stringOf(this.#argsFilled, input.chunk, from, to);
-        input.position = to + 2;
-      } else {
-        const argument = input.readString(this.#bulkBytes, 2);
-        if (argument === null) return null;
-        args[this.#argsFilled] = argument;
-      }
+      const end = from + this.#bulkBytes + 2;
+      if (end <= input.end && !input.midToken) {
+        views.set(this.#argsFilled, input.chunk, from, this.#bulkBytes);
+        if (input.end >= freedBytesMin) views.keep((this.#shared ??= new SharedBytes(input.chunk)));
+        input.position = end;
+      } else if (!this.#gatherArgument(views)) return null;
       this.#argsFilled++;
       this.#bulkBytes = -1;
     }
-    this.#args = noArguments;
-    return args;
+    this.#views = null;
+    return views;
+  }
+
+  /** Reads an argument that the end of a chunk cuts; false when it has not all arrived. */
+  #gatherArgument(views: ArgumentViews): boolean {
+    const length = this.#bulkBytes;
+    if (length < gatheredBytesMin || length > wholeBytesMax) {
+      const text = this.#input.readString(length, 2);
+      if (text !== null) views.setText(this.#argsFilled, text);
+      return text !== null;
+    }
+    const bytes = this.#input.readBuffer(length, 2);
+    if (bytes === null) return false;
+    views.set(this.#argsFilled, bytes, 0, length);
+    if (length < freedBytesMin) return true;
+    const shared = new SharedBytes(bytes);
+    views.keep(shared);
+    shared.release();
+    return true;
+  }
+
+  #left(chunk: Buffer): void {
+    if (this.#shared !== null) this.#shared.release();
+    else if (chunk.length >= freedBytesMin) freeBytes(chunk);
+    this.#shared = null;
   }
 
   /** Reads `$<length>` into `#bulkBytes`; false when it is cut or wrong. */

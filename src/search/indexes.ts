@@ -1,6 +1,7 @@
 // The indexes of a keyspace on this node. They are derived from the replicated definitions and keys, and are in no snapshot, digest or
 // memory limit: no logged command may use them. A keyspace has none until they are first requested, so tools that replay a log never build any.
 
+import { byteAt, type ByteString } from "../base/byte-range.ts";
 import type { ChangeEvent, ChangeSubscriber } from "../keyspace/change-events.ts";
 import type { Definitions } from "../keyspace/definitions.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
@@ -36,8 +37,9 @@ export class Indexes implements ChangeSubscriber {
   readonly #keyspace: Keyspace;
   readonly #byName = new Map<string, SearchIndex>();
   readonly #byPrefix = new Map<string, Set<SearchIndex>>();
-  /** How many prefixes have each length. */
-  readonly #prefixCounts = new Map<number, number>();
+  /** The different lengths of the prefixes, ascending, and the hashes of the prefixes. */
+  #prefixLengths: readonly number[] = [];
+  #prefixHashes: ReadonlySet<number> = new Set();
   #revision = 0;
   #isStrict = false;
 
@@ -59,16 +61,27 @@ export class Indexes implements ChangeSubscriber {
     return this.#byName.get(name);
   }
 
+  /** False if no index covers the key. Allocates nothing. */
+  mayCover(key: ByteString): boolean {
+    const lengths = this.#prefixLengths;
+    for (let at = 0, hash = 0, hashed = 0; at < lengths.length && lengths[at]! <= key.length; at++) {
+      hash = hashOn(hash, key, hashed, lengths[at]!);
+      hashed = lengths[at]!;
+      if (this.#prefixHashes.has(hash)) return true;
+    }
+    return false;
+  }
+
   /** Whether `test` holds for an index that covers the key. It may be asked twice about one index. */
   someCovering(key: string, test: (index: SearchIndex, key: string) => boolean): boolean {
-    for (const length of this.#prefixCounts.keys()) {
+    for (const length of this.#prefixLengths) {
       const indexes = length > key.length ? undefined : this.#byPrefix.get(key.slice(0, length));
       if (indexes !== undefined) for (const index of indexes) if (test(index, key)) return true;
     }
     return false;
   }
 
-  /** An index whose definition has changed starts empty. When one is dropped, there may be memory for the suspended ones. O(indexes). */
+  /** An index whose definition has changed starts empty. When one is dropped, there may be memory for the suspended ones. O(indexes and prefixes). */
   followDefinitions(): void {
     const keyspace = this.#keyspace;
     const { definitions } = keyspace;
@@ -83,6 +96,9 @@ export class Indexes implements ChangeSubscriber {
         if (schema !== null) this.#add(new SearchIndex(name, definition, schema, keyspace.db(0)));
       }
     this.all = [...this.#byName.values()];
+    const prefixes = [...this.#byPrefix.keys()];
+    this.#prefixLengths = [...new Set(prefixes.map(({ length }) => length))].sort((a, b) => a - b);
+    this.#prefixHashes = new Set(prefixes.map((prefix) => hashOn(0, prefix, 0, prefix.length)));
     if (this.all.length < oldCount) this.resume();
     keyspace.changes.subscribe("indexes", this.all.length > 0 ? this : null);
   }
@@ -116,7 +132,7 @@ export class Indexes implements ChangeSubscriber {
 
   /** Indexes cover database 0 only. */
   keyChanged(event: ChangeEvent): void {
-    if (event.dbIndex === 0) this.someCovering(event.key, this.#record);
+    if (event.dbIndex === 0 && this.mayCover(event.name)) this.someCovering(event.key, this.#record);
   }
 
   databaseChanged(dbIndex: number): void {
@@ -148,7 +164,6 @@ export class Indexes implements ChangeSubscriber {
     this.#byName.set(index.name, index);
     this.working.add(index);
     for (const prefix of index.schema.prefixes) {
-      if (!this.#byPrefix.has(prefix)) this.#count(prefix, 1);
       this.#byPrefix.set(prefix, (this.#byPrefix.get(prefix) ?? new Set<SearchIndex>()).add(index));
     }
   }
@@ -160,15 +175,13 @@ export class Indexes implements ChangeSubscriber {
     leaveBytes(index.bytes);
     for (const prefix of index.schema.prefixes) {
       const others = this.#byPrefix.get(prefix);
-      if (others?.delete(index) !== true || others.size > 0) continue;
-      this.#byPrefix.delete(prefix);
-      this.#count(prefix, -1);
+      if (others?.delete(index) === true && others.size === 0) this.#byPrefix.delete(prefix);
     }
   }
+}
 
-  #count({ length }: string, change: number): void {
-    const count = (this.#prefixCounts.get(length) ?? 0) + change;
-    if (count === 0) this.#prefixCounts.delete(length);
-    else this.#prefixCounts.set(length, count);
-  }
+/** Continues `hash` over the bytes `[from, to)` of `text`. */
+function hashOn(hash: number, text: ByteString, from: number, to: number): number {
+  for (let at = from; at < to; at++) hash = (Math.imul(hash, 31) + byteAt(text, at) + 1) | 0;
+  return hash;
 }

@@ -1,6 +1,7 @@
 // What `follower-mode` means for one client: whether its commands are forwarded or redirected, and what a node in `standalone` mode
 // refuses because one standalone Redis would not answer so.
 
+import { type GivenArguments, stringsOf } from "../base/argument-views.ts";
 import type { LocalCommand } from "../engine/command.ts";
 import type { SlottedCall } from "../engine/slots/ownership.ts";
 import { usesAllShards } from "../engine/shard-facts.ts";
@@ -65,9 +66,9 @@ export class ClientRouting {
   }
 
   /** The error reply in `standalone` mode to a command that would do a part of its work; null for others. */
-  refusalOfPart(client: Client, { command, fullName }: FoundCommand, args: readonly string[]): string | null {
+  refusalOfPart(client: Client, { command, fullName }: FoundCommand, args: GivenArguments): string | null {
     if (this.#node.remoteShards === null || client.followsRedirects) return null;
-    const isPart = command.coversOneShard?.(args, {
+    const isPart = command.coversOneShard?.(stringsOf(args), {
       spansShards: this.spansShards(client),
       handshake: client.handshake,
     });
@@ -76,6 +77,8 @@ export class ClientRouting {
 }
 
 /** Also with an unknown subcommand, or none. A node in `standalone` mode does not know it. */
-export function isSentinelCommand(found: FoundCommand | LookupError, args: readonly string[]): boolean {
-  return found.kind === "error" ? /^sentinel$/i.test(args[0]!) : found.command.group === "sentinel";
+export function isSentinelCommand(found: FoundCommand | LookupError, args: GivenArguments): boolean {
+  return found.kind === "error"
+    ? /^sentinel$/i.test(stringsOf(args)[0]!)
+    : found.command.group === "sentinel";
 }

@@ -14,7 +14,6 @@ import { obstacleTo, mustWait } from "../node/requests/leader-admission.ts";
 import { pendingCount, pendingHere } from "../node/requests/pending-work.ts";
 import { Request } from "../node/requests/request.ts";
 import { callerOf } from "../node/requests/write-admission.ts";
-import type { RunAdmission } from "../node/run-admission.ts";
 import { crossShardErrors } from "../resp/cross-shard-errors.ts";
 import { searchErrors } from "../resp/search-errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
@@ -28,8 +27,8 @@ import { ShardQueues } from "./client/shard-queues.ts";
 import { HeldClients } from "./held-clients.ts";
 import type { RouterOptions } from "./router.ts";
 
-/** The same through the proxy: their answers, however large, pile up on both nodes if the client does not read them. */
-export const proxiedPerClientMax = 256;
+/** Requests that one client may have under way through the proxy: their answers pile up on both nodes if the client does not read them. */
+const proxiedPerClientMax = 256;
 
 export class DataRouter {
   readonly #commands: CommandTable;
@@ -89,36 +88,23 @@ export class DataRouter {
     return this.#sendAway(client, sentArgs(requester, request), node.refusal(request, client.link));
   }
 
-  /** What takes the client's runs; null while its commands are redirected, may read old data, or are ordered with those for other shards. */
-  runAdmissionFor(client: Client): RunAdmission | null {
-    const disposition = this.#routing.dispositionFor(client);
-    if (disposition !== "serve" && (disposition !== "proxy" || client.readOnly)) return null;
-    const queues = this.#queues.size === 0 ? undefined : this.#queues.get(client);
-    return queues?.isActive === true || queues?.wantsCommand === true ? null : this.#node.member!.runs;
-  }
-
-  /** The node has taken a run of the client. */
-  taken(client: Client): void {
-    this.#held.release(client);
-  }
-
   /** For a command between MULTI and EXEC: null if it can be queued; else whether it was refused now. */
   refuseInTransaction(client: Client, request: Request): boolean | null {
-    const { args, command, isWrite } = request;
+    const { command, isWrite } = request;
     const isIdle = pendingCount(client) === 0;
     if (command.group === "search" && this.#node.crossShard !== null)
-      return isIdle && this.refuse(client, args, searchErrors.inShardedTransaction);
+      return isIdle && this.refuse(client, request.args, searchErrors.inShardedTransaction);
     const disposition = this.#routing.dispositionFor(client);
     const isRefused =
       disposition === "refuse" || (disposition === "redirect" && !this.#isForAnyNode(client, request));
     if (isRefused && !takesOldData(client, command))
-      return isIdle && this.#sendAway(client, args, this.#node.refusal(request, client.link));
+      return isIdle && this.#sendAway(client, request.args, this.#node.refusal(request, client.link));
     const isElsewhere = this.#node.remoteShards !== null && this.#isForOtherShards(client, request);
     if (disposition !== "serve" || isElsewhere) return null;
     // EXEC waits for the end of a slot's handover, and then goes to the new owner.
     const foreign = this.#routing.spansShards(client) ? null : this.#shardRefusal(client, request);
     const refusal = foreign ?? (isWrite ? this.#node.limitRefusal(request) : null);
-    return refusal === null ? null : isIdle && this.refuse(client, args, refusal);
+    return refusal === null ? null : isIdle && this.refuse(client, request.args, refusal);
   }
 
   /** The cluster's state has changed: lets every held client try again. */
@@ -155,9 +141,9 @@ export class DataRouter {
     requester.began(request);
     if (request.isWrite) return true;
     // A query holds up the commands behind it, so in a pipeline each would otherwise take a turn and a write to the socket.
-    const isLast =
-      request.command.queriedIndex !== undefined || (client.connection.hasSentAll && !client.isHeldUp);
-    const isAlone = pendingCount(client) === 0 && isLast;
+    const isAlone =
+      pendingCount(client) === 0 &&
+      (request.command.queriedIndex !== undefined || (client.connection.hasSentAll && !client.isHeldUp));
     if (!isAlone || !node.answerAtOnce(request)) node.submitRead(request);
     return true;
   }
@@ -205,24 +191,24 @@ export class DataRouter {
 
   /** Whether a follower that redirects has this command executed all the same. */
   #isForAnyNode(client: Client, request: Request): boolean {
-    const { command, args, isWrite } = request;
+    const { command, isWrite } = request;
     if (command.isForAnyNode === true || slotOfCall(this.#commands, request, this.#node.pins) === "none")
       return true;
     if (!client.readOnly || this.#node.shardRefusal(request, client.link) !== null) return false;
     // Redirected, its transaction would run on a connection that watches nothing.
     if (tokenCommands.includes(command) || client.transaction.isWatching) return true;
-    return !isWrite && command.waits?.(args) === true;
+    return !isWrite && command.waits?.(request.args) === true;
   }
 
   /** The request as a read that a follower may answer from old data after READONLY; null if it is none. */
   #staleReadOf(client: Client, request: Request): Request | null {
-    const { requester, command, args, dbIndex } = request;
+    const { requester, command, dbIndex } = request;
     // A watched key must not be read from a state older than its version: EXEC would not notice the change in between.
     if (client.transaction.isWatching) return null;
     if (takesOldData(client, command)) return request;
     const { keyspace } = this.#node;
     if (keyspace === null || !callsNoWritesScript(request, keyspace)) return null;
-    const read = new Request(requester, command, args, dbIndex, false);
+    const read = new Request(requester, command, request.args, dbIndex, false);
     read.caller = callerOf(client.user, read, this.#routing.seesOneServer(client));
     read.report = request.report;
     return read;

@@ -1,6 +1,14 @@
-// What becomes of a client's command: it is refused, queued for EXEC, answered here, or passed to data-router.ts. Replies must leave in the
-// order of the requests, so a command that may not run yet is not taken, and the client offers it again.
+// The path of every command that a client sends, by a socket or by HTTP. Its stages, each of which may end it:
+//
+//   1 order        an earlier command that blocks, or changes subscriptions, has to end first
+//   2 refusals     unknown commands, permissions, subscribers and monitors, commands that would cover one of several shards
+//   3 pause        CLIENT PAUSE
+//   4 transaction  after MULTI the command is queued, and EXEC turns the queue into one data command
+//   5 scope        a local command is answered here, and a data command becomes a request for data-router.ts
+//
+// Replies must leave in the order of the requests, so a command that may not run yet is not taken, and the client offers it again.
 
+import { ArgumentViews, type GivenArguments, stringsOf } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Forwarded, LocalCommand } from "../engine/command.ts";
@@ -17,9 +25,7 @@ import { ForwardedCall, type SentCommand } from "./client/forwarded-call.ts";
 import { Pause } from "./client/pause.ts";
 import { pendingCount } from "../node/requests/pending-work.ts";
 import { answerQueued } from "./client/pipelined-transactions.ts";
-import type { RunInput } from "./client/run-input.ts";
-import { DataRouter, proxiedPerClientMax } from "./data-router.ts";
-import { RunRouter } from "./run-router.ts";
+import { DataRouter } from "./data-router.ts";
 
 export interface RouterOptions {
   readonly commands: CommandTable;
@@ -28,9 +34,6 @@ export interface RouterOptions {
   readonly clock: Clock;
 }
 
-/** Requests that one client may have under way before its further input waits. */
-const pendingPerClientMax = 10_000;
-
 export class Router {
   readonly #commands: CommandTable;
   readonly #node: ClusterNode;
@@ -38,7 +41,6 @@ export class Router {
   readonly #catchUp: CatchUpWaits;
   readonly #routing: ClientRouting;
   readonly #data: DataRouter;
-  readonly #runs: RunRouter;
 
   constructor(options: RouterOptions) {
     this.#commands = options.commands;
@@ -47,66 +49,43 @@ export class Router {
     this.#catchUp = new CatchUpWaits(options.node);
     this.#routing = new ClientRouting(options.node, options.config);
     this.#data = new DataRouter(options, this.#routing);
-    this.#runs = new RunRouter({
-      commands: options.commands,
-      admissionFor: (client) => this.#data.runAdmissionFor(client),
-      pendingMax: () => (options.node.disposition === "proxy" ? proxiedPerClientMax : pendingPerClientMax),
-      seesOneServer: (client) => this.#routing.seesOneServer(client),
-    });
   }
 
   /**
    * Runs what `client` has `sent` or hands them on. False when the command may not run yet: the client keeps it, stops
    * reading its input, and dispatches it again when some of its requests are answered or `resume` is called on it.
    */
-  dispatch(client: Client, sent: readonly string[]): boolean {
+  dispatch(client: Client, sent: GivenArguments): boolean {
     if (client.isHeldUp) return false;
     const found = this.#commands.lookup(sent);
     client.lastCommand = found.fullName;
     if (client.inbox.awaitsReport && !isLocalWith(found, "changesSubscriptions")) return false;
-    const pending = pendingCount(client);
+
+    const isIdle = pendingCount(client) === 0;
     const isStandalone = client.followerMode === "standalone";
     if (isStandalone && isSentinelCommand(found, sent))
-      return pending === 0 && this.#reject(client, sent, errorFor.unknownCommand(sent));
-    if (found.kind === "error") return pending === 0 && this.#reject(client, sent, found.text);
-    const mayRun = client.access.isUnrestricted && !found.isForNodes;
-    const refusal = mayRun ? null : client.access.refusalOf(found, sent, false);
-    if (refusal !== null) return pending === 0 && this.#deny(client, found, sent);
-    const restriction = client.inbox.isRestricted ? restrictionOf(client, found) : null;
-    if (restriction !== null) return pending === 0 && this.#reject(client, sent, restriction);
-    const partial = isStandalone ? this.#routing.refusalOfPart(client, found, sent) : null;
-    if (partial !== null) return pending === 0 && this.#reject(client, sent, partial);
-    if (
-      this.pause.isOn &&
-      this.pause.holds(client, { command: found.command, args: sent }, this.#node.keyspace)
-    )
-      return false;
-    const args = found.beforeLogging === null ? sent : found.beforeLogging(sent);
-    if (client.transaction.isOpen && !isLocalWith(found, "controlsTransaction"))
-      return (pending === 0 || client.pipelined.canDefer) && this.#queue(client, found, args);
-    if (found.command === exec && client.transaction.isOpen && client.transaction.isSelfContained)
-      return pending < pendingPerClientMax && this.#execute(client);
-    if (found.command.scope === "local") {
-      if (pending > 0) return found.command === multi && openBehindRequests(client, args);
-      if (this.#catchUp.holds(client, found.command, args)) return false;
-      if (found.command.group === "cluster") this.#routing.recordClusterCommand(client, found.command);
-      const forwarded = found.command.forward?.(client.context, args) ?? null;
-      if (forwarded !== null) return this.#forward(client, { command: found.command, args }, forwarded);
-      client.runLocal(found.command, args);
-      return true;
-    }
-    if (pending >= pendingPerClientMax) return false;
-    const finished = found.command.finishedByClientNode?.(args) ?? null;
-    if (finished !== null)
-      return pending === 0 && this.#forward(client, { command: found.command, args }, finished);
-    const request = new Request(client, found.command, args, client.dbIndex, found.isWrite);
-    return this.#data.route(client, client, request);
-  }
+      return isIdle && this.#reject(client, sent, errorFor.unknownCommand(stringsOf(sent)));
+    if (found.kind === "error") return isIdle && this.#reject(client, sent, found.text);
+    if (client.access.refusalOf(found, sent, false) !== null)
+      return isIdle && this.#deny(client, found, sent);
+    const refusal =
+      restrictionOf(client, found) ??
+      (isStandalone ? this.#routing.refusalOfPart(client, found, sent) : null);
+    if (refusal !== null) return isIdle && this.#reject(client, sent, refusal);
 
-  dispatchRun(client: Client, input: RunInput): boolean {
-    if (this.pause.isOn || !this.#runs.take(client, input)) return false;
-    this.#data.taken(client);
-    return true;
+    const { command } = found;
+    if (this.pause.isOn && this.pause.holds(client, { command, sent }, this.#node.keyspace)) return false;
+
+    const args = found.beforeLogging === null ? sent : found.beforeLogging(stringsOf(sent));
+    if (client.transaction.isOpen) {
+      if (!isLocalWith(found, "controlsTransaction")) return this.#queue(client, found, args);
+      if (command === exec && client.transaction.isSelfContained) return this.#execute(client);
+    }
+
+    if (command.scope === "local") return this.#runLocal(client, command, stringsOf(args));
+    const finished = command.finishedByClientNode?.(stringsOf(args)) ?? null;
+    if (finished === null) return this.#submit(client, found, args);
+    return isIdle && this.#forward(client, { command, args: stringsOf(args) }, finished);
   }
 
   /** The cluster's state has changed: lets every held client try again. */
@@ -126,50 +105,67 @@ export class Router {
   }
 
   /** Keeps a command for EXEC, unless it is clear already that it cannot be done. */
-  #queue(client: Client, { command, isWrite }: FoundCommand, args: readonly string[]): boolean {
+  #queue(client: Client, found: FoundCommand, args: GivenArguments): boolean {
+    const { command, isWrite } = found;
     const isIdle = pendingCount(client) === 0;
+    if (!isIdle && !client.pipelined.canDefer) return false;
     if (command.flags.includes("no_multi"))
-      return isIdle && this.#data.refuse(client, args, errors.notInTransaction);
-    const isRefused =
-      command.scope === "data"
-        ? this.#data.refuseInTransaction(client, new Request(client, command, args, client.dbIndex, isWrite))
-        : null;
-    if (isRefused !== null) return isRefused;
-    client.transaction.queue(command, args, isWrite);
-    if (isIdle) answerQueued(client.reply, 1);
-    else client.pipelined.defer(args);
+      return isIdle && this.#data.refuse(client, stringsOf(args), errors.notInTransaction);
+    if (command.scope === "data") {
+      const request = Request.take(client, found, args, client.dbIndex);
+      const isRefused = this.#data.refuseInTransaction(client, request);
+      request.release();
+      if (isRefused !== null) return isRefused;
+    }
+    const queued = client.transaction.queue(command, args, isWrite);
+    if (isIdle) answerQueued(client.reply);
+    else client.pipelined.defer(queued);
     return true;
   }
 
   /** Sends the open transaction like any other data command: the client's next commands need not wait for its reply. */
   #execute(client: Client): boolean {
-    const args = client.transaction.toArgs() ?? [];
-    const found = this.#commands.lookup(args);
-    assert(found.kind === "command" && found.command.scope === "data", "a transaction as one data command");
-    return this.#data.route(
-      client,
-      client,
-      new Request(client, found.command, args, client.dbIndex, found.isWrite),
-    );
+    const args = ArgumentViews.of(client.transaction.toArgs()!);
+    const isTaken = this.#submit(client, this.#dataCommandOf(args), args);
+    args.release();
+    return isTaken;
+  }
+
+  #runLocal(client: Client, command: LocalCommand, args: readonly string[]): boolean {
+    if (pendingCount(client) > 0) return command === multi && openBehindRequests(client, args);
+    if (this.#catchUp.holds(client, command, args)) return false;
+    if (command.group === "cluster") this.#routing.recordClusterCommand(client, command);
+    const forwarded = command.forward?.(client.context, args) ?? null;
+    if (forwarded !== null) return this.#forward(client, { command, args }, forwarded);
+    client.runLocal(command, args);
+    return true;
+  }
+
+  #submit(client: Client, found: FoundCommand, args: GivenArguments): boolean {
+    const request = Request.take(client, found, args, client.dbIndex);
+    if (this.#data.route(client, client, request)) return true;
+    request.release();
+    return false;
   }
 
   /** Has the leader do what a command of the client stands for. */
   #forward(client: Client, sent: SentCommand, forwarded: Forwarded): boolean {
-    const found = this.#commands.lookup(forwarded.args);
+    const { args, dbIndex = client.dbIndex } = forwarded;
+    const call = new ForwardedCall(client, sent, forwarded, (ended) => this.#node.forget(ended));
+    return this.#data.route(client, call, Request.take(call, this.#dataCommandOf(args), args, dbIndex));
+  }
+
+  #dataCommandOf(args: GivenArguments): FoundCommand {
+    const found = this.#commands.lookup(args);
     assert(
       found.kind === "command" && found.command.scope === "data",
       "a data command in the place of another",
     );
-    const call = new ForwardedCall(client, sent, forwarded, (ended) => this.#node.forget(ended));
-    return this.#data.route(
-      client,
-      call,
-      new Request(call, found.command, forwarded.args, forwarded.dbIndex ?? client.dbIndex, found.isWrite),
-    );
+    return found;
   }
 
   /** Refuses a command for lack of permission, once this node knows the newest rules. */
-  #deny(client: Client, found: FoundCommand, args: readonly string[]): boolean {
+  #deny(client: Client, found: FoundCommand, args: GivenArguments): boolean {
     if (!this.#catchUp.holdsRefusal(client))
       return this.#reject(client, args, client.access.refusalOf(found, args, true)!);
     // CLIENT LIST must not show a blocking command that CLIENT UNBLOCK cannot end yet.
@@ -178,7 +174,8 @@ export class Router {
   }
 
   /** Refuses what is no proper call, or not for this client now. If that is EXEC, its transaction is over. */
-  #reject(client: Client, args: readonly string[], error: string): true {
+  #reject(client: Client, sent: GivenArguments, error: string): true {
+    const args = stringsOf(sent);
     return this.#data.refuse(
       client,
       args,
@@ -198,6 +195,7 @@ function openBehindRequests(client: Client, args: readonly string[]): boolean {
 
 /** Why a client that is here for messages may not send this; null when it may. */
 function restrictionOf(client: Client, found: FoundCommand): string | null {
+  if (!client.inbox.isRestricted) return null;
   const { command, fullName } = found;
   const { isMonitor, subscriber } = client.inbox;
   if (isMonitor && command.scope === "data") return errors.monitorsOnlyWatch;

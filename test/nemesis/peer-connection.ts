@@ -3,7 +3,7 @@
 // nobody's. The other node is dialled when the first bytes may reach it, so that a cut line swallows the attempt, as a real
 // one does.
 
-import { RequestParser } from "../../src/resp/request-parser.ts";
+import { StringRequestParser } from "../support/string-parser.ts";
 import { ByteLane, type LaneSocket } from "./byte-lane.ts";
 import type { NetworkRule } from "./network-rule.ts";
 
@@ -29,7 +29,7 @@ export class PeerConnection {
   readonly #owner: PeerConnectionOwner;
   readonly #port: number;
   readonly #dialler: LaneSocket;
-  readonly #parser = new RequestParser(limits, true);
+  readonly #parser = new StringRequestParser(limits, true);
   readonly #hello: Buffer[] = [];
   readonly #forth: ByteLane;
   readonly #back: ByteLane;

@@ -1,5 +1,6 @@
 // A client's stand-in that notes what becomes of its requests.
 
+import { asBytes, type ByteRange } from "../../src/base/byte-range.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { Request, type Requester } from "../../src/node/requests/request.ts";
@@ -31,8 +32,8 @@ export class RecordingRequester implements Requester {
     this.#note(request, this.reply.takeAll());
   }
 
-  answeredByLeader(request: Request, encodedReply: Uint8Array): void {
-    this.#note(request, encodedReply);
+  answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void {
+    this.#note(request, asBytes(encodedReply));
   }
 
   takeBack(request: Request): void {

@@ -1,7 +1,7 @@
 // A node's stand-in on the virtual network, for those who call nodes as clients do: it notes the commands that it gets
 // and answers what a script says.
 
-import { RequestParser } from "../../src/resp/request-parser.ts";
+import { StringRequestParser } from "../support/string-parser.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { plainStation, VirtualNetwork } from "../sim/world/virtual-network.ts";
 import { VirtualTime } from "../sim/world/virtual-time.ts";
@@ -19,7 +19,7 @@ export class ScriptedNetwork {
   listen(host: string, script: Script): void {
     this.network.switchOn(host);
     this.network.listen(plainStation(host), (end) => {
-      const parser = new RequestParser({ maxBulkBytes: 1024 * 1024 }, true);
+      const parser = new StringRequestParser({ maxBulkBytes: 1024 * 1024 }, true);
       return {
         data: (chunk) => {
           parser.push(chunk);

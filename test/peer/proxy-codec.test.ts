@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { ProxyBatch, requestSizeBytes } from "../../src/peer/proxy-codec.ts";
-import { decodeRequests, decodeResponses } from "../../src/peer/proxy-decoder.ts";
+import { requestsIn, responsesIn } from "./frame-items.ts";
 import type { ProxyRequest, ProxyRequestItem, ProxyResponse } from "../../src/peer/proxy-codec.ts";
 
 const allBytes = Buffer.from(Array.from({ length: 256 }, (_, i) => i)).latin1Slice();
@@ -65,13 +65,13 @@ function plain(list: readonly ProxyResponse[]): unknown[] {
 }
 
 function decodedResponses(fields: readonly number[], body: Uint8Array): unknown {
-  const decoded = decodeResponses(fields, body);
+  const decoded = responsesIn(fields, body);
   return typeof decoded === "string" ? decoded : plain(decoded);
 }
 
 describe("requests", () => {
   test("come back as they were, every byte from 0 to 255", () => {
-    expect(decodeRequests([items.length], encodeItems(items))).toEqual(items);
+    expect(requestsIn([items.length], encodeItems(items))).toEqual(items);
   });
 
   test("take one byte for each byte, as requestSizeBytes() says", () => {
@@ -82,7 +82,7 @@ describe("requests", () => {
 
   test("may be large", () => {
     const large = request(1, ["SET", "k", "\xfe".repeat(20_000_000)]);
-    const decoded = decodeRequests([1], encodeItems([large]));
+    const decoded = requestsIn([1], encodeItems([large]));
     expect(
       typeof decoded !== "string" && decoded[0]!.kind === "request" && decoded[0]!.args[2] === large.args[2],
     ).toBeTrue();
@@ -91,21 +91,21 @@ describe("requests", () => {
   test("are refused as a whole when cut off anywhere, or followed by more", () => {
     const body = encodeItems(items);
     for (let length = 0; length < body.length; length += length < 400 ? 1 : 97) {
-      expect(decodeRequests([items.length], body.subarray(0, length))).toBeString();
+      expect(requestsIn([items.length], body.subarray(0, length))).toBeString();
     }
-    expect(decodeRequests([items.length], Buffer.concat([body, Buffer.from([0])]))).toBe(
+    expect(requestsIn([items.length], Buffer.concat([body, Buffer.from([0])]))).toBe(
       "bytes after the last item",
     );
-    expect(decodeRequests([items.length - 1], body)).toBe("bytes after the last item");
-    expect(decodeRequests([items.length + 1], body)).toBe("an item is truncated");
+    expect(requestsIn([items.length - 1], body)).toBe("bytes after the last item");
+    expect(requestsIn([items.length + 1], body)).toBe("an item is truncated");
   });
 
   test("are refused with a header that is not one count", () => {
     const body = encodeItems([request(1, ["PING"])]);
     for (const fields of [[], [0], [true], [1, 1], [1.5], [2 ** 40]]) {
-      expect(decodeRequests(fields, body)).toBe("invalid number of items");
+      expect(requestsIn(fields, body)).toBe("invalid number of items");
     }
-    expect(decodeRequests([0], new Uint8Array(0))).toBe("invalid number of items");
+    expect(requestsIn([0], new Uint8Array(0))).toBe("invalid number of items");
   });
 
   test("are refused with an unknown kind, protocol, id or without a command", () => {
@@ -113,7 +113,7 @@ describe("requests", () => {
     const errorOf = (change: (bytes: Buffer) => void): unknown => {
       const bytes = body();
       change(bytes);
-      return decodeRequests([1], bytes);
+      return requestsIn([1], bytes);
     };
     expect(errorOf((bytes) => bytes.writeUInt8(9, 0))).toBe("request kind 9 is unknown");
     expect(errorOf((bytes) => bytes.writeDoubleLE(-1, 1))).toBe("requestId is not a safe integer from 0");
@@ -135,16 +135,16 @@ describe("responses", () => {
   test("are refused as a whole when cut off anywhere, or of unknown kind", () => {
     const body = encodeResponses(responses);
     for (let length = 0; length < body.length; length++) {
-      expect(decodeResponses([responses.length], body.subarray(0, length))).toBeString();
+      expect(responsesIn([responses.length], body.subarray(0, length))).toBeString();
     }
     const unknown = Buffer.from(encodeResponses([{ kind: "notExecuted", requestId: 1 }]));
     unknown[0] = 5;
-    expect(decodeResponses([1], unknown)).toBe("a response of unknown kind");
+    expect(responsesIn([1], unknown)).toBe("a response of unknown kind");
     const withBytes = Buffer.from(
       encodeResponses([{ kind: "reply", requestId: 1, bytes: Buffer.from("+OK\r\n") }]),
     );
     withBytes[0] = 1;
-    expect(decodeResponses([1], withBytes)).toBe("bytes in a response of kind notExecuted");
+    expect(responsesIn([1], withBytes)).toBe("bytes in a response of kind notExecuted");
   });
 });
 
@@ -160,10 +160,10 @@ test("any change to a body is refused or gives items that encode to that very bo
     const body = Buffer.from(sound);
     for (let change = random.below(3); change >= 0; change--)
       body[random.below(body.length)] = random.below(256);
-    const decoded = decodeRequests([3], body);
+    const decoded = requestsIn([3], body);
     if (typeof decoded === "string") refused++;
     else expect(Buffer.from(encodeItems(decoded)).equals(body)).toBeTrue();
-    decodeResponses([1 + random.below(3)], body);
+    responsesIn([1 + random.below(3)], body);
   }
   expect(refused).toBeGreaterThan(1000);
 });

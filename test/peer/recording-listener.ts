@@ -1,10 +1,10 @@
 // A node that writes down what its transport tells it.
 
-import { type RequestGroup, requestsOfGroup } from "../../src/peer/proxy-decoder.ts";
+import { listOf } from "./frame-items.ts";
 import type { LogIndex, Message, NodeId } from "../../src/raft/types.ts";
 import type { Channel } from "../../src/peer/hello.ts";
 import type { ProxySession } from "../../src/peer/incoming-link.ts";
-import type { ProxyRequestItem, ProxyResponse } from "../../src/peer/proxy-codec.ts";
+import type { FrameItems, ProxyRequestItem, ProxyResponse } from "../../src/peer/proxy-codec.ts";
 import type { ReadIndexAnswer, ReadIndexQuestion } from "../../src/peer/read-index-codec.ts";
 import type { Direction, TransportListener } from "../../src/peer/transport.ts";
 
@@ -31,21 +31,16 @@ export class RecordingListener implements TransportListener {
     this.events.push(`disconnected ${id} ${channel} ${direction}`);
   }
 
-  proxyRequests(session: ProxySession, items: readonly (ProxyRequestItem | RequestGroup)[]): void {
-    for (const item of items.flatMap((each) => (each.kind === "requests" ? requestsOfGroup(each) : [each])))
-      this.requests.push({ session, item });
+  proxyRequests(session: ProxySession, items: FrameItems<ProxyRequestItem>): void {
+    for (const item of listOf(items)) this.requests.push({ session, item });
   }
 
   proxySessionClosed(session: ProxySession): void {
     this.events.push(`session of ${session.from} closed`);
   }
 
-  proxyResponses(_from: NodeId, responses: readonly ProxyResponse[]): void {
-    for (const response of responses) {
-      this.responses.push(
-        response.kind === "reply" ? { ...response, bytes: new Uint8Array(response.bytes) } : response,
-      );
-    }
+  proxyResponses(_from: NodeId, responses: FrameItems<ProxyResponse>): void {
+    this.responses.push(...listOf(responses));
   }
 
   readIndexAsked(session: ProxySession, { number, term }: ReadIndexQuestion): void {

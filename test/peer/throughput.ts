@@ -10,7 +10,6 @@
 
 import { SeededRandom } from "../../src/base/random.ts";
 import { featureLevel } from "../../src/base/version.ts";
-import { requestsOfGroup } from "../../src/peer/proxy-decoder.ts";
 import { systemClock } from "../../src/platform/system-clock.ts";
 import { BunNetwork } from "../../src/peer/sockets/bun-network.ts";
 import { responseHeadBytes } from "../../src/peer/proxy-codec.ts";
@@ -75,12 +74,10 @@ function answer(): void {
       ...ignoring,
       message: (message) => void transport.send(appendEntriesResponse(2, message.from)),
       proxyRequests: (session, items) => {
-        for (const item of items.flatMap((each) =>
-          each.kind === "requests" ? requestsOfGroup(each) : [each],
-        )) {
-          if (item.kind !== "request") continue;
-          transport.sendProxyResponse(session, { kind: "reply", requestId: item.requestId, bytes: ok });
-        }
+        items.forEach(({ kind, requestId }) => {
+          if (kind === "request")
+            transport.sendProxyResponse(session, { kind: "reply", requestId, bytes: ok });
+        });
       },
     },
     () => [],

@@ -7,7 +7,7 @@ import { bytesOf } from "../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { ReplyParser } from "../../src/resp/reply-parser.ts";
 import { encodeRequests } from "../../src/resp/request-encoder.ts";
-import { RequestParser } from "../../src/resp/request-parser.ts";
+import { StringRequestParser } from "../support/string-parser.ts";
 import { cutAtRandom, cutEvery } from "./cuts.ts";
 import { sized } from "../support/long-tests.ts";
 
@@ -88,12 +88,12 @@ const parsers: readonly { name: string; samples: readonly Uint8Array[]; create: 
   {
     name: "RequestParser",
     samples: requests,
-    create: () => new RequestParser({ maxBulkBytes: 1 << 20 }, true),
+    create: () => new StringRequestParser({ maxBulkBytes: 1 << 20 }, true),
   },
   {
     name: "RequestParser without authentication",
     samples: requests,
-    create: () => new RequestParser({ maxBulkBytes: 1 << 20 }, false),
+    create: () => new StringRequestParser({ maxBulkBytes: 1 << 20 }, false),
   },
   {
     name: "ReplyParser",
@@ -119,7 +119,7 @@ describe("fuzzed bytes", () => {
   test(`never make RequestParser count other than what it holds (SEED=${seed})`, () => {
     const random = new SeededRandom(seed);
     for (let round = 0; round < rounds; round++) {
-      const parser = new RequestParser({ maxBulkBytes: 1 << 20 }, true);
+      const parser = new StringRequestParser({ maxBulkBytes: 1 << 20 }, true);
       let held = 0;
       for (const chunk of cutAtRandom(mutated(random, requests), random)) {
         held += chunk.length;

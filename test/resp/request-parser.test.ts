@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { byteStringOf, bytesOf } from "../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { encodeRequest, encodeRequests } from "../../src/resp/request-encoder.ts";
-import { RequestParser } from "../../src/resp/request-parser.ts";
+import { StringRequestParser } from "../support/string-parser.ts";
 import { cutAtRandom, cutEvery, waysToCut } from "./cuts.ts";
 import { expectTimeBelow } from "../support/time-limits.ts";
 
@@ -17,7 +17,7 @@ function parse(
   chunks: readonly Uint8Array[],
   { maxBulkBytes = 512 * megabyte, authenticated = true } = {},
 ): Parsed {
-  const parser = new RequestParser({ maxBulkBytes }, authenticated);
+  const parser = new StringRequestParser({ maxBulkBytes }, authenticated);
   const commands: string[][] = [];
   for (const chunk of chunks) {
     parser.push(chunk);
@@ -159,7 +159,7 @@ describe("RequestParser", () => {
   });
 
   test("does not go on after an error", () => {
-    const parser = new RequestParser({ maxBulkBytes: megabyte }, true);
+    const parser = new StringRequestParser({ maxBulkBytes: megabyte }, true);
     parser.push(bytesOf("*x\r\n*1\r\n$4\r\nPING\r\n"));
     expect(parser.next()).toBeNull();
     parser.push(bytesOf("PING\r\n"));
@@ -169,7 +169,7 @@ describe("RequestParser", () => {
 
   test("looks at its limits again for every bulk", () => {
     const limits = { maxBulkBytes: 3 };
-    const parser = new RequestParser(limits, true);
+    const parser = new StringRequestParser(limits, true);
     parser.push(bytesOf("*1\r\n$3\r\nabc\r\n*1\r\n$4\r\nabcd\r\n*1\r\n$5\r\nabcde\r\n"));
     expect(parser.next()).toEqual(["abc"]);
     limits.maxBulkBytes = 4;
@@ -190,7 +190,7 @@ describe("RequestParser", () => {
   });
 
   test("sees between two commands that the client has authenticated", () => {
-    const parser = new RequestParser({ maxBulkBytes: megabyte }, false);
+    const parser = new StringRequestParser({ maxBulkBytes: megabyte }, false);
     const large = ["SET", "k", "v".repeat(20_000)];
     parser.push(encodeRequests([["AUTH", "secret"], large]));
     expect(parser.next()).toEqual(["AUTH", "secret"]);
@@ -199,7 +199,7 @@ describe("RequestParser", () => {
   });
 
   test("counts every byte that belongs to no returned command", () => {
-    const parser = new RequestParser({ maxBulkBytes: megabyte }, true);
+    const parser = new StringRequestParser({ maxBulkBytes: megabyte }, true);
     const command = encodeRequest(["SET", "k", "v".repeat(200_000)]);
     let arrived = 0;
     for (const chunk of cutEvery(command.subarray(0, -1), 7_001)) {
@@ -218,7 +218,7 @@ describe("RequestParser", () => {
   });
 
   test("takes chunks while a command waits to be fetched", () => {
-    const parser = new RequestParser({ maxBulkBytes: megabyte }, true);
+    const parser = new StringRequestParser({ maxBulkBytes: megabyte }, true);
     const commands = Array.from({ length: 300 }, (_, index) => ["SET", `k${index}`, "v".repeat(index)]);
     for (const chunk of cutEvery(encodeRequests(commands), 97)) parser.push(chunk);
     for (const command of commands) expect(parser.next()).toEqual(command);
@@ -229,7 +229,7 @@ describe("RequestParser", () => {
   test("takeRest() gives back what is behind the last command, across chunks", () => {
     const rest = `\0\x01frames${binary}`;
     for (const cut of [1, 5, 33, 10_000]) {
-      const parser = new RequestParser({ maxBulkBytes: megabyte }, true);
+      const parser = new StringRequestParser({ maxBulkBytes: megabyte }, true);
       const chunks = cutEvery(bytesOf(`*1\r\n$9\r\nRAFT.PEER\r\n${rest}`), cut);
       for (const chunk of chunks) parser.push(chunk);
       expect(parser.next()).toEqual(["RAFT.PEER"]);
@@ -242,7 +242,7 @@ describe("RequestParser", () => {
   });
 
   test("takeRest() refuses in the middle of a command", () => {
-    const parser = new RequestParser({ maxBulkBytes: megabyte }, true);
+    const parser = new StringRequestParser({ maxBulkBytes: megabyte }, true);
     parser.push(bytesOf("*2\r\n$4\r\nECHO\r\n"));
     expect(parser.next()).toBeNull();
     expect(() => parser.takeRest()).toThrow("no command is half read");
@@ -258,7 +258,7 @@ describe("RequestParser", () => {
 
   test("reads a bulk of 64 MB that arrives in chunks of 16 kB in linear time and bounded memory", () => {
     const bulkBytes = 64 * megabyte;
-    const parser = new RequestParser({ maxBulkBytes: bulkBytes }, true);
+    const parser = new StringRequestParser({ maxBulkBytes: bulkBytes }, true);
     parser.push(bytesOf(`*2\r\n$3\r\nSET\r\n$${bulkBytes}\r\n`));
     const startedMs = performance.now();
     const chunk = Buffer.alloc(16_384, "x");
@@ -274,10 +274,10 @@ describe("RequestParser", () => {
   });
 
   test("allocates nothing for what a header merely claims", () => {
-    const parsers: RequestParser[] = [];
+    const parsers: StringRequestParser[] = [];
     const before = process.memoryUsage().rss;
     for (let index = 0; index < 200; index++) {
-      const parser = new RequestParser({ maxBulkBytes: 512 * megabyte }, true);
+      const parser = new StringRequestParser({ maxBulkBytes: 512 * megabyte }, true);
       parser.push(bytesOf("*2147483647\r\n$536870912\r\nx"));
       expect(parser.next()).toBeNull();
       parsers.push(parser);

@@ -4,7 +4,7 @@ import { Pace } from "../../src/server/client/pace.ts";
 /** How many commands may be under way at once. */
 function allowed(pace: Pace): number {
   let count = 0;
-  while (pace.allowedCount(count) > 0) count++;
+  while (pace.allowsMore(count)) count++;
   return count;
 }
 
@@ -27,10 +27,10 @@ describe("Pace", () => {
 
   test("holds a client back after a megabyte until all is answered", () => {
     const pace = new Pace();
-    expect(pace.allowedCount(0) > 0).toBe(true);
+    expect(pace.allowsMore(0)).toBe(true);
     pace.read(1024 * 1024);
-    expect(pace.allowedCount(1) > 0).toBe(false);
-    expect(pace.allowedCount(0) > 0).toBe(true);
-    expect(pace.allowedCount(1) > 0).toBe(true);
+    expect(pace.allowsMore(1)).toBe(false);
+    expect(pace.allowsMore(0)).toBe(true);
+    expect(pace.allowsMore(1)).toBe(true);
   });
 });

@@ -1,6 +1,7 @@
 // A router over a state machine of its own: data commands are answered at the end of the turn, as from a node that
 // commits at once, or when a test says so.
 
+import { type GivenArguments, stringsOf } from "../../src/base/argument-views.ts";
 import type { Clock } from "../../src/base/clock.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
@@ -32,11 +33,8 @@ export class ToyRouter implements Dispatcher {
     this.#state = new StateMachine(this.commands);
   }
 
-  dispatchRun(): boolean {
-    return false;
-  }
-
-  dispatch(client: Client, args: readonly string[]): boolean {
+  dispatch(client: Client, sent: GivenArguments): boolean {
+    const args = stringsOf(sent);
     const found = this.commands.lookup(args);
     client.lastCommand = found.fullName;
     const pending = client.pendingReads + client.pendingWrites;

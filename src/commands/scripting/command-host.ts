@@ -217,7 +217,7 @@ export class CommandHost implements ScriptHost {
 
   #refusal(found: FoundCommand, args: GivenArguments): string | null {
     if (!this.#allowed.has(found) && this.#isNeverAllowed(found)) return errors.scriptCommandRefused;
-    const denial = this.#restricted === null ? null : denialFor(this.#restricted, found, stringsOf(args));
+    const denial = this.#restricted === null ? null : denialFor(this.#restricted, found, args);
     if (denial !== null) {
       this.#context?.denied({ context: "lua", denial, found, args: stringsOf(args) });
       return errorFor.scriptNotPermitted(denial.text);

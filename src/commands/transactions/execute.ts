@@ -16,7 +16,7 @@ import {
 } from "../../engine/transactions/codec.ts";
 import { mayReachOtherKeys, needsAttempt, refuseForObstacle } from "../../engine/slots/attempts.ts";
 import { DeferredReply } from "../../engine/slots/deferred-reply.ts";
-import { foundCalls } from "../../engine/slots/named-keys.ts";
+import { hasHiddenKeys } from "../../engine/keys-of.ts";
 import { keysTouched } from "../../engine/slots/ownership.ts";
 import { hasChanged, isPinGuard } from "../../engine/transactions/watch-tokens.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
@@ -90,9 +90,10 @@ function execute(context: DataContext, args: Arguments): void {
 
 function someCallMayReachOtherKeys({ commands }: DataContext, args: Arguments, from: number): boolean {
   for (const calls = new CallCursor(args, from); calls.next();) {
-    if (commands.isSingleKeyCall(args[calls.from]!, calls.to - calls.from)) continue;
-    const inner = { dbIndex: calls.dbIndex, args: Array.from(args.slice(calls.from, calls.to), asString) };
-    if (foundCalls(commands, [inner]).some(mayReachOtherKeys)) return true;
+    const inner = innerViews.partOf(args, calls.from, calls.to - calls.from);
+    const command = commands.match(inner.all)?.command;
+    if (command?.scope !== "data" || (command.script === undefined && !hasHiddenKeys(command))) continue;
+    if (mayReachOtherKeys({ command, args: inner.strings })) return true;
   }
   return false;
 }
@@ -130,7 +131,7 @@ function permittedCommand(
     return errorFor.unknownCommand(stringsOf(args));
   // A command before this one may have changed what the caller may do.
   const restricted = restrictedCaller(context);
-  const denial = restricted === null ? null : denialFor(restricted, found, stringsOf(args));
+  const denial = restricted === null ? null : denialFor(restricted, found, args);
   if (denial === null) return command;
   context.denied({ context: "multi", denial, found, args: stringsOf(args) });
   return errorFor.permissionLost(denial.reason);

@@ -2,6 +2,7 @@
 // connected to; EXEC hands them on as one command, WATCH asks for the tokens of keys. So a transaction works through any node
 // and goes on after a change of leader.
 
+import { asString } from "../../base/byte-range.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Command, Forwarded, LocalCommand } from "../../engine/command.ts";
@@ -47,7 +48,7 @@ export const exec: LocalCommand = {
     const { transaction } = client;
     if (!transaction.isOpen || transaction.isDoomed) return null;
     const args = transaction.toArgs();
-    return args === null ? null : { args, answer: answerExec };
+    return args === null ? null : { args: args.map(asString), answer: answerExec };
   },
   /** Without a transaction, or one that the leader has no part in. */
   run({ reply, client }) {

@@ -1,6 +1,7 @@
 // Checks a client's permission at the moment when its command runs. The node that took the command has checked it too, but the command may
 // have waited since: for another shard, a lock, a read index, or the commit of an earlier entry that changes the user.
 
+import { givenIn } from "../../base/argument-views.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import type { DeniedCall } from "../call-report.ts";
 import type { Call } from "../call.ts";
@@ -31,11 +32,11 @@ export class CallPermissions {
       this.#restricted = restrictedUser(name, usersOf(this.#definitions, this.#commands));
     }
     if (this.#restricted === null) return null;
-    const { args } = call;
+    const args = givenIn(call);
     const found = this.#commands.lookup(args);
     // An internal command checks the client's commands that it carries.
     if (found.kind === "error" || found.isForNodes) return null;
     const denial = denialFor(this.#restricted, found, args);
-    return denial === null ? null : { context: "toplevel", denial, found, args };
+    return denial === null ? null : { context: "toplevel", denial, found, args: call.args };
   }
 }

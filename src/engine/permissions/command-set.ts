@@ -1,6 +1,8 @@
 // Which commands a selector allows: the rules about commands in the order in which they count, and what follows from them for
 // the commands of this build. A container's rule counts for all that it holds.
 
+import type { Arguments } from "../../base/argument-views.ts";
+import { asString } from "../../base/byte-range.ts";
 import type { RuleProblem } from "../../resp/errors.ts";
 import type { Command } from "../command.ts";
 import { categoriesOf, categoryNames } from "./categories.ts";
@@ -32,11 +34,11 @@ export class CommandSet {
 
   allows(
     { fullName, command }: { readonly fullName: string; readonly command: Command },
-    args: readonly string[],
+    args: Arguments,
   ): boolean {
     if (this.#isAll || this.#allowed.has(fullName) || command.flags.includes("no_auth")) return true;
     if (this.#firstArguments.size === 0 || args.length < 2) return false;
-    return this.#firstArguments.get(fullName)?.has((args[1] as string).toLowerCase()) === true;
+    return this.#firstArguments.get(fullName)?.has(asString(args[1]!).toLowerCase()) === true;
   }
 
   /** Whether the command of this full name is allowed, or a part of it. */

@@ -1,9 +1,10 @@
 // Whether a user may run a command with its arguments. One of the user's selectors must allow the command, each of its keys and
 // each of its channels.
 
+import { argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { keyAccesses } from "../key-access.ts";
-import { hasHiddenKeys } from "../keys-of.ts";
+import type { KeySpec } from "../command.ts";
+import { hasHiddenKeys, keysOfSpec } from "../keys-of.ts";
 import type { CommandTable, FoundCommand } from "../table.ts";
 import { channelsOf } from "./channels.ts";
 import type { KeyUse, Selector } from "./selector.ts";
@@ -29,24 +30,19 @@ interface Objection {
 /** Of the objections of several selectors the one is told that came furthest: in this order, then by position. */
 const order: readonly DenialReason[] = ["command", "key", "channel"];
 
-type KeyInPlace = KeyUse & { readonly position: number };
+const deniedCommand: Objection = { reason: "command", position: 0 };
+const anyUse: KeyUse = { reads: true, writes: true };
 
-/** What a command names, found once for all selectors. */
-interface Named {
-  readonly found: FoundCommand;
-  readonly args: readonly string[];
-  keys: readonly KeyInPlace[] | null;
-}
-
-/** Why `user` may not run this command, or null when nothing is against it. */
-export function denialFor(user: User, found: FoundCommand, args: readonly string[]): Denial | null {
-  const named: Named = { found, args, keys: null };
-  const hiddenKeys = hiddenKeysOption(found, args);
+/** Why `user` may not run this command, or null when nothing is against it. For most permitted calls it allocates nothing. */
+export function denialFor(user: User, found: FoundCommand, args: GivenArguments): Denial | null {
+  const hiddenKeys = hasHiddenKeys(found.command) ? hiddenKeysOption(stringsOf(args)) : null;
   let readsHiddenKeys = false;
   let isAllowed = false;
-  let worst: Objection = { reason: "command", position: 0 };
-  for (const selector of user.selectors) {
-    const objection = objectionOf(selector, named);
+  let worst = deniedCommand;
+  const { selectors } = user;
+  for (let at = 0; at < selectors.length; at++) {
+    const selector = selectors[at]!;
+    const objection = objectionOf(selector, found, args);
     if (objection !== null) {
       if (isFurther(objection, worst)) worst = objection;
       continue;
@@ -71,20 +67,30 @@ export function selectorsAllowing(user: User, table: CommandTable, call: readonl
   return user.selectors.filter(({ commands }) => commands.allows({ fullName, command }, call));
 }
 
-function objectionOf(selector: Selector, named: Named): Objection | null {
-  const { found, args } = named;
-  if (!selector.commands.allows(found, args)) return { reason: "command", position: 0 };
-  if (!selector.allKeys && found.command.keySpecs.length > 0) {
-    named.keys ??= usesOf(found, args);
-    for (const use of named.keys) {
-      if (!selector.allowsKey(args[use.position] as string, use)) {
-        return { reason: "key", position: use.position };
-      }
-    }
+function objectionOf(selector: Selector, found: FoundCommand, args: GivenArguments): Objection | null {
+  const { channels, keySpecs } = found.command;
+  if (!selector.commands.allows(found, argumentsOf(args))) return deniedCommand;
+  for (let at = 0; at < keySpecs.length && !selector.allKeys; at++) {
+    const position = deniedKeyAt(selector, keySpecs[at]!, args);
+    if (position !== null) return { reason: "key", position };
   }
-  if (selector.allChannels) return null;
-  for (const { position, isPattern } of channelsOf(found, args)) {
-    if (!selector.allowsChannel(args[position] as string, isPattern)) return { reason: "channel", position };
+  if (selector.allChannels || channels === undefined) return null;
+  const texts = stringsOf(args);
+  for (const { position, isPattern } of channelsOf(found, texts)) {
+    if (!selector.allowsChannel(texts[position]!, isPattern)) return { reason: "channel", position };
+  }
+  return null;
+}
+
+/** The position of the first key of the specification that the selector does not allow; null if there is none. */
+function deniedKeyAt(selector: Selector, spec: KeySpec, args: GivenArguments): number | null {
+  const positions = keysOfSpec(spec, args) ?? [];
+  // What the call does to its keys may depend on its options, which are read only if a pattern allows less than everything.
+  let use = anyUse;
+  for (let at = 0; at < positions.length; at++) {
+    const key = argumentsOf(args)[positions[at]!]!;
+    if (selector.allowsKey(key, use)) continue;
+    if (use !== anyUse || !selector.allowsKey(key, (use = useOf(spec, args)))) return positions[at]!;
   }
   return null;
 }
@@ -94,20 +100,16 @@ function isFurther(a: Objection, b: Objection): boolean {
   return further > 0 || (further === 0 && a.position > b.position);
 }
 
-function usesOf({ command }: FoundCommand, args: readonly string[]): readonly KeyInPlace[] {
-  return keyAccesses(command, args).map(({ position, flags }) => ({
-    position,
-    reads: flags.includes("access"),
-    writes: flags.some((flag) => flag === "insert" || flag === "delete" || flag === "update"),
-  }));
+function useOf(spec: KeySpec, args: GivenArguments): KeyUse {
+  const flags = spec.flagsOf?.(stringsOf(args)) ?? spec.flags;
+  const writes = flags.includes("insert") || flags.includes("delete") || flags.includes("update");
+  return { reads: flags.includes("access"), writes };
 }
 
 /** The first option of SORT by which it reads keys that follow from the data. */
 function hiddenKeysOption(
-  { command }: FoundCommand,
   args: readonly string[],
 ): { readonly option: "by" | "get"; readonly position: number } | null {
-  if (command.keySpecs.length === 0 || !hasHiddenKeys(command)) return null;
   for (let at = 2; at < args.length - 1; at++) {
     const option = args[at]?.toLowerCase();
     if (option === "get" || (option === "by" && args[at + 1]?.includes("*") === true)) {

@@ -1,6 +1,7 @@
 // One set of permissions of a user: commands, together with the keys and channels that they may name. A user has one, and may
 // have more of them; a command is allowed when one of them allows all of it.
 
+import { asString, type ByteString, startsWith } from "../../base/byte-range.ts";
 import { matchesGlob } from "../../base/glob.ts";
 import type { RuleProblem } from "../../resp/errors.ts";
 import type { CommandTable } from "../table.ts";
@@ -9,6 +10,8 @@ import { CommandSet } from "./command-set.ts";
 /** Keys that may be read, written, or both. */
 interface KeyPattern {
   readonly pattern: string;
+  /** If the pattern is a literal prefix and stars: that prefix. */
+  readonly prefix: string | undefined;
   mayRead: boolean;
   mayWrite: boolean;
 }
@@ -103,19 +106,25 @@ export class Selector {
     }
   }
 
-  allowsKey(key: string, { reads, writes }: KeyUse): boolean {
+  allowsKey(key: ByteString, { reads, writes }: KeyUse): boolean {
     if (this.#allKeys) return true;
-    return this.#keys.some(
-      ({ pattern, mayRead, mayWrite }) =>
-        (mayRead || !reads) && (mayWrite || !writes) && matchesGlob(pattern, key),
-    );
+    for (let at = 0; at < this.#keys.length; at++) {
+      const { pattern, prefix, mayRead, mayWrite } = this.#keys[at]!;
+      if ((reads && !mayRead) || (writes && !mayWrite)) continue;
+      // No star matches the empty key.
+      const isMatch =
+        prefix === undefined
+          ? matchesGlob(pattern, asString(key))
+          : key.length > 0 && startsWith(key, prefix);
+      if (isMatch) return true;
+    }
+    return false;
   }
 
   /** Whether one rule covers all keys that match `wanted`: it has the same pattern, or a literal prefix of it and a star. */
   allowsPattern(wanted: string, { reads, writes }: KeyUse): boolean {
     if (this.#allKeys) return true;
-    return this.#keys.some(({ pattern, mayRead, mayWrite }) => {
-      const prefix = /^([^*?[\\]*)\*+$/.exec(pattern)?.[1];
+    return this.#keys.some(({ pattern, prefix, mayRead, mayWrite }) => {
       const isCovered = pattern === wanted || (prefix !== undefined && wanted.startsWith(prefix));
       return isCovered && (mayRead || !reads) && (mayWrite || !writes);
     });
@@ -156,7 +165,8 @@ export class Selector {
     if (hasBlank(pattern)) return "syntax";
     const letters = (access[1] ?? "rw").toLowerCase();
     const known = this.#knownKeys.get(pattern);
-    const added = { pattern, mayRead: letters.includes("r"), mayWrite: letters.includes("w") };
+    const prefix = /^([^*?[\\]*)\*+$/.exec(pattern)?.[1];
+    const added = { pattern, prefix, mayRead: letters.includes("r"), mayWrite: letters.includes("w") };
     if (known === undefined) {
       this.#keys.push(added);
       this.#knownKeys.set(pattern, added);

@@ -107,7 +107,7 @@ export class User {
 
   /** All is allowed, whatever the command and its arguments. */
   get isUnrestricted(): boolean {
-    return this.selectors.some((selector) => selector.isUnrestricted);
+    return this.selectors.some(allowsEverything);
   }
 
   /** Whether one logs in with this password. */
@@ -232,4 +232,8 @@ function mergeSelectors(rules: readonly string[]): readonly string[] | string {
     }
   }
   return open === null ? merged : errorFor.selectorUnmatched(open.start);
+}
+
+function allowsEverything(selector: Selector): boolean {
+  return selector.isUnrestricted;
 }

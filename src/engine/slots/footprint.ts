@@ -20,8 +20,8 @@ export function isTransaction({ command }: Invocation): boolean {
 }
 
 /** SORT with a pattern. */
-export function readsByPattern({ command, args }: Invocation): boolean {
-  return hasHiddenKeys(command) && args.some((arg, at) => at > 1 && arg.includes("*"));
+export function readsByPattern(call: Invocation): boolean {
+  return hasHiddenKeys(call.command) && call.args.some((arg, at) => at > 1 && arg.includes("*"));
 }
 
 /** Whether a command other than a transaction may use keys that it does not name. */

@@ -1,19 +1,17 @@
 // Whether a shard serves a call, by the slots of its keys. The client's own node decides whether the client may use several slots
 // in one call. The check runs when a write is applied or a read is answered, so its result holds for that index of the log.
 
-import type { Arguments } from "../../base/argument-views.ts";
-import type { ByteString } from "../../base/byte-range.ts";
+import { ArgumentViews, argumentsOf, givenIn, type GivenArguments } from "../../base/argument-views.ts";
 import { keySlot } from "../../base/key-slot.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressFor, announcedIn, type ClientLink } from "../../sharding/state/client-address.ts";
-import { isPinned, type Pins, slotOfKey } from "../../sharding/state/pins.ts";
+import { isPinned, noPins, type Pins, slotOfKey } from "../../sharding/state/pins.ts";
 import { addressParts } from "../../sharding/state/remote-shard.ts";
 import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 import { isReplaced } from "../../sharding/state/takeover.ts";
 import type { Invocation } from "../call-refusal.ts";
-import type { Call } from "../call.ts";
 import type { DataCommand } from "../command.ts";
 import { transactionOf, unwatchedCallsIn } from "../transactions/codec.ts";
 import { foundCalls, namedKeysOf, routingKeysOf } from "./named-keys.ts";
@@ -24,16 +22,9 @@ import type { CommandTable } from "../table.ts";
 /** The slot of all keys of a call; `none` without keys, `several` when they are in more than one. */
 export type CallSlot = number | "none" | "several";
 
-/** With `views`, reading `args` makes strings. */
-type ViewedInvocation = Invocation & Pick<Call, "views">;
-
-/** A command with its arguments. */
-export interface SlottedCall {
-  readonly command: DataCommand;
-  readonly args: readonly string[];
+/** A command with its arguments and its database. */
+export interface SlottedCall extends Invocation {
   readonly dbIndex: number;
-  /** The key of a single-key command (single-key.ts) whose arguments are bytes. */
-  readonly soleKey?: ByteString | null;
   /** The cached result of `slotOfCall`; null until it is computed. Without this property nothing is cached. */
   slot?: CallSlot | null;
   /** The cached result of `slotsOfCall` when there are several slots. */
@@ -45,9 +36,7 @@ export interface SlottedCall {
 /** The slot of a call's keys, including a transaction's commands and watched keys. */
 export function slotOfCall(commands: CommandTable, call: SlottedCall, pins: Pins): CallSlot {
   if (call.slot != null && call.slotPins === pins) return call.slot;
-  let slot: CallSlot;
-  if (call.soleKey != null) slot = slotOfKey(pins, call.dbIndex, call.soleKey);
-  else slot = mayUsePins(call, pins) ? findSlotWithPins(commands, call, pins) : findSlot(commands, call);
+  const slot = findSlot(commands, call, pins);
   if (call.slot !== undefined) {
     call.slot = slot;
     call.slots = null;
@@ -61,10 +50,7 @@ export function slotsOfCall(commands: CommandTable, call: SlottedCall, pins: Pin
   const slot = slotOfCall(commands, call, pins);
   if (slot !== "several") return slot === "none" ? [] : [slot];
   if (call.slots != null) return call.slots;
-  const each = mayUsePins(call, pins)
-    ? slotsWithPins(commands, call, pins)
-    : Array.from(keysTouched(commands, call.command, call.args), keySlot);
-  const slots = [...new Set(each)];
+  const slots = [...new Set(slotsOfKeys(commands, call, pins))];
   if (call.slot !== undefined) call.slots = slots;
   return slots;
 }
@@ -86,13 +72,10 @@ function mayUsePins({ command, dbIndex }: SlottedCall, pins: Pins): boolean {
   return isPinned(pins, dbIndex) || command.internal === true || command.keysInDatabases !== undefined;
 }
 
-function findSlotWithPins(commands: CommandTable, call: SlottedCall, pins: Pins): CallSlot {
-  let slot: CallSlot = "none";
-  for (const next of slotsWithPins(commands, call, pins)) {
-    if (slot !== "none" && slot !== next) return "several";
-    slot = next;
-  }
-  return slot;
+function slotsOfKeys(commands: CommandTable, call: SlottedCall, pins: Pins): number[] {
+  return mayUsePins(call, pins)
+    ? slotsWithPins(commands, call, pins)
+    : Array.from(keysTouched(commands, call.command, call.args), keySlot);
 }
 
 /** The slot of each of `keysTouched` in its database. */
@@ -113,52 +96,74 @@ function slotsWithPins(commands: CommandTable, call: SlottedCall, pins: Pins): n
   return slots;
 }
 
-function findSlot(commands: CommandTable, call: ViewedInvocation): CallSlot {
-  const known =
-    call.command.isTransaction === true ? slotOfSingleKeyCalls(commands, call.views?.all ?? call.args) : null;
-  if (known !== null) return known;
-  const { command, args } = call;
-  // Most commands have no keys but those that they name.
-  if (command.internal !== true && command.group !== "pubsub" && command.routedBy === undefined) {
-    const places = keysOf(command, args);
-    let slot: CallSlot = "none";
-    for (let i = 0; i < places.length; i++) {
-      const next = keySlot(args[places[i] as number] ?? "");
-      if (slot !== "none" && slot !== next) return "several";
-      slot = next;
-    }
-    return slot;
-  }
+function findSlot(commands: CommandTable, call: SlottedCall, pins: Pins): CallSlot {
+  const slot = slotFromBytes(commands, call, call.dbIndex, pins);
+  return slot ?? slotsOfKeys(commands, call, pins).reduce<CallSlot>(joinSlots, "none");
+}
+
+/** The slot of a call, without making strings of its arguments; null if that takes strings. */
+function slotFromBytes(
+  commands: CommandTable,
+  call: Invocation,
+  dbIndex: number,
+  pins: Pins,
+): CallSlot | null {
+  return call.command.isTransaction === true
+    ? slotOfTransaction(commands, givenIn(call), pins)
+    : slotOfSpecifiedKeys(call.command, givenIn(call), dbIndex, pins);
+}
+
+function joinSlots(one: CallSlot, other: CallSlot): CallSlot {
+  if (one === "none" || other === "none") return one === "none" ? other : one;
+  return one === other ? one : "several";
+}
+
+/** Whether the command's key specifications name all that `keysTouched` gives. That holds for most commands. */
+export function specifiesAllKeys({ group, internal, keysInDatabases, routedBy }: DataCommand): boolean {
+  return internal !== true && group !== "pubsub" && routedBy === undefined && keysInDatabases === undefined;
+}
+
+/** Null if more than the key specifications may decide the slot. */
+function slotOfSpecifiedKeys(
+  command: DataCommand,
+  args: GivenArguments,
+  dbIndex: number,
+  pins: Pins,
+): CallSlot | null {
+  if (!specifiesAllKeys(command)) return null;
+  const places = keysOf(command, args);
+  // A script without keys belongs to its pinned database.
+  if (places.length === 0 && isPinned(pins, dbIndex)) return null;
   let slot: CallSlot = "none";
-  for (const key of keysTouched(commands, command, args)) {
-    const next = keySlot(key);
-    if (slot !== "none" && slot !== next) return "several";
-    slot = next;
-  }
+  for (let at = 0; at < places.length && slot !== "several"; at++)
+    slot = joinSlots(slot, slotOfKey(pins, dbIndex, argumentsOf(args)[places[at]!]!));
   return slot;
 }
 
-/** For a transaction of single-key commands that watches no key; null for any other. */
-function slotOfSingleKeyCalls(commands: CommandTable, args: Arguments): CallSlot | null {
-  const calls = unwatchedCallsIn(args);
-  let slot: CallSlot = "none";
-  while (calls?.next() === true) {
-    if (!commands.isSingleKeyCall(args[calls.from]!, calls.to - calls.from)) return null;
-    if (slot === "several") continue;
-    const next = keySlot(args[calls.from + 1]!);
-    slot = slot === "none" || slot === next ? next : "several";
+const innerViews = new ArgumentViews();
+
+/** As `slotOfSpecifiedKeys`, for a transaction. Null also if it watches keys. */
+function slotOfTransaction(commands: CommandTable, args: GivenArguments, pins: Pins): CallSlot | null {
+  const all = argumentsOf(args);
+  const calls = unwatchedCallsIn(all);
+  let slot: CallSlot | null = "none";
+  while (slot !== null && calls?.next() === true) {
+    const command = commands.match(innerViews.partOf(all, calls.from, calls.to - calls.from).all)?.command;
+    const next =
+      command?.scope === "data" ? slotOfSpecifiedKeys(command, innerViews, calls.dbIndex, pins) : null;
+    slot = next === null ? null : joinSlots(slot, next);
+    innerViews.clear();
   }
   return calls?.isAtEnd === true ? slot : null;
 }
 
 /** Whether a call that an unsharded cluster has executed would be refused by a sharded one, wherever its keys are. */
-export function needsOneShard(commands: CommandTable, call: ViewedInvocation): boolean {
+export function needsOneShard(commands: CommandTable, call: Invocation): boolean {
   const { command } = call;
-  return (
-    command.isForOneShard === true ||
-    command.needsOneShard?.(call.args) === true ||
-    findSlot(commands, call) === "several"
-  );
+  if (command.isForOneShard === true || command.needsOneShard?.(call.args) === true) return true;
+  const slot = slotFromBytes(commands, call, 0, noPins);
+  if (slot !== null) return slot === "several";
+  return new Set(Array.from(keysTouched(commands, command, call.args), keySlot)).size > 1;
 }
 
 /** Whether commands have to assume that some keys are on other shards. */

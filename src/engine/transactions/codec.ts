@@ -3,7 +3,7 @@
 //   RAFT.EXEC watches { database token key } … { database count name argument … } …
 
 import type { Arguments } from "../../base/argument-views.ts";
-import { asString } from "../../base/byte-range.ts";
+import { asString, type ByteString } from "../../base/byte-range.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { WatchedKey } from "./watch-tokens.ts";
@@ -13,10 +13,10 @@ export const executeName = "raft.exec";
 export const executeReadsName = "raft.exec_ro";
 
 /** A command within a transaction. */
-export interface InnerCall {
+export interface InnerCall<Text extends ByteString = string> {
   readonly dbIndex: number;
   /** Name and arguments. */
-  readonly args: readonly string[];
+  readonly args: readonly Text[];
 }
 
 interface DecodedTransaction {
@@ -25,19 +25,22 @@ interface DecodedTransaction {
 }
 
 /** The arguments of the command that runs `calls` if the watched keys are as they were. */
-export function transactionArgs(
+export function transactionArgs<Text extends ByteString = string>(
   watched: readonly WatchedKey[],
-  calls: readonly InnerCall[],
+  calls: readonly InnerCall<Text>[],
   isWrite: boolean,
-): string[] {
-  const args = [isWrite ? executeName : executeReadsName, String(watched.length)];
+): (Text | string)[] {
+  const args: (Text | string)[] = [isWrite ? executeName : executeReadsName, String(watched.length)];
   for (const { dbIndex, token, key } of watched) args.push(String(dbIndex), token, key);
   appendCalls(args, calls);
   return args;
 }
 
 /** Appends `calls` to the arguments of a command that runs them; see `callsIn`. */
-export function appendCalls(args: string[], calls: readonly InnerCall[]): void {
+export function appendCalls<Text extends ByteString>(
+  args: (Text | string)[],
+  calls: readonly InnerCall<Text>[],
+): void {
   for (const call of calls) {
     args.push(String(call.dbIndex), String(call.args.length));
     for (const arg of call.args) args.push(arg);

@@ -1,16 +1,24 @@
 // What a connection remembers of its transaction: the keys it watches, and the commands that wait for EXEC. Of one connection
 // and in memory only; what decides is in the log (commands/transactions/execute.ts).
 
+import { ArgumentViews, argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
+import type { ByteString } from "../../base/byte-range.ts";
 import type { RunnableCommand } from "../command.ts";
 import type { PlacedCommand } from "../ports/client-port.ts";
 import { type InnerCall, transactionArgs } from "./codec.ts";
 import type { WatchedKey } from "./watch-tokens.ts";
 
 /** A queued command. */
-export interface QueuedCommand extends InnerCall {
+export interface QueuedCommand {
   readonly command: RunnableCommand;
+  /** Views are held. Whoever executes the transaction may release them afterwards. */
+  readonly sent: GivenArguments;
+  readonly dbIndex: number;
   readonly isWrite: boolean;
 }
+
+/** Later commands are kept as strings, which take less memory than views and the chunks that those refer to. */
+const viewedCommandsMax = 32;
 
 /** All operations are O(1) but `toArgs`. */
 export class Transaction {
@@ -18,7 +26,8 @@ export class Transaction {
   isOpen = false;
   /** A command could not be queued, so EXEC will refuse the rest. */
   isDoomed = false;
-  readonly queued: QueuedCommand[] = [];
+  /** Replaced by `end`, so whoever has taken it may keep it. */
+  queued: QueuedCommand[] = [];
   /** By database and name. */
   readonly #watched = new Map<string, WatchedKey>();
   /** Where the commands queued next will run: SELECT counts from its place on. */
@@ -27,11 +36,6 @@ export class Transaction {
 
   get isWatching(): boolean {
     return this.#watched.size > 0;
-  }
-
-  /** It is open, and nothing has been watched, queued or refused. */
-  get isEmpty(): boolean {
-    return this.isOpen && this.queued.length === 0 && !this.isDoomed && !this.isWatching;
   }
 
   /** Keys watched now. */
@@ -49,18 +53,23 @@ export class Transaction {
     this.#dbIndex = dbIndex;
   }
 
-  /** Keeps nothing that EXEC would refuse anyhow. */
-  queue(command: RunnableCommand, args: readonly string[], isWrite: boolean): void {
-    if (this.isDoomed) return;
-    this.queued.push({ command, args, isWrite, dbIndex: this.#dbIndex });
-    for (const arg of args) this.#queuedBytes += arg.length;
-    if (command.scope === "local") this.#dbIndex = command.selectedDatabase?.(args) ?? this.#dbIndex;
+  /** Keeps nothing that EXEC would refuse anyhow. Returns the arguments in a form that stays valid until the transaction has been executed. */
+  queue(command: RunnableCommand, args: GivenArguments, isWrite: boolean): GivenArguments {
+    if (this.isDoomed) return stringsOf(args);
+    const staysBytes = args instanceof ArgumentViews && this.queued.length < viewedCommandsMax;
+    const sent = staysBytes ? args.hold() : stringsOf(args);
+    this.queued.push({ command, sent, isWrite, dbIndex: this.#dbIndex });
+    const all = argumentsOf(sent);
+    for (let at = 0; at < all.length; at++) this.#queuedBytes += all[at]!.length;
+    if (command.scope === "local")
+      this.#dbIndex = command.selectedDatabase?.(stringsOf(sent)) ?? this.#dbIndex;
+    return sent;
   }
 
   /** Opens the transaction again with `queued`, which has no SELECT: its EXEC was not executed. */
   reopen(queued: readonly QueuedCommand[]): void {
     this.open(queued[0]?.dbIndex ?? 0);
-    for (const { command, args, isWrite } of queued) this.queue(command, args, isWrite);
+    for (const { command, sent, isWrite } of queued) this.queue(command, sent, isWrite);
   }
 
   /** Whether the leader's reply to EXEC is all that the client gets, and nothing of the connection depends on it. */
@@ -79,7 +88,7 @@ export class Transaction {
   }
 
   unwatch(): void {
-    this.#watched.clear();
+    if (this.isWatching) this.#watched.clear();
   }
 
   /** A command of the client was refused: no other may be done without it, and EXEC has no second try. */
@@ -92,26 +101,27 @@ export class Transaction {
   end(): void {
     this.isOpen = false;
     this.isDoomed = false;
-    this.queued.length = 0;
+    if (this.queued.length > 0) this.queued = [];
     this.#queuedBytes = 0;
     this.unwatch();
   }
 
   /** The command that does in one step what was queued, but for what this node does itself; null when nothing is left. */
-  toArgs(): string[] | null {
-    const calls = this.queued.filter(({ command }) => command.scope === "data");
-    if (calls.length === 0 && !this.isWatching) return null;
-    return transactionArgs(
-      [...this.#watched.values()],
-      calls,
-      calls.some(({ isWrite }) => isWrite),
-    );
+  toArgs(): ByteString[] | null {
+    const calls: InnerCall<ByteString>[] = [];
+    let hasWrite = false;
+    for (const { command, dbIndex, isWrite, sent } of this.queued) {
+      if (command.scope === "data") calls.push({ dbIndex, args: argumentsOf(sent) });
+      hasWrite ||= isWrite;
+    }
+    if (!this.isWatching) return calls.length === 0 ? null : transactionArgs([], calls, hasWrite);
+    return transactionArgs([...this.#watched.values()], calls, hasWrite);
   }
 
   /** The commands that this node runs itself, each with its place among all. */
   localCommands(): readonly PlacedCommand[] {
-    return this.queued.flatMap(({ command, args }, at) =>
-      command.scope === "local" ? [{ at, command, args }] : [],
+    return this.queued.flatMap(({ command, sent }, at) =>
+      command.scope === "local" ? [{ at, command, args: stringsOf(sent) }] : [],
     );
   }
 }

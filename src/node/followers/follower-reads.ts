@@ -16,10 +16,8 @@ import { type LogIndex, type NodeId, noNode } from "../../raft/types.ts";
 import type { Transport } from "../../peer/transport.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Replica } from "../replica/replica.ts";
-import { commandCountOf, requestsOf, type RunScope, someRequest, type Submission } from "../requests/run.ts";
-import type { ForwardableRun } from "./forwarded-runs.ts";
 import type { ProxyOrigin } from "./proxy-origin.ts";
-import { Request, type Requester } from "../requests/request.ts";
+import { type Request, type Requester, takeReadsOf } from "../requests/request.ts";
 import { readBegan, readEnded, readsLeft } from "../requests/pending-work.ts";
 
 /** How long reads wait for entries that the leader has and this node has not applied; beyond that it counts as lagging. */
@@ -47,9 +45,9 @@ export class FollowerReads {
   readonly #member: FollowingMember;
   readonly #clock: Clock;
   /** Not asked for yet. */
-  #gathered: Submission[] = [];
+  #gathered: Request[] = [];
   /** Those of the question under way, or of the answer that waits for its index to be applied. */
-  #asked: Submission[] = [];
+  #asked: Request[] = [];
   #number = 0;
   #answer: ReadIndexAnswer | null = null;
   /** When the question left, or the answer came. */
@@ -73,7 +71,7 @@ export class FollowerReads {
 
   /** Reads here whose answers are open. */
   get openCount(): number {
-    return commandCountOf(this.#gathered) + commandCountOf(this.#asked);
+    return this.#gathered.length + this.#asked.length;
   }
 
   /** Takes a request of a follower's client, to be answered here or by the leader; false when it may not go yet. */
@@ -85,8 +83,10 @@ export class FollowerReads {
       command.internal === true ||
       command.waits?.(request.args) === true ||
       this.#member.indexing.isBehindFor(request);
-    if (!isForLeader && this.answersReadsOf(requester)) {
-      this.submitReads(request);
+    if (!isForLeader && this.#answersReadsOf(requester)) {
+      readBegan(requester);
+      this.#gathered.push(request);
+      this.#schedule();
       return true;
     }
     if (requester.pendingReads > 0 && !this.#passOnGathered(requester)) return false;
@@ -96,7 +96,7 @@ export class FollowerReads {
   }
 
   /** Whether the requester's next reads are answered here. */
-  answersReadsOf(requester: Requester): boolean {
+  #answersReadsOf(requester: Requester): boolean {
     const { isLoaded, keyspace } = this.#member.replica.stateMachine;
     if (this.#isLagging || !isLoaded) return false;
     // The leader holds commands whose slots are about to go.
@@ -104,34 +104,15 @@ export class FollowerReads {
     return requester.pendingProxied === 0 && !this.#returned.has(requester);
   }
 
-  /** Which of the requester's commands are taken as a run, to be answered here or by the leader. */
-  runScopeFor(requester: Requester): RunScope {
-    const { proxyOrigin, raft } = this.#member;
-    if (requester.pendingReads === 0 && proxyOrigin.takesRunsOf(requester, raft.leaderId)) return "all";
-    return this.answersReadsOf(requester) ? "reads" : "none";
-  }
-
-  /** Only with the scope "all". False when it cannot be sent now. */
-  forward(run: ForwardableRun): boolean {
-    if (!this.#member.proxyOrigin.submitRun(run, this.#member.raft.leaderId)) return false;
-    this.#returned.delete(run.requester);
-    return true;
-  }
-
-  /** Only if `answersReadsOf` their requester. */
-  submitReads(reads: Submission): void {
-    readBegan(reads.requester, reads.count);
-    this.#gathered.push(reads);
-    this.#schedule();
-  }
-
   /** Lets the leader have the requester's reads, so that a write need not wait for them; false once they are asked for. */
   #passOnGathered(requester: Requester): boolean {
     const { proxyOrigin, raft } = this.#member;
-    const own = this.#gathered.filter((read) => read.requester === requester);
-    if (commandCountOf(own) !== requester.pendingReads) return false;
-    if (!proxyOrigin.submitAll(requestsOf(own), raft.leaderId)) return false;
-    this.#gathered = this.#gathered.filter((read) => read.requester !== requester);
+    const own = takeReadsOf(this.#gathered, requester);
+    if (own === null) return false;
+    if (!proxyOrigin.submitAll(own, raft.leaderId)) {
+      this.#gathered.push(...own);
+      return false;
+    }
     readsLeft(requester);
     return true;
   }
@@ -185,26 +166,23 @@ export class FollowerReads {
     const { reads, stateMachine } = this.#member.replica;
     if (answer === null || stateMachine.appliedIndex < answer.index || !stateMachine.isLoaded) return;
     const due = new Set(reads.whoReadsDueKeys(this.#asked, answer.wallMs));
-    for (const reads of this.#asked) {
-      // A run queries no index.
-      const isChecked = reads instanceof Request || stateMachine.keyspace.shard !== null;
-      if (isChecked && someRequest(reads, this.#isForLeader)) due.add(reads.requester);
-    }
+    for (let at = 0; at < this.#asked.length; at++)
+      if (this.#isForLeader(this.#asked[at]!)) due.add(this.#asked[at]!.requester);
     if (due.size > 0) this.#takeBack(due);
     const requests = this.#asked;
     this.#asked = [];
     this.#answer = null;
-    this.answered += commandCountOf(requests);
+    this.answered += requests.length;
     reads.execute(requests, answer.wallMs);
     this.#schedule();
   }
 
   /** A read is routed again if its slot has gone or shards have joined meanwhile. For a locked key or an index that is behind, the leader waits. */
-  readonly #isForLeader = (read: Request): boolean => {
+  #isForLeader(read: Request): boolean {
     const { indexing, replica, sharding } = this.#member;
     if (sharding.isElsewhere(read) || sharding.isMisrouted(read)) return true;
     return replica.stateMachine.isLocked(read) || indexing.isBehindFor(read);
-  };
+  }
 
   /** Role, leader or log may have changed: nothing stays here that another node was asked for. */
   changed(): void {
@@ -243,11 +221,11 @@ export class FollowerReads {
   /** Hands back the reads of `whose`, null for all, in their order; they go through the proxy then. */
   #takeBack(whose: ReadonlySet<Requester> | null): void {
     const reads = [...this.#asked, ...this.#gathered];
-    const stays = ({ requester }: Submission): boolean => whose !== null && !whose.has(requester);
+    const stays = ({ requester }: Request): boolean => whose !== null && !whose.has(requester);
     this.#asked = this.#asked.filter(stays);
     this.#gathered = this.#gathered.filter(stays);
     if (this.#asked.length === 0) this.#answer = null;
-    for (const read of requestsOf(reads.filter((each) => !stays(each)))) {
+    for (const read of reads.filter((each) => !stays(each))) {
       readEnded(read.requester);
       this.#returned.add(read.requester);
       read.requester.takeBack(read);

@@ -1,5 +1,7 @@
 // CLIENT UNBLOCK for a command that waits at the leader.
 
+import { asBytes } from "../../base/byte-range.ts";
+import { byteStringOf } from "../../base/byte-strings.ts";
 import { unblockCommand, type Unblocking } from "../../commands/waiting/unblock.ts";
 import type { ProxyResponse } from "../../peer/proxy-codec.ts";
 import type { NodeId } from "../../raft/types.ts";
@@ -35,16 +37,12 @@ export class ForwardedUnblocks {
     else done(false);
   }
 
-  has(requestId: number): boolean {
-    return this.#open.has(requestId);
-  }
-
   /** Ignores the response to any other request. */
   receive(response: ProxyResponse): void {
     const open = this.#open.get(response.requestId);
     if (open === undefined) return;
     this.#open.delete(response.requestId);
-    open.done(response.kind === "reply" && Buffer.from(response.bytes).toString("latin1") === ":1\r\n");
+    open.done(response.kind === "reply" && byteStringOf(asBytes(response.bytes)) === ":1\r\n");
   }
 
   linkLost(leader: NodeId): void {

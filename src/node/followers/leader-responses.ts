@@ -1,13 +1,11 @@
 // The leader's responses to forwarded commands: replies, refusals, reports, and word that a command waits. The rules are in proxy-origin.ts.
 
 import { assert } from "../../base/assert.ts";
-import { ByteRange } from "../../base/byte-range.ts";
-import type { ProxyResponse } from "../../peer/proxy-codec.ts";
-import { readGroupedReply, type ReplyGroup } from "../../peer/proxy-decoder.ts";
+import { asBytes, type ByteRange } from "../../base/byte-range.ts";
+import type { FrameItems, ProxyResponse } from "../../peer/proxy-codec.ts";
 import type { NodeId } from "../../raft/types.ts";
 import { Request } from "../requests/request.ts";
 import { AdoptedWait, readWaitingCall, type WaitingCall } from "../requests/waiting-call.ts";
-import type { ForwardedRuns } from "./forwarded-runs.ts";
 import type { ForwardedUnblocks } from "./forwarded-unblocks.ts";
 import type { OriginClient, OriginClients, Outstanding } from "./origin-clients.ts";
 import { decodeReport } from "./report-codec.ts";
@@ -20,58 +18,20 @@ export class LeaderResponses {
   returnedCount = 0;
   readonly #options: Options;
   readonly #clients: OriginClients;
-  readonly #runs: ForwardedRuns;
   readonly #unblocks: ForwardedUnblocks;
-  readonly #received = new ByteRange();
 
-  constructor(options: Options, { clients, runs, unblocks }: ForwardedWork) {
+  constructor(options: Options, { clients, unblocks }: ForwardedWork) {
     this.#options = options;
     this.#clients = clients;
-    this.#runs = runs;
     this.#unblocks = unblocks;
   }
 
   /** Answers from node `from`; replies' bytes are used during the call only. */
-  receive(from: NodeId, responses: readonly (ProxyResponse | ReplyGroup)[]): void {
-    const reply = this.#received;
-    for (const response of responses) {
-      if (response.kind === "replies") this.#receiveGroup(from, response);
-      else if (
-        response.kind !== "reply" ||
-        !this.#answerRun(from, response.requestId, reply.set(response.bytes, 0, response.bytes.length))
-      )
-        this.#receiveOne(from, response);
-    }
-    reply.clear();
-  }
-
-  #receiveGroup(from: NodeId, group: ReplyGroup): void {
-    const reply = this.#received;
-    for (let at = 0, { requestId } = group; at < group.bytes.length; requestId++) {
-      at = readGroupedReply(group, at, reply);
-      if (this.#answerRun(from, requestId, reply)) continue;
-      if (
-        this.#runs.has(requestId) ||
-        this.#clients.byRequest.has(requestId) ||
-        this.#unblocks.has(requestId)
-      )
-        this.#receiveOne(from, {
-          kind: "reply",
-          requestId,
-          bytes: group.bytes.subarray(at - reply.length, at),
-        });
-    }
-  }
-
-  #answerRun(from: NodeId, requestId: number, reply: ByteRange): boolean {
-    const sent = this.#runs.expecting(requestId);
-    if (sent?.client.leader !== from) return false;
-    this.#runs.answer(sent, reply);
-    return true;
+  receive(from: NodeId, responses: FrameItems<ProxyResponse>): void {
+    responses.forEach((response) => this.#receiveOne(from, response));
   }
 
   #receiveOne(from: NodeId, response: ProxyResponse): void {
-    this.#runs.splitAt(response.requestId);
     const client = this.#clients.byRequest.get(response.requestId);
     if (client === undefined) this.#unblocks.receive(response);
     // Given up already: its client has been told that the outcome is unknown. Or never asked of that node.
@@ -85,25 +45,27 @@ export class LeaderResponses {
 
   /** Passes on the response to the oldest request of the client. */
   answer(client: OriginClient, response: ProxyResponse): void {
-    const { requester } = client;
     const oldest = client.outstanding[0];
     assert(oldest !== undefined, "a client with a request under way");
     if (oldest.requestId !== response.requestId) {
       // A leader answers in order; one that does not is not to be trusted with the order of the rest.
       return this.giveUp(client);
     }
-    if (response.kind === "reply" && oldest.reply === null && isAwaited(oldest, response.bytes)) {
-      // Should this node be long in coming as far, its client gets that all the same.
-      oldest.reply = new Uint8Array(response.bytes);
-      return;
-    }
-    this.#clients.takeOldest(client);
     const { unheard } = this.#options;
-    if (response.kind === "reply" && oldest.waiterId !== 0 && unheard.isUnheard(oldest.request))
-      return unheard.add(oldest.request, response.bytes);
-    if (response.kind === "reply") requester.answeredByLeader(oldest.request, response.bytes);
-    else this.#clients.answerUnknown(client, oldest.request);
-    this.#clients.settle(client);
+    if (response.kind !== "reply") {
+      this.#clients.answerUnknown(client, this.#clients.takeOldest(client).request);
+      this.#clients.settle(client);
+    } else if (oldest.reply === null && isAwaited(oldest, response.bytes))
+      // Should this node be long in coming as far, its client gets that all the same.
+      oldest.reply = new Uint8Array(asBytes(response.bytes));
+    else if (oldest.waiterId === 0) this.#clients.answerOldest(client, response.bytes);
+    else {
+      // First, because finding that the client has gone requeues the elements of its outstanding requests.
+      const { request } = this.#clients.takeOldest(client);
+      if (unheard.isUnheard(request)) return unheard.add(request, asBytes(response.bytes));
+      client.requester.answeredByLeader(request, response.bytes);
+      this.#clients.settle(client);
+    }
   }
 
   /** The command waits: this node's own state will say what becomes of it as well, and does so when the leader cannot. */
@@ -165,6 +127,6 @@ function takeReport({ outstanding }: OriginClient, requestId: number, bytes: Uin
 }
 
 /** Whether this node has to run the command before it passes on the leader's answer. An error means that nobody runs it. */
-function isAwaited({ request, term }: Outstanding, encodedReply: Uint8Array): boolean {
-  return request.command.isAwaitedHere === true && term !== 0 && encodedReply[0] !== 0x2d;
+function isAwaited({ request, term }: Outstanding, encodedReply: Uint8Array | ByteRange): boolean {
+  return request.command.isAwaitedHere === true && term !== 0 && asBytes(encodedReply)[0] !== 0x2d;
 }

@@ -1,16 +1,17 @@
 // Finds the outcomes of forwarded writes in this node's log. Applying a write gives its reply. After a leader is lost, a write that is not
 // in the log was never executed. The rules are in proxy-origin.ts.
 
-import { ByteRange } from "../../base/byte-range.ts";
+import { asBytes, ByteRange, startsWith } from "../../base/byte-range.ts";
 import { returnedId } from "../../engine/call.ts";
+import { specifiesAllKeys } from "../../engine/slots/ownership.ts";
 import type { NodeId } from "../../raft/types.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { SentWrite } from "../requests/kept-replies.ts";
+import type { Request } from "../requests/request.ts";
 import type { PassedWrites } from "../replica/state-machine.ts";
 import type { AbandonedPops } from "./abandoned-pops.ts";
-import type { ForwardedRuns } from "./forwarded-runs.ts";
 import type { ForwardedUnblocks } from "./forwarded-unblocks.ts";
 import type { LeaderResponses } from "./leader-responses.ts";
 import type { OriginClient, OriginClients, Outstanding } from "./origin-clients.ts";
@@ -22,22 +23,16 @@ export class LoggedOutcomes implements PassedWrites {
   readonly node: NodeId;
   readonly #options: Options;
   readonly #clients: OriginClients;
-  readonly #runs: ForwardedRuns;
   readonly #unblocks: ForwardedUnblocks;
   readonly #abandoned: AbandonedPops;
   readonly #responses: LeaderResponses;
   readonly #ownReply = new ReplyBuffer();
   readonly #received = new ByteRange();
 
-  constructor(
-    options: Options,
-    { abandoned, clients, runs, unblocks }: ForwardedWork,
-    responses: LeaderResponses,
-  ) {
+  constructor(options: Options, { abandoned, clients, unblocks }: ForwardedWork, responses: LeaderResponses) {
     this.node = options.node;
     this.#options = options;
     this.#clients = clients;
-    this.#runs = runs;
     this.#unblocks = unblocks;
     this.#abandoned = abandoned;
     this.#responses = responses;
@@ -48,7 +43,6 @@ export class LoggedOutcomes implements PassedWrites {
   /** The link to `leader` is lost with all that was on its way. */
   linkLost(leader: NodeId): void {
     this.#unblocks.linkLost(leader);
-    this.#runs.splitAll();
     for (const client of [...this.#clients.byRequester.values()]) {
       if (client.leader !== leader || client.outstanding.length === 0) continue;
       client.broken = true;
@@ -59,16 +53,16 @@ export class LoggedOutcomes implements PassedWrites {
   }
 
   replyTo(requestId: number): Reply {
-    const sent = this.#runs.expecting(requestId);
-    if (sent !== null) {
-      this.#ownReply.protocol = sent.run.requester.reply.protocol;
-      return this.#ownReply;
-    }
-    this.#runs.splitAt(requestId);
     const client = this.#clients.byRequest.get(requestId);
     // The leader has answered: so it is nearly always.
     if (client === undefined) return this.#abandoned.has(requestId) ? this.#ownReply : noReply;
     this.#ownReply.protocol = client.requester.reply.protocol;
+    if (client.outstanding[client.seenCount]?.requestId !== requestId) this.#readBefore(client, requestId);
+    return this.#ownReply;
+  }
+
+  /** Records the replies to the client's reads that were sent before the write with that id. */
+  #readBefore(client: OriginClient, requestId: number): void {
     const { state, clock } = this.#options;
     const nowMs = clock.wallMs();
     // A read behind a returned request has to see it, once that has been sent again.
@@ -84,20 +78,10 @@ export class LoggedOutcomes implements PassedWrites {
       const reply = this.#ownReply.takeAll();
       if (waiterId === 0) earlier.reply = reply;
     }
-    return this.#ownReply;
   }
 
   hasRun(requestId: number, waiterId: number): void {
-    if (waiterId === returnedId) {
-      this.#runs.splitAt(requestId);
-      return this.wasNotExecuted(requestId, null);
-    }
-    const sent = this.#runs.expecting(requestId);
-    if (sent !== null) {
-      this.#ownReply.takeAllAs(this.#received);
-      this.#runs.answer(sent, this.#received);
-      return this.#received.clear();
-    }
+    if (waiterId === returnedId) return this.wasNotExecuted(requestId, null);
     const client = this.#clients.byRequest.get(requestId);
     if (client === undefined) {
       this.#abandoned.hasRun(requestId, waiterId, this.#ownReply);
@@ -105,18 +89,20 @@ export class LoggedOutcomes implements PassedWrites {
       if (this.#ownReply.sizeBytes > 0) this.#ownReply.takeAll();
       return;
     }
-    const reply = this.#ownReply.takeAll();
+    const reply = this.#received;
+    this.#ownReply.takeAllAs(reply);
     const executed = client.outstanding[client.seenCount];
-    if (executed?.requestId !== requestId) return;
-    if (waiterId === 0) {
-      executed.reply = reply;
-      if (client.outstanding[0] === executed && executed.request.command.isAwaitedHere === true)
-        this.#responses.answer(client, { kind: "reply", requestId, bytes: reply });
-    } else
-      this.#responses.adopt(client, requestId, {
-        waiterId,
-        args: this.#options.state.argsOfWaiter(waiterId),
-      });
+    if (executed?.requestId === requestId) {
+      if (waiterId !== 0)
+        this.#responses.adopt(client, requestId, {
+          waiterId,
+          args: this.#options.state.argsOfWaiter(waiterId),
+        });
+      else if (client.seenCount === 0 && executed.waiterId === 0 && !awaitsLeader(executed.request, reply))
+        this.#clients.answerOldest(client, reply);
+      else executed.reply = new Uint8Array(asBytes(reply));
+    }
+    reply.clear();
   }
 
   /** Entries have been applied: they may tell what became of requests whose leader is lost. */
@@ -126,7 +112,6 @@ export class LoggedOutcomes implements PassedWrites {
 
   /** A snapshot has taken the place of entries: what was in them nobody here has seen. */
   restored(): void {
-    this.#runs.splitAll();
     for (const client of this.#clients.byRequester.values())
       for (const outstanding of client.outstanding) outstanding.term = 0;
     this.applied();
@@ -167,4 +152,10 @@ export class LoggedOutcomes implements PassedWrites {
     if (rest !== null) outstanding.request.args = rest;
     this.#clients.markReturned(client!, outstanding);
   }
+}
+
+/** Whether the client's node waits for the leader's response although it has the reply: a report may come with it (engine/call-report.ts). */
+function awaitsLeader({ command }: Request, reply: ByteRange): boolean {
+  if (command.isAwaitedHere === true) return false;
+  return command.runsOthers === true || !specifiesAllKeys(command) || startsWith(reply, "-");
 }

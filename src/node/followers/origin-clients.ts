@@ -2,29 +2,33 @@
 // handed back. proxy-origin.ts has the rules.
 
 import { assert } from "../../base/assert.ts";
+import type { ByteRange } from "../../base/byte-range.ts";
+import { Spares } from "../../base/spares.ts";
 import { type NodeId, noNode, type Term } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import { proxiedBegan, proxiedEnded } from "../requests/pending-work.ts";
 import type { Request, Requester } from "../requests/request.ts";
-import type { SentRun } from "./forwarded-runs.ts";
 import type { ProxyOriginOptions } from "./proxy-origin.ts";
 
-export interface Outstanding {
-  readonly requestId: number;
-  readonly request: Request;
+/** A request that has been sent. */
+export class Outstanding {
+  requestId = 0;
+  request!: Request;
   /** Infinity for one whose answer may take any time. */
-  readonly sentAtMs: number;
+  sentAtMs = 0.5;
   /** In which it can be executed; 0 when the log does not tell of it. */
-  term: Term;
+  term: Term = 0;
   /** In another shard's log, it comes after this entry. */
-  readonly index: number;
+  index = 0;
   /** Its reply, by this node's own state; null while that has none. */
-  reply: Uint8Array | null;
+  reply: Uint8Array | null = null;
   /** Came back unexecuted. */
-  returned: boolean;
+  returned = false;
   /** Its number in the state while it waits for a key; 0 while nothing is known of that. */
-  waiterId: number;
+  waiterId = 0;
 }
+
+const spares = new Spares<Outstanding>(96);
 
 /** One client with requests at another node. */
 export class OriginClient {
@@ -36,8 +40,6 @@ export class OriginClient {
   broken = false;
   /** In the order of sending. */
   outstanding: Outstanding[] = [];
-  /** The same while they are runs; see forwarded-runs.ts. */
-  readonly runs: SentRun[] = [];
   /** How many of the outstanding requests came back unexecuted. */
   returnedCount = 0;
   /** How many of the oldest have been looked at when a write behind them ran here. */
@@ -69,10 +71,27 @@ export class OriginClients {
     this.#options = options;
   }
 
-  add(client: OriginClient, outstanding: Outstanding): void {
+  /** The caller sets the time, the term and the index of the result. */
+  add(client: OriginClient, request: Request, requestId: number): Outstanding {
+    const outstanding = spares.take() ?? new Outstanding();
+    outstanding.request = request;
+    outstanding.requestId = requestId;
     client.outstanding.push(outstanding);
-    this.byRequest.set(outstanding.requestId, client);
+    this.byRequest.set(requestId, client);
     proxiedBegan(client.requester);
+    return outstanding;
+  }
+
+  /** Passes on the reply to the client's oldest request, which has not been blocked: nothing else refers to its record, which is reused. */
+  answerOldest(client: OriginClient, reply: Uint8Array | ByteRange): void {
+    const oldest = this.takeOldest(client);
+    const { request } = oldest;
+    oldest.request = undefined as never;
+    oldest.reply = null;
+    oldest.returned = false;
+    spares.put(oldest);
+    client.requester.answeredByLeader(request, reply);
+    this.settle(client);
   }
 
   /** The client has gone. `left` is called for each of its requests. */

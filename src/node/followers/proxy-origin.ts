@@ -10,20 +10,19 @@
 //
 // This file sends requests. leader-responses.ts takes the responses, and logged-outcomes.ts what the log tells.
 
+import { argumentsOf, givenIn } from "../../base/argument-views.ts";
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
-import type { ProxyRequest, SentRequest } from "../../peer/proxy-codec.ts";
+import type { SentRequest } from "../../peer/proxy-codec.ts";
 import { noNode, type NodeId, type Term } from "../../raft/types.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import type { SentWrite } from "../requests/kept-replies.ts";
-import { Request, type Requester } from "../requests/request.ts";
+import type { Request, Requester } from "../requests/request.ts";
 import type { StateMachine } from "../replica/state-machine.ts";
-import { someRequest } from "../requests/run.ts";
 import type { UnheardAnswers } from "../requests/unheard-answers.ts";
 import { AbandonedPops } from "./abandoned-pops.ts";
-import { type ForwardableRun, ForwardedRuns } from "./forwarded-runs.ts";
 import { ForwardedUnblocks } from "./forwarded-unblocks.ts";
 import { LeaderResponses } from "./leader-responses.ts";
 import { LoggedOutcomes } from "./logged-outcomes.ts";
@@ -40,7 +39,7 @@ export interface ProxyOriginOptions {
   readonly term: () => Term;
   /** For a request to another shard whose outcome can be asked for there: it replaces `term`. */
   readonly positionFor?: (request: Request, to: NodeId) => LogPosition | undefined;
-  /** False when the request surely was not and will not be sent. */
+  /** False when the request surely was not and will not be sent. `request` is valid during the call. */
   readonly send: (to: NodeId, request: SentRequest) => boolean;
   /** The feature level whose requests node `to` understands. */
   readonly levelOf: (to: NodeId) => number;
@@ -58,19 +57,33 @@ export interface ProxyOriginOptions {
 /** What has been sent and is not answered yet. */
 export interface ForwardedWork {
   readonly clients: OriginClients;
-  readonly runs: ForwardedRuns;
   readonly unblocks: ForwardedUnblocks;
   readonly abandoned: AbandonedPops;
 }
 
-type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
+const noArguments: readonly string[] = [];
+
+/** Reused for every request. */
+const sent: { -readonly [Name in keyof SentRequest]: SentRequest[Name] } = {
+  kind: "request",
+  requestId: 0,
+  clientId: 0,
+  term: 0,
+  dbIndex: 0,
+  protocol: 2,
+  noTouch: false,
+  seesOneServer: undefined,
+  assumesOneShard: undefined,
+  report: undefined,
+  user: "",
+  args: noArguments,
+};
 
 export class ProxyOrigin {
   readonly responses: LeaderResponses;
   readonly outcomes: LoggedOutcomes;
   readonly #options: ProxyOriginOptions;
   readonly #clients: OriginClients;
-  readonly #runs: ForwardedRuns;
   readonly #abandoned: AbandonedPops;
   readonly #unblocks: ForwardedUnblocks;
   #nextRequestId: number;
@@ -81,15 +94,9 @@ export class ProxyOrigin {
   constructor(options: ProxyOriginOptions) {
     this.#options = options;
     this.#clients = new OriginClients(options);
-    this.#runs = new ForwardedRuns(this.#clients);
     this.#abandoned = new AbandonedPops(options);
     this.#unblocks = new ForwardedUnblocks(options.send);
-    const work = {
-      clients: this.#clients,
-      runs: this.#runs,
-      unblocks: this.#unblocks,
-      abandoned: this.#abandoned,
-    };
+    const work = { clients: this.#clients, unblocks: this.#unblocks, abandoned: this.#abandoned };
     this.responses = new LeaderResponses(options, work);
     this.outcomes = new LoggedOutcomes(options, work, this.responses);
     this.#nextRequestId = options.firstId;
@@ -104,40 +111,30 @@ export class ProxyOrigin {
   }
 
   get outstandingCount(): number {
-    return this.#clients.byRequest.size + this.#runs.commandCount;
+    return this.#clients.byRequest.size;
   }
 
   /** Takes a request for `leader`; false when it may not go yet. */
   submit(request: Request, leader: NodeId): boolean {
     const requester = request.requester;
     const client = this.#clients.clientOf(requester);
-    this.#runs.split(client);
     if (client.outstanding.length > 0 && (client.broken || client.leader !== leader)) return false;
     if (client.leader !== leader && client.leader !== noNode) this.#clients.renumber(client);
     const requestId = this.#newRequestId();
     const position = this.#options.positionFor?.(request, leader);
     const term = position?.term ?? this.#options.term();
-    const sent = this.#options.send(
-      leader,
-      this.#sentRequestOf(request, client, leader, { requestId, term }),
-    );
-    if (!sent) {
+    sent.requestId = requestId;
+    sent.term = term;
+    if (!this.#send(request, client, leader)) {
       this.#unsentCount++;
       return false;
     }
     client.leader = leader;
+    const outstanding = this.#clients.add(client, request, requestId);
     const mayWait = request.command.waits?.(request.args) === true;
-    const sentAtMs = mayWait ? Infinity : this.#options.clock.monotonicMs();
-    this.#clients.add(client, {
-      requestId,
-      request,
-      sentAtMs,
-      term,
-      index: position?.index ?? 0,
-      reply: null,
-      returned: false,
-      waiterId: 0,
-    });
+    outstanding.sentAtMs = mayWait ? Infinity : this.#options.clock.monotonicMs();
+    outstanding.term = term;
+    outstanding.index = position?.index ?? 0;
     this.requests++;
     return true;
   }
@@ -156,94 +153,35 @@ export class ProxyOrigin {
     return true;
   }
 
-  /** Whether the requester's next commands can go to `leader` as a run. */
-  takesRunsOf(requester: Requester, leader: NodeId): boolean {
-    const client = this.#clients.byRequester.get(requester);
-    return (
-      client === undefined ||
-      (client.outstanding.length === 0 && (client.runs.length === 0 || client.leader === leader))
-    );
+  /** Completes `sent`, which has its id and its term. */
+  #send(request: Request, { clientId, requester }: OriginClient, leader: NodeId): boolean {
+    const { logsStandaloneClients, checksRouting, reportsCalls } = rulesAt(this.#options.levelOf(leader));
+    sent.clientId = clientId;
+    sent.dbIndex = request.dbIndex;
+    sent.protocol = requester.reply.protocol;
+    sent.noTouch = requester.noTouch;
+    sent.seesOneServer = (logsStandaloneClients && request.caller.seesOneServer === true) || undefined;
+    sent.assumesOneShard = (checksRouting && request.assumesOneShard) || undefined;
+    sent.report = !reportsCalls ? undefined : request.report?.wantsReads === true ? "reads" : "denials";
+    sent.user = requester.user;
+    sent.args = argumentsOf(givenIn(request));
+    const isSent = this.#options.send(leader, sent);
+    sent.args = noArguments;
+    return isSent;
   }
 
-  /** Only if `takesRunsOf` its requester. False when nothing could be sent. What cannot leave behind the first command counts as come back. */
-  submitRun(run: ForwardableRun, leader: NodeId): boolean {
-    const { clock, send } = this.#options;
-    const client = this.#clients.clientOf(run.requester);
-    if (client.leader !== leader && client.leader !== noNode) this.#clients.renumber(client);
-    const term = this.#options.term();
-    let sent: Mutable<SentRequest> | null = null;
-    let sentCount = 0;
-    const firstId = this.#newRequestId(run.count);
-    someRequest(run, (request) => {
-      sent ??= this.#sentRequestOf(request, client, leader, { requestId: firstId, term });
-      sent.requestId = firstId + sentCount;
-      sent.args = request.views!.all;
-      if (!send(leader, sent)) return true;
-      sentCount++;
-      return false;
-    });
-    this.requests += sentCount;
-    if (sentCount < run.count) this.#unsentCount++;
-    if (sentCount === 0) return false;
-    client.leader = leader;
-    this.#runs.add({ run, client, endId: firstId + run.count, sentAtMs: clock.monotonicMs(), term });
-    if (sentCount === run.count) return true;
-    this.#runs.split(client);
-    for (const unsent of client.outstanding.slice(sentCount - run.count))
-      this.#clients.markReturned(client, unsent);
-    client.broken = true;
-    return true;
-  }
-
-  #sentRequestOf(
-    request: Request,
-    { clientId, requester }: OriginClient,
-    leader: NodeId,
-    { requestId, term }: Pick<ProxyRequest, "requestId" | "term">,
-  ): SentRequest {
-    const { logsStandaloneClients, checksRouting } = rulesAt(this.#options.levelOf(leader));
-    return {
-      kind: "request",
-      requestId,
-      clientId,
-      term,
-      dbIndex: request.dbIndex,
-      protocol: requester.reply.protocol,
-      noTouch: requester.noTouch,
-      seesOneServer: (logsStandaloneClients && request.caller.seesOneServer === true) || undefined,
-      assumesOneShard: (checksRouting && request.assumesOneShard) || undefined,
-      report: this.#reportWanted(request, leader),
-      user: requester.user,
-      args: request.views?.all ?? request.args,
-    };
-  }
-
-  #reportWanted({ report }: Request, leader: NodeId): ProxyRequest["report"] {
-    if (!rulesAt(this.#options.levelOf(leader)).reportsCalls) return undefined;
-    return report?.wantsReads === true ? "reads" : "denials";
-  }
-
-  /** The first of `count`. */
-  #newRequestId(count = 1): number {
-    this.#nextRequestId += count;
-    assert(this.#nextRequestId <= Number.MAX_SAFE_INTEGER, "a request id below 2^53");
-    return this.#nextRequestId - count;
+  #newRequestId(): number {
+    assert(this.#nextRequestId < Number.MAX_SAFE_INTEGER, "a request id below 2^53");
+    return this.#nextRequestId++;
   }
 
   #keepReturned(request: Request): void {
     const client = this.#clients.clientOf(request.requester);
-    const requestId = this.#newRequestId();
-    this.#clients.add(client, {
-      requestId,
-      request,
-      sentAtMs: this.#options.clock.monotonicMs(),
-      term: this.#options.term(),
-      index: 0,
-      reply: null,
-      returned: true,
-      waiterId: 0,
-    });
-    client.returnedCount++;
+    const outstanding = this.#clients.add(client, request, this.#newRequestId());
+    outstanding.sentAtMs = this.#options.clock.monotonicMs();
+    outstanding.term = this.#options.term();
+    outstanding.index = 0;
+    this.#clients.markReturned(client, outstanding);
     client.broken = true;
   }
 
@@ -256,8 +194,6 @@ export class ProxyOrigin {
 
   /** The client has gone: nobody waits for its answers. */
   forget(requester: Requester): void {
-    const client = this.#clients.byRequester.get(requester);
-    if (client !== undefined) this.#runs.take(client);
     this.#clients.remove(requester, this.#abandoned.add);
   }
 
@@ -268,7 +204,6 @@ export class ProxyOrigin {
   checkTimeouts(responseMs: number, leaderWaitMs: number): void {
     const nowMs = this.#options.clock.monotonicMs();
     const dueMs = nowMs - responseMs;
-    while ((this.#runs.oldest?.sentAtMs ?? Infinity) <= dueMs) this.#runs.split(this.#runs.oldest!.client);
     for (const client of new Set(this.#clients.byRequest.values()))
       if ((client.outstanding[0]?.sentAtMs ?? Infinity) <= dueMs) this.responses.giveUp(client);
     for (const client of this.#clients.lost)

@@ -4,16 +4,16 @@
 // this node leads but cannot serve for the moment, commands are held here as those of its own clients are: sent back, they
 // would return at once.
 
-import { ByteRange } from "../../base/byte-range.ts";
-import { byteStringOf } from "../../base/byte-strings.ts";
-import { type RequestGroup, requestsOfGroup } from "../../peer/proxy-decoder.ts";
+import { argumentsOf, stringsOf } from "../../base/argument-views.ts";
+import { asBytes, ByteRange, equalsString, startsWith } from "../../base/byte-range.ts";
 import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
 import { restrictedUser, type Users } from "../../engine/permissions/users.ts";
 import { CallReport, reportDenial } from "../../engine/call-report.ts";
 import { isUnblocking, type Unblocking, unblockCommand } from "../../commands/waiting/unblock.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
-import type { ProxyRequest, ProxyRequestItem, ProxyResponse, SentResponse } from "../../peer/proxy-codec.ts";
+import type { CommandTable, FoundCommand } from "../../engine/table.ts";
+import type { FrameItems, ProxyRequest, ProxyRequestItem, ProxyResponse } from "../../peer/proxy-codec.ts";
 import type { ProxySession } from "../../peer/incoming-link.ts";
 import type { NodeId, Term } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -30,11 +30,11 @@ import { type WaitingCall, waitingCallBytes } from "../requests/waiting-call.ts"
 import type { PassedFrom } from "../requests/batch.ts";
 import { callerOf } from "../requests/write-admission.ts";
 import { pendingHere } from "../requests/pending-work.ts";
-import { type RunReceiver, submitGroup } from "./received-runs.ts";
 import { encodeReport } from "./report-codec.ts";
 
 /** What the stand-ins need of the node. */
-export interface ProxyTargetOptions extends AdmittingLeader, RunReceiver {
+export interface ProxyTargetOptions extends AdmittingLeader {
+  readonly commands: CommandTable;
   /** What becomes of commands now: `wait` while this node leads but cannot serve, `refuse` while it does not lead. */
   readonly standing: () => "serve" | "wait" | "refuse";
   /** The error reply to a command that was held too long. */
@@ -69,13 +69,11 @@ export interface ProxyTargetOptions extends AdmittingLeader, RunReceiver {
   /** Ends the waiting of its command; `done` is told whether it has waited. */
   readonly unblock: (requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void) => void;
   /** Queues an answer for the end of the turn; one that cannot be sent breaks the link, which tells the other side. */
-  readonly send: (session: ProxySession, response: SentResponse) => boolean;
+  readonly send: (session: ProxySession, response: ProxyResponse) => boolean;
 }
 
-/** Begins an encoded error. */
-const errorMark = 0x2d;
-
-const replyInRun = { kind: "reply" as const, requestId: 0, bytes: new ByteRange() };
+/** Reused for every reply. */
+const sentReply = { kind: "reply" as const, requestId: 0, bytes: new ByteRange() };
 
 export class ProxyTarget {
   readonly #options: ProxyTargetOptions;
@@ -85,13 +83,12 @@ export class ProxyTarget {
     this.#options = options;
   }
 
-  receive(session: ProxySession, items: readonly (ProxyRequestItem | RequestGroup)[]): void {
+  receive(session: ProxySession, items: FrameItems<ProxyRequestItem>): void {
     const clients = this.#clientsOf(session);
-    for (const item of items) {
+    items.forEach((item) => {
       if (item.kind === "request") clients.clientOf(item.clientId).take(item);
-      else if (item.kind === "requests") clients.clientOf(item.clientId).takeGroup(item);
       else clients.close(item.clientId);
-    }
+    });
   }
 
   /** The link is lost: its clients' answers go nowhere. */
@@ -186,29 +183,16 @@ class ProxiedClient implements Requester {
     this.#session = session;
   }
 
+  /** `item` is valid during the call. */
   take(item: ProxyRequest): void {
+    const name = argumentsOf(item.args)[0]!;
     // Behind the command that waits it would never get its turn.
-    if (item.args[0] === unblockCommand.name) return this.#unblock(item);
-    if (item.args[0] === outcomesWord && this.#isOfOtherShard) return this.#reportOutcomes(item);
-    this.#waiting.push(item);
-    this.pump();
-  }
-
-  /** Only followers of this shard send groups. */
-  takeGroup(group: RequestGroup): void {
-    if (!this.#submitGroup(group)) for (const item of requestsOfGroup(group)) this.take(item);
-  }
-
-  #submitGroup(group: RequestGroup): boolean {
-    const { standing, term, users } = this.#options;
-    if (this.#waiting.length > 0 || this.#refusing || this.#awaitsQuery || standing() !== "serve")
-      return false;
-    if ((group.term !== 0 && group.term !== term()) || group.dbIndex >= databaseCount) return false;
-    if (group.report === "reads" || restrictedUser(group.user, users()) !== null) return false;
-    this.user = group.user;
-    this.reply.protocol = group.protocol;
-    this.noTouch = group.noTouch;
-    return submitGroup(this.#options, this, this.#session.from, group);
+    if (equalsString(name, unblockCommand.name)) return this.#unblock(item);
+    if (this.#isOfOtherShard && equalsString(name, outcomesWord)) return this.#reportOutcomes(item);
+    if (this.#waiting.length === 0 && this.#submit(item)) return;
+    this.#waiting.push({ ...item, args: stringsOf(item.args) });
+    if (this.#waiting.length === 1) this.#waitingSinceMs = this.#options.monotonicMs();
+    else this.pump();
   }
 
   get isClosed(): boolean {
@@ -225,34 +209,28 @@ class ProxiedClient implements Requester {
     this.#options.executed?.(this.#session.from, request);
     if (request.command.isAwaitedHere === true) this.#options.announceCommit();
     if (request.endsSequence) this.#refusing = true;
-    const requestId = request.forwardedId;
-    if (request.views !== null) this.#answerInRun(requestId);
-    else {
-      const bytes = this.reply.takeAll();
-      this.#keep(request, bytes);
-      if (!this.#closed) {
-        this.#sendReport(requestId, request);
-        this.#respond({ kind: "reply", requestId, bytes });
-      }
+    const { bytes } = sentReply;
+    this.reply.takeAllAs(bytes);
+    this.#keep(request, bytes);
+    if (!this.#closed) {
+      this.#sendReport(request.forwardedId, request);
+      sentReply.requestId = request.forwardedId;
+      this.#respond(sentReply);
     }
+    bytes.clear();
+    request.release();
     if (this.#waiting.length > 0) this.pump();
   }
 
-  #answerInRun(requestId: number): void {
-    this.reply.takeAllAs(replyInRun.bytes);
-    replyInRun.requestId = requestId;
-    if (!this.#closed) this.#options.send(this.#session, replyInRun);
-    replyInRun.bytes.clear();
-  }
-
   /** The other replicas keep the reply when they run the write from the log. Null while it has none. */
-  #keep({ origin }: Request, encoded: Uint8Array | null): void {
+  #keep({ origin }: Request, reply: ByteRange | null): void {
     if (origin === null || !isOfOtherShard(origin.node)) return;
-    const isOpen = encoded?.[0] === errorMark && byteStringOf(encoded).startsWith("-TIMEOUT ");
-    this.#options.keep(origin, isOpen ? null : encoded);
+    const isOpen = reply === null || startsWith(reply, "-TIMEOUT ");
+    this.#options.keep(origin, isOpen ? null : new Uint8Array(asBytes(reply)));
   }
 
-  #reportOutcomes({ requestId, args }: ProxyRequest): void {
+  #reportOutcomes({ requestId, args: given }: ProxyRequest): void {
+    const args = stringsOf(given);
     const writes: SentWrite[] = [];
     for (let at = 1; at + 2 < args.length; at += 3)
       writes.push({ requestId: Number(args[at]), term: Number(args[at + 1]), index: Number(args[at + 2]) });
@@ -322,7 +300,7 @@ class ProxiedClient implements Requester {
   }
 
   #unblock({ requestId, args }: ProxyRequest): void {
-    const how = args[2] ?? "";
+    const how = stringsOf(args)[2] ?? "";
     if (!isUnblocking(how)) return;
     this.#options.unblock(this, how, (hasWaited) => {
       this.#respond({ kind: "reply", requestId, bytes: Buffer.from(`:${hasWaited ? 1 : 0}\r\n`) });
@@ -339,18 +317,26 @@ class ProxiedClient implements Requester {
     const found = this.#options.commands.lookup(item.args);
     // A follower of another version may know what this node does not; what it does not know must not get into the log.
     if (found.kind === "error") return this.#answerError(item, found.text);
-    if (found.command.scope !== "data") return this.#answerError(item, errorFor.unknownCommand(item.args));
+    if (found.command.scope !== "data")
+      return this.#answerError(item, errorFor.unknownCommand(stringsOf(item.args)));
     if (item.dbIndex >= databaseCount) return this.#answerError(item, errors.databaseOutOfRange);
-    const { users } = this.#options;
+    const request = Request.take(this, found, item.args, item.dbIndex);
+    const outcome = this.#admit(item, found, request);
+    if (outcome === null && submit(this.#options, request)) return true;
+    request.release();
+    return outcome === true;
+  }
+
+  /** Null if the request is to be submitted. Otherwise true if it has been answered or sent back, and false if it has to wait. */
+  #admit(item: ProxyRequest, found: FoundCommand, request: Request): boolean | null {
     // The follower has asked as well, but may not have heard of the newest rules.
-    const user = found.isForNodes ? null : restrictedUser(item.user, users());
+    const user = found.isForNodes ? null : restrictedUser(item.user, this.#options.users());
     const denied = user === null ? null : denialFor(user, found, item.args);
-    const request = new Request(this, found.command, item.args, item.dbIndex, found.isWrite);
     request.assumesOneShard = item.assumesOneShard === true;
     if (this.#options.isMisrouted(request)) return this.#sendBack(item);
     this.#takesReports = item.report !== undefined;
     if (item.report === "reads") request.report = new CallReport(true);
-    if (found.command.runsOthers === true)
+    if (request.command.runsOthers === true)
       request.caller = callerOf(item.user, request, item.seesOneServer === true);
     // Admission copies the user into the log entry.
     this.user = item.user;
@@ -359,19 +345,16 @@ class ProxiedClient implements Requester {
     if (obstacle === mustWait) return false;
     if (denied === null && this.#redirectionOf(request) !== null) return this.#sendBack(item);
     if (denied !== null)
-      reportDenial(request, { context: "toplevel", denial: denied, found, args: item.args });
+      reportDenial(request, { context: "toplevel", denial: denied, found, args: request.args });
     if (obstacle !== null) return this.#answerError(item, obstacle, request);
     this.reply.protocol = item.protocol;
     this.noTouch = item.noTouch;
-    if (item.term !== 0 && found.isWrite) {
-      const node = this.#isOfOtherShard
-        ? originInOtherShard(this.#session.from, item.protocol)
-        : this.#session.from;
-      request.origin = { node, requestId: item.requestId };
-    }
     request.forwardedId = item.requestId;
-    this.#endsWithQuery = found.command.queriedIndex !== undefined;
-    return submit(this.#options, request);
+    const { from } = this.#session;
+    if (item.term !== 0 && found.isWrite)
+      request.setOrigin(this.#isOfOtherShard ? originInOtherShard(from, item.protocol) : from);
+    this.#endsWithQuery = request.command.queriedIndex !== undefined;
+    return null;
   }
 
   get #awaitsQuery(): boolean {
@@ -389,7 +372,9 @@ class ProxiedClient implements Requester {
     this.#refusing = true;
     const found = getsRedirect ? this.#options.commands.lookup(item.args) : null;
     const isKnown = found?.kind === "command" && found.command.scope === "data";
-    const moved = isKnown ? this.#redirectionOf({ ...item, command: found.command }) : null;
+    const moved = isKnown
+      ? this.#redirectionOf({ command: found.command, args: stringsOf(item.args), dbIndex: item.dbIndex })
+      : null;
     if (moved !== null) return this.#answerError(item, moved);
     this.#respond({ kind: "notExecuted", requestId: item.requestId });
     return true;

@@ -2,7 +2,6 @@
 
 import type { ArgumentViews } from "../../base/argument-views.ts";
 import { assert } from "../../base/assert.ts";
-import type { ByteString } from "../../base/byte-range.ts";
 import type { CallReport } from "../../engine/call-report.ts";
 import { type Call, nobody, type Returnable } from "../../engine/call.ts";
 import type { DataCommand } from "../../engine/command.ts";
@@ -17,7 +16,6 @@ export class CallInEntry implements Call {
   dbIndex = 0;
   caller: Caller = nobody;
   returnable: Returnable = "no";
-  soleKey: ByteString | null = null;
   report: CallReport | null = null;
 
   get args(): readonly string[] {
@@ -34,7 +32,6 @@ export class CallInEntry implements Call {
     this.dbIndex = item.dbIndex;
     this.caller = item.caller;
     this.returnable = item.returnable;
-    this.soleKey = found.isSingleKey ? views.all[1]! : null;
     this.report = null;
   }
 }

@@ -1,52 +1,47 @@
 // Starts to read the cold values that a command will need. That only saves time: a command reads whatever is missing when it runs.
 
+import { argumentsOf, givenIn } from "../../base/argument-views.ts";
 import type { ByteString } from "../../base/byte-range.ts";
 import type { DataCommand } from "../../engine/command.ts";
-import { keyAccesses } from "../../engine/key-access.ts";
-import { keysOf } from "../../engine/keys-of.ts";
+import { keysOfSpec } from "../../engine/keys-of.ts";
 import { namedArguments } from "../../engine/named-arguments.ts";
+import type { SlottedCall } from "../../engine/slots/ownership.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { transactionOf } from "../../engine/transactions/codec.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { FetchWait } from "../../keyspace/tier/tier-store.ts";
 import { type NamedArguments, prefetchValue } from "../../keyspace/tier/value-prefetch.ts";
 import { anyCommand, anyWrite } from "../../values/pages/forkable.ts";
-import type { Request } from "../requests/request.ts";
-
-export type PrefetchedCall = Pick<Request, "args" | "command" | "dbIndex" | "soleKey">;
 
 /** The keyspace must have a tier. */
 export function prefetchCall(
   keyspace: Keyspace,
   commands: CommandTable,
-  call: PrefetchedCall,
+  call: SlottedCall,
   wait: FetchWait,
 ): void {
-  const { command, dbIndex, soleKey } = call;
-  const database = keyspace.db(dbIndex);
+  const { command, dbIndex } = call;
   if (command.ignoresValues === true) return;
-  if (soleKey !== null) {
-    const spec = command.keySpecs[0]!;
-    if (database.tieredValueOf(soleKey) !== null && needsValue(spec.flagsOf?.(call.args) ?? spec.flags))
-      prefetchKey(keyspace, call, { dbIndex, key: soleKey }, wait);
-    return;
-  }
-  const { args } = call;
   if (command.isTransaction === true)
-    for (const inner of transactionOf(args)?.calls ?? []) {
+    for (const inner of transactionOf(call.args)?.calls ?? []) {
       const known = dataCommandOf(commands, inner.args);
-      if (known !== null) prefetchCall(keyspace, commands, { ...inner, command: known, soleKey: null }, wait);
+      if (known !== null) prefetchCall(keyspace, commands, { ...inner, command: known }, wait);
     }
   else if (command.usedKeys !== undefined)
-    for (const used of command.usedKeys(args).keys) prefetchKey(keyspace, call, used, wait);
-  else if (keysOf(command, args).some((at) => database.tieredValueOf(args[at]!) !== null))
-    for (const { flags, key } of keyAccesses(command, args))
-      if (needsValue(flags)) prefetchKey(keyspace, call, { dbIndex, key }, wait);
+    for (const used of command.usedKeys(call.args).keys) prefetchKey(keyspace, call, used, wait);
+  else
+    for (const spec of command.keySpecs)
+      for (const at of keysOfSpec(spec, givenIn(call)) ?? []) {
+        const key = argumentsOf(givenIn(call))[at]!;
+        if (keyspace.db(dbIndex).tieredValueOf(key) === null) continue;
+        if (needsValue(spec.flagsOf?.(call.args) ?? spec.flags))
+          prefetchKey(keyspace, call, { dbIndex, key }, wait);
+      }
 }
 
 function prefetchKey(
   keyspace: Keyspace,
-  call: PrefetchedCall,
+  call: SlottedCall,
   { dbIndex, key }: { readonly dbIndex: number; readonly key: ByteString },
   wait: FetchWait,
 ): void {

@@ -8,7 +8,6 @@ import { CallInEntry } from "./call-in-entry.ts";
 import type { Proposer } from "./proposer.ts";
 import type { StateMachine } from "./state-machine.ts";
 import { bodyStart } from "../requests/batch-reader.ts";
-import { someRequest } from "../requests/run.ts";
 import { prefetchCall } from "./call-prefetch.ts";
 
 export interface EntryPrefetchOptions {
@@ -60,8 +59,7 @@ export class EntryPrefetch {
     const wait: FetchWait = { pendingCount: 0, bytes: 0, done: wake };
     // They include the reads between the entry's writes.
     const requests = proposer.requestsAt(index, log.termAt(index));
-    for (const each of requests ?? [])
-      someRequest(each, (request) => (prefetchCall(keyspace, commands, request, wait), false));
+    for (const request of requests ?? []) prefetchCall(keyspace, commands, request, wait);
     if (requests !== null || log.entry(index).kind !== "command") return wait;
     const body = log.body(index);
     const call = this.#call;

@@ -4,14 +4,14 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { returnedId } from "../../engine/call.ts";
+import { lookAheadMax } from "../../keyspace/table/key-table.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { bodyStart } from "../requests/batch-reader.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
-import type { Submission } from "../requests/run.ts";
 import { openQueryId, type Reads } from "./reads.ts";
-import type { Requester } from "../requests/request.ts";
-import { RequestCursor } from "./request-cursor.ts";
+import type { Request, Requester } from "../requests/request.ts";
+import { prefetch } from "./key-prefetch.ts";
 import type { StateMachine } from "./state-machine.ts";
 import { becameRead, writeEnded } from "../requests/pending-work.ts";
 import type { WriteTrace } from "../requests/write-trace.ts";
@@ -30,25 +30,23 @@ export interface EntryRunnerOptions {
 
 export class EntryRunner {
   readonly #options: EntryRunnerOptions;
-  /** The entry at hand is run from the requests that this node's clients wait for, and not from its body. */
-  #hasRequests = false;
-  readonly #cursor: RequestCursor;
-  /** Where to go on in the body of the entry at `#index`. */
+  /** The requests that this node's clients wait for, if the entry at hand is run from those and not from its body. */
+  #requests: readonly Request[] | null = null;
+  /** Where to go on: among those requests, or in the body of the entry at `#index`. */
   #at = 0;
   #index: LogIndex = 0;
   #untilMs = 0;
 
   constructor(options: EntryRunnerOptions) {
     this.#options = options;
-    this.#cursor = new RequestCursor(options.stateMachine);
   }
 
   /** Runs the requests of the entry that the state machine has begun; false when there is more to do after `untilMs`. */
-  runRequests(requests: readonly Submission[], untilMs: number): boolean {
+  runRequests(requests: readonly Request[], untilMs: number): boolean {
     const { stateMachine, trace } = this.#options;
     trace?.longWaits.tell(requests, stateMachine.appliedIndex);
-    this.#hasRequests = true;
-    this.#cursor.begin(requests);
+    this.#requests = requests;
+    this.#at = 0;
     return this.goOn(untilMs);
   }
 
@@ -64,18 +62,20 @@ export class EntryRunner {
     const { stateMachine } = this.#options;
     stateMachine.isWithinEntry = false;
     this.#untilMs = untilMs;
-    const isDone = this.#hasRequests ? this.#goOnWithRequests() : this.#goOnWithBody();
+    const requests = this.#requests;
+    const isDone = requests === null ? this.#goOnWithBody() : this.#goOnWithRequests(requests);
     // Among the requests may be reads that wait, which only a leader can tell when their time is up.
-    if (this.#hasRequests && !this.#options.isLeading()) stateMachine.dropReads();
+    if (requests !== null && !this.#options.isLeading()) stateMachine.dropReads();
     stateMachine.isWithinEntry = !isDone;
-    if (isDone) this.abandon();
+    if (isDone) this.#requests = null;
     return isDone;
   }
 
   /** Another state takes the place of the one at hand: gives the requests that will not run. */
-  abandon(): readonly Submission[] {
-    this.#hasRequests = false;
-    return this.#cursor.end();
+  abandon(): readonly Request[] {
+    const rest = this.#requests?.slice(this.#at) ?? [];
+    this.#requests = null;
+    return rest;
   }
 
   #goOnWithBody(): boolean {
@@ -87,13 +87,13 @@ export class EntryRunner {
 
   readonly #isLate = (): boolean => this.#options.clock.monotonicMs() >= this.#untilMs;
 
-  #goOnWithRequests(): boolean {
+  #goOnWithRequests(requests: readonly Request[]): boolean {
     const { blocked, clock, forget, reads, stateMachine } = this.#options;
-    const cursor = this.#cursor;
     let startMs = clock.monotonicMs();
     let stopped: Requester | null = null;
-    while (cursor.hasNext) {
-      const request = cursor.next();
+    while (this.#at < requests.length) {
+      if (this.#at % lookAheadMax === 0) prefetch(stateMachine.keyspace, requests, this.#at);
+      const request = requests[this.#at++]!;
       const requester = request.requester;
       const unheard = requester.isClosed && blocked.unheard.isUnheard(request) ? new ReplyBuffer() : null;
       let waiterId = returnedId;
@@ -122,6 +122,6 @@ export class EntryRunner {
       // A requester gets all that is returned in one turn, or it would send some of it again before the rest.
       if (endMs >= this.#untilMs && (stopped?.pendingWrites ?? 0) === 0) break;
     }
-    return !cursor.hasNext;
+    return this.#at === requests.length;
   }
 }

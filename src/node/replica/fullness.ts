@@ -4,7 +4,7 @@
 import type { Logger } from "../../base/logger.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { errorFor } from "../../resp/errors.ts";
-import type { Submission } from "../requests/run.ts";
+import type { Request } from "../requests/request.ts";
 import type { LogRoom } from "./log-room.ts";
 import { writeBegan } from "../requests/pending-work.ts";
 
@@ -13,7 +13,7 @@ export class Fullness {
   readonly #room: LogRoom;
   readonly #logger: Logger;
   #reason: Raft["fullness"] = null;
-  #refused: Submission[] = [];
+  #refused: Request[] = [];
 
   constructor(raft: Raft, room: LogRoom, logger: Logger) {
     this.#raft = raft;
@@ -46,17 +46,17 @@ export class Fullness {
   };
 
   /** Takes a write that is to be refused; false when its requester waits for other answers before. */
-  refuse(request: Submission): boolean {
+  refuse(request: Request): boolean {
     const { requester } = request;
     const isBehindRefused = this.#refused[this.#refused.length - 1]?.requester === requester;
     if (requester.pendingReads > 0 || (requester.pendingWrites > 0 && !isBehindRefused)) return false;
-    writeBegan(requester, request.count);
+    writeBegan(requester);
     this.#refused.push(request);
     return true;
   }
 
   /** Takes out the writes to be refused, in order; to be answered before anything else of this turn. */
-  takeRefused(): readonly Submission[] {
+  takeRefused(): readonly Request[] {
     const refused = this.#refused;
     if (refused.length > 0) this.#refused = [];
     return refused;

@@ -15,12 +15,13 @@ const keyLengthMax = 128;
 const keys = new Array<ByteString>(lookAheadMax).fill("");
 let keyCount = 0;
 
-/** Tells the keyspace of the first `count` of `calls`, up to the first one for another database. */
-export function prefetch(keyspace: Keyspace, calls: readonly Call[], count: number): void {
-  if (count < 2) return;
-  const { dbIndex } = calls[0]!;
+/** Tells the keyspace of `calls` in `[from, to)`, up to `lookAheadMax` of them and up to the first one for another database. */
+export function prefetch(keyspace: Keyspace, calls: readonly Call[], from: number, to = calls.length): void {
+  const end = Math.min(to, from + lookAheadMax);
+  if (end - from < 2) return;
+  const { dbIndex } = calls[from]!;
   const db = keyspace.db(dbIndex);
-  for (let at = 0; at < count && calls[at]!.dbIndex === dbIndex; at++) {
+  for (let at = from; at < end && calls[at]!.dbIndex === dbIndex; at++) {
     const call = calls[at]!;
     const args = call.views?.all ?? call.args;
     if (call.command.isTransaction === true) addKeysOfTransaction(db, args);

@@ -9,7 +9,7 @@ import type { GroupCommit } from "../requests/group-commit.ts";
 import type { Batch, Intake } from "../requests/intake.ts";
 import { Proposal, ProposalQueue } from "../requests/proposal-queue.ts";
 import { answerUnknown, answerWithError, takeBackWrites } from "../requests/refusals.ts";
-import type { Submission } from "../requests/run.ts";
+import type { Request } from "../requests/request.ts";
 import type { Fullness } from "./fullness.ts";
 import type { LogTime } from "./log-time.ts";
 import type { Reads } from "./reads.ts";
@@ -106,14 +106,14 @@ export class Proposer {
    * The entry of `term` at `index` is about to be applied. Answers the proposals that it replaced, and returns the requests that wait
    * for it; null when it was not proposed here.
    */
-  takeRequestsOf(index: LogIndex, term: Term): readonly Submission[] | null {
+  takeRequestsOf(index: LogIndex, term: Term): readonly Request[] | null {
     let overwritten: Proposal | null;
     while ((overwritten = this.#proposals.takeOverwritten(index, term)) !== null) answerUnknown(overwritten);
     return this.#proposals.takeApplied(index, term)?.requests ?? null;
   }
 
   /** What `takeRequestsOf` will return. */
-  requestsAt(index: LogIndex, term: Term): readonly Submission[] | null {
+  requestsAt(index: LogIndex, term: Term): readonly Request[] | null {
     return this.#proposals.find(index, term)?.requests ?? null;
   }
 
@@ -173,7 +173,7 @@ export class Proposer {
   }
 
   /** Refuses a batch, behind what its requesters wrote before. */
-  #refuseBatch(requests: readonly Submission[]): void {
+  #refuseBatch(requests: readonly Request[]): void {
     const { fullness, raft } = this.#options;
     this.#proposals.push(new Proposal(raft.lastIndex, 0, requests, fullness.error()));
     this.answerRefusedBatches();

@@ -1,10 +1,10 @@
 // Holds reads back until their cold values have been fetched, so that the reads of other clients do not wait for the disk.
 
+import { argumentsOf, givenIn } from "../../base/argument-views.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { FetchWait } from "../../keyspace/tier/tier-store.ts";
 import type { Request, Requester } from "../requests/request.ts";
-import { someRequest, type Submission } from "../requests/run.ts";
 import { prefetchCall } from "./call-prefetch.ts";
 
 export interface ReadPrefetchOptions {
@@ -14,13 +14,11 @@ export interface ReadPrefetchOptions {
   readonly fetched: () => void;
 }
 
-const none: ReadonlySet<Submission> = new Set();
+const none: ReadonlySet<Request> = new Set();
 
 /** One for each replica. */
 export class ReadPrefetch {
   readonly #options: ReadPrefetchOptions;
-  /** Of the reads that have cold values. */
-  readonly #waits = new WeakMap<Submission, FetchWait>();
   #unused: FetchWait;
 
   constructor(options: ReadPrefetchOptions) {
@@ -29,9 +27,9 @@ export class ReadPrefetch {
   }
 
   /** Begins to fetch for `reads`. Returns those that have to wait, with all later ones of their requesters, in order. */
-  unready(reads: readonly Submission[]): ReadonlySet<Submission> {
+  unready(reads: readonly Request[]): ReadonlySet<Request> {
     if (!this.#options.stateMachine.keyspace.hasColdValues) return none;
-    let unready: Set<Submission> | undefined;
+    let unready: Set<Request> | undefined;
     let waiting: Set<Requester> | undefined;
     for (const read of reads) {
       if (this.isReady(read) && waiting?.has(read.requester) !== true) continue;
@@ -42,30 +40,27 @@ export class ReadPrefetch {
   }
 
   /** Begins to fetch for `read`, unless too much is being fetched already. */
-  isReady(read: Submission): boolean {
+  isReady(read: Request): boolean {
     const { commands, stateMachine } = this.#options;
     const { keyspace } = stateMachine;
     if (!keyspace.hasColdValues) return true;
-    const known = this.#waits.get(read);
-    if (known !== undefined) return known.pendingCount === 0;
-    if (keyspace.tier!.store.isBusy && someRequest(read, this.#mayBeCold)) return false;
+    if (read.fetch !== null) return read.fetch.pendingCount === 0;
+    if (keyspace.tier!.store.isBusy && namesTieredKey(keyspace, read)) return false;
     const wait = this.#unused;
-    someRequest(read, (request) => (prefetchCall(keyspace, commands, request, wait), false));
+    prefetchCall(keyspace, commands, read, wait);
     if (wait.bytes === 0) return true;
-    this.#waits.set(read, wait);
+    read.fetch = wait;
     this.#unused = this.#newWait();
     return wait.pendingCount === 0;
   }
 
-  readonly #mayBeCold = (request: Request): boolean => {
-    const { dbIndex, soleKey } = request;
-    const db = this.#options.stateMachine.keyspace.db(dbIndex);
-    return soleKey === null
-      ? request.args.some((arg) => db.tieredValueOf(arg) !== null)
-      : db.tieredValueOf(soleKey) !== null;
-  };
-
   #newWait(): FetchWait {
     return { pendingCount: 0, bytes: 0, done: this.#options.fetched };
   }
+}
+
+/** Any argument counts, because a transaction has its keys among others. */
+function namesTieredKey(keyspace: Keyspace, read: Request): boolean {
+  const db = keyspace.db(read.dbIndex);
+  return argumentsOf(givenIn(read)).some((arg, at) => at > 0 && db.tieredValueOf(arg) !== null);
 }

@@ -5,8 +5,12 @@
 // because disks are full, there is no such entry: such a key is neither there nor gone, and who asks for it gets an error.
 // Reads behind writes that are still open then wait in the intake, so that they hold up nobody else's.
 
+import { argumentsOf, givenIn } from "../../base/argument-views.ts";
 import type { Clock } from "../../base/clock.ts";
 import { hasHiddenKeys, keysOf } from "../../engine/keys-of.ts";
+import type { UsedKeys } from "../../engine/shard-facts.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { lookAheadMax } from "../../keyspace/table/key-table.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
@@ -14,10 +18,9 @@ import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import type { Intake } from "../requests/intake.ts";
 import { ReadBatch, ReadQueue } from "../requests/read-queue.ts";
 import type { RoundWatch } from "../requests/round-watch.ts";
-import { Request, type Requester } from "../requests/request.ts";
-import { commandCountOf, requestsOf, someRequest, type Submission } from "../requests/run.ts";
+import type { Request, Requester } from "../requests/request.ts";
 import { type ReadProof, type ReadProofOptions, readProofOf, requestRead } from "./read-proof.ts";
-import { RequestCursor } from "./request-cursor.ts";
+import { prefetch } from "./key-prefetch.ts";
 import type { StateMachine } from "./state-machine.ts";
 import { readBegan, readEnded } from "../requests/pending-work.ts";
 import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
@@ -61,9 +64,8 @@ export class Reads {
   readonly prefetch: ReadPrefetch;
   readonly proof: () => ReadProof;
   readonly #queue = new ReadQueue();
-  readonly #cursor: RequestCursor;
-  /** An answer may let a client continue, whose next read is then answered at once. */
-  readonly #cursorAtOnce: RequestCursor;
+  /** An answer may let a client continue, whose next read must not be answered within it. */
+  #isAnsweringAtOnce = false;
   readonly #readOptions = { nowMs: 0.5, noTouch: false, user: "" };
   readonly #roundWatch: RoundWatch;
   readonly #wake: () => void;
@@ -86,8 +88,6 @@ export class Reads {
     this.#blocked = options.blocked;
     this.queries = new OpenQueries(options);
     this.prefetch = new ReadPrefetch(options);
-    this.#cursor = new RequestCursor(options.stateMachine);
-    this.#cursorAtOnce = new RequestCursor(options.stateMachine);
     this.proof = readProofOf(options);
     this.#roundWatch = options.roundWatch;
     this.#wake = options.wake;
@@ -104,15 +104,13 @@ export class Reads {
   }
 
   /**
-   * Answers reads as they come, if there is nothing to wait for: no word of others, no entry, no deadline, and nothing that their
-   * requester has asked before. False when they, or the rest of a run, have to take their place in the turn. Who sends one command at a
-   * time waits a tenth less.
+   * Answers a read as it comes, if there is nothing to wait for: no word of others, no entry, no deadline, and nothing that its
+   * requester has asked before. False when it has to take its place in the turn. Who sends one command at a time waits a tenth less.
    */
-  answerAtOnce(reads: Submission): boolean {
+  answerAtOnce(read: Request): boolean {
     const { appliedIndex, isLoaded, nextDeadlineMs } = this.#stateMachine;
-    if (this.#cursorAtOnce.isInUse) return false;
-    const extraMs =
-      reads instanceof Request && reads.command.queriedIndex !== undefined ? queriesAtOnceMs : 0;
+    if (this.#isAnsweringAtOnce) return false;
+    const extraMs = read.command.queriedIndex === undefined ? 0 : queriesAtOnceMs;
     if (
       this.#atOnceMs + extraMs <= 0 ||
       !this.#writable ||
@@ -122,19 +120,19 @@ export class Reads {
       return false;
     // Whoever is the only voter has a lease for ever, however it is set.
     const proof = this.#raft.leaseEndMs === Infinity ? "lease" : this.proof();
-    if (proof === "majority" || !this.prefetch.isReady(reads)) return false;
+    if (proof === "majority" || !this.prefetch.isReady(read)) return false;
     const startMs = this.#clock.monotonicMs();
     const isLeading = requestRead(this.#raft, proof, startMs) === 0;
     // It may have asked for the next lease.
     if (this.#raft.hasReady) this.#wake();
     const nowMs = this.#clock.wallMs();
     if (!isLeading || nextDeadlineMs <= nowMs) return false;
-    readBegan(reads.requester, reads.count);
-    const rest = this.#execute(this.#cursorAtOnce, [reads], nowMs, { untilMs: startMs + this.#atOnceMs });
-    readEnded(reads.requester, commandCountOf(rest));
-    this.#atOnceMs -= this.#clock.monotonicMs() - startMs;
+    readBegan(read.requester);
+    this.#isAnsweringAtOnce = true;
+    this.#atOnceMs -= this.#answerOne(read, this.run(read, nowMs), startMs) - startMs;
+    this.#isAnsweringAtOnce = false;
     if (this.#atOnceMs <= 0) this.#wake();
-    return rest.length === 0;
+    return true;
   }
 
   /** Starts the reads of this turn. `writable`: entries can be written, also those that move the clock. */
@@ -160,13 +158,13 @@ export class Reads {
   }
 
   /** All reads of this turn but those of keys whose deadline has passed: they wait for the entry that expires them. */
-  #withoutDue(nowMs: number): readonly Submission[] {
+  #withoutDue(nowMs: number): readonly Request[] {
     if (!this.#anyDue(nowMs)) return this.#intake.takeReads();
     return this.#intake.moveDueReads((read) => this.#readsExpiredKey(read, nowMs));
   }
 
   /** What must be applied before the reads: all that is committed, and what their requesters wrote before. */
-  #indexFor(reads: readonly Submission[]): LogIndex {
+  #indexFor(reads: readonly Request[]): LogIndex {
     for (let i = 0; i < reads.length; i++) {
       if (reads[i]!.requester.pendingWrites > 0) return this.#raft.lastIndex;
     }
@@ -177,22 +175,16 @@ export class Reads {
     return this.#stateMachine.keyspace.nextDeadlineMs <= nowMs;
   }
 
-  #readsExpiredKey(reads: Submission, nowMs: number): boolean {
-    return someRequest(reads, (read) => this.#usesExpiredKey(read, nowMs));
-  }
-
-  #usesExpiredKey(read: Request, nowMs: number): boolean {
+  #readsExpiredKey(read: Request, nowMs: number): boolean {
     const { keyspace } = this.#stateMachine;
-    if (read.soleKey !== null) return keyspace.isExpiredAt(read.dbIndex, read.soleKey, nowMs);
-    const used = read.command.usedKeys?.(read.args);
-    if (used !== undefined)
-      return used.keys.some(({ dbIndex, key }) => keyspace.isExpiredAt(dbIndex, key, nowMs));
-    const keys = keysOf(read.command, read.args);
+    const { command, dbIndex } = read;
+    if (command.usedKeys !== undefined) return hasExpiredKey(keyspace, command.usedKeys(read.args), nowMs);
+    const args = givenIn(read);
+    const keys = keysOf(command, args);
     // A command without keys (DBSIZE, SCAN, …) sees them all, and SORT_RO may see any.
-    if (keys.length === 0 || hasHiddenKeys(read.command)) return true;
-    for (const key of keys) {
-      if (keyspace.isExpiredAt(read.dbIndex, read.args[key] as string, nowMs)) return true;
-    }
+    if (keys.length === 0 || hasHiddenKeys(command)) return true;
+    for (let at = 0; at < keys.length; at++)
+      if (keyspace.isExpiredAt(dbIndex, argumentsOf(args)[keys[at]!]!, nowMs)) return true;
     return false;
   }
 
@@ -233,12 +225,10 @@ export class Reads {
     this.#locksRevision = transactions.revision;
     const reads = [...this.#queue.requests, ...this.#intake.reads];
     const locked = new Set(
-      reads
-        .filter((each) => someRequest(each, (read) => this.#stateMachine.isLocked(read)))
-        .map(({ requester }) => requester),
+      reads.filter((read) => this.#stateMachine.isLocked(read)).map(({ requester }) => requester),
     );
     if (locked.size === 0) return;
-    const isKept = ({ requester }: Submission): boolean => !locked.has(requester);
+    const isKept = ({ requester }: Request): boolean => !locked.has(requester);
     this.#queue.filter(isKept);
     this.#intake.filterReads(isKept);
     takeBack(reads.filter((read) => !isKept(read)));
@@ -249,40 +239,40 @@ export class Reads {
    * by `nowMs` that are still there are shown, or with `stillError` are answered with that. Returns those that are left at
    * `untilMs`; at least one is answered.
    */
-  execute(reads: readonly Submission[], nowMs: number, options: ExecuteOptions = {}): readonly Submission[] {
-    return this.#execute(this.#cursor, reads, nowMs, options);
+  execute(
+    reads: readonly Request[],
+    nowMs: number,
+    { stillError = null, untilMs = Infinity }: ExecuteOptions = {},
+  ): readonly Request[] {
+    let startMs = this.#clock.monotonicMs();
+    for (let at = 0; at < reads.length; at++) {
+      if (at % lookAheadMax === 0) prefetch(this.#stateMachine.keyspace, reads, at);
+      const read = reads[at]!;
+      const isRefused = stillError !== null && this.#readsExpiredKey(read, nowMs);
+      if (isRefused) read.requester.reply.error(stillError());
+      startMs = this.#answerOne(read, isRefused ? 0 : this.run(read, nowMs), startMs);
+      if (startMs >= untilMs) return reads.slice(at + 1);
+    }
+    return [];
   }
 
-  #execute(
-    cursor: RequestCursor,
-    reads: readonly Submission[],
-    nowMs: number,
-    { stillError = null, untilMs = Infinity }: ExecuteOptions,
-  ): readonly Submission[] {
-    let startMs = this.#clock.monotonicMs();
-    for (cursor.begin(reads); cursor.hasNext;) {
-      const request = cursor.next();
-      let waiterId = 0;
-      if (stillError !== null && this.#readsExpiredKey(request, nowMs))
-        request.requester.reply.error(stillError());
-      else waiterId = this.run(request, nowMs);
-      const endMs = this.#clock.monotonicMs();
-      request.tookMs = endMs - startMs;
-      startMs = endMs;
-      if (waiterId === 0) {
-        readEnded(request.requester);
-        request.requester.answered(request);
-      } else if (waiterId !== openQueryId) {
-        this.#blocked.add(waiterId, request);
-        if (request.requester.isClosed) this.#stateMachine.endRead(waiterId, "drop");
-      }
-      if (endMs >= untilMs) break;
+  /** `read` has begun at `startMs`, and has just run with the result `waiterId`. Returns the time. */
+  #answerOne(read: Request, waiterId: number, startMs: number): number {
+    const { requester } = read;
+    const endMs = this.#clock.monotonicMs();
+    read.tookMs = endMs - startMs;
+    if (waiterId === 0) {
+      readEnded(requester);
+      requester.answered(read);
+    } else if (waiterId !== openQueryId) {
+      this.#blocked.add(waiterId, read);
+      if (requester.isClosed) this.#stateMachine.endRead(waiterId, "drop");
     }
-    return cursor.end();
+    return endMs;
   }
 
   /** Who of the requesters of `requests` reads a key whose deadline has passed by `nowMs`, and that is still there. */
-  whoReadsDueKeys(requests: readonly Submission[], nowMs: number): ReadonlySet<Requester> {
+  whoReadsDueKeys(requests: readonly Request[], nowMs: number): ReadonlySet<Requester> {
     const due = new Set<Requester>();
     if (!this.#anyDue(nowMs)) return due;
     for (const read of requests) if (this.#readsExpiredKey(read, nowMs)) due.add(read.requester);
@@ -323,7 +313,7 @@ export class Reads {
   /** Gives up the reads that wait for more than `index` to be applied, and those before them. */
   giveUpBeyond(index: LogIndex): void {
     for (const { requests } of this.#queue.takeBeyond(index)) {
-      for (const request of requestsOf(requests)) {
+      for (const request of requests) {
         request.requester.reply.error(errors.timeoutNoQuorum);
         readEnded(request.requester);
         request.requester.answered(request);
@@ -332,9 +322,13 @@ export class Reads {
   }
 }
 
-function takeBack(reads: readonly Submission[]): void {
-  for (const read of requestsOf(reads)) {
+function takeBack(reads: readonly Request[]): void {
+  for (const read of reads) {
     readEnded(read.requester);
     read.requester.takeBack(read);
   }
+}
+
+function hasExpiredKey(keyspace: Keyspace, { keys }: UsedKeys, nowMs: number): boolean {
+  return keys.some(({ dbIndex, key }) => keyspace.isExpiredAt(dbIndex, key, nowMs));
 }

@@ -20,7 +20,6 @@ import { StorageError } from "../../storage/errors.ts";
 import type { HardStateFile } from "../../storage/notes/hard-state.ts";
 import type { Log } from "../../storage/log/log.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
-import type { Submission } from "../requests/run.ts";
 import type { ApplyGuard } from "./apply-guard.ts";
 import { Applier } from "./applier.ts";
 import { EntryReceiver } from "./entry-receiver.ts";
@@ -210,7 +209,7 @@ export class Replica {
    * Takes a write, on a leader that can serve. False when an older read of the same requester is still under way: the
    * write must not overtake it, so try again once that is answered.
    */
-  submitWrite(request: Submission): boolean {
+  submitWrite(request: Request): boolean {
     const { refusesWrites } = this.#fullness;
     const isTaken = refusesWrites ? this.#fullness.refuse(request) : this.#intake.addWrite(request);
     if (!isTaken) return false;
@@ -230,7 +229,7 @@ export class Replica {
   }
 
   /** Takes a read, on a leader that can serve. */
-  submitRead(request: Submission): void {
+  submitRead(request: Request): void {
     this.#intake.addRead(request);
     this.#schedule();
   }

@@ -178,7 +178,7 @@ export class StateMachine {
       let count = 0;
       for (let next = at; next < body.length && count < lookAheadMax; next = calls[count++]!.item.end)
         (calls[count] ??= new CallInEntry()).read(body, next, this.#commands);
-      prefetch(this.#keyspace, calls, count);
+      prefetch(this.#keyspace, calls, 0, count);
       for (let index = 0; index < count && (index === 0 || !isLate()); index++) {
         this.#runLogged(calls[index]!);
         at = calls[index]!.item.end;

@@ -54,6 +54,7 @@ export class BlockedRequests implements WaitingAnswers {
   /** `request` waits as number `waiterId`; it still counts as pending. */
   add(waiterId: number, request: Request): void {
     if (this.#requests.size === 0) this.#leaderKnownMs = this.#clock.monotonicMs();
+    request.keepOnlyStrings();
     this.#requests.set(waiterId, request);
     this.#waiterIds.set(request.requester, waiterId);
     request.requester.waits?.(request, waiterId);

@@ -9,9 +9,8 @@
 import { recordHeaderBytes } from "../../storage/log/record.ts";
 import { commandsPerEntryMax } from "../../engine/waiting/waiter-ids.ts";
 import { BatchBuilder } from "./batch.ts";
-import type { Request, Requester } from "./request.ts";
+import { type Request, type Requester, takeReadsOf } from "./request.ts";
 import { readBegan, readsBecameWrites, writeBegan } from "./pending-work.ts";
-import { commandCountOf, someRequest, type Submission } from "./run.ts";
 
 /** A batch on its way into the log. */
 export interface Batch {
@@ -19,7 +18,7 @@ export interface Batch {
   /** Valid until `clear`, or the next `takeBatch`; null for a batch without writes, whose entry only moves the clock. */
   readonly record: Uint8Array | null;
   /** In the order in which they are executed. */
-  readonly requests: readonly Submission[];
+  readonly requests: readonly Request[];
 }
 
 /**
@@ -35,11 +34,11 @@ export class Intake {
   #builder = new BatchBuilder(recordHeaderBytes);
   /** Holds the record of the batch taken last: what comes in while that enters the log must not touch it. */
   #taken = new BatchBuilder(recordHeaderBytes);
-  #batch: Submission[] = [];
+  #batch: Request[] = [];
   /** Batches of this turn that are full, oldest first. */
-  #full: { readonly builder: BatchBuilder; readonly requests: readonly Submission[] }[] = [];
+  #full: { readonly builder: BatchBuilder; readonly requests: readonly Request[] }[] = [];
   #needsClock = false;
-  #reads: Submission[] = [];
+  #reads: Request[] = [];
   /** The requesters whose writes under way end with a sequence of returnable ones, and the one whose sequence is the newest of the batch. */
   readonly #inSequence = new WeakSet<Requester>();
   #openSequence: Requester | null = null;
@@ -73,24 +72,25 @@ export class Intake {
   }
 
   /** Takes a write; false when an older read of the requester is under way in a round, which it must not overtake. */
-  addWrite(request: Submission): boolean {
+  addWrite(request: Request): boolean {
     const { requester } = request;
     if (requester.pendingReads > 0 && !this.#moveReads(requester)) return false;
-    writeBegan(requester, request.count);
+    writeBegan(requester);
     if (this.#builder.sizeBytes >= batchBytesMax || this.#builder.count >= batchCommandsMax)
       this.#beginNextBatch();
-    someRequest(request, this.#log);
+    this.#builder.add(request);
+    if (request.returnable === "first") this.#inSequence.add((this.#openSequence = requester));
     this.#batch.push(request);
     return true;
   }
 
-  addRead(request: Submission): void {
+  addRead(request: Request): void {
     const { requester } = request;
     if (requester.pendingWrites > 0 && requester.pendingReads === 0 && this.#batch.length > 0) {
-      writeBegan(requester, request.count);
+      writeBegan(requester);
       this.#batch.push(request);
     } else {
-      readBegan(requester, request.count);
+      readBegan(requester);
       this.#reads.push(request);
     }
   }
@@ -104,7 +104,7 @@ export class Intake {
    * Lets the reads for which `isDue` says so wait for an entry that moves the clock, with all others of their requesters.
    * A requester with reads under way in earlier rounds keeps its reads here for a later turn.
    */
-  moveDueReads(isDue: (read: Submission) => boolean): readonly Submission[] {
+  moveDueReads(isDue: (read: Request) => boolean): readonly Request[] {
     const due = new Set<Requester>();
     for (const read of this.#reads) if (isDue(read)) due.add(read.requester);
     const kept = new Set<Requester>();
@@ -118,17 +118,17 @@ export class Intake {
   }
 
   /** Those of this turn, oldest first. */
-  get reads(): readonly Submission[] {
+  get reads(): readonly Request[] {
     return this.#reads;
   }
 
   /** Takes out the reads of this turn that are not to be kept. */
-  filterReads(isKept: (read: Submission) => boolean): void {
+  filterReads(isKept: (read: Request) => boolean): void {
     this.#reads = this.#reads.filter(isKept);
   }
 
   /** For reads that `filterReads` has taken out, and that are the last ones of their requesters. */
-  putBackReads(reads: Iterable<Submission>): void {
+  putBackReads(reads: Iterable<Request>): void {
     this.#reads = [...this.#reads, ...reads];
   }
 
@@ -137,14 +137,14 @@ export class Intake {
   }
 
   /** Takes out the reads of this turn but those whose requesters have writes under way: they wait for a later turn. */
-  takeReadsWithoutWrites(): readonly Submission[] {
+  takeReadsWithoutWrites(): readonly Request[] {
     const reads = this.#reads;
     this.#reads = reads.filter(({ requester }) => requester.pendingWrites > 0);
     return this.#reads.length === 0 ? reads : reads.filter(({ requester }) => requester.pendingWrites === 0);
   }
 
   /** Takes out the reads of this turn. */
-  takeReads(): readonly Submission[] {
+  takeReads(): readonly Request[] {
     const reads = this.#reads;
     this.#reads = [];
     return reads;
@@ -171,7 +171,7 @@ export class Intake {
   }
 
   /** Takes out the requests of all batches, in order, which then will not be proposed. */
-  takeAll(): readonly Submission[] {
+  takeAll(): readonly Request[] {
     const requests = [...this.#full.flatMap((batch) => batch.requests), ...this.#batch];
     this.#full = [];
     this.#batch = [];
@@ -186,12 +186,6 @@ export class Intake {
     this.#taken.clear();
   }
 
-  readonly #log = (request: Request): boolean => {
-    if (request.isWrite) this.#builder.add(request);
-    if (request.returnable === "first") this.#inSequence.add((this.#openSequence = request.requester));
-    return false;
-  };
-
   #beginNextBatch(): void {
     this.#full.push({ builder: this.#builder, requests: this.#batch });
     this.#builder = new BatchBuilder(recordHeaderBytes);
@@ -201,9 +195,8 @@ export class Intake {
 
   /** Moves the requester's reads of this turn behind the batch so far; false when it has reads in rounds too. */
   #moveReads(requester: Requester): boolean {
-    const own = this.#reads.filter((read) => read.requester === requester);
-    if (commandCountOf(own) !== requester.pendingReads) return false;
-    this.#reads = this.#reads.filter((read) => read.requester !== requester);
+    const own = takeReadsOf(this.#reads, requester);
+    if (own === null) return false;
     for (const read of own) this.#batch.push(read);
     readsBecameWrites(requester);
     return true;

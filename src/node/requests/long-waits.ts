@@ -10,7 +10,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Config } from "../../config/config.ts";
 import type { LogIndex, Message, NodeId } from "../../raft/types.ts";
-import type { Submission } from "./run.ts";
+import type { Request } from "./request.ts";
 
 /** Why a write took long to be committed; the three add up to `totalMs`. */
 export interface LongWait {
@@ -164,7 +164,7 @@ export class LongWaits {
   }
 
   /** The entry at `index` is about to be applied: tells the first of its writes if they had to wait for long. */
-  tell(requests: readonly Submission[], index: LogIndex): void {
+  tell(requests: readonly Request[], index: LogIndex): void {
     if (this.#found === null || index < this.#foundIndex) return;
     const write = requests.find(({ isWrite }) => isWrite);
     if (write !== undefined && index === this.#foundIndex) write.longWait = this.#found;

@@ -1,6 +1,7 @@
 // A command that the node issues itself. It takes the same path as a client's command, and its reply goes to a callback.
 
 import { assert } from "../../base/assert.ts";
+import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";
@@ -31,8 +32,8 @@ export class OwnCall implements Requester {
     this.#done(null);
   }
 
-  answeredByLeader(_request: Request, encodedReply: Uint8Array): void {
-    this.#done(valueOf(encodedReply));
+  answeredByLeader(_request: Request, encodedReply: Uint8Array | ByteRange): void {
+    this.#done(valueOf(asBytes(encodedReply)));
   }
 }
 

@@ -16,19 +16,19 @@ export function pendingHere({ pendingReads, pendingWrites }: PendingCounts): num
   return pendingReads + pendingWrites;
 }
 
-/** This node has taken so many reads. */
-export function readBegan(requester: PendingCounts, count = 1): void {
-  requester.pendingReads += count;
+/** This node has taken a read. */
+export function readBegan(requester: PendingCounts): void {
+  requester.pendingReads++;
 }
 
 /** The read is answered, or taken back. */
-export function readEnded(requester: PendingCounts, count = 1): void {
-  requester.pendingReads -= count;
+export function readEnded(requester: PendingCounts): void {
+  requester.pendingReads--;
 }
 
-/** This node has taken so many writes, or reads that have their place between writes. */
-export function writeBegan(requester: PendingCounts, count = 1): void {
-  requester.pendingWrites += count;
+/** This node has taken a write, or a read that has its place between writes. */
+export function writeBegan(requester: PendingCounts): void {
+  requester.pendingWrites++;
 }
 
 /** What `writeBegan` counted is answered, or taken back. */
@@ -36,14 +36,14 @@ export function writeEnded(requester: PendingCounts): void {
   requester.pendingWrites--;
 }
 
-/** So many requests are on their way to the leader. */
-export function proxiedBegan(requester: PendingCounts, count = 1): void {
-  requester.pendingProxied += count;
+/** A request is on its way to the leader. */
+export function proxiedBegan(requester: PendingCounts): void {
+  requester.pendingProxied++;
 }
 
-/** The leader has answered them, or they are taken back. */
-export function proxiedEnded(requester: PendingCounts, count = 1): void {
-  requester.pendingProxied -= count;
+/** The leader has answered it, or it is taken back. */
+export function proxiedEnded(requester: PendingCounts): void {
+  requester.pendingProxied--;
 }
 
 /** A read between writes waits for a key, and holds up none of them. */

@@ -3,7 +3,7 @@
 // answer is that the outcome is unknown.
 
 import type { LogIndex, Term } from "../../raft/types.ts";
-import type { Submission } from "./run.ts";
+import type { Request } from "./request.ts";
 
 /** One proposed entry and who waits for it; reads stand at their place between the writes. */
 export class Proposal {
@@ -11,11 +11,11 @@ export class Proposal {
   index: LogIndex;
   /** 0 once the entry was overwritten here. */
   term: Term;
-  readonly requests: readonly Submission[];
+  readonly requests: readonly Request[];
   /** What to answer requests that were not proposed after all, once those before them are answered; null for others. */
   readonly refusal: string | null;
 
-  constructor(index: LogIndex, term: Term, requests: readonly Submission[], refusal: string | null = null) {
+  constructor(index: LogIndex, term: Term, requests: readonly Request[], refusal: string | null = null) {
     this.index = index;
     this.term = term;
     this.requests = requests;

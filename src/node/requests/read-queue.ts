@@ -3,13 +3,13 @@
 // that was committed then. Rounds are confirmed in order, so the queue is a plain list.
 
 import type { LogIndex } from "../../raft/types.ts";
-import type { Submission } from "./run.ts";
+import type { Request } from "./request.ts";
 
 /** The reads of one turn: answerable when `round` is confirmed and `index` applied. */
 export class ReadBatch {
   readonly round: number;
   readonly index: LogIndex;
-  readonly requests: readonly Submission[];
+  readonly requests: readonly Request[];
   /** No entry can be written that would move the clock: keys whose deadline has passed are neither there nor gone. */
   readonly clockStands: boolean;
   /** What the wall clock showed when they arrived, in milliseconds since 1970. */
@@ -18,7 +18,7 @@ export class ReadBatch {
   constructor(
     round: number,
     index: LogIndex,
-    requests: readonly Submission[],
+    requests: readonly Request[],
     time: { readonly arrivedMs: number; readonly clockStands: boolean } = {
       arrivedMs: 0,
       clockStands: false,
@@ -41,12 +41,12 @@ export class ReadQueue {
   }
 
   /** Oldest first. */
-  get requests(): readonly Submission[] {
+  get requests(): readonly Request[] {
     return this.#batches.flatMap(({ requests }) => requests);
   }
 
   /** Takes out the requests that are not to be kept. */
-  filter(isKept: (request: Submission) => boolean): void {
+  filter(isKept: (request: Request) => boolean): void {
     this.#batches = this.#batches.map(
       (batch) => new ReadBatch(batch.round, batch.index, batch.requests.filter(isKept), batch),
     );

@@ -3,19 +3,19 @@
 import { errors } from "../../resp/errors.ts";
 import type { Proposal } from "./proposal-queue.ts";
 import { writeEnded } from "./pending-work.ts";
-import { requestsOf, type Submission } from "./run.ts";
+import type { Request } from "./request.ts";
 
 /** Hands requests that were surely not executed back to those who sent them. */
-export function takeBackWrites(requests: readonly Submission[]): void {
-  for (const request of requestsOf(requests)) {
+export function takeBackWrites(requests: readonly Request[]): void {
+  for (const request of requests) {
     writeEnded(request.requester);
     request.requester.takeBack(request);
   }
 }
 
 /** Answers requests of a batch with an error. */
-export function answerWithError(requests: readonly Submission[], error: string): void {
-  for (const request of requestsOf(requests)) {
+export function answerWithError(requests: readonly Request[], error: string): void {
+  for (const request of requests) {
     const { requester } = request;
     requester.reply.error(error);
     writeEnded(requester);
@@ -25,7 +25,7 @@ export function answerWithError(requests: readonly Submission[], error: string):
 
 /** Answers requests that were refused with the reason, and others with the truth: what became of them is unknown. */
 export function answerUnknown({ requests, refusal }: Pick<Proposal, "requests" | "refusal">): void {
-  for (const request of requestsOf(requests)) {
+  for (const request of requests) {
     const unknown = request.isWrite ? errors.timeoutNotCommitted : errors.timeoutNoQuorum;
     answerWithError([request], refusal ?? unknown);
   }

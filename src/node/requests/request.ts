@@ -1,17 +1,20 @@
 // One command of one client on its way through the node, and the little that the node needs to know of who asked.
 
-import type { ArgumentViews } from "../../base/argument-views.ts";
-import type { ByteString } from "../../base/byte-range.ts";
+import { ArgumentViews, type GivenArguments } from "../../base/argument-views.ts";
+import type { ByteRange } from "../../base/byte-range.ts";
+import { Spares } from "../../base/spares.ts";
 import type { CallReport } from "../../engine/call-report.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import { type Call, nobody, type Returnable } from "../../engine/call.ts";
 import type { CallSlot } from "../../engine/slots/ownership.ts";
+import type { FoundCommand } from "../../engine/table.ts";
+import type { FetchWait } from "../../keyspace/tier/tier-store.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
+import type { NodeId } from "../../raft/types.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { noPins, type Pins } from "../../sharding/state/pins.ts";
 import type { PassedFrom } from "./batch.ts";
 import type { LongWait } from "./long-waits.ts";
-import type { Run } from "./run.ts";
 import type { Remainder } from "../../engine/ports/continuation.ts";
 
 /** Called once, with an error reply or null. */
@@ -50,22 +53,21 @@ export interface Requester {
   keep?(remainder: Remainder): void;
   /** `request` was surely not executed and its answer is open again: dispatch it anew, before any newer input. */
   takeBack(request: Request): void;
-  /** An answer that the leader has encoded in the requester's protocol: pass it on as it is. */
-  answeredByLeader(request: Request, encodedReply: Uint8Array): void;
+  /** An answer that the leader has encoded in the requester's protocol: pass it on as it is. Its bytes are valid during the call. */
+  answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void;
 }
 
-/** A data command waiting to be executed at its place in the log, or at a confirmed point of it. */
+const spares = new Spares<Request>(240);
+
+/** A data command from its admission to its reply. It waits to be executed at its place in the log, or at a confirmed point of it. */
 export class Request implements Call {
-  /** These four change only in a request that stands for one command of a run after the other (run.ts). */
-  requester: Requester;
-  command: DataCommand;
-  dbIndex: number;
+  requester!: Requester;
+  command!: DataCommand;
+  dbIndex = 0;
   /** Whether the command goes into the log. */
-  isWrite: boolean;
+  isWrite = false;
+  /** The arguments in the bytes in which they arrived; null if they are strings. */
   views: ArgumentViews | null = null;
-  soleKey: ByteString | null = null;
-  /** The run whose last command this is. */
-  endedRun: Run | null = null;
   /** Who asks; set for commands that run others, which ask what this user may. */
   caller: Caller = nobody;
   returnable: Returnable = "no";
@@ -81,29 +83,100 @@ export class Request implements Call {
   slots: readonly number[] | null = null;
   slotPins: Pins = noPins;
   report: CallReport | null = null;
+  /** For a read whose cold values are being fetched, or have been. */
+  fetch: FetchWait | null = null;
   /** Milliseconds that executing it took; set before it is answered by this node. */
   tookMs = 0;
   /** What the write waited for before that, if it was for long. */
   longWait: LongWait | null = null;
-  /** One that has waited and is taken back asks for the rest of its time. */
-  args: readonly string[];
+  #args: readonly string[] | null = null;
+  /** Reused for `origin`. */
+  #origin: { node: NodeId; requestId: number } | null = null;
 
   constructor(
     requester: Requester,
     command: DataCommand,
-    args: readonly string[],
+    args: GivenArguments,
     dbIndex: number,
     isWrite: boolean,
   ) {
-    this.requester = requester;
-    this.command = command;
-    this.args = args;
-    this.dbIndex = dbIndex;
     this.isWrite = isWrite;
+    this.#begin(requester, command, args, dbIndex);
   }
 
-  /** As `Run.count`. */
-  get count(): number {
-    return 1;
+  /** As the constructor, but it reuses a request that has been released. `found` is a data command. */
+  static take(requester: Requester, found: FoundCommand, args: GivenArguments, dbIndex: number): Request {
+    const command = found.command as DataCommand;
+    const request = spares.take();
+    if (request === undefined) return new Request(requester, command, args, dbIndex, found.isWrite);
+    request.isWrite = found.isWrite;
+    request.#begin(requester, command, args, dbIndex);
+    return request;
   }
+
+  #begin(requester: Requester, command: DataCommand, args: GivenArguments, dbIndex: number): void {
+    this.requester = requester;
+    this.command = command;
+    this.dbIndex = dbIndex;
+    if (args instanceof ArgumentViews) this.views = args.hold();
+    else this.#args = args;
+  }
+
+  /** Makes strings of the arguments when it is first read. From then on the request is never reused, so anybody may keep it. */
+  get args(): readonly string[] {
+    return (this.#args ??= this.views!.strings);
+  }
+
+  /** A command that has waited and is taken back asks for the rest of its time. */
+  set args(args: readonly string[]) {
+    this.#args = args;
+    this.#releaseViews();
+  }
+
+  /** For a request that may wait for long: it must not keep the chunk or frame in which it arrived. */
+  keepOnlyStrings(): void {
+    this.#args ??= this.views!.strings;
+    this.#releaseViews();
+  }
+
+  /** Sets `origin` to `node` and `forwardedId`. */
+  setOrigin(node: NodeId): void {
+    const origin = (this.#origin ??= { node, requestId: 0 });
+    origin.node = node;
+    origin.requestId = this.forwardedId;
+    this.origin = origin;
+  }
+
+  /** The request has been answered, or was not taken. Unless `args` has been read, it is reused, and nobody may use it any more. */
+  release(): void {
+    if (this.views === null) return;
+    this.#releaseViews();
+    if (this.#args !== null) return;
+    this.requester = undefined as never;
+    this.caller = nobody;
+    this.returnable = "no";
+    this.endsSequence = this.assumesOneShard = false;
+    this.origin = this.slot = this.slots = this.report = this.fetch = this.longWait = null;
+    this.forwardedId = -1;
+    this.tookMs = 0;
+    spares.put(this);
+  }
+
+  #releaseViews(): void {
+    this.views?.release();
+    this.views = null;
+  }
+}
+
+/** Takes the requester's reads out of `reads`, in their order. Null, with nothing taken, if it has reads under way elsewhere too. */
+export function takeReadsOf(reads: Request[], requester: Requester): Request[] | null {
+  // They are nearly always the last ones.
+  let from = reads.length;
+  for (let left = requester.pendingReads; left > 0;) {
+    if (--from < 0) return null;
+    if (reads[from]!.requester === requester) left--;
+  }
+  const own: Request[] = [];
+  for (const read of reads.splice(from)) (read.requester === requester ? own : reads).push(read);
+  return own;
 }

@@ -1,6 +1,7 @@
 // What a leader tells a follower of a proxied command that waits for a key: its number in the state that both have, and the command
 // as it is to be asked again. So the follower can answer its client from its own state when the leader is gone.
 
+import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import { ReplyParser } from "../../resp/reply-parser.ts";
 import { encodeRequest } from "../../resp/request-encoder.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
@@ -63,7 +64,7 @@ export class AdoptedWait implements Requester {
     this.#dropped(args);
   }
 
-  answeredByLeader(_request: Request, encoded: Uint8Array): void {
-    this.#answered(encoded);
+  answeredByLeader(_request: Request, encoded: Uint8Array | ByteRange): void {
+    this.#answered(asBytes(encoded));
   }
 }

@@ -19,51 +19,55 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import type { Request } from "./request.ts";
 
-export interface Admission {
-  readonly commands: CommandTable;
-  /** The feature level at which the cluster runs. */
-  readonly level: number;
-  /** The applied data exceed maxmemory, and nothing can be evicted. */
-  readonly isMemoryFull: boolean;
-  readonly keyspace: Pick<Keyspace, "databases" | "isFull" | "tier">;
-}
-
 /** The caller of a command that runs others, before it is admitted. What no log keeps may take what this build allows. */
 export function callerOf(user: string, { isWrite }: Request, seesOneServer: boolean): Caller {
   return { user, noMemory: false, mayRunLong: !isWrite, seesOneServer };
 }
 
+/** Reused while one user's writes follow each other. */
+let lastNamedCaller = nobody;
+
 /** The caller of other writes, for an operator who has to find out who sent one. A command without a name is the default user's. */
-export function loggedCallerOf(user: string, level: number): Caller {
-  const isNamed = rulesAt(level).logsUsers && user !== defaultUserName && user !== "";
-  return isNamed ? { user, noMemory: false, mayRunLong: false } : nobody;
+function namedCaller(user: string): Caller {
+  if (user !== lastNamedCaller.user) lastNamedCaller = { user, noMemory: false, mayRunLong: false };
+  return lastNamedCaller;
+}
+
+/** Gives a write its caller for the log. Returns the error reply if the cluster's feature level does not have the command, else null. */
+export function admitWrite(request: Request, commands: CommandTable, level: number): string | null {
+  const { command } = request;
+  const { user } = request.requester;
+  const rules = rulesAt(level);
+  const runsOthers = command.runsOthers === true;
+  const isNamed = !runsOthers && rules.logsUsers && user !== defaultUserName && user !== "";
+  const caller = isNamed ? namedCaller(user) : request.caller;
+  const mayRunLong = rules.widensScriptLimits && (runsOthers || command.goesByLevel === true);
+  const isNode = rules.checksPermissionsWhenApplied && user === "" && !isBetweenNodes(command);
+  // A command that waits has a caller in the log, whoever that is.
+  const needsOwn = runsOthers || mayRunLong || isNode || command.waits?.(request.args) === true;
+  request.caller = !needsOwn
+    ? caller
+    : {
+        user: caller.user,
+        noMemory: caller.noMemory,
+        mayRunLong: caller.mayRunLong || mayRunLong,
+        seesOneServer: caller.seesOneServer === true && rules.logsStandaloneClients,
+        isNode: caller.isNode === true || isNode,
+      };
+  return levelRefusal(request, level) ?? laterCallRefusal(request, commands, level);
 }
 
 /**
- * The error reply to a write that must not enter the log, null for others. Commands that run others, whose need nobody knows
- * before, are told that memory is short: `Caller.noMemory`. Those that wait have a caller in the log, whoever that is.
+ * While the data exceed maxmemory and nothing can be evicted, or the keyspace is full: the error reply to a write that must not enter the
+ * log, null for others. Commands that run others, whose need nobody knows before, are told that memory is short: `Caller.noMemory`.
  */
-export function refusalOfWrite(
+export function refusalWhenFull(
   request: Request,
-  { commands, level, isMemoryFull, keyspace }: Admission,
+  commands: CommandTable,
+  level: number,
+  keyspace: Pick<Keyspace, "databases" | "isFull" | "tier">,
 ): string | null {
-  const { command, args } = request;
-  const refusal = levelRefusal(request, level) ?? laterCallRefusal(request, commands, level);
-  const logged = loggedCallerOf(request.requester.user, level);
-  if (logged !== nobody && command.runsOthers !== true) request.caller = logged;
-  if (command.waits?.(args) === true) request.caller = { ...request.caller };
-  const goesByLevel = command.runsOthers === true || command.goesByLevel === true;
-  if (rulesAt(level).widensScriptLimits && goesByLevel)
-    request.caller = { ...request.caller, mayRunLong: true };
-  if (!rulesAt(level).logsStandaloneClients && request.caller.seesOneServer === true)
-    request.caller = { ...request.caller, seesOneServer: false };
-  if (
-    rulesAt(level).checksPermissionsWhenApplied &&
-    request.requester.user === "" &&
-    !isBetweenNodes(command)
-  )
-    request.caller = { ...request.caller, isNode: true };
-  if (refusal !== null || !(isMemoryFull || keyspace.isFull)) return refusal;
+  const { command } = request;
   const isCheckedLater = rulesAt(level).replicatesLimits && !keyspace.isFull;
   // The client's earlier writes may yet free memory.
   if (isCheckedLater && request.requester.pendingWrites > 0) return null;
@@ -77,9 +81,10 @@ export function refusalOfWrite(
 }
 
 /** The error reply to the write `command` while the cluster runs at a level that does not have it; null when it does. */
-function levelRefusal({ args, command }: Request, clusterLevel: number): string | null {
-  const { name, level = 1 } = command;
+function levelRefusal(request: Request, clusterLevel: number): string | null {
+  const { name, level = 1 } = request.command;
   if (level <= clusterLevel) return null;
+  const { args } = request;
   const first = args[0]?.toLowerCase();
   const isSubcommand = first !== name && args[1]?.toLowerCase() === name;
   return errorFor.levelTooLow(isSubcommand ? `${first}|${name}` : name, level, clusterLevel);
@@ -88,13 +93,12 @@ function levelRefusal({ args, command }: Request, clusterLevel: number): string 
 /** A transaction with a command that the cluster's level does not have is discarded as a whole. */
 function laterCallRefusal(request: Request, commands: CommandTable, level: number): string | null {
   if (rulesAt(level).hasRedis8Commands || request.command.isTransaction !== true) return null;
-  const later = transactionOf(request.args)?.calls.find(({ args }) =>
-    commands.isLaterThan(level, args[0] ?? ""),
-  );
-  if (later === undefined) return null;
-  return errorFor.transactionDiscarded(
-    errorFor.levelTooLow((later.args[0] ?? "").toLowerCase(), redis8Level, level),
-  );
+  for (const { args } of transactionOf(request.args)?.calls ?? []) {
+    const name = args[0]!.toLowerCase();
+    if (commands.isLaterThan(level, name))
+      return errorFor.transactionDiscarded(errorFor.levelTooLow(name, redis8Level, level));
+  }
+  return null;
 }
 
 /** Whether the call is a read of a consumer group on a stream that has very many pending entries. Any other such read drains a backlog. */

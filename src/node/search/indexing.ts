@@ -4,10 +4,12 @@
 // held here. Writes to indexed keys are held while the indexes are far behind, which bounds what a query waits for. While a large
 // document is indexed, only large writes are held.
 
+import { argumentsOf, givenIn } from "../../base/argument-views.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { type Invocation, refusalOfCalls } from "../../engine/call-refusal.ts";
 import { foundCalls, isTransaction } from "../../engine/slots/footprint.ts";
-import { keysTouched } from "../../engine/slots/ownership.ts";
+import { keysOf } from "../../engine/keys-of.ts";
+import { keysTouched, specifiesAllKeys } from "../../engine/slots/ownership.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { transactionOf } from "../../engine/transactions/codec.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -118,24 +120,22 @@ export class Indexing {
   /** The error reply to a write that would add to indexes which are at their memory limit; null for any other. */
   refusalOf(write: Invocation): string | null {
     const { refusal } = this.#memory;
-    if (refusal === null) return null;
-    return refusalOfCalls(
-      write,
-      this.#options.commands,
-      refusal,
-      (call) => needsMemory(call) && this.#changesIndex(call, ({ suspension }) => suspension === null),
-    );
+    return refusal === null ? null : refusalOfCalls(write, this.#options.commands, refusal, this.#growsIndex);
   }
+
+  readonly #growsIndex = (call: Invocation): boolean =>
+    needsMemory(call) && this.#changesIndex(call, ({ suspension }) => suspension === null);
 
   /** Whether a follower has to leave the read to the leader. */
   isBehindFor(read: Invocation): boolean {
     if (!this.isActive && read.command.queriedIndex === undefined) return false;
-    const isForLeader = (name: string): boolean => {
-      const index = indexesOf(this.#options.keyspace()).find(name);
-      return index !== undefined && (index.suspension !== null || index.schema.idleSecondsMax !== null);
-    };
-    return this.#isBehindForRead(read, false) || this.#queriedNames(read).some(isForLeader);
+    return this.#isBehindForRead(read, false) || this.#queriedNames(read).some(this.#isForLeader);
   }
+
+  readonly #isForLeader = (name: string): boolean => {
+    const index = indexesOf(this.#options.keyspace()).find(name);
+    return index !== undefined && (index.suspension !== null || index.schema.idleSecondsMax !== null);
+  };
 
   #queriedNames(read: Invocation): readonly string[] {
     if (!isTransaction(read)) return read.command.queriedIndex === undefined ? none : namesIn([read]);
@@ -144,21 +144,38 @@ export class Indexing {
 
   /** `followsWrites`: open writes of the same requester may create the index, or change many keys. */
   #isBehindForRead(read: Invocation, followsWrites: boolean): boolean {
-    const { keyspace } = this.#options;
-    return this.#queriedNames(read).some((name) => {
-      if (followsWrites) return true;
-      const index = indexesOf(keyspace()).find(name);
-      return (
-        index !== undefined &&
-        (index.isBuilding || index.backlogMs > indexingBacklogMsMax || hasFencedSlots(keyspace()))
-      );
-    });
+    const names = this.#queriedNames(read);
+    return names.length > 0 && (followsWrites || names.some(this.#isBehindForQuery));
   }
+
+  readonly #isBehindForQuery = (name: string): boolean => {
+    const keyspace = this.#options.keyspace();
+    const index = indexesOf(keyspace).find(name);
+    return (
+      index !== undefined &&
+      (index.isBuilding || index.backlogMs > indexingBacklogMsMax || hasFencedSlots(keyspace))
+    );
+  };
 
   #isBehindForWrite(write: Request): boolean {
     // The steps of migrations and cross-shard transactions hold locks that others wait for.
     if (write.command.internal === true && !isTransaction(write)) return false;
     this.#recordUse(write);
+    return this.#mayChangeIndex(write) && this.#changesLateIndex(write);
+  }
+
+  /** False for most writes to keys that no index covers. Allocates nothing. */
+  #mayChangeIndex(write: Request): boolean {
+    if (!specifiesAllKeys(write.command)) return true;
+    const indexes = indexesOf(this.#options.keyspace());
+    const args = givenIn(write);
+    const places = keysOf(write.command, args);
+    for (let at = 0; at < places.length; at++)
+      if (indexes.mayCover(argumentsOf(args)[places[at]!]!)) return true;
+    return false;
+  }
+
+  #changesLateIndex(write: Request): boolean {
     return this.#changesIndex(
       write,
       (index, key) => this.#isFarBehind(index) || (index.isDelayed && this.#delaysFurther(write, index, key)),

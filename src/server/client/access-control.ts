@@ -6,6 +6,7 @@
 //
 // and the log of what was refused here.
 
+import type { GivenArguments } from "../../base/argument-views.ts";
 import type { Logger } from "../../base/logger.ts";
 import { type DeniedAttempt, DenialLog } from "../../engine/permissions/denial-log.ts";
 import { passwordHash } from "../../engine/permissions/password.ts";
@@ -173,7 +174,7 @@ export class AccessControl implements AccessPort {
   denialFor(
     { user, isUser, isNode }: ClientIdentity,
     found: FoundCommand,
-    args: readonly string[],
+    args: GivenArguments,
   ): Denial | null {
     if (isNode && this.#isForNodes(user, found)) return null;
     // One that is not there may do nothing.

@@ -67,7 +67,7 @@ export class Account {
     if (traffic.isOn) this.#measure(request, 0);
     const counters = commands.of(command);
     counters.calls++;
-    if (counters.mayNeedOneShard) commands.countIfOneShard(counters, { command, args: request.args });
+    if (counters.mayNeedOneShard) commands.countIfOneShard(counters, request);
     this.#ended(request, failed);
   }
 

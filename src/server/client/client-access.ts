@@ -1,6 +1,7 @@
 // Who a connection is and what it may do: whom its certificate names, else `default` until it logs in, and nothing at all while that needs
 // a password.
 
+import { type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import type { Denial } from "../../engine/permissions/permission.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { Call } from "../../engine/call.ts";
@@ -95,11 +96,12 @@ export class ClientAccess implements ClientAccessPort {
   }
 
   /** Why this command is not allowed, as an error reply, or null. When the client `isTold` so, it is noted for ACL LOG. */
-  refusalOf(found: FoundCommand, args: readonly string[], isTold: boolean): string | null {
+  refusalOf(found: FoundCommand, args: GivenArguments, isTold: boolean): string | null {
+    if (this.isUnrestricted && !found.isForNodes) return null;
     if (!this.isLoggedIn) return found.command.flags.includes("no_auth") ? null : errors.noAuth;
-    if (found.isForNodes) return errorFor.unknownCommand(args);
+    if (found.isForNodes) return errorFor.unknownCommand(stringsOf(args));
     const denial = this.#access.denialFor(this.#identity, found, args);
-    if (denial !== null && isTold) this.#note(denial, found, args);
+    if (denial !== null && isTold) this.#note(denial, found, stringsOf(args));
     return denial?.text ?? (this.#mustWait(found) ? errors.noAuth : null);
   }
 

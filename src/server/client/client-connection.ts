@@ -8,18 +8,19 @@
 //   later     a local command answers when something has happened elsewhere
 //   fairness  so many commands a turn, and so many under way (pace.ts); the rest comes later
 //   output    the client does not read its replies: its further commands wait
-// While input is held up and more than a little of it has piled up, the socket is paused, so that TCP slows the sender. Who waits
-// for others is read all the same: a paused socket does not tell that its client has gone, and what comes next would go with it.
+// While input is held up and more than a little of it has piled up, the socket is paused, so that TCP slows the sender. The socket of
+// a blocked client is never paused: the node would not notice a disconnect, and would pop the next element for a client that has gone.
 
+import { argumentsOf, type GivenArguments, releaseArguments } from "../../base/argument-views.ts";
+import { asString } from "../../base/byte-range.ts";
 import { platform } from "../../platform/platform.ts";
-import type { RequestParser } from "../../resp/request-parser.ts";
+import { RequestParser } from "../../resp/request-parser.ts";
 import { isForGuests } from "./admission.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { ClientOutput } from "./client-output.ts";
 import { InputHold } from "./input-hold.ts";
 import { Pace } from "./pace.ts";
 import type { ClientSocket } from "./peer-connection.ts";
-import { RunInput } from "./run-input.ts";
 import { type Successor, Takeover } from "./takeover.ts";
 import { pendingCount } from "../../node/requests/pending-work.ts";
 import type { Client } from "./client.ts";
@@ -48,12 +49,11 @@ export class ClientConnection {
   readonly #host: ClientHost;
   readonly #socket: ClientSocket;
   readonly #parser: RequestParser;
-  readonly #runInput: RunInput;
   readonly #out: ClientOutput;
   readonly #hold: InputHold;
   readonly #refusal: string | null;
   /** Commands to dispatch before the parser's next: one that stalled, those that came back from the node. */
-  readonly #waiting: (readonly string[])[] = [];
+  readonly #waiting: GivenArguments[] = [];
   /** How many of them have come back since `process` last ran. */
   #takenBackNow = 0;
   #processing = false;
@@ -74,8 +74,7 @@ export class ClientConnection {
     this.#socket = socket;
     this.#out = out;
     this.#refusal = refusal;
-    this.#runInput = new RunInput(host.requestLimits, client.access.isLoggedIn);
-    this.#parser = this.#runInput.parser;
+    this.#parser = new RequestParser(host.requestLimits, client.access.isLoggedIn);
     this.#hold = new InputHold(socket);
     out.unavailable = () => {
       this.failureCount++;
@@ -215,16 +214,10 @@ export class ClientConnection {
     for (let left = commandsPerTurnMax; left > 0; left--) {
       if (this.#closing || this.#closed || this.client.wait.isForLater || this.#takeover !== null)
         return false;
-      const allowed = this.pace.allowedCount(pendingCount(this.client));
-      if (this.#out.isFull || allowed === 0) return false;
-      const isNew = this.#waiting.length === 0;
-      const run = isNew ? this.#dispatchRun(Math.min(left, allowed)) : "no";
-      if (run === "incomplete" || run === "waits") return run === "incomplete";
-      if (run === "taken") left -= this.#runInput.takenCount - 1;
-      if (run !== "no") continue;
-      const args = isNew ? this.#parse() : (this.#waiting.shift() as readonly string[]);
+      if (this.#out.isFull || !this.pace.allowsMore(pendingCount(this.client))) return false;
+      const args = this.#waiting.length === 0 ? this.#parse() : this.#waiting.shift()!;
       if (args === null) return this.#parser.error === null && this.#out.mode !== "skip";
-      if (this.#refusal !== null && !isForGuests(args[0] as string)) {
+      if (this.#refusal !== null && !isForGuests(asString(argumentsOf(args)[0]!))) {
         this.turnAway();
         return false;
       }
@@ -232,23 +225,14 @@ export class ClientConnection {
         this.#waiting.unshift(args);
         return false;
       }
+      releaseArguments(args);
     }
     this.#host.processLater(this);
     return false;
   }
 
-  /** Offers the next commands as a run. With "no", the next one is to be dispatched by itself. */
-  #dispatchRun(countMax: number): "taken" | "joined" | "incomplete" | "waits" | "no" {
-    const input = this.#runInput;
-    if (this.#refusal !== null || this.#out.skipsReplies || !input.begin(countMax)) return "no";
-    if (!this.#host.dispatcher.dispatchRun(this.client, input))
-      return input.mustWait ? "waits" : input.joinCutCommand();
-    this.pace.read(this.#parser.usedBytes);
-    return "taken";
-  }
-
   /** The next new command; null when there is none, or none that may be looked at yet. */
-  #parse(): readonly string[] | null {
+  #parse(): GivenArguments | null {
     if (this.#out.mode === "skip" && !this.#endSkip()) return null;
     this.#parser.authenticated = this.client.access.isLoggedIn;
     const args = this.#parser.next();
@@ -418,7 +402,7 @@ export class ClientConnection {
   /** Of the commands that are parsed and wait for their turn. */
   get waitingBytes(): number {
     let bytes = 0;
-    for (const args of this.#waiting) for (const arg of args) bytes += arg.length;
+    for (const args of this.#waiting) for (const arg of argumentsOf(args)) bytes += arg.length;
     return bytes;
   }
 

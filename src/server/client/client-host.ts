@@ -1,5 +1,6 @@
 // What a client's connection needs of the server around it, and of whoever decides what becomes of its commands.
 
+import type { GivenArguments } from "../../base/argument-views.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { LocalContext } from "../../engine/context.ts";
@@ -16,14 +17,11 @@ import type { PeerConnection } from "./peer-connection.ts";
 import type { InnerCallLog } from "../metrics/inner-call-log.ts";
 import type { PlainRedirects } from "../metrics/plain-redirects.ts";
 import type { Statistics } from "../metrics/statistics.ts";
-import type { RunInput } from "./run-input.ts";
 
 /** What becomes of a command; the router. */
 export interface Dispatcher {
-  /** Takes the commands at the input's position as a run. False when the first of them has to be given to `dispatch`. */
-  dispatchRun(client: Client, input: RunInput): boolean;
-  /** False when the command may not run yet: the client keeps it and offers it again. */
-  dispatch(client: Client, args: readonly string[]): boolean;
+  /** False when the command may not run yet: the client keeps it and offers it again. Whoever keeps views of it holds them. */
+  dispatch(client: Client, args: GivenArguments): boolean;
 }
 
 /** What a client needs of its server. */

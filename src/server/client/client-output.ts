@@ -54,11 +54,6 @@ export class ClientOutput {
     this.reply = isHeard && !this.#dropped ? this.#buffer : noReply;
   }
 
-  /** CLIENT REPLY SKIP concerns the command at hand or the next. */
-  get skipsReplies(): boolean {
-    return this.#mode !== "on" && this.#mode !== "off";
-  }
-
   /** The next command has been read: a SKIP before it is about this one. */
   beginCommand(): void {
     if (this.#mode === "skip-next") this.mode = "skip";

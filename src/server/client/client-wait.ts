@@ -54,8 +54,8 @@ export class ClientWait {
 
   /** The node has taken `request`. */
   began(request: Request): void {
-    const { command, args } = request;
-    const answersLater = command.queriedIndex !== undefined || command.waits?.(args) === true;
+    const { command } = request;
+    const answersLater = command.queriedIndex !== undefined || command.waits?.(request.args) === true;
     if (command.isAwaitedHere === true || answersLater) this.#request = request;
   }
 
@@ -80,7 +80,7 @@ export class ClientWait {
   }
 
   #tell(): void {
-    for (const then of this.#curious.splice(0)) then();
+    if (this.#curious.length > 0) for (const then of this.#curious.splice(0)) then();
   }
 
   /** If an answer is to come later: has `goOn` called right after it, and returns true. */

@@ -327,6 +327,6 @@ export class Client implements ClientPort, Requester {
     this.wait.ended(request);
     if (this.pipelined.answered(request, this.#out.reply)) this.account.openedTransaction();
     this.connection.replyWritten();
-    request.endedRun?.answered();
+    request.release();
   }
 }

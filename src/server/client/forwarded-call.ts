@@ -1,6 +1,7 @@
 // A command that a client's command stands for (`LocalCommand.forward`): the node answers this requester, which makes the
 // client's answer of it. The client waits meanwhile, so nothing of it can come in between.
 
+import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import type { Forwarded, RunnableCommand } from "../../engine/command.ts";
 import type { LaterReply } from "../../engine/ports/client-port.ts";
 import type { Request, Requester } from "../../node/requests/request.ts";
@@ -72,8 +73,8 @@ export class ForwardedCall implements Requester {
     this.#answer(this.reply.takeAll(), { request, isFromHere: true });
   }
 
-  answeredByLeader(request: Request, encodedReply: Uint8Array): void {
-    this.#answer(encodedReply, { request, isFromHere: false });
+  answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void {
+    this.#answer(asBytes(encodedReply), { request, isFromHere: false });
   }
 
   takeBack(request: Request): void {
@@ -89,7 +90,7 @@ export class ForwardedCall implements Requester {
     this.#client.wait.isForwarding = false;
     this.#ended(this);
     // With the answer the transaction is forgotten.
-    const queued = [...transaction.queued];
+    const { queued } = transaction;
     const failed = encoded[0] === errorMark;
     if (!done.isFromHere) inbox.recordTransaction(queued);
     this.#later?.answer(() => {

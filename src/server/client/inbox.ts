@@ -1,6 +1,7 @@
 // What one client gets without asking for it at that moment: messages of the channels that it listens to, word of keys that it
 // may hold in a cache, what others send. Also what such a client may still send itself.
 
+import { stringsOf } from "../../base/argument-views.ts";
 import type { CallReport } from "../../engine/call-report.ts";
 import type { InboxPort, TrackingOptions } from "../../engine/ports/client-port.ts";
 import { keysTouched } from "../../engine/slots/ownership.ts";
@@ -202,8 +203,9 @@ export class Inbox implements InboxPort, TrackingClient {
   recordTransaction(queued: Iterable<QueuedCommand>): void {
     const { monitors } = this.#messaging;
     if (!monitors.isWatched) return;
-    for (const { command, args, dbIndex } of queued)
-      if (command.scope === "data") monitors.recordInner({ command, args, dbIndex, isOfScript: false });
+    for (const { command, sent, dbIndex } of queued)
+      if (command.scope === "data")
+        monitors.recordInner({ command, args: stringsOf(sent), dbIndex, isOfScript: false });
   }
 
   /** It was not executed, and is about to begin anew. */

@@ -19,11 +19,11 @@ export class Pace {
   #bytes = 0;
   #idleBytes = 0;
 
-  /** How many more commands may go their way, with `pendingCount` of them there. */
-  allowedCount(pendingCount: number): number {
+  /** Whether another command may begin while `pendingCount` are under way. */
+  allowsMore(pendingCount: number): boolean {
     if (pendingCount === 0) this.#idleBytes = this.#bytes;
-    else if (this.#bytes - this.#idleBytes >= bytesMax) return 0;
-    return Math.max(0, Math.min(commandsMax, Math.ceil(workMsMax / this.#averageMs)) - pendingCount);
+    else if (this.#bytes - this.#idleBytes >= bytesMax) return false;
+    return pendingCount < commandsMax && pendingCount * this.#averageMs < workMsMax;
   }
 
   /** Commands of `bytes` in all have been read from the client, ever. */

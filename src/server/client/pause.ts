@@ -1,5 +1,6 @@
 // CLIENT PAUSE: for a while the clients of this node wait with their commands, those that write or all. They count as blocked.
 
+import { stringsOf } from "../../base/argument-views.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { callsNoWritesScript } from "../../commands/scripting/no-writes.ts";
 import { exec } from "../../commands/transactions/session.ts";
@@ -7,7 +8,7 @@ import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Client } from "./client.ts";
 
-type SentCall = Pick<QueuedCommand, "args" | "command">;
+type SentCall = Pick<QueuedCommand, "command" | "sent">;
 
 export class Pause {
   readonly #clock: Clock;
@@ -71,8 +72,8 @@ export class Pause {
 }
 
 /** By Redis' rule, and not by what enters the log here: SCRIPT LOAD and ACL SETUSER are no writes. */
-function countsAsWrite({ command, args }: SentCall, keyspace: Keyspace | null): boolean {
+function countsAsWrite({ command, sent }: SentCall, keyspace: Keyspace | null): boolean {
   if (command.flags.includes("write")) return true;
   if (command.scope !== "data" || command.mayReplicate !== true) return false;
-  return keyspace === null || !callsNoWritesScript({ command, args }, keyspace);
+  return keyspace === null || !callsNoWritesScript({ command, args: stringsOf(sent) }, keyspace);
 }

@@ -14,6 +14,7 @@
 // A command for several shards goes to the node's coordinator and runs alone: it waits for all earlier commands, and all later ones wait for
 // it.
 
+import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
@@ -564,8 +565,8 @@ class ShardQueue implements Requester {
     this.#queues.answered(sent, this.reply.takeAll());
   }
 
-  answeredByLeader(sent: Request, encoded: Uint8Array): void {
-    this.#queues.answered(sent, encoded);
+  answeredByLeader(sent: Request, encoded: Uint8Array | ByteRange): void {
+    this.#queues.answered(sent, asBytes(encoded));
   }
 
   waits(sent: Request): void {

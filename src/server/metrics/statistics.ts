@@ -1,7 +1,8 @@
 // The server's counters: INFO's Stats section, and the rates in it, which are averages over the last samples.
 
-import type { ArgumentViews } from "../../base/argument-views.ts";
+import type { WithArguments } from "../../base/argument-views.ts";
 import type { DenialKind } from "../../engine/permissions/denial-log.ts";
+import type { Invocation } from "../../engine/call-refusal.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { RunnableCommand } from "../../engine/command.ts";
 import type { Request } from "../../node/requests/request.ts";
@@ -10,11 +11,9 @@ import type { SlowCommands } from "./slow-commands.ts";
 import type { Sender } from "./slow-log.ts";
 import type { Traffic } from "./traffic.ts";
 
-/** A command that has been answered. With `views`, reading `args` makes strings, which only the logs of commands need. */
-export interface CountedCall {
+/** A command that has been answered. */
+export interface CountedCall extends WithArguments {
   readonly command: RunnableCommand;
-  readonly args: readonly string[];
-  readonly views?: ArgumentViews | null;
 }
 
 /** Samples that a rate averages over, as in Redis. */
@@ -85,8 +84,7 @@ export class Statistics {
     const { command } = call;
     const counters = this.commands.of(command);
     counters.called(tookMs, this.latencyTracked);
-    if (counters.mayNeedOneShard && command.scope === "data")
-      this.commands.countIfOneShard(counters, { command, args: call.args });
+    if (counters.mayNeedOneShard) this.commands.countIfOneShard(counters, call as Invocation);
     if (tookMs >= this.slowCommands.thresholdMs) this.slowCommands.record(caller, command, call.args, tookMs);
   }
 

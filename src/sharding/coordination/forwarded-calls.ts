@@ -1,6 +1,7 @@
 // Sends a data command to the leader of any shard, this node's own included, on the links that forward clients' commands. A command that
 // surely was not executed is sent again until its time is up.
 
+import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import type { Timer } from "../../base/clock.ts";
 import { assert } from "../../base/assert.ts";
@@ -216,9 +217,9 @@ class CallClient implements Requester {
     this.replied(request, byteStringOf(this.reply.takeAll()));
   }
 
-  answeredByLeader(request: Request, encoded: Uint8Array): void {
+  answeredByLeader(request: Request, encoded: Uint8Array | ByteRange): void {
     this.#takeReport(request);
-    this.replied(null, byteStringOf(encoded));
+    this.replied(null, byteStringOf(asBytes(encoded)));
   }
 
   takeBack(): void {

@@ -4,11 +4,12 @@
 // (node/requests/kept-replies.ts), so any replica can return the reply. A replica that has applied an entry of a later term without having
 // seen the write knows that the write will never be executed. Only then is the write resent.
 
+import { asBytes } from "../../base/byte-range.ts";
 import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import { textsIn } from "../../engine/slots/encoded-replies.ts";
-import type { ProxyResponse } from "../../peer/proxy-codec.ts";
+import type { FrameItems, ProxyResponse } from "../../peer/proxy-codec.ts";
 import type { RemoteShardLinks } from "../../peer/remote-shard-links.ts";
 import type { LogPosition, ProxyOrigin } from "../../node/followers/proxy-origin.ts";
 import { outcomeMarks, outcomesWord, type SentWrite } from "../../node/requests/kept-replies.ts";
@@ -77,16 +78,15 @@ export class LostWrites {
   }
 
   /** To be called before the origin gets the responses. */
-  receive(link: number, responses: readonly ProxyResponse[]): void {
-    for (const response of responses) {
+  receive(link: number, responses: FrameItems<ProxyResponse>): void {
+    responses.forEach((response) => {
       // The request may have been rejected because of its term.
       if (response.kind === "notExecuted") this.#positions.delete(link);
-      if (response.requestId < firstQuestionId) continue;
-      const question = this.#questions.get(link);
-      if (question?.requestId !== response.requestId) continue;
+      const question = response.requestId < firstQuestionId ? undefined : this.#questions.get(link);
+      if (question?.requestId !== response.requestId) return;
       this.#questions.delete(link);
-      if (response.kind === "reply") this.#answered(link, question, byteStringOf(response.bytes));
-    }
+      if (response.kind === "reply") this.#answered(link, question, byteStringOf(asBytes(response.bytes)));
+    });
   }
 
   /** To be called after the origin's `linkLost`. */

@@ -3,7 +3,7 @@
 
 import { rulesAt } from "../../base/level-rules.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { messagesCommand, relayedCommand, spreadCommand } from "../entries/spreading.ts";
+import { messagesCommand, spreadCommand } from "../entries/spreading.ts";
 import { levelOfAllShards } from "../state/remote-levels.ts";
 import type { ShardId } from "../state/slot-table.ts";
 import type { Request } from "../../node/requests/request.ts";
@@ -94,9 +94,8 @@ export class ShardMessages {
     if (this.#term !== 0) this.#post(message, this.#recent.dropped);
   }
 
-  /** Whether the request is a RAFT.RELAYED that has to wait. It does not wait for a shard that has stopped answering. */
-  holds({ command, args }: Request): boolean {
-    if (command !== relayedCommand) return false;
+  /** Whether a RAFT.RELAYED has to wait. It does not wait for a shard that has stopped answering. */
+  holds({ args }: Request): boolean {
     const { clock, config } = this.#options;
     const index = parseSafeInteger(args[1]!) ?? 0;
     const silentBeforeMs = clock.monotonicMs() - config.get("election-timeout");

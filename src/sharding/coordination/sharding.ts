@@ -17,6 +17,7 @@ import {
   slotsOfCall,
   type SlottedCall,
 } from "../../engine/slots/ownership.ts";
+import { relayedCommand } from "../entries/spreading.ts";
 import { requeueCommand } from "../../commands/waiting/requeue.ts";
 import type { Requeued } from "../../node/requests/unheard-answers.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
@@ -204,9 +205,12 @@ export class Sharding {
    */
   holds(request: Request): boolean {
     const { commands, member } = this.#options;
-    if (!placeInSequence(member.replica, commands, request)) return true;
-    if (member.indexing.holds(request) || this.#messages.holds(request)) return true;
-    if (this.#subscribers.holds(request)) return true;
+    if (!placeInSequence(member.replica, commands, request) || member.indexing.holds(request)) return true;
+    if (
+      request.command === relayedCommand &&
+      (this.#messages.holds(request) || this.#subscribers.holds(request))
+    )
+      return true;
     const isPrepare = request.command === prepareCommand;
     if (request.command === quiesceCommand)
       this.#quietUntilMs = this.#options.clock.monotonicMs() + pauseMsOf(request.args);
@@ -215,11 +219,6 @@ export class Sharding {
     // A PREPARE is refused instead: the migration may be waiting for the locks that its transaction has on the other shard.
     if (this.#migrations.heldSlotOf(request) !== undefined) return !isPrepare;
     return this.locks.holds(request);
-  }
-
-  /** False if `holds` is false for every single-key command, indexes aside. */
-  get holdsSomeKeys(): boolean {
-    return this.lostShards.isHolding || this.#migrations.holdsSlots || this.locks.hasLocks;
   }
 
   /** The error reply to a command that `holds` has held for too long; null if it should keep waiting. */
@@ -231,9 +230,9 @@ export class Sharding {
 
   /** The error reply to a write that must not enter the log. Null for other writes, which the caller then submits. */
   admit(request: Request): string | null {
-    const { command, args } = request;
+    const { command } = request;
     if (command.carriesClock === true)
-      this.#options.member.replica.passTime(parseSafeInteger(args[1] ?? "") ?? 0);
+      this.#options.member.replica.passTime(parseSafeInteger(request.args[1] ?? "") ?? 0);
     if (command === prepareCommand && this.#options.clock.monotonicMs() < this.#quietUntilMs)
       return crossShardErrors.backupBegins;
     if (command === prepareCommand && this.locks.refuses(request)) return crossShardErrors.keysLocked;
@@ -268,9 +267,9 @@ export class Sharding {
     if (!isOfOtherShard && !member.rules.tellsOfOtherShards) return null;
     const refusal = this.refusalOf(call);
     if (refusal !== null) return refusal.startsWith("MOVED ") ? refusal : null;
+    if (member.raft.role === "leader") return null;
     const { leader } = member;
-    const isHere = leader === undefined || member.raft.role === "leader";
-    const [slot] = isHere ? [] : slotsOfCall(commands, call, this.proxy.pins);
+    const [slot] = slotsOfCall(commands, call, this.proxy.pins);
     return leader === undefined || slot === undefined
       ? null
       : shardErrors.slotMoved(slot, formatAddress(leader));

@@ -7,7 +7,6 @@ import { type RemoteCount, remoteKinds } from "../../keyspace/remote-subscribers
 import type { SubscriberCounts } from "../../keyspace/subscriber-counts.ts";
 import { ConnectionPool } from "../../node/requests/connection-pool.ts";
 import type { Request } from "../../node/requests/request.ts";
-import { relayedCommand } from "../entries/spreading.ts";
 import { listenersArgs } from "../entries/subscriber-entries.ts";
 import { levelOfShard } from "../state/remote-levels.ts";
 import type { ShardId } from "../state/slot-table.ts";
@@ -62,9 +61,8 @@ export class SubscriberGossip {
     this.#options.offerHeld();
   }
 
-  /** Whether the request is a RAFT.RELAYED that has to wait. It does not wait for a shard that has stopped answering. */
-  holds({ command, args }: Request): boolean {
-    if (command !== relayedCommand) return false;
+  /** Whether a RAFT.RELAYED has to wait. It does not wait for a shard that has stopped answering. */
+  holds({ args }: Request): boolean {
     const { clock, config } = this.#options;
     const index = parseSafeInteger(args[1]!) ?? 0;
     const silentBeforeMs = clock.monotonicMs() - config.get("election-timeout");

@@ -1,7 +1,7 @@
 // MIGRATE on the built executable: from and to a Redis, from one cluster to another, and to servers that do not do what they should.
 
 import { expect } from "bun:test";
-import { RequestParser } from "../../../src/resp/request-parser.ts";
+import { StringRequestParser } from "../../support/string-parser.ts";
 import { SocketTarget } from "../../differential/targets/socket-target.ts";
 import { withRedis } from "../../differential/targets/with-redis.ts";
 import { Cluster } from "../../support/cluster.ts";
@@ -119,12 +119,12 @@ scenario("MIGRATE sends a key again that is changed on its way", 30, async (plac
 
 /** A server that answers each command with what `answer` gives, which may be nothing; its port. */
 function pretendRedis(place: Place, answer: (args: readonly string[]) => Promise<string>): string {
-  const server = Bun.listen<{ parser: RequestParser }>({
+  const server = Bun.listen<{ parser: StringRequestParser }>({
     hostname: "127.0.0.1",
     port: 0,
     socket: {
       open: (socket) => {
-        socket.data = { parser: new RequestParser({ maxBulkBytes: 1_000_000 }, true) };
+        socket.data = { parser: new StringRequestParser({ maxBulkBytes: 1_000_000 }, true) };
       },
       data: async (socket, chunk) => {
         const { parser } = socket.data;

@@ -9,7 +9,7 @@ import { errorFor } from "../../../src/resp/errors.ts";
 import { ReplyBuffer } from "../../../src/resp/reply-buffer.ts";
 import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { encodeRequest } from "../../../src/resp/request-encoder.ts";
-import { RequestParser } from "../../../src/resp/request-parser.ts";
+import { StringRequestParser } from "../../support/string-parser.ts";
 import type { RedisServer } from "../../differential/targets/redis-server.ts";
 import { withRedis } from "../../differential/targets/with-redis.ts";
 
@@ -123,7 +123,7 @@ function mutated(random: SeededRandom): string {
 
 /** What our parser and catalogue make of the bytes. */
 function ours(input: string, authenticated: boolean): Outcome {
-  const parser = new RequestParser({ maxBulkBytes: 512 * 1024 * 1024 }, authenticated);
+  const parser = new StringRequestParser({ maxBulkBytes: 512 * 1024 * 1024 }, authenticated);
   const reply = new ReplyBuffer();
   parser.push(bytesOf(input));
   for (let args = parser.next(); args !== null; args = parser.next())

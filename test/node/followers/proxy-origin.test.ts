@@ -52,7 +52,7 @@ class Origin {
   readonly proxy = new ProxyOrigin({
     send: (to, request) => {
       const isSent = this.linkIsOpen && this.roomFor-- > 0;
-      if (isSent) this.sent.push(request);
+      if (isSent) this.sent.push({ ...request });
       this.#sentTo.set(request.requestId, to);
       return isSent;
     },
@@ -335,7 +335,7 @@ describe("ProxyOrigin after the death of a leader", () => {
     runsHere(origin, 1, "2");
     origin.proxy.outcomes.applied();
     // The last may still come.
-    expect(origin.client.events).toEqual([]);
+    expect(origin.client.events).toEqual(["INCR a: +1", "INCR b: +2"]);
     expect(origin.submit("GET a", 8)).toBe(false);
     nextTerm(origin);
     expect(origin.client.events).toEqual(["INCR a: +1", "INCR b: +2", "INCR c taken back"]);
@@ -355,14 +355,24 @@ describe("ProxyOrigin after the death of a leader", () => {
     ]);
   });
 
-  test("leaves it to the leader to answer while that is there", () => {
+  test("answers a write once, from the log or from the leader, whichever comes first", () => {
     const origin = tracingOriginWith("INCR a", "INCR a");
     runsHere(origin, 0, "1");
     origin.reply(0, ":1");
     origin.reply(1, ":2");
     runsHere(origin, 1, "2");
     origin.proxy.outcomes.linkLost(leader);
-    expect(origin.client.events).toEqual(["INCR a: :1", "INCR a: :2"]);
+    expect(origin.client.events).toEqual(["INCR a: +1", "INCR a: :2"]);
+  });
+
+  test("leaves a script to the leader while that is there, because a report may come with its reply", () => {
+    const origin = tracingOriginWith("EVAL text 0", "EVAL text 0");
+    runsHere(origin, 0, "1");
+    runsHere(origin, 1, "2");
+    expect(origin.client.events).toEqual([]);
+    origin.reply(0, ":1");
+    origin.proxy.outcomes.linkLost(leader);
+    expect(origin.client.events).toEqual(["EVAL text 0: :1", "EVAL text 0: +2"]);
   });
 
   test("takes nothing for undone that a snapshot may have in it", () => {

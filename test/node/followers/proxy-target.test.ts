@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { asBytes } from "../../../src/base/byte-range.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Definitions } from "../../../src/keyspace/definitions.ts";
 import { Users } from "../../../src/engine/permissions/users.ts";
@@ -121,7 +122,7 @@ function requestOf(line: string) {
 
 function textOf(response: ProxyResponse): string {
   if (response.kind !== "reply") return `${response.requestId} ${response.kind}`;
-  return `${response.requestId} ${Buffer.from(response.bytes).toString("latin1").trim()}`;
+  return `${response.requestId} ${Buffer.from(asBytes(response.bytes)).toString("latin1").trim()}`;
 }
 
 describe("ProxyTarget", () => {

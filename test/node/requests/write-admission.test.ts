@@ -2,14 +2,14 @@ import { expect, test } from "bun:test";
 import { replicatedLimitsLevel, oldestLevel, sharedSettingsLevel } from "../../../src/base/version.ts";
 import { nobody } from "../../../src/engine/call.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { refusalOfWrite } from "../../../src/node/requests/write-admission.ts";
+import { admitWrite, refusalWhenFull } from "../../../src/node/requests/write-admission.ts";
 import { commands, RecordingRequester } from "../recording-requester.ts";
 
 const keyspace = new Keyspace(1);
 
 function hasCaller(line: string, level: number): boolean {
   const request = new RecordingRequester().request(line);
-  expect(refusalOfWrite(request, { commands, level, isMemoryFull: false, keyspace })).toBeNull();
+  expect(admitWrite(request, commands, level)).toBeNull();
   return request.caller !== nobody;
 }
 
@@ -22,19 +22,9 @@ test("a write that waits has a caller in the log", () => {
 test("a command that does something else since a level has a caller in the log, who tells which", () => {
   for (const line of ["FUNCTION LOAD text", "FUNCTION RESTORE payload", "SCRIPT LOAD text"]) {
     const request = new RecordingRequester().request(line);
-    refusalOfWrite(request, {
-      commands,
-      level: sharedSettingsLevel - 1,
-      isMemoryFull: false,
-      keyspace,
-    });
+    admitWrite(request, commands, sharedSettingsLevel - 1);
     expect(request.caller.mayRunLong).toBe(false);
-    refusalOfWrite(request, {
-      commands,
-      level: sharedSettingsLevel,
-      isMemoryFull: false,
-      keyspace,
-    });
+    admitWrite(request, commands, sharedSettingsLevel);
     expect(request.caller.mayRunLong).toBe(true);
   }
 });
@@ -42,7 +32,7 @@ test("a command that does something else since a level has a caller in the log, 
 function refusalAt(level: number, pendingWrites: number): string | null {
   const requester = new RecordingRequester();
   requester.pendingWrites = pendingWrites;
-  return refusalOfWrite(requester.request("SET k v"), { commands, level, isMemoryFull: true, keyspace });
+  return refusalWhenFull(requester.request("SET k v"), commands, level, keyspace);
 }
 
 test("with full memory a write is refused early, unless the replicas check it and its client's earlier writes may free some", () => {

@@ -8,8 +8,8 @@ test("pipelined commands on small values allocate no object each, on three nodes
   const env = { ...process.env, BUN_JSC_useGC: "0", BUN_JSC_useDFGJIT: "0" };
   const { stdout, stderr } = Bun.spawnSync([process.execPath, join(import.meta.dir, "count.ts")], { env });
   expect(stderr.toString()).toBe("");
-  const { TYPE: withStrings, ...perCommand } = JSON.parse(stdout.toString());
+  const { DUMP: withStrings, ...perCommand } = JSON.parse(stdout.toString());
   expect(withStrings).toBeGreaterThanOrEqual(1);
-  expect(Object.keys(perCommand)).toHaveLength(11);
+  expect(Object.keys(perCommand)).toHaveLength(18);
   expect(Object.entries(perCommand).filter(([, count]) => count >= 0.25)).toEqual([]);
 }, 180_000);

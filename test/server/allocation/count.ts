@@ -27,13 +27,25 @@ const loads = {
   ZADD: (n, round) => [["ZADD", `z:${n}`, String((round * 7) % 5), `m${round % 4}`]],
   "GET on a follower": (n) => [["GET", `s:${n}`]],
   "SET on a follower": (n) => [["SET", `s:${n}`, `value of ${n}`]],
-  // It shows that the count sees one string for each command.
-  TYPE: (n) => [["TYPE", `s:${n}`]],
+  "SET by a restricted user": (n) => [["SET", `s:${n}`, `value of ${n}`]],
+  "GET by a restricted user": (n) => [["GET", `s:${n}`]],
+  "SET by a restricted user on a follower": (n) => [["SET", `s:${n}`, `value of ${n}`]],
+  "SET and DEL": (n) => [
+    ["SET", `d:${n}`, "v"],
+    ["DEL", `d:${n}`, `missing:${n}`],
+  ],
+  EXPIRE: (n, round) => [["EXPIRE", `s:${n}`, String(10_000 + round)]],
+  "HSET beside an index": (n, round) => [["HSET", `h:${n}`, `field${round % 4}`, `v${round}`]],
+  "HGET beside an index on a follower": (n) => [["HGET", `h:${n}`, "field1"]],
+  // It shows that the count sees a string for each command.
+  DUMP: (n) => [["DUMP", `c:${n}`]],
 };
 
 const settings = { "log-max-file-size": "4gb", "follower-mode": "proxy", "slowlog-log-slower-than": "-1" };
 const world = new VirtualWorld({ seed: 1, machines: 3, isWatched: false, settings });
 world.formCluster();
+
+call(connect(world.leader.process), "ACL SETUSER app on >secret ~other:* ~s:* +@all -@dangerous");
 
 const result = {};
 for (const [name, commandsFor] of Object.entries(loads)) {
@@ -41,6 +53,9 @@ for (const [name, commandsFor] of Object.entries(loads)) {
     ? world.machines.find((each) => each !== world.leader)
     : world.leader;
   const clients = Array.from({ length: clientCount }, () => connect(machine.process));
+  if (name.includes("restricted")) for (const client of clients) call(client, "AUTH app secret");
+  if (name === "HSET beside an index")
+    call(clients[0], "FT.CREATE index PREFIX 2 doc: h:x SCHEMA field1 TAG");
   const pipelines = Array.from({ length: 2 }, (_, round) => {
     const commands = Array.from({ length: keyCount }, (__, n) => commandsFor(n, round)).flat();
     return { bytes: encodeRequests([...commands, ["ECHO", "end"]]), count: commands.length };
@@ -49,7 +64,8 @@ for (const [name, commandsFor] of Object.entries(loads)) {
     for (const client of clients) client.send(bytes);
     world.runUntil("the replies", () => clients.every((client) => client.isAnswered));
   };
-  // The first round creates the keys.
+  // The first round creates the keys. From the second on, a client may have all its commands in flight, whose objects are then reused.
+  exchange(pipelines[0]);
   exchange(pipelines[0]);
   const before = heapStats().objectTypeCounts;
   exchange(pipelines[1]);
@@ -59,6 +75,11 @@ for (const [name, commandsFor] of Object.entries(loads)) {
   result[name] = Math.max(...added) / (clientCount * pipelines[0].count);
 }
 console.log(JSON.stringify(result));
+
+function call(client, command) {
+  client.send(encodeRequests([command.split(" "), ["ECHO", "end"]]));
+  world.runUntil("the reply", () => client.isAnswered);
+}
 
 function connect(process) {
   const sendChunk = connectDirectly(process, (bytes) => {

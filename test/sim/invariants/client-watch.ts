@@ -11,7 +11,7 @@ import { callsNoWritesScript } from "../../../src/commands/scripting/no-writes.t
 import { slotOfCall } from "../../../src/engine/slots/ownership.ts";
 import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
-import { RequestParser } from "../../../src/resp/request-parser.ts";
+import { StringRequestParser } from "../../support/string-parser.ts";
 import { noPins } from "../../../src/sharding/state/pins.ts";
 import type { ClientTap } from "../world/virtual-network.ts";
 import type { VirtualEnd } from "../world/virtual-stream.ts";
@@ -39,7 +39,7 @@ interface Asked {
 }
 
 interface Conversation {
-  readonly requests: RequestParser;
+  readonly requests: StringRequestParser;
   readonly replies: ReplyParser;
   readonly open: Asked[];
   isFollowed: boolean;
@@ -260,7 +260,7 @@ function asksElection([name = ""]: readonly string[]): boolean {
 
 function newConversation(): Conversation {
   return {
-    requests: new RequestParser(limits, true),
+    requests: new StringRequestParser(limits, true),
     replies: new ReplyParser(),
     open: [],
     isFollowed: true,

@@ -21,7 +21,7 @@ import type { ClusterMember } from "../../../src/node/cluster-member.ts";
 import { StateMachine } from "../../../src/node/replica/state-machine.ts";
 import { FrameParser, frameType } from "../../../src/peer/frame.ts";
 import { decodeMessage } from "../../../src/peer/message-codec.ts";
-import { decodeRequests, decodeResponses } from "../../../src/peer/proxy-decoder.ts";
+import { requestsIn, responsesIn } from "../../peer/frame-items.ts";
 import type { Message } from "../../../src/raft/types.ts";
 import type { ProcessEnd, StepObserver } from "../world/step-observer.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
@@ -302,12 +302,12 @@ export class WorldInvariants implements StepObserver {
       const leader = this.#look(from);
       if (leader !== null) this.#readIndexes.answered(leader, to, frame);
     } else if (type === frameType.proxyRequests) {
-      const items = decodeRequests(fields, body);
+      const items = requestsIn(fields, body);
       if (typeof items === "string") return;
       for (const item of items)
         if (item.kind === "request") this.#clients.passedOn(from, to, item.requestId, item.args);
     } else if (type === frameType.proxyResponses) {
-      const responses = decodeResponses(fields, body);
+      const responses = responsesIn(fields, body);
       if (typeof responses === "string") return;
       for (const response of responses) {
         const isError = response.kind !== "reply" || response.bytes[0] === errorByte;

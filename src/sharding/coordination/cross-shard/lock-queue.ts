@@ -79,7 +79,11 @@ export class LockQueue {
     const transactions = this.#transactions;
     if (transactions === undefined) return false;
     const isPrepare = request.command === prepareCommand;
-    if (isPrepare ? this.refuses(request) : !this.hasLocks) return false;
+    return (isPrepare ? !this.refuses(request) : this.hasLocks) && this.#waitsForLocks(transactions, request);
+  }
+
+  #waitsForLocks(transactions: Transactions, request: Request): boolean {
+    const isPrepare = request.command === prepareCommand;
     this.#dropAnswered();
     if (request.command === renewCommand) return this.#holdsRenewal(request);
     const footprint = this.#footprintOf(request);

@@ -3,12 +3,10 @@
 // Nothing that the connection has sent later may be executed before that. So later commands either join the write in its entry, and are
 // returned with it, or wait for its outcome.
 
-import { asString, type ByteString } from "../../../base/byte-range.ts";
-import type { RunnableCommand } from "../../../engine/command.ts";
 import { mayReachOtherKeys } from "../../../engine/slots/attempts.ts";
-import { type FoundCall, foundCalls, isTransaction } from "../../../engine/slots/footprint.ts";
+import { foundCalls, isTransaction } from "../../../engine/slots/footprint.ts";
 import { hasOtherShards } from "../../../engine/slots/ownership.ts";
-import { keysTakenByCall, mayTakeElements } from "../../../engine/slots/reserved-keys.ts";
+import { keysTakenByCall } from "../../../engine/slots/reserved-keys.ts";
 import type { CommandTable } from "../../../engine/table.ts";
 import { transactionOf } from "../../../engine/transactions/codec.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
@@ -24,24 +22,15 @@ export function placeInSequence(replica: Replica, commands: CommandTable, reques
   return sequence !== "closed";
 }
 
-/** Whether a command on this one key would be logged as returnable. */
-export function mayMeetReservation(
-  { waiters }: Keyspace,
-  command: RunnableCommand,
-  key: ByteString,
-): boolean {
-  const { reserving } = waiters;
-  return !reserving.isEmpty && mayTakeElements(command) && reserving.has(asString(key));
-}
-
 function mayBeReturned(keyspace: Keyspace, commands: CommandTable, request: Request): boolean {
   const { rules, shard, waiters } = keyspace;
   if (shard === null || !rules.rollsBackScripts) return false;
   const isAttempt = request.caller.seesOneServer === true && hasOtherShards(keyspace);
-  if (isAttempt && callsOf(commands, request).some(mayReachOtherKeys)) return true;
+  if (isAttempt && hasCallBeyondKeys(commands, request)) return true;
   return !waiters.reserving.isEmpty && waiters.reserving.overlaps(keysTakenByCall(commands, request, false));
 }
 
-function callsOf(commands: CommandTable, request: Request): readonly FoundCall[] {
-  return isTransaction(request) ? foundCalls(commands, transactionOf(request.args)?.calls ?? []) : [request];
+function hasCallBeyondKeys(commands: CommandTable, request: Request): boolean {
+  if (!isTransaction(request)) return mayReachOtherKeys(request);
+  return foundCalls(commands, transactionOf(request.args)?.calls ?? []).some(mayReachOtherKeys);
 }

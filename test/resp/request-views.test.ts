@@ -1,0 +1,65 @@
+// The views that the request parser returns stay valid until they are released, and then large chunks are freed.
+
+import { expect, test } from "bun:test";
+import { asString, ByteRange } from "../../src/base/byte-range.ts";
+import { SeededRandom } from "../../src/base/random.ts";
+import { encodeRequests } from "../../src/resp/request-encoder.ts";
+import { RequestParser } from "../../src/resp/request-parser.ts";
+
+const seed = Number(process.env["SEED"] ?? 1);
+const lengths = [0, 1, 9, 10, 128, 4000, 4096, 9000, 70_000];
+
+function cut(bytes, nextLength) {
+  const chunks = [];
+  for (let at = 0; at < bytes.length; at += chunks.at(-1).length)
+    chunks.push(Buffer.from(new Uint8Array(bytes.subarray(at, at + nextLength())).buffer));
+  return chunks;
+}
+
+function viewsIn(chunks) {
+  const parser = new RequestParser({ maxBulkBytes: 200_000 }, true);
+  const read = [];
+  for (const chunk of chunks) {
+    parser.push(chunk);
+    for (let views = parser.next(); views !== null; views = parser.next()) read.push(views);
+  }
+  expect(parser.error).toBeNull();
+  return read;
+}
+
+test(`commands of any length, cut anywhere and released in any order (seed ${seed})`, () => {
+  const random = new SeededRandom(seed);
+  const text = () =>
+    `${random.below(1000)}\xff\r\n$1`.repeat(12_000).slice(0, lengths[random.below(lengths.length)]);
+  for (let round = 0; round < 60; round++) {
+    const sent = Array.from({ length: 12 }, () => ["SET", ...Array.from({ length: random.below(4) }, text)]);
+    sent.push(Array.from({ length: 60 + random.below(10) }, (_, at) => String(at)));
+    const longest = [40, 3000, 100_000][round % 3];
+    const chunks = cut(encodeRequests(sent), () => 1 + random.below(longest));
+    const read = viewsIn(chunks);
+    expect(read).toHaveLength(sent.length);
+    while (read.length > 0) {
+      const at = random.below(read.length);
+      const [views] = read.splice(at, 1);
+      expect(views.all.map(asString)).toEqual(sent.splice(at, 1)[0]);
+      views.release();
+    }
+    expect(chunks.filter(({ length }) => length >= 8192)).toEqual([]);
+  }
+});
+
+test("a long value that arrives in pieces stays bytes, also with options behind it", () => {
+  const sent = [["SET", "k", "v".repeat(65_000), "EX", "10"]];
+  const [views] = viewsIn(cut(encodeRequests(sent), () => 1448));
+  expect(views.all[2]).toBeInstanceOf(ByteRange);
+  expect(views.strings).toEqual(sent[0]);
+});
+
+test("views that are held outlive the release by their first user", () => {
+  const [first] = viewsIn([Buffer.from(encodeRequests([["GET", "a"]]))]);
+  first.hold().release();
+  viewsIn([Buffer.from(encodeRequests([["GET", "b"]]))]);
+  expect(first.strings).toEqual(["GET", "a"]);
+  first.release();
+  expect(() => first.release()).toThrow("released once for each user");
+});

@@ -3,7 +3,7 @@
 
 import { argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import type { KeySpec } from "../command.ts";
+import type { KeySpec } from "../key-specs.ts";
 import { hasHiddenKeys, keysOfSpec } from "../keys-of.ts";
 import type { CommandTable, FoundCommand } from "../table.ts";
 import { channelsOf } from "./channels.ts";

@@ -12,7 +12,8 @@ import { readStatusLines } from "./status-lines.ts";
 
 export interface ExecutionOptions {
   readonly client: RequestClient;
-  readonly table: CommandTable;
+  /** By `findCommand`, for each command. */
+  readonly found: readonly (FoundCommand | null)[];
   /** The HTTP client has sent this request before, and got no response. */
   readonly isRetry: boolean;
 }
@@ -25,8 +26,10 @@ export function execute(
   { kind, commands }: RequestCommands,
   options: ExecutionOptions,
 ): Refusals | string | Promise<Refusals | string> {
-  const { client } = options;
-  const refusals = commands.map((command) => (isRunnable(command) ? refusalOf(command, options) : command));
+  const { client, found, isRetry } = options;
+  const refusals = commands.map((command, at) =>
+    isRunnable(command) ? refusalOf(command, found[at]!, isRetry) : command,
+  );
   const accepted = commands.filter((_, at): _ is readonly string[] => refusals[at] === null);
   const isTransaction = kind === "transaction";
   if (isTransaction && accepted.length < commands.length) return refusals.find((each) => each !== null)!;
@@ -49,20 +52,31 @@ export function isForEvents(found: FoundCommand | null): boolean {
   return found?.command.scope === "local" && found.command.needsConnection === "for-messages";
 }
 
-/** Whether the command may be executed twice. */
-export function changesNothing({ command, isWrite }: FoundCommand): boolean {
-  return command.scope === "data" ? !isWrite : command.group === "connection";
+/** Whether the command must not be executed twice. */
+export function mayChange(found: FoundCommand | null): boolean {
+  return (
+    found !== null && (found.command.scope === "data" ? found.isWrite : found.command.group !== "connection")
+  );
 }
 
-function refusalOf(sent: readonly string[], { table, isRetry }: ExecutionOptions): string | null {
-  const found = findCommand(table, sent);
+/** Whether the command leaves its client as it was. A blocking one does not: its client is closed when the sender goes. */
+export function leavesNoState(found: FoundCommand | null): boolean {
+  return found?.command.scope === "data" && !isBlocking(found);
+}
+
+/** Whether the command may wait for a key. */
+export function isBlocking(found: FoundCommand | null): boolean {
+  return found?.command.flags.includes("blocking") === true;
+}
+
+function refusalOf(sent: readonly string[], found: FoundCommand | null, isRetry: boolean): string | null {
   // The router would close the client for such a name, taking it for a line of HTTP on the RESP port.
   if (found === null) return beginsHttpLine(sent[0]!) ? errorFor.unknownCommand(sent) : null;
   const { command, fullName } = found;
   if (isForEvents(found)) return httpErrors.needsOwnRequest(fullName);
   if (command.scope === "local" && command.needsConnection !== undefined)
     return httpErrors.needsConnection(fullName);
-  return isRetry && !changesNothing(found) ? httpErrors.retried : null;
+  return isRetry && mayChange(found) ? httpErrors.retried : null;
 }
 
 async function runTransaction(

@@ -14,13 +14,13 @@ import type { HttpsOptions } from "../../tls/secure-context.ts";
 import { isOwnName } from "../host-names.ts";
 import { HttpListener, type HttpServer, isPathAsSent, targetOf } from "../http-listener.ts";
 import { EventStream, isEventName } from "./event-stream.ts";
-import { changesNothing, execute, findCommand, isForEvents } from "./execution.ts";
+import { execute, findCommand, isBlocking, isForEvents, leavesNoState, mayChange } from "./execution.ts";
+import { IdleClients } from "./idle-clients.ts";
 import { type Encoding, errorJson, ReplyJson } from "./reply-json.ts";
-import { bodyBytesMax, bodyMegabytesMax, readBody } from "./request-body.ts";
-import { type ApiServer, RequestClient } from "./request-client.ts";
+import { type Body, bodyBytesMax, bodyMegabytesMax, readBody } from "./request-body.ts";
+import { type ApiServer, type Endpoint, RequestClient } from "./request-client.ts";
 import { type Query, readCommands, readQuery, type RequestCommands } from "./request-commands.ts";
 import { type BodyFormat, ResponseBody } from "./response-body.ts";
-import { UnmarkedRetries } from "./unmarked-retries.ts";
 
 /** Longer than the 60 seconds for which most load balancers keep an idle connection. */
 const idleSecondsMax = 65;
@@ -57,25 +57,34 @@ export interface HttpApiOptions {
 }
 
 /** A request whose headers have been accepted. */
-interface Call {
+interface Head {
   readonly request: Request;
   readonly http: HttpServer;
-  readonly client: RequestClient;
+  readonly remote: Endpoint;
   readonly path: string;
   readonly query: Query;
   readonly token: string;
   /** The token is in a header, which a web page can set only with a permission that this port never gives. */
   readonly hasBearer: boolean;
   readonly encoding: Encoding;
-  /** Its response is sent in chunks, and closes the client after the last one. */
-  isStreamed: boolean;
+  /** From `Content-Length`; Infinity without it. */
+  readonly announcedBytes: number;
+}
+
+/** A request that has a client. */
+interface Call {
+  readonly head: Head;
+  readonly client: RequestClient;
+  /** What becomes of the client after the response. A streamed response closes it after its last chunk. */
+  ending: "close" | "keep" | "stream";
 }
 
 /** Listens from its construction until `stop`. */
 export class HttpApi {
   readonly listener: HttpListener;
   readonly #options: HttpApiOptions;
-  readonly #unmarkedRetries: UnmarkedRetries;
+  readonly #idleClients: IdleClients;
+  #hasWarnedOfRetries = false;
   #isStopped = false;
   #openCount = 0;
   #lastEndedAtMs = -Infinity;
@@ -83,7 +92,7 @@ export class HttpApi {
   /** Throws ListenError. */
   constructor(options: HttpApiOptions) {
     this.#options = options;
-    this.#unmarkedRetries = new UnmarkedRetries(options.logger);
+    this.#idleClients = new IdleClients(options.clock);
     this.listener = new HttpListener({
       ...options,
       idleSecondsMax,
@@ -122,31 +131,49 @@ export class HttpApi {
     if (encoding !== "utf-8" && encoding !== "base64") return failure(400, httpErrors.encoding);
     if ((headers.get("upstash-response-format")?.toLowerCase() ?? "json") !== "json")
       return failure(400, httpErrors.responseFormat);
-    if (Number(headers.get("content-length")) > bodyBytesMax)
+    const announcedBytes = Number(headers.get("content-length") ?? Infinity);
+    if (announcedBytes > bodyBytesMax && announcedBytes !== Infinity)
       return failure(413, httpErrors.bodyTooLarge(bodyMegabytesMax));
     const remote = http.requestIP(request);
-    if (remote === null || this.#isStopped) return failure(503, httpErrors.notSent);
-    const client = new RequestClient(this.#options.server, remote, {
-      address: http.hostname ?? "",
-      port: this.listener.port,
+    if (remote === null) return failure(503, httpErrors.notSent);
+    const hasBearer = bearer !== null;
+    return this.#serve({
+      request,
+      http,
+      remote,
+      path: target.path,
+      query,
+      token,
+      hasBearer,
+      encoding,
+      announcedBytes,
     });
-    const refusal = client.connect();
-    if (refusal === errors.protectedMode) return failure(403, httpErrors.protectedMode);
-    if (refusal !== null) return failure(503, refusal);
-    const [hasBearer, { path }] = [bearer !== null, target];
-    return this.#serve({ request, http, client, path, query, token, hasBearer, encoding, isStreamed: false });
   }
 
-  async #serve(call: Call): Promise<Response> {
-    const { client, http, request } = call;
+  async #serve(head: Head): Promise<Response> {
+    let client = this.#idleClients.take(head.remote, head.token);
+    let call: Call | null = null;
     this.#openCount++;
     try {
-      // Not in a variable, which would keep the commands for as long as they wait.
-      return await this.#read(call).then((read) => (read instanceof Response ? read : this.#run(call, read)));
+      const isLoggedIn = client?.confirmLogin() ?? false;
+      if (client === null || !(typeof isLoggedIn === "boolean" ? isLoggedIn : await isLoggedIn)) {
+        client?.close();
+        const local = { address: head.http.hostname ?? "", port: this.listener.port };
+        client = new RequestClient(this.#options.server, head.remote, local);
+        const refusal = await this.#logIn(client, head.token);
+        if (refusal !== null) return refusal;
+      }
+      if (client.hasNoPassword) {
+        const isLocal = isLoopback(client.remoteAddress) && isOwnName(head.request.headers.get("host"));
+        if (!isLocal || !head.hasBearer) return failure(403, httpErrors.noPassword);
+      }
+      call = { head, client, ending: "close" };
+      return await this.#readAndRun(call);
     } finally {
       this.#requestEnded();
-      if (!call.isStreamed) client.close();
-      http.timeout(request, idleSecondsMax);
+      if (call?.ending === "keep") this.#idleClients.keep(call.client);
+      else if (call?.ending !== "stream") client?.close();
+      head.http.timeout(head.request, idleSecondsMax);
     }
   }
 
@@ -155,19 +182,26 @@ export class HttpApi {
     this.#lastEndedAtMs = this.#options.clock.monotonicMs();
   }
 
-  /** Logs the client in and reads its commands; or returns the response that refuses the request. */
-  async #read(call: Call): Promise<RequestCommands | Response> {
-    const { client, hasBearer, path, query, request, token } = call;
+  /** Connects a new client and logs it in; or returns the response that refuses the request. */
+  async #logIn(client: RequestClient, token: string): Promise<Response | null> {
+    const refusal = this.#isStopped ? httpErrors.notSent : client.connect();
+    if (refusal === errors.protectedMode) return failure(403, httpErrors.protectedMode);
+    if (refusal !== null) return failure(503, refusal);
     const denial = await client.logIn(token);
     if (client.isEnded) return failure(503, httpErrors.notSent);
-    if (denial !== null) return failure(401, denial, { "www-authenticate": "Bearer" });
-    if (client.hasNoPassword) {
-      const isLocal = isLoopback(client.remoteAddress) && isOwnName(request.headers.get("host"));
-      if (!isLocal || !hasBearer) return failure(403, httpErrors.noPassword);
-    }
-    const hasBody = request.method === "POST" || request.method === "PUT";
-    const body = hasBody ? await readBody(request, client) : noBody;
-    if (client.isEnded) return failure(503, httpErrors.notSent);
+    return denial === null ? null : failure(401, denial, { "www-authenticate": "Bearer" });
+  }
+
+  /** Not an async function, whose variables would keep the body and the commands for as long as they wait. */
+  #readAndRun(call: Call): Response | Promise<Response> {
+    const { announcedBytes, request } = call.head;
+    if (request.method !== "POST" && request.method !== "PUT") return this.#runBody(call, noBody, false);
+    return readBody(request, call.client, announcedBytes).then((body) => this.#runBody(call, body, true));
+  }
+
+  #runBody(call: Call, body: Body, hasBody: boolean): Response | Promise<Response> {
+    const { path, query, request } = call.head;
+    if (call.client.isEnded) return failure(503, httpErrors.notSent);
     if (body === "incomplete") return failure(400, httpErrors.bodyIncomplete);
     if (body === "too-large") return failure(413, httpErrors.bodyTooLarge(bodyMegabytesMax));
     if (path !== "/" && !isPathAsSent(request, path)) return failure(400, httpErrors.pathForm(segmentsMax));
@@ -176,11 +210,12 @@ export class HttpApi {
       // An empty body is a value only where one is missing. @upstash/redis sends the body `[]` with a subscription.
       return body.length === 0 ? hasBody && found === null : !isForEvents(found);
     });
-    return typeof commands === "string" ? failure(400, commands) : commands;
+    return typeof commands === "string" ? failure(400, commands) : this.#run(call, commands);
   }
 
   #run(call: Call, commands: RequestCommands): Response | Promise<Response> {
-    const { client, http, request } = call;
+    const { client } = call;
+    const { http, request } = call.head;
     const { table } = this.#options;
     // A command may wait for longer than a connection may be idle.
     http.timeout(request, idleSeconds.node);
@@ -194,17 +229,27 @@ export class HttpApi {
       return this.#respondWithEvents(call);
     }
     // An element that arrives after the HTTP client has gone must stay in its key.
-    if (found.some((each) => each?.command.flags.includes("blocking"))) closeOnAbort(call);
-    if (
-      this.#unmarkedRetries.applyTo(request) &&
-      found.some((each) => each !== null && !changesNothing(each))
-    )
-      this.#unmarkedRetries.warn(client.remoteAddress);
+    if (found.some(isBlocking)) onAbort(request, () => client.close());
+    if (found.every(leavesNoState)) call.ending = "keep";
+    if (!this.#hasWarnedOfRetries && found.some(mayChange)) this.#warnOfUnmarkedRetries(call.head);
     const isRetry = request.headers.has("upstash-telemetry-retry");
     return this.#respondWithJson(
       call,
-      execute(commands, { client, table, isRetry }),
+      execute(commands, { client, found, isRetry }),
       commands.kind !== "single",
+    );
+  }
+
+  /**
+   * Warns once of a client that sends requests again without saying so: @upstash/redis with its telemetry turned off, which is also what
+   * importing @vercel/kv does. Whether the client has `retry: false` cannot be seen.
+   */
+  #warnOfUnmarkedRetries({ remote, request: { headers } }: Head): void {
+    if (!headers.has("upstash-sync-token") || headers.has("upstash-telemetry-sdk")) return;
+    this.#hasWarnedOfRetries = true;
+    this.#options.logger.warning(
+      `The HTTP client at ${remote.address} is @vercel/kv, or @upstash/redis with telemetry turned off. It does not mark its retries, so a write can be executed twice if a connection breaks. ` +
+        "Create the client with enableTelemetry: true, or with retry: false. If it has retry: false already, ignore this. Further such clients are not logged",
     );
   }
 
@@ -215,7 +260,7 @@ export class HttpApi {
   ): Promise<Response> {
     const refusals = executed instanceof Promise ? await executed : executed;
     if (typeof refusals === "string") return failure(refusals === httpErrors.notSent ? 503 : 400, refusals);
-    const json = new ReplyJson(refusals, call.encoding, isArray);
+    const json = new ReplyJson(refusals, call.head.encoding, isArray);
     const body = this.#bodyOf(call, json);
     await body.begin();
     const whole = body.takeWhole();
@@ -236,33 +281,29 @@ export class HttpApi {
     return new Response(streamOf(call, body), { headers: eventHeaders });
   }
 
-  #bodyOf({ client, http, request }: Call, format: BodyFormat): ResponseBody {
+  #bodyOf({ client, head }: Call, format: BodyFormat): ResponseBody {
     const { clock } = this.#options;
     return new ResponseBody({
       client,
       format,
       clock,
-      waitsFor: (whom) => http.timeout(request, idleSeconds[whom]),
+      waitsFor: (whom) => head.http.timeout(head.request, idleSeconds[whom]),
     });
   }
 }
 
 function streamOf(call: Call, body: ResponseBody, done?: () => void): ReadableStream<Uint8Array> {
-  call.isStreamed = true;
+  call.ending = "stream";
   const chunks = body.stream(() => {
     call.client.close();
     done?.();
   });
-  onAbort(call.request, () => body.cancel());
+  onAbort(call.head.request, () => body.cancel());
   return chunks;
 }
 
 function failure(status: number, error: string, headers: Readonly<Record<string, string>> = {}): Response {
   return new Response(errorJson(error), { status, headers: { ...jsonHeaders, ...headers } });
-}
-
-function closeOnAbort({ client, request }: Call): void {
-  onAbort(request, () => client.close());
 }
 
 function onAbort({ signal }: Request, callback: () => void): void {

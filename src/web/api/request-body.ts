@@ -8,11 +8,14 @@ export const bodyBytesMax = bodyMegabytesMax * 1024 * 1024;
 const shortBytesMax = 16 * 1024;
 
 /** It is `incomplete` if the sender has gone or was idle for too long, or if the node has closed the client. */
+export type Body = Uint8Array | "incomplete" | "too-large";
+
+/** `announcedBytes` is Infinity if the request does not tell its length. */
 export async function readBody(
   request: Request,
   client: RequestClient,
-): Promise<Uint8Array | "incomplete" | "too-large"> {
-  const announcedBytes = Number(request.headers.get("content-length") ?? Infinity);
+  announcedBytes: number,
+): Promise<Body> {
   try {
     if (announcedBytes > shortBytesMax) return await readInChunks(request, client);
     client.holdInput(announcedBytes);
@@ -23,10 +26,7 @@ export async function readBody(
   }
 }
 
-async function readInChunks(
-  { body }: Request,
-  client: RequestClient,
-): Promise<Uint8Array | "incomplete" | "too-large"> {
+async function readInChunks({ body }: Request, client: RequestClient): Promise<Body> {
   if (body === null) return new Uint8Array(0);
   const reader = body.getReader();
   // It is rejected if the sender has gone already, which the next read reports.

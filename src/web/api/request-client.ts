@@ -1,17 +1,18 @@
-// One HTTP request as a client of this node. It is new for each request, so no state is left for the next one, and it speaks RESP, so the
-// router, the permissions, the limits and the statistics are those of any connection.
+// An HTTP request as a client of this node. It speaks RESP, so the router, the permissions, the limits and the statistics are those of any
+// connection. It serves a further request only if it has no state but its login (idle-clients.ts).
 
 import { bufferOf } from "../../base/byte-strings.ts";
-import { defaultUserName } from "../../engine/permissions/user.ts";
+import { defaultUserName, type User } from "../../engine/permissions/user.ts";
 import type { Login } from "../../engine/ports/client-port.ts";
 import { httpErrors } from "../../resp/http-errors.ts";
 import { encodeRequest } from "../../resp/request-encoder.ts";
+import { isLoopback } from "../../server/client/admission.ts";
 import type { Client } from "../../server/client/client.ts";
 import type { ClientSocket } from "../../server/client/peer-connection.ts";
 import type { Server } from "../../server/server.ts";
 import { readStatusLines } from "./status-lines.ts";
 
-export type ApiServer = Pick<Server, "access" | "admit" | "checkMemoryOf" | "receive">;
+export type ApiServer = Pick<Server, "access" | "admit" | "checkMemoryOf" | "clientCount" | "receive">;
 
 /** Who takes the replies of a client. */
 export interface ReplyReader {
@@ -23,9 +24,18 @@ export interface ReplyReader {
   ended(error: string): void;
 }
 
-interface Endpoint {
+export interface Endpoint {
   readonly address: string;
   readonly port: number;
+}
+
+/** A successful login, with the two users that decide what its token means. A changed user is another object. */
+interface AcceptedToken {
+  readonly token: string;
+  readonly user: User | undefined;
+  readonly defaultUser: User | undefined;
+  /** Set if the token is also the login of nodes. */
+  readonly clusterPassword: string | null;
 }
 
 /** Call `connect` first, and `close` at the end. */
@@ -43,6 +53,8 @@ export class RequestClient implements ClientSocket {
   #client: Client | null = null;
   #reader: ReplyReader | null = null;
   #inputBytes = 0;
+  /** Null before the login. */
+  #accepted: AcceptedToken | null = null;
 
   constructor(server: ApiServer, remote: Endpoint, local: Endpoint) {
     this.#server = server;
@@ -84,10 +96,48 @@ export class RequestClient implements ClientSocket {
   /** Returns the error reply if `token` is not valid. */
   async logIn(token: string): Promise<string | null> {
     const { user, password } = this.#loginOf(token);
+    const { access } = this.#server;
+    // Taken before AUTH runs, so that any change from now on shows.
+    const clusterPassword = access.isClusterLogin(user, password) ? password : null;
+    const accepted = {
+      token,
+      user: access.user(user),
+      defaultUser: access.user(defaultUserName),
+      clusterPassword,
+    };
     this.send(encodeRequest(["AUTH", user, password]));
     const { error } = await readStatusLines(this, 1);
+    if (error === null) this.#accepted = accepted;
     // AUTH has brought a follower's users up to date, which may change what the token means.
     return error === null || this.isEnded || this.#loginOf(token).user === user ? error : this.logIn(token);
+  }
+
+  /** Whether it has logged in with `token`. The time depends only on the length of `token`. */
+  hasToken(token: string): boolean {
+    if (this.#accepted === null) return false;
+    const own = this.#accepted.token;
+    let difference = token.length ^ own.length;
+    for (let at = 0; at < token.length; at++)
+      difference |= token.charCodeAt(at) ^ own.charCodeAt(at % own.length);
+    return difference === 0;
+  }
+
+  /** Whether a new client would be admitted, and logged in as this one is. Like AUTH, it waits until the node has the newest users. */
+  confirmLogin(): boolean | Promise<boolean> {
+    let answer: ((isValid: boolean) => void) | undefined;
+    const isWaiting = this.#client?.context.cluster.catchUp((hasCaughtUp) =>
+      answer!(hasCaughtUp && this.#isReusable),
+    );
+    return isWaiting === true ? new Promise((resolve) => (answer = resolve)) : this.#isReusable;
+  }
+
+  /** Drops what belongs to the finished request. False if the client cannot serve another. */
+  endRequest(): boolean {
+    const client = this.#client;
+    if (client === null || client.outputBytes > 0 || client.transaction.isOpen) return false;
+    const { connection } = client;
+    this.#reader = null;
+    return connection.hasSentAll && !connection.isWaiting && this.#isReusable;
   }
 
   /** The request's body or its commands take so much memory from now on. The client may be evicted for it. */
@@ -148,6 +198,27 @@ export class RequestClient implements ClientSocket {
   pause(): void {}
 
   resume(): void {}
+
+  get #isReusable(): boolean {
+    const client = this.#client;
+    const accepted = this.#accepted;
+    if (client === null || accepted === null || client.connection.isClosing) return false;
+    const { access, clientCount } = this.#server;
+    const { config } = client.context;
+    // Idle clients must not take the last places.
+    if (clientCount > config.get("maxclients") / 2) return false;
+    if (!access.passwordRequired && config.get("protected-mode") && !isLoopback(this.remoteAddress))
+      return false;
+    const { clusterPassword } = accepted;
+    if (
+      clusterPassword !== null &&
+      (config.get("cluster-password") !== clusterPassword || config.get("cluster-user") !== client.user)
+    )
+      return false;
+    return (
+      access.user(client.user) === accepted.user && access.user(defaultUserName) === accepted.defaultUser
+    );
+  }
 
   /**
    * A token is `user:password`, or the default user's password, which may have a colon too. ACL LOG shows the user of a failed login, so

@@ -70,10 +70,10 @@ export class ResponseBody implements ReplyReader {
   }
 
   /** Null if the body is longer than a chunk. */
-  takeWhole(): Buffer | null {
+  takeWhole(): Buffer | string | null {
     const { format } = this.#options;
     format.encode(noBytes);
-    return format.isComplete ? format.output.take() : null;
+    return format.isComplete ? format.output.takeWhole() : null;
   }
 
   /** `done` is called once, when the last chunk has been given to the runtime, or the stream has failed. */

@@ -4,6 +4,7 @@ const chunkBytes = 64 * 1024;
 /** With space for the token that fills the chunk. */
 const fullCapacityBytes = chunkBytes + 12 * 1024;
 const firstCapacityBytes = 256;
+const stringBytesMax = 1024;
 /** Up to this length a loop is faster than a call of the runtime with a temporary string. */
 const loopBytesMax = 48;
 
@@ -56,6 +57,15 @@ export class ResponseBytes {
     this.#bytes = noBytes;
     this.#length = 0;
     return chunk;
+  }
+
+  /** As `take`, for a whole body, which is UTF-8. A short one becomes a string, which costs less than a view of its bytes. */
+  takeWhole(): Buffer | string {
+    if (this.#length > stringBytesMax) return this.take();
+    const text = this.#bytes.toString("utf8", 0, this.#length);
+    this.#takenBytes += this.#length;
+    this.#length = 0;
+    return text;
   }
 
   byte(byte: number): void {

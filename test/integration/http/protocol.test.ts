@@ -234,6 +234,71 @@ scenario("a token is a user's login, and shows in no log", 20, async (place) => 
   expect(logs + node.log).not.toMatch(/hunter2|pa:ss/);
 });
 
+scenario(
+  "a connection's next request gets its client, but no state and no outdated login",
+  20,
+  async (place) => {
+    const { ask, node } = await open(place, { password: "first" });
+    const admin = await node.connect();
+    const logins = async () =>
+      Number(/cmdstat_auth:calls=(\d+)/.exec(await admin.ask("INFO", "commandstats"))[1]);
+    const get = (token, key = "k") => ask(`/get/${key}`, undefined, bearer(token));
+    const before = await logins();
+    for (let count = 0; count < 50; count++) expect(await get("first")).toEqual(result(null));
+    expect((await logins()) - before).toBeLessThan(40);
+
+    await ask("/", ["EVAL", "redis.call('SELECT', 1) redis.call('SET', 'k', 'v')", 0], bearer("first"));
+    expect(await get("first")).toEqual(result(null));
+    expect((await ask("/multi-exec", [["SET", "k", "v"], ["GET"]], bearer("first"))).status).toBe(400);
+    expect(await get("first")).toEqual(result(null));
+    await ask("/client/setname/mine", undefined, bearer("first"));
+    expect(await get("first")).toEqual(result(null));
+    expect(await admin.ask("CLIENT", "LIST")).not.toContain("name=mine");
+    expect((await get("firs")).status).toBe(401);
+
+    for (const [change, status] of [
+      [["SETUSER", "app", "resetpass", ">other"], 401],
+      [["SETUSER", "app", "off"], 401],
+      [["DELUSER", "app"], 401],
+      [["SETUSER", "app", "-get"], 400],
+    ]) {
+      await admin.ask("ACL", "SETUSER", "app", "reset", "on", ">word", "~app:*", "+get");
+      expect(await get("first")).toEqual(result(null));
+      expect((await get("app:word")).body.error).toStartWith("NOPERM");
+      expect(await get("app:word", "app:1")).toEqual(result(null));
+      await admin.ask("ACL", ...change);
+      expect((await get("app:word", "app:1")).status).toBe(status);
+    }
+    expect(await get("first")).toEqual(result(null));
+    await admin.ask("CONFIG", "SET", "requirepass", "second");
+    expect([(await get("first")).status, await get("second")]).toEqual([401, result(null)]);
+
+    const clients = async () => (await admin.ask("CLIENT", "LIST")).trim().split("\n").length;
+    await until("the idle client has gone", async () => (await clients()) === 1);
+    await admin.ask("CONFIG", "SET", "maxclients", "2");
+    expect([await get("second"), await clients()]).toEqual([result(null), 1]);
+  },
+);
+
+long(scenario)(
+  "a follower refuses an old password at once, also on a connection that has used it",
+  30,
+  async (place) => {
+    const own = new HttpPorts();
+    const cluster = await Cluster.form(place, 3, { password: "first", envOf: own.envOf });
+    const leader = await cluster.leader();
+    const url = own.urlOf(cluster.nodes.find((node) => node !== leader));
+    const admin = await leader.connect();
+    for (let round = 0; round < 20; round++) {
+      const old = bearer(`app:word${round - 1}`);
+      await admin.ask("ACL", "SETUSER", "app", "reset", "on", `>word${round}`, "~*", "+get");
+      expect((await askByHttp(`${url}/get/k`, undefined, old)).status).toBe(401);
+      for (let count = 0; count < 2; count++)
+        expect(await askByHttp(`${url}/get/k`, undefined, bearer(`app:word${round}`))).toEqual(result(null));
+    }
+  },
+);
+
 scenario("a request counts for maxclients, and gets a response when the node exits", 20, async (place) => {
   const { ask, node } = await open(place, {});
   const admin = await node.connect();

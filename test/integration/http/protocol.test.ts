@@ -271,6 +271,9 @@ scenario(
     }
     expect(await get("first")).toEqual(result(null));
     await admin.ask("CONFIG", "SET", "requirepass", "second");
+    // It is still the cluster password, which permits no command on data.
+    expect((await get("first")).body.error).toStartWith("NOPERM");
+    await admin.ask("CONFIG", "SET", "cluster-password", "third");
     expect([(await get("first")).status, await get("second")]).toEqual([401, result(null)]);
 
     const clients = async () => (await admin.ask("CLIENT", "LIST")).trim().split("\n").length;

@@ -1,5 +1,6 @@
 // The program: reads the command line and does what it asks for. `serve.ts` puts the server together.
 
+import type { Environment } from "./base/environment.ts";
 import { vlotCommit, vlotVersion } from "./base/version.ts";
 import { archive } from "./cli/archive/archive-command.ts";
 import { log } from "./cli/archive/log-command.ts";
@@ -36,8 +37,6 @@ import { serve } from "./serve.ts";
 import { supervisorOf } from "./server/supervision.ts";
 import { SystemDisk } from "./storage/disk/system-disk.ts";
 import { useDefaultTier } from "./cli/subcommand-tier.ts";
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 interface Subcommand {
   readonly usage: string;

@@ -1,6 +1,7 @@
 // The archive that a node's options or a subcommand's flags name.
 
 import { readFileSync } from "node:fs";
+import type { Environment } from "../base/environment.ts";
 import { messageOf } from "../base/message-of.ts";
 import type { Config } from "../config/config.ts";
 import { openStore } from "../object-store/open-store.ts";
@@ -13,7 +14,7 @@ export interface ArchiveSettings {
   /** "" for none, as is `keyFile`. */
   readonly endpoint: string;
   readonly keyFile: string;
-  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly env: Environment;
 }
 
 /** The leader compresses everything that clients write, so speed counts more than size. */

@@ -1,6 +1,7 @@
 // What the subcommands ask running nodes, as any client could.
 
 import type { Address } from "../config/option.ts";
+import { infoFields } from "../health/reply-values.ts";
 import { callRemote, type RemoteCall } from "../node/requests/remote-call.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import type { Credentials } from "../peer/hello.ts";
@@ -27,8 +28,17 @@ export function askNode(
   return callNode({ ...address, credentials: login, args, network, timeoutMs });
 }
 
-/** As `askNode`, for a command that needs a timeout of its own. */
-export function callNode(call: Omit<RemoteCall, "clock">): Promise<ReplyValue | Unanswered> {
+/** As `askNode`, for a command to a node that needs a timeout of its own. */
+export function askNodeWithin(
+  waitMs: number,
+  address: Address,
+  login: Credentials | null,
+  args: readonly string[],
+): Promise<ReplyValue | Unanswered> {
+  return callNode({ ...address, credentials: login, args, network: commandNetwork, timeoutMs: waitMs });
+}
+
+function callNode(call: Omit<RemoteCall, "clock">): Promise<ReplyValue | Unanswered> {
   return new Promise((resolve) => {
     callRemote({ ...call, clock: systemClock }, (answer) =>
       resolve(
@@ -54,14 +64,9 @@ export async function reportOf(
   network = commandNetwork,
 ): Promise<NodeReport> {
   const reply = await askNode(address, login, ["INFO", "raft", "archive"], network);
-  const fields = new Map<string, string>();
+  const fields = infoFields(reply);
   if (reply.kind === "unreachable") return { address, problem: reply.reason, fields };
   if (reply.kind === "error") return { address, problem: reply.text, fields };
-  const text = reply.kind === "bulk" || reply.kind === "verbatim" ? reply.text : "";
-  for (const line of text.split("\r\n")) {
-    const colon = line.indexOf(":");
-    if (colon > 0 && !line.startsWith("#")) fields.set(line.slice(0, colon), line.slice(colon + 1));
-  }
   return { address, problem: fields.has("raft_state") ? null : "not a vlot node", fields };
 }
 

@@ -2,8 +2,8 @@
 // The levels are declared with each value type, kind of definition and part of the state, so nothing here lists them.
 
 import { bootstrapLevelMin, featureLevel } from "../base/version.ts";
+import { ConfigError, startExitStatus, usageError } from "../config/config-error.ts";
 import type { Config } from "../config/config.ts";
-import { ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { definitionKinds, definitionLevels } from "../keyspace/definitions.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { stateParts } from "../keyspace/snapshots/part-table.ts";
@@ -21,7 +21,7 @@ export function checkedBootstrapLevel(config: Config, levelMin: number = bootstr
   const level = allowedLevel({ config, featureLevel });
   if (level >= levelMin) return level;
   const text = `max-feature-level is ${level}, but this command cannot write a node below feature level ${levelMin}. Nothing has been changed.`;
-  throw new ConfigError("BAD_VALUE", text, usageExitStatus);
+  throw usageError(text, "BAD_VALUE");
 }
 
 /** Gives the keyspace that level. Throws ConfigError if it has anything of a higher one. O(keys) if a value type has. */

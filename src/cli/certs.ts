@@ -4,13 +4,55 @@
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../base/message-of.ts";
-import { ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";
+import { ConfigError, startExitStatus, usageError } from "../config/config-error.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import { type IssuedCertificate, makeAuthority, makeCertificate } from "../tls/authority.ts";
 import { chainFault } from "../tls/certificate-checks.ts";
-import { CertificateError } from "../tls/certificate-files.ts";
-import { passwordVariable, readSigningAuthority, type SigningAuthority } from "./certs-authority.ts";
-import { numberFlag, subcommandFlags } from "./flags.ts";
+import { extensionOf } from "../tls/certificate-fields.ts";
+import { CertificateError, readAuthorities, readPrivateKey } from "../tls/certificate-files.ts";
+import { numberFlag, printUsage, subcommandFlags } from "./flags.ts";
+
+/** Holds the password of an encrypted `ca.key`. */
+const passwordVariable = "VLOT_CA_KEY_PASS";
+
+interface SigningAuthority extends IssuedCertificate {
+  /** All of `ca.crt`, which may hold several CAs, as PEM. */
+  readonly bundle: readonly string[];
+  /** The CA's own certificate if it is not a root, for peers that trust only the root; else "". */
+  readonly intermediate: string;
+  readonly expiresAtMs: number;
+}
+
+/** The CA in `ca.crt` that belongs to `ca.key`; null if the directory has neither file. Throws CertificateError. */
+function readSigningAuthority(directory: string): SigningAuthority | null {
+  const [file, keyFile] = [join(directory, "ca.crt"), join(directory, "ca.key")];
+  if (!existsSync(file) && !existsSync(keyFile)) return null;
+  for (const path of [file, keyFile]) {
+    if (!existsSync(path))
+      throw new CertificateError(`${path} is missing: put it back, or name an empty directory for a new CA`);
+  }
+  const { X509Certificate: Certificate } = process.getBuiltinModule("node:crypto");
+  const key = readPrivateKey(keyFile, process.env[passwordVariable] ?? "", ` in ${passwordVariable}`);
+  const bundle = readAuthorities({ file, directory: "" }, ["server", "client"]);
+  // A CA that was renewed with the same key may be listed twice.
+  const [signer] = bundle
+    .map((pem) => new Certificate(pem))
+    .filter((certificate) => certificate.checkPrivateKey(key))
+    .toSorted((one, other) => Date.parse(other.validTo) - Date.parse(one.validTo));
+  if (signer === undefined)
+    throw new CertificateError(`no certificate in ${file} matches the key in ${keyFile}`);
+  if (extensionOf(signer.raw, "nameConstraints") !== undefined)
+    throw new CertificateError(
+      `the CA in ${file} has name constraints: issue certificates with the tool that manages it`,
+    );
+  return {
+    certificate: signer.toString(),
+    key: String(key.export({ type: "pkcs8", format: "pem" })),
+    bundle,
+    intermediate: signer.subject === signer.issuer ? "" : signer.toString(),
+    expiresAtMs: Date.parse(signer.validTo),
+  };
+}
 
 const usage = `Usage: vlot certs --dir DIRECTORY host... [--days 730]
 
@@ -36,17 +78,10 @@ const ownMachine = ["localhost", "127.0.0.1", "::1"];
 /** Makes them; the exit status is one of the table in docs/operations.md. */
 export function certs(args: readonly string[]): Promise<number> {
   const { words, flags } = subcommandFlags("certs", args, ["dir", "days", "help"], hostsMax);
-  if (flags.has("help")) {
-    console.log(usage);
-    return Promise.resolve(0);
-  }
+  if (flags.has("help")) return printUsage(usage);
   const directory = flags.get("dir") ?? "";
   if (directory === "" || words.length === 0)
-    throw new ConfigError(
-      "BAD_ARGUMENTS",
-      "vlot certs takes --dir and the hosts of the nodes",
-      usageExitStatus,
-    );
+    throw usageError("vlot certs takes --dir and the hosts of the nodes");
   const days = numberFlag("days", flags.get("days") ?? daysDefault, 1, authorityDays);
   const hosts = words.map((word) => word.split(","));
   checkHosts(hosts);
@@ -64,22 +99,18 @@ export function certs(args: readonly string[]): Promise<number> {
 function checkHosts(hosts: readonly (readonly string[])[]): void {
   for (const [name = ""] of hosts)
     if (name.startsWith("*"))
-      refuse(`'${name}' cannot name a file: put another name first, as in node,${name}`);
+      throw usageError(`'${name}' cannot name a file: put another name first, as in node,${name}`);
   for (const host of hosts.flat()) {
-    if (!/^(\*\.)?[\w.:-]+$/.test(host)) refuse(`'${host}' is not a valid host`);
-    if (/^[\w.-]+:\d+$/.test(host)) refuse(`'${host}' is not a valid host: leave out the port`);
+    if (!/^(\*\.)?[\w.:-]+$/.test(host)) throw usageError(`'${host}' is not a valid host`);
+    if (/^[\w.-]+:\d+$/.test(host)) throw usageError(`'${host}' is not a valid host: leave out the port`);
   }
   // Some file systems ignore case.
   const files = ["ca", ...hosts.map(([name = ""]) => name.toLowerCase())];
   const repeated = files.find((name, at) => files.indexOf(name) < at);
   if (repeated !== undefined)
-    refuse(
+    throw usageError(
       `two certificates would be written to ${repeated}.crt: put another name first, as in other,${repeated}`,
     );
-}
-
-function refuse(text: string): never {
-  throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
 }
 
 /**

@@ -3,13 +3,8 @@
 
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
-import {
-  ConfigError,
-  damagedExitStatus,
-  foreignExitStatus,
-  startExitStatus,
-  usageExitStatus,
-} from "../config/config-error.ts";
+import type { Environment } from "../base/environment.ts";
+import { damagedExitStatus, foreignExitStatus, startExitStatus, usageError } from "../config/config-error.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { storedSnapshot } from "../node/snapshots/held-checkpoint.ts";
 import { StateLoader } from "../node/replica/state-loader.ts";
@@ -24,7 +19,7 @@ import { endpointUsage, storeOptionsOf } from "./backup/backup-url.ts";
 import { backupReportText, checkBackup } from "./backup/check-backup.ts";
 import { shardFiles } from "./backup/shard-backups.ts";
 import { counted } from "./counted.ts";
-import { subcommandFlags } from "./flags.ts";
+import { printUsage, subcommandFlags } from "./flags.ts";
 import { Progress } from "./progress.ts";
 
 const usage = `Usage: vlot check <directory> [--json]
@@ -47,18 +42,12 @@ Exit status:
   4  corrupt; each finding gives the file, the offset and how to recover`;
 
 /** Prints what was found; the exit status as `usage` says. */
-export async function check(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function check(args: readonly string[], env: Environment): Promise<number> {
   const { words, flags } = subcommandFlags("check", args, ["json", "archive-endpoint", "help"], 1);
-  if (flags.has("help")) {
-    console.log(usage);
-    return 0;
-  }
+  if (flags.has("help")) return printUsage(usage);
   const [directory] = words;
   if (directory === undefined) {
-    throw new ConfigError("BAD_ARGUMENTS", "vlot check takes a directory or a backup", usageExitStatus);
+    throw usageError("vlot check takes a directory or a backup");
   }
   const json = flags.has("json");
   try {

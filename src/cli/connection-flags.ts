@@ -1,13 +1,12 @@
 // How every subcommand that talks to a running cluster is told where a node is, and how to log in: one set of flags, or a URL.
 
-import { ConfigError, usageExitStatus } from "../config/config-error.ts";
+import type { Environment } from "../base/environment.ts";
+import { usageError } from "../config/config-error.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { encryptConnections, encryptionFlags, encryptionUsage } from "./encryption.ts";
 import { addressArgument } from "./flags.ts";
 import { redisAddress } from "./import/redis-address.ts";
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 export const connectionFlags = ["user", "password", ...encryptionFlags] as const;
 
@@ -36,11 +35,7 @@ export function nodeTarget(
 ): NodeTarget {
   const url = /^\w+:\/\//.test(node) ? redisAddress(node) : null;
   if ((url?.database ?? 0) !== 0)
-    throw new ConfigError(
-      "BAD_ARGUMENTS",
-      "the URL of a node must not name a database: the command covers all databases",
-      usageExitStatus,
-    );
+    throw usageError("the URL of a node must not name a database: the command covers all databases");
   encryptConnections(
     url?.isEncrypted === true ? new Map([...flags, ["tls", ""]]) : flags,
     env,

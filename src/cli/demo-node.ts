@@ -3,9 +3,8 @@
 import { messageOf } from "../base/message-of.ts";
 import { ConfigError, startExitStatus } from "../config/config-error.ts";
 import { hostedWords, runningMessage, tellNode } from "../host/host-link.ts";
-import { systemClock } from "../platform/system-clock.ts";
 import { reportOf } from "./ask-node.ts";
-import { pause } from "./pause.ts";
+import { Retries } from "./retries.ts";
 import { selfCommand } from "./self-command.ts";
 
 export interface DemoNode {
@@ -131,12 +130,11 @@ export function knowsLeader(fields: Fields): boolean {
 
 /** Waits until a node says of itself what `holds` wants; throws ConfigError when it does not in time. */
 export async function until(node: DemoNode, holds: (fields: Fields) => boolean): Promise<void> {
-  const deadlineMs = systemClock.monotonicMs() + startTimeoutMs;
-  for (;;) {
+  for (const retries = new Retries(startTimeoutMs, pollMs); ;) {
     const { fields } = await reportOf({ host: "127.0.0.1", port: node.port }, null);
     if (holds(fields)) return;
     const ended = node.process.exitCode !== null;
-    if (ended || systemClock.monotonicMs() > deadlineMs) {
+    if (ended || !(await retries.next())) {
       const what = ended ? `exited with status ${node.process.exitCode}` : "did not join in time";
       throw new ConfigError(
         "CONFLICT",
@@ -144,6 +142,5 @@ export async function until(node: DemoNode, holds: (fields: Fields) => boolean):
         startExitStatus,
       );
     }
-    await pause(pollMs);
   }
 }

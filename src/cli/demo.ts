@@ -21,7 +21,7 @@ import {
 import { welcome } from "./demo-welcome.ts";
 import { encryptConnections } from "./encryption.ts";
 import { numberFlag, subcommandFlags } from "./flags.ts";
-import { pause } from "./pause.ts";
+import { Retries } from "./retries.ts";
 
 const certificateDays = 365;
 const stopTimeoutMs = 1500;
@@ -134,16 +134,14 @@ async function refuseTakenPorts({
  */
 async function slotsShared({ firstPort, shardCount }: DemoPlan): Promise<void> {
   const first = { host: "127.0.0.1", port: firstPort };
-  const deadlineMs = systemClock.monotonicMs() + sharingTimeoutMs;
-  while (systemClock.monotonicMs() < deadlineMs) {
+  for (const retries = new Retries(sharingTimeoutMs, sharingLookMs); ;) {
     const listed = await askNode(first, null, ["CLUSTER", "SHARDS"]);
     const places = listed.kind === "unreachable" ? null : shardPlacesIn(listed, false);
     const ownerCount = places?.filter(({ slots }) => slots.length > 0).length;
     // In this order: a node that knows of a shard's first slots knows of the moves that bring it the rest.
     const moves = await askNode(first, null, ["CLUSTER", "GETSLOTMIGRATIONS"]);
     const isAtRest = moves.kind === "array" && !outgoingMigrationsIn(moves).some(isUnderWay);
-    if (ownerCount === shardCount && isAtRest) return;
-    await pause(sharingLookMs);
+    if ((ownerCount === shardCount && isAtRest) || !(await retries.next())) return;
   }
 }
 

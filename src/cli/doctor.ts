@@ -1,13 +1,14 @@
 // `vlot doctor`: what is wrong with a running cluster and its machines, the worst first, each with what to do.
 
+import type { Environment } from "../base/environment.ts";
 import { archiveLines, archiveSummary } from "../health/archive-view.ts";
 import type { Finding, Severity } from "../health/finding.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 import { isEncrypting } from "./encryption.ts";
-import { pause } from "./pause.ts";
 import { printable } from "./printable.ts";
 import { polledCluster } from "./polled-cluster.ts";
 import { tierLines } from "../health/tier-view.ts";
+import { pause } from "./retries.ts";
 
 /** The time between the two polls, over which the disks' latency is measured. */
 const pollIntervalMs = 1000;
@@ -15,10 +16,7 @@ const pollIntervalMs = 1000;
 const marks: Readonly<Record<Severity, string>> = { down: "DOWN", risk: "RISK", hint: "HINT" };
 
 /** Prints the findings; exit status 0 when writes work and nothing threatens them, 1 otherwise. */
-export async function doctor(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function doctor(args: readonly string[], env: Environment): Promise<number> {
   const about =
     "Lists the cluster's problems, each with a remedy. Exits with status 1 if writes fail or are at risk.";
   const command = { name: "doctor", flags: { json: "--json" }, about, readsSettings: true };

@@ -1,15 +1,14 @@
 // How subcommands connect to nodes, and to other servers whose data they take: by TLS when their flags say so, which are those of redis-cli. A
 // process runs one subcommand, so all its connections share what the flags say.
 
-import { ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";
+import type { Environment } from "../base/environment.ts";
+import { ConfigError, startExitStatus, usageError } from "../config/config-error.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import type { Network } from "../peer/connection.ts";
 import { BunNetwork } from "../peer/sockets/bun-network.ts";
 import { CertificateError, readAuthorities, readKeyPair } from "../tls/certificate-files.ts";
 import type { Exit } from "../tls/dial.ts";
 import { makeUpgrade, type Upgrade } from "../tls/secure-context.ts";
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The flags of every subcommand that asks nodes. */
 export const encryptionFlags = ["tls", "cacert", "cacertdir", "cert", "key", "sni", "insecure"] as const;
@@ -48,7 +47,7 @@ export function encryptConnections(
   if (!flags.has("tls") && !isSourceEncrypted) {
     const idle = encryptionFlags.find((name) => flags.has(name));
     if (idle === undefined) return;
-    throw new ConfigError("BAD_ARGUMENTS", `--${idle} requires --tls`, usageExitStatus);
+    throw usageError(`--${idle} requires --tls`);
   }
   const upgrade = upgradeFor(flags, env);
   const serverName = flags.get("sni");
@@ -62,8 +61,7 @@ function upgradeFor(flags: ReadonlyMap<string, string>, env: Environment): Upgra
   const fileOf = (flag: string, variable: string): string => flags.get(flag) ?? env[variable] ?? "";
   const certFile = fileOf("cert", "VLOT_TLS_CERT_FILE");
   const keyFile = fileOf("key", "VLOT_TLS_KEY_FILE");
-  if ((certFile === "") !== (keyFile === ""))
-    throw new ConfigError("BAD_ARGUMENTS", "--cert and --key must be given together", usageExitStatus);
+  if ((certFile === "") !== (keyFile === "")) throw usageError("--cert and --key must be given together");
   try {
     return makeUpgrade({
       keyPair:

@@ -1,6 +1,6 @@
 // Flags of the subcommands, which are few: each names its own and everything else is an error.
 
-import { ConfigError, usageExitStatus } from "../config/config-error.ts";
+import { usageError } from "../config/config-error.ts";
 import { splitCommandLine } from "../config/flags.ts";
 import type { Address } from "../config/option.ts";
 import { parseAddress } from "../config/parse-value.ts";
@@ -24,24 +24,25 @@ export function subcommandFlags(
   for (const { name: flag, values } of flags) {
     if (!known.includes(flag)) {
       const allowed = known.map((word) => `--${word}`).join(", ");
-      throw new ConfigError(
-        "UNKNOWN_FLAG",
-        `vlot ${name} has no flag --${flag}; it has ${allowed}`,
-        usageExitStatus,
-      );
+      throw usageError(`vlot ${name} has no flag --${flag}; it has ${allowed}`, "UNKNOWN_FLAG");
     }
     const takesValue = !switches.has(flag);
-    if (takesValue && values.length === 0)
-      throw new ConfigError("BAD_VALUE", `--${flag} needs a value`, usageExitStatus);
+    if (takesValue && values.length === 0) throw usageError(`--${flag} needs a value`, "BAD_VALUE");
     texts.set(flag, takesValue ? (values[0] ?? "") : "");
     rest.push(...values.slice(takesValue ? 1 : 0));
   }
   if (rest.length > wordsMax) {
     // It may be an address with a password.
     const shown = rest[wordsMax]?.replace(/^(\w+:\/\/).*@/s, "$1");
-    throw new ConfigError("BAD_ARGUMENTS", `unexpected argument '${shown}'`, usageExitStatus);
+    throw usageError(`unexpected argument '${shown}'`);
   }
   return { words: rest, flags: texts };
+}
+
+/** The answer to `--help`; resolves to the exit status. */
+export function printUsage(usage: string): Promise<number> {
+  console.log(usage);
+  return Promise.resolve(0);
 }
 
 /** Flags without a value, in any subcommand. */
@@ -77,7 +78,7 @@ const switches: ReadonlySet<string> = new Set([
 export function numberFlag(flag: string, text: string, min: number, max: number): number {
   const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
   if (value >= min && value <= max) return value;
-  throw new ConfigError("BAD_VALUE", `--${flag} takes a whole number from ${min} to ${max}`, usageExitStatus);
+  throw usageError(`--${flag} takes a whole number from ${min} to ${max}`, "BAD_VALUE");
 }
 
 /** `host:port`, `host`, `:port` or `port`; what is missing is taken from 127.0.0.1:6379. */
@@ -85,7 +86,7 @@ export function addressArgument(text: string): Address {
   const port = /^:?(\d{1,5})$/.exec(text)?.[1] ?? (text === "" ? defaultPort : null);
   const address = parseAddress(port === null ? text : `127.0.0.1:${port}`, defaultPort);
   if (address !== null) return address;
-  throw new ConfigError("BAD_ARGUMENTS", `'${text}' is not a valid address: use host:port`, usageExitStatus);
+  throw usageError(`'${text}' is not a valid address: use host:port`);
 }
 
 const defaultPort = 6379;

@@ -2,9 +2,10 @@
 // data in it. The next `vlot --dir` serves it. The node's options are given as to the server itself.
 
 import { resolve } from "node:path";
+import type { Environment } from "../base/environment.ts";
 import { randomHex } from "../base/random.ts";
+import { ConfigError, foreignExitStatus, usageError } from "../config/config-error.ts";
 import type { Config } from "../config/config.ts";
-import { ConfigError, foreignExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { splitCommandLine } from "../config/flags.ts";
 import { parseArguments } from "../config/load.ts";
 import type { Address } from "../config/option.ts";
@@ -31,8 +32,6 @@ import { checkedBootstrapLevel, holdAtLevel } from "./bootstrap-level.ts";
 import { YoungGarbage } from "./import/young-garbage.ts";
 import { useTierOf } from "./subcommand-tier.ts";
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
 export interface FoundingArguments {
   readonly words: readonly string[];
   /** The subcommand's own. */
@@ -58,8 +57,7 @@ export function foundingArguments(
       );
   const mine = subcommandFlags(name, [...words, ...lineOf(true)], [...own, "help"], 1);
   const invocation = parseArguments(lineOf(false), { env, files: systemFiles, subcommands: [] });
-  if (invocation.kind !== "serve")
-    throw new ConfigError("BAD_ARGUMENTS", `unexpected flag for vlot ${name}`, usageExitStatus);
+  if (invocation.kind !== "serve") throw usageError(`unexpected flag for vlot ${name}`);
   for (const warning of invocation.warnings) console.error(`vlot ${name}: ${warning}`);
   useTierOf(invocation.config);
   return { ...mine, config: invocation.config };
@@ -68,11 +66,7 @@ export function foundingArguments(
 /** The directory of the node, which has to be named: the one in which a subcommand happens to be run is none. */
 export function namedDirectory(name: string, config: Config): string {
   if (config.origin("dir").kind === "default")
-    throw new ConfigError(
-      "BAD_ARGUMENTS",
-      `vlot ${name} needs --dir, the node's data directory`,
-      usageExitStatus,
-    );
+    throw usageError(`vlot ${name} needs --dir, the node's data directory`);
   return resolve(config.get("dir"));
 }
 
@@ -110,7 +104,7 @@ export function founderAt(address: Address, config: Config): Identity {
 export function founderAddress(config: Config): Address {
   const address = advertisedAddress(config, config.get("port") || config.get("tls-port"), null);
   if (address.port !== 0) return address;
-  throw new ConfigError("CONFLICT", "the node needs a fixed port: give --port or --addr", usageExitStatus);
+  throw usageError("the node needs a fixed port: give --port or --addr", "CONFLICT");
 }
 
 /** The state as a node can begin with it at a feature level. Another history begins there, so the replication stream ends. Throws ConfigError. */
@@ -170,11 +164,7 @@ export function slotsOfShare(share: string | undefined): readonly SlotRange[] | 
   if (share === undefined) return null;
   const [, number, count] = (/^(\d{1,5})\/(\d{1,5})$/.exec(share) ?? []).map(Number);
   if (number === undefined || count === undefined || number < 1 || number > count || count > slotCount)
-    throw new ConfigError(
-      "BAD_ARGUMENTS",
-      "--shard takes a value such as 2/3: the second of three shards",
-      usageExitStatus,
-    );
+    throw usageError("--shard takes a value such as 2/3: the second of three shards");
   const startOf = (shard: number): number => Math.round((shard * slotCount) / count);
   return [{ first: startOf(number - 1), last: startOf(number) - 1 }];
 }

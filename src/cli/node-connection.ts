@@ -59,3 +59,9 @@ export class NodeConnection {
     this.#client.close();
   }
 }
+
+/** The error, or why there is no reply; null for any other reply. */
+export function problemIn(answer: ReplyValue | Lost): string | null {
+  if (answer.kind === "lost") return answer.reason;
+  return answer.kind === "error" ? answer.text : null;
+}

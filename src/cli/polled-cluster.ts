@@ -1,5 +1,6 @@
 // How subcommands look at a running cluster: from which node on, as whom, and by TLS if their flags say so.
 
+import type { Environment } from "../base/environment.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
@@ -31,7 +32,7 @@ export interface PolledCluster {
 export function polledCluster(
   { name, flags: own, about, readsSettings }: PollingCommand,
   args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
+  env: Environment,
 ): PolledCluster | null {
   const known = [...Object.keys(own), ...connectionFlags, "help"];
   const { words, flags } = subcommandFlags(name, args, known, 1);

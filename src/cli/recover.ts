@@ -2,11 +2,12 @@
 // new cluster out of what one node has: its snapshot and its whole log, also entries of which it never heard that they were
 // committed. The old files are kept. It is said before what may be lost, and nothing is done without a yes.
 
+import type { Environment } from "../base/environment.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
+import { commandExitStatus, startExitStatus, usageError } from "../config/config-error.ts";
 import { leaveOthers } from "../sharding/entries/shard-entries.ts";
 import { allCommands } from "../commands/all-commands.ts";
 import { CommandTable } from "../engine/table.ts";
-import { commandExitStatus, ConfigError, startExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { segmentSizeOf } from "../node/configured.ts";
 import { CommandFailure } from "../node/replica/command-failure.ts";
@@ -21,6 +22,7 @@ import { statusOf } from "./check.ts";
 import { isConfirmed } from "./confirmation.ts";
 import { counted } from "./counted.ts";
 import { withFailuresTold } from "./failures.ts";
+import { printUsage } from "./flags.ts";
 import { founderAt, foundingArguments, namedDirectory, sizeOf, stateOf } from "./founding.ts";
 import { checkedBootstrapLevel } from "./bootstrap-level.ts";
 
@@ -38,23 +40,17 @@ Never restart other nodes of the old cluster with their old files: join them to 
   --addr      the node's new address, if it has changed`;
 
 /** Recovers; the exit status is one of the table in docs/operations.md. */
-export async function recover(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function recover(args: readonly string[], env: Environment): Promise<number> {
   const { words, flags, config } = foundingArguments("recover", args, env, [
     "force-new-cluster",
     "to-index",
     "yes",
   ]);
-  if (flags.has("help")) {
-    console.log(usage);
-    return 0;
-  }
+  if (flags.has("help")) return printUsage(usage);
   if (words[0] !== undefined || !flags.has("force-new-cluster")) {
     const text =
       "vlot recover requires --dir and --force-new-cluster, because it replaces the old cluster; see --help";
-    throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
+    throw usageError(text);
   }
   const path = namedDirectory("recover", config);
   const toIndex = indexFlag(flags.get("to-index"));
@@ -104,7 +100,7 @@ function indexFlag(text: string | undefined): number | null {
   if (text === undefined) return null;
   const index = parseSafeInteger(text) ?? 0;
   if (index > 0) return index;
-  throw new ConfigError("BAD_VALUE", "--to-index takes a log index, a whole number from 1", usageExitStatus);
+  throw usageError("--to-index takes a log index, a whole number from 1", "BAD_VALUE");
 }
 
 /** The entry at which the node has halted, or would at its next start; null when there is none. */

@@ -1,16 +1,22 @@
 // `vlot skip`: shows the command at which the nodes of a cluster have halted and, after a yes, has all of them leave it out.
 
+import type { Environment } from "../base/environment.ts";
 import { skipArgs } from "../commands/raft/halt.ts";
+import { commandToSkip } from "../health/halted-nodes.ts";
+import type { HaltView } from "../health/node-view.ts";
+import { shardSummaries } from "../health/shard-summary.ts";
+import type { ShardView } from "../health/shards-poller.ts";
 import type { Credentials } from "../peer/hello.ts";
 import type { ClusterView } from "../health/cluster-poller.ts";
-import { commandToSkip, type HaltView } from "../health/halted-nodes.ts";
+import { errors } from "../resp/errors.ts";
+import type { ReplyValue } from "../resp/reply-parser.ts";
 import { droppedValuesName } from "../storage/notes/dropped-values.ts";
-import { callNode } from "./ask-node.ts";
+import { askNodeWithin, type Unanswered } from "./ask-node.ts";
 import { isConfirmed } from "./confirmation.ts";
-import { commandNetwork } from "./encryption.ts";
 import { addressArgument } from "./flags.ts";
 import { printable } from "./printable.ts";
 import { polledCluster } from "./polled-cluster.ts";
+import { Retries } from "./retries.ts";
 
 const about = `Skips the command at which the nodes have halted because it crashed them twice. Everything after it in the log is
 applied as usual. All members must be running. The skip is refused if the command may have been acknowledged.
@@ -23,16 +29,26 @@ Their bytes are kept in a file in the data directory.
 
 /** The leader first waits for the answers of all members. */
 const timeoutMs = 30_000;
+/** For a change of leader: a halted leader hands over to a node that has applied more, even if that one has halted too. */
+const handoverMsMax = 10_000;
+const pauseMs = 200;
+/** With these errors, nothing has been skipped. */
+const handoverErrors: readonly string[] = [
+  errors.transferInProgress,
+  errors.notLeader,
+  errors.clusterDown,
+  errors.votingChangeInProgress,
+];
 
 /** Exit status 0 when a command was skipped in every shard that needed it, 1 otherwise. */
-export async function skip(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function skip(args: readonly string[], env: Environment): Promise<number> {
   const command = { name: "skip", flags: { yes: "--yes", force: "--force" }, about, readsSettings: false };
   const watched = polledCluster(command, args, env);
   if (watched === null) return 0;
-  const { cluster, shards } = await watched.watch.poll();
+  let view = await watched.watch.poll();
+  const retries = new Retries(handoverMsMax, pauseMs);
+  while (view.shards.some(awaitsLeader) && (await retries.next())) view = await watched.watch.poll();
+  const { cluster, shards } = view;
   const stuck = shards.flatMap((shard) => {
     const halt = commandToSkip(shard.nodes);
     return halt === null ? [] : [{ shard, halt }];
@@ -44,6 +60,12 @@ export async function skip(
   }
   for (const problem of problems) console.error(printable(`vlot skip: ${problem}`));
   return problems.length === 0 ? 0 : 1;
+}
+
+/** Whether the shard needs a skip, and has a majority that is about to elect a leader. */
+function awaitsLeader(shard: ShardView): boolean {
+  const { hasMajority, leader } = shardSummaries([shard])[0]!;
+  return leader === null && hasMajority && commandToSkip(shard.nodes) !== null;
 }
 
 function nothingToSkip({ nodes }: ClusterView): string {
@@ -71,13 +93,11 @@ async function skipIn(
   if (leader === undefined) return "there is no leader. Start a majority of the nodes, then try again.";
   if (!flags.has("yes") && !isConfirmed("skip", question)) return "nothing has been changed.";
   const args = ["RAFT.SKIP", ...skipArgs({ index, position, isForced: flags.has("force") })];
-  const answer = await callNode({
-    ...addressArgument(leader.address),
-    credentials: login,
-    args,
-    network: commandNetwork,
-    timeoutMs,
-  });
+  const retries = new Retries(handoverMsMax, pauseMs);
+  let answer: ReplyValue | Unanswered;
+  // A former leader forwards the command.
+  do answer = await askNodeWithin(timeoutMs, addressArgument(leader.address), login, args);
+  while (answer.kind === "error" && handoverErrors.includes(answer.text) && (await retries.next()));
   if (answer.kind === "unreachable")
     return `the leader does not answer (${answer.reason}). vlot doctor shows whether the command was skipped.`;
   if (answer.kind === "error") return answer.text.replace(/^(ERR|TRYAGAIN) /, "").replace("FORCE", "--force");

@@ -1,5 +1,13 @@
 // `vlot status`: the cluster at a glance, one line a node, or the same as JSON.
 
+import type { Environment } from "../base/environment.ts";
+import {
+  archiveIn,
+  archiveLines,
+  archiveSummary,
+  type ArchiveSummary,
+  type ArchiveView,
+} from "../health/archive-view.ts";
 import { type NodeReport, otherAddresses, reportOf } from "./ask-node.ts";
 import { addressArgument } from "./flags.ts";
 import { shardLines } from "./shards-table.ts";
@@ -8,7 +16,6 @@ import { polledCluster } from "./polled-cluster.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
-import { archiveIn, archiveLines, archiveSummary, type ArchiveView } from "../health/archive-view.ts";
 import { roleIn, roleWithPriority } from "../health/node-view.ts";
 import { shardSummaries } from "../health/shard-summary.ts";
 import type { WholeView } from "../health/shards-poller.ts";
@@ -39,10 +46,7 @@ export interface NodeStatus {
 }
 
 /** Prints the status; exit status 0 when a leader is known and every node answers, 1 otherwise. */
-export async function status(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function status(args: readonly string[], env: Environment): Promise<number> {
   const about =
     "Lists the role and log position of each node. Exits with status 1 if a node does not answer or there is no leader.";
   const watched = polledCluster(
@@ -57,9 +61,7 @@ export async function status(
   const whole = isAnswering ? await watch.pollIfSeveral() : null;
   if (whole !== null) return statusOfShards(whole, login, flags.has("json"));
   const archive = archiveSummary([{ nodes }]);
-  if (flags.has("json")) console.log(JSON.stringify({ nodes, archive }, null, 2));
-  else
-    console.log([table(nodes), ...mixedNote(nodes), ...heldNote(nodes), ...archiveLines(archive)].join("\n"));
+  console.log(flags.has("json") ? JSON.stringify({ nodes, archive }, null, 2) : textOf(nodes, archive));
   return isHealthy(nodes) ? 0 : 1;
 }
 
@@ -84,17 +86,7 @@ async function statusOfShards(
       nodes: shards[at]?.nodes.map(({ address }) => address),
     }));
     console.log(JSON.stringify({ nodes, shards: shown, moves, archive }, null, 2));
-  } else
-    console.log(
-      [
-        ...shardLines({ shards, moves }),
-        "",
-        table(nodes),
-        ...mixedNote(nodes),
-        ...heldNote(nodes),
-        ...archiveLines(archive),
-      ].join("\n"),
-    );
+  } else console.log([...shardLines({ shards, moves }), "", textOf(nodes, archive)].join("\n"));
   const isServed = cluster.findings.every(({ severity }) => severity !== "down");
   return isServed && statuses.every(isHealthy) ? 0 : 1;
 }
@@ -151,7 +143,7 @@ function numberOf(report: NodeReport, field: string): number | null {
   return text === undefined ? null : Number(text);
 }
 
-function table(nodes: readonly NodeStatus[]): string {
+function textOf(nodes: readonly NodeStatus[], archive: ArchiveSummary | null): string {
   const rows = [
     ["NODE", "ADDRESS", "ROLE", "TERM", "INDEX", "COMMIT", "APPLIED", "LAG", ""],
     ...nodes.map((node) => [
@@ -166,7 +158,7 @@ function table(nodes: readonly NodeStatus[]): string {
       node.problem ?? "",
     ]),
   ];
-  return tableOf(rows).join("\n");
+  return [...tableOf(rows), ...mixedNote(nodes), ...heldNote(nodes), ...archiveLines(archive)].join("\n");
 }
 
 /** One line while the cluster does less than some of its nodes could, as in the middle of an upgrade. */

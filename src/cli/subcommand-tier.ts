@@ -2,6 +2,7 @@
 
 import { tmpdir, totalmem } from "node:os";
 import { resolve } from "node:path";
+import type { Environment } from "../base/environment.ts";
 import type { Config } from "../config/config.ts";
 import { diskExitStatus } from "../config/config-error.ts";
 import { parseMemory } from "../config/parse-value.ts";
@@ -15,7 +16,7 @@ const machineShare = 1 / 4;
 let runningName: string | null = null;
 
 /** For any subcommand: the budget is that of `VLOT_TIER_MEMORY`, and the files are in the system's temporary directory. */
-export function useDefaultTier(name: string, env: Readonly<Record<string, string | undefined>>): void {
+export function useDefaultTier(name: string, env: Environment): void {
   runningName = name;
   useTier(Number(parseMemory(env["VLOT_TIER_MEMORY"] ?? "0") ?? 0), tmpdir());
 }

@@ -1,12 +1,13 @@
 // `vlot top`: a cluster on one screen of a terminal, renewed every second: who leads, what each node does, and what is wrong.
 
+import type { Environment } from "../base/environment.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import { type NodeView, roleWithPriority } from "../health/node-view.ts";
 import { bytesText, durationText } from "../health/phrases.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 import { numberFlag } from "./flags.ts";
-import { pause } from "./pause.ts";
 import { printable } from "./printable.ts";
+import { pause } from "./retries.ts";
 import { shardLines } from "./shards-table.ts";
 import { tableOf } from "./table.ts";
 import { polledCluster } from "./polled-cluster.ts";
@@ -19,10 +20,7 @@ const hideCursor = "\u001b[?25l";
 const showCursor = "\u001b[?25h";
 
 /** Shows it until Ctrl-C, or so many times; without a terminal it prints one picture after the other. */
-export async function top(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function top(args: readonly string[], env: Environment): Promise<number> {
   const own = { interval: "--interval 1", count: "--count n" };
   const about =
     "Shows the status and load of all nodes, every --interval seconds, until Ctrl-C or --count updates.";

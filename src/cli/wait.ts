@@ -1,15 +1,20 @@
 // `vlot wait`: for scripts that go on when the cluster is ready.
 
+import type { Environment } from "../base/environment.ts";
+import type { Address } from "../config/option.ts";
+import { formatAddress } from "../config/parse-value.ts";
+import { optionsIn } from "../health/reply-values.ts";
+import type { ShardPlace } from "../health/shard-places.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { redirectionOf } from "../node/membership/join.ts";
-import { systemClock } from "../platform/system-clock.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
-import { slotCount } from "../sharding/state/slots.ts";
+import { formatSlots, slotCount } from "../sharding/state/slots.ts";
 import { askNode, type NodeReport, reportOf, type Unanswered } from "./ask-node.ts";
 import { numberFlag } from "./flags.ts";
 import { polledCluster } from "./polled-cluster.ts";
-import { ShardSession } from "./shard/shard-session.ts";
-import { problemOfSlots } from "./shard/slot-readiness.ts";
+import { Retries } from "./retries.ts";
+import { nameOfShard, ShardError, ShardSession } from "./shard/shard-session.ts";
+import { sizeOf } from "./shard/slot-plan.ts";
 
 const about = `Waits until the node's shard has a leader that accepts commands. Exits with status 1 when the timeout, in seconds, has passed.
 
@@ -23,10 +28,7 @@ const pauseMs = 100;
 const question = ["SCRIPT", "EXISTS", ""];
 
 /** Waits until the node knows a leader, and that one serves; exit status 0 then, 1 when time is up. */
-export async function wait(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function wait(args: readonly string[], env: Environment): Promise<number> {
   const own = { leader: "--leader", slots: "--slots", shards: "--shards N", timeout: "--timeout 30" };
   const watched = polledCluster({ name: "wait", flags: own, about, readsSettings: false }, args, env);
   if (watched === null) return 0;
@@ -34,17 +36,15 @@ export async function wait(
   const seconds = numberFlag("timeout", (flags.get("timeout") ?? "30").replace(/s$/, ""), 0, 86_400);
   const shardsMin = numberFlag("shards", flags.get("shards") ?? "1", 1, slotCount);
   const session = flags.has("slots") || flags.has("shards") ? new ShardSession(address, login, 0) : null;
-  const deadlineMs = systemClock.monotonicMs() + seconds * 1000;
-  for (;;) {
+  for (const retries = new Retries(seconds * 1000, pauseMs); ;) {
     const ofLeader = await problemOf(await reportOf(address, login), login);
     const problem = ofLeader ?? (session === null ? null : await problemOfSlots(session, address, shardsMin));
     if (problem === null) return 0;
-    if (systemClock.monotonicMs() >= deadlineMs) {
+    if (!(await retries.next())) {
       const missing = ofLeader === null ? "not all shards have their slots" : "no leader";
       console.error(`vlot wait: ${missing} after ${seconds} s: ${problem}`);
       return 1;
     }
-    await new Promise<void>((resolve) => void systemClock.after(pauseMs, resolve));
   }
 }
 
@@ -73,4 +73,43 @@ function problemIn(answer: ReplyValue | Unanswered): string | null {
 /** The node that has reported is connected to node `id`. */
 function isLinked({ fields }: NodeReport, id: number): boolean {
   return [...fields.values()].some((value) => value.startsWith(`id=${id},state=connected,`));
+}
+
+/** What is still missing, as the node at `start` and the leaders report it; null if nothing is. */
+async function problemOfSlots(
+  session: ShardSession,
+  start: Address,
+  shardsMin: number,
+): Promise<string | null> {
+  try {
+    return await findProblem(session, start, shardsMin);
+  } catch (error) {
+    if (error instanceof ShardError) return error.message;
+    throw error;
+  }
+}
+
+async function findProblem(session: ShardSession, start: Address, shardsMin: number): Promise<string | null> {
+  const shards = await session.shards();
+  // Until the shards of `processes` have met, the first one looks like a whole cluster.
+  const processes = optionsIn(await session.ask(start, ["CONFIG", "GET", "processes"])).get("processes");
+  const expectedCount = Math.max(shardsMin, Number(processes ?? 1));
+  if (shards.length < expectedCount) return `the cluster has ${shards.length} of ${expectedCount} shards`;
+  const migrating = shards.find(({ isMigrating }) => isMigrating);
+  if (migrating !== undefined) return `slots are migrating from ${nameOfShard(shards, migrating.id)}`;
+  const empty = shards.find(({ slots }) => slots.length === 0);
+  if (empty !== undefined) return `${nameOfShard(shards, empty.id)} has no slots`;
+  const ownedCount = shards.reduce((sum, { slots }) => sum + sizeOf(slots), 0);
+  if (ownedCount !== slotCount) return `the shards own ${ownedCount} of ${slotCount} slots`;
+  for (const node of [start, ...shards.map(({ leader }) => leader)])
+    if (layoutOf(await session.placesAt(node)) !== layoutOf(shards))
+      return `${formatAddress(node)} does not know the owners of all slots yet`;
+  return null;
+}
+
+function layoutOf(places: readonly ShardPlace[]): string {
+  return places
+    .map(({ id, slots }) => `${id} ${formatSlots(slots)}`)
+    .sort()
+    .join();
 }

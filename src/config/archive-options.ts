@@ -1,6 +1,6 @@
 // The rows of the option table for the continuous archive.
 
-import { intMax, longMax, type OptionRow } from "./option.ts";
+import { type OptionRow, ranges } from "./option.ts";
 
 export const archiveOptions = [
   {
@@ -37,28 +37,20 @@ export const archiveOptions = [
     min: 10,
     max: 3_600_000,
     default: "1000",
-    when: "runtime",
     help: "How often new log entries are uploaded while there are writes. If all nodes are lost, so are the writes of up to two intervals. Each upload is one request to the store.",
   },
   {
     name: "archive-retention",
     group: "archive",
-    type: "integer",
-    unit: "s",
-    min: 0,
-    max: intMax,
+    ...ranges.seconds,
     default: "604800",
-    when: "runtime",
     help: "How far back a restore must be possible; the default is 7 days. Objects that only older restores need are deleted. The newest snapshot and the log after it are always kept. 0: delete nothing.",
   },
   {
     name: "archive-backlog-size",
     group: "archive",
-    type: "memory",
-    min: 0,
-    max: longMax,
+    ...ranges.size,
     default: "1gb",
-    when: "runtime",
     help: "How much extra log a node keeps on its disk while the archive is behind. Beyond this, the archive gets a gap and continues with a new snapshot. Writes never wait for the archive.",
   },
 ] as const satisfies readonly OptionRow[];

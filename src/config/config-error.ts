@@ -40,6 +40,11 @@ export class ConfigError extends Error {
   }
 }
 
+/** The error for a wrong command line. */
+export function usageError(message: string, code: ConfigErrorCode = "BAD_ARGUMENTS"): ConfigError {
+  return new ConfigError(code, message, usageExitStatus);
+}
+
 /** One error for several, of which there is at least one: it is of the first one's kind. */
 export function combined(errors: readonly [ConfigError, ...ConfigError[]]): ConfigError {
   const [{ code, exitStatus }] = errors;

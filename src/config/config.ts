@@ -16,8 +16,8 @@ import {
 import type { AnyValue, OptionRow } from "./option.ts";
 import {
   findOption,
-  namesOf,
   type NamedRow,
+  namesOf,
   type OptionName,
   options,
   type OptionValue,
@@ -125,6 +125,7 @@ export interface PlannedSet {
 /** What a listing has found, by the name in lower case. */
 type Listing = Map<string, [name: string, text: string]>;
 
+/** The value of every option, and where it came from. */
 export class Config {
   readonly #settings = new Map<string, Setting>(options.map((row) => [row.name, new Setting(row)]));
   /** Texts of settings that have no effect, once somebody set them. */
@@ -392,4 +393,14 @@ function failure(name: string, clause: string): string {
 // Redis names the option by its own name here, however it was typed.
 function nameInErrors(row: OptionRow, typed: string): string {
   return typed.toLowerCase().startsWith(raftPrefix) ? raftPrefix + row.name : row.name;
+}
+
+/** Whether links between nodes are encrypted. Replication uses these links, so `tls-replication yes` encrypts them too. */
+export function linkEncryptionIn(read: OptionReader): OptionValue<"tls-cluster"> {
+  return read("tls-replication") ? "yes" : read("tls-cluster");
+}
+
+/** The same as configured now. */
+export function linkEncryptionOf(config: Config): OptionValue<"tls-cluster"> {
+  return linkEncryptionIn((name) => config.get(name));
 }

@@ -3,7 +3,7 @@
 // put in the one form in which it touches nothing, `--name=value`, and every name is declared to be a string.
 
 import minimist from "minimist";
-import { ConfigError, usageExitStatus } from "./config-error.ts";
+import { usageError } from "./config-error.ts";
 
 /** One `--name value…` as it was typed: `values` is all words up to the next flag, or the text after `=` alone. */
 export interface Flag {
@@ -43,7 +43,7 @@ export function splitCommandLine(argv: readonly string[]): CommandLine {
       const what = isFlagLike(word)
         ? `unknown flag ${word}: flags begin with two dashes`
         : `unexpected argument '${word}'`;
-      throw new ConfigError("UNKNOWN_FLAG", what, usageExitStatus);
+      throw usageError(what, "UNKNOWN_FLAG");
     }
   }
   return { words, flags: flags.map(({ name, values }) => ({ name, values })) };

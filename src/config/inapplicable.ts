@@ -8,11 +8,9 @@
 //   refused  guards something: to start without it would open a door, so another value than the one here is an error
 
 import { lazily } from "../base/lazily.ts";
-import { inapplicableGroups } from "./inapplicable-settings.ts";
+import { inapplicableGroups, type InapplicableKind } from "./inapplicable-settings.ts";
 import { raftPrefix } from "./options.ts";
 import { parseMemory } from "./parse-value.ts";
-
-export type InapplicableKind = "ignored" | "kept" | "fixed" | "refused";
 
 /** One such setting; `value` is what CONFIG GET answers until it is set. */
 export interface Inapplicable {
@@ -22,14 +20,6 @@ export interface Inapplicable {
   /** Values that servers have when nobody says anything: nothing needs to be said of them here. */
   readonly usual: readonly string[];
   readonly why: string;
-}
-
-export interface InapplicableGroup {
-  readonly kind: InapplicableKind;
-  /** Completes the sentence "<names> has no effect: …". */
-  readonly why: string;
-  /** The value by name; with others that are usual elsewhere behind it. */
-  readonly settings: Readonly<Record<string, string | readonly [string, ...string[]]>>;
 }
 
 const raftNames = new Set([

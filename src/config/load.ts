@@ -2,9 +2,10 @@
 // that before the default. Whatever is wrong, all of it, is in one ConfigError that says where it stands and what would do.
 
 import { textOf } from "../base/byte-strings.ts";
+import type { Environment } from "../base/environment.ts";
 import { platformVariable } from "../platform/platform.ts";
+import { combined, ConfigError, startExitStatus, usageError } from "./config-error.ts";
 import { Config, type Origin } from "./config.ts";
-import { combined, ConfigError, startExitStatus, usageExitStatus } from "./config-error.ts";
 import {
   type ConfigurationFiles,
   type ConfigurationText,
@@ -53,7 +54,7 @@ export type Invocation =
     };
 
 export interface Surroundings {
-  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly env: Environment;
   readonly files: ConfigurationFiles;
   /** First words that are no file names but subcommands, which parse the rest themselves. */
   readonly subcommands: readonly string[];
@@ -221,7 +222,7 @@ class Loader {
     } catch (error) {
       const hint = didYouMean(path, this.#surroundings.subcommands);
       if (!(error instanceof ConfigError) || hint === "" || !error.message.includes(`'${path}'`)) throw error;
-      throw new ConfigError(error.code, error.message + hint, usageExitStatus);
+      throw usageError(error.message + hint, error.code);
     }
   }
 
@@ -313,7 +314,7 @@ function conflictIn(config: Config): string | null {
 }
 
 function usage(code: "UNKNOWN_FLAG" | "BAD_VALUE" | "CONFLICT", what: string): ConfigError {
-  return new ConfigError(code, what, usageExitStatus);
+  return usageError(what, code);
 }
 
 function takesManyWords(row: OptionRow): boolean {

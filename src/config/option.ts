@@ -38,8 +38,8 @@ interface RowBase {
   /** As in CONFIG GET, lower case. */
   readonly name: string;
   readonly group: OptionGroup;
-  /** `start`: only by flag, environment or file. `init`: also by CONFIG SET until the node is part of a cluster. */
-  readonly when: "start" | "init" | "runtime";
+  /** `start`: only by flag, environment or file. `init`: also by CONFIG SET until the node is part of a cluster. Left out: at any time. */
+  readonly when?: "start" | "init";
   /**
    * Whose value it is that CONFIG SET gives: the node's when left out. `cluster` is for what clients take for the behaviour of the
    * data: told to one node it counts on all, and before whatever a node was started with.
@@ -143,3 +143,19 @@ export const intMax = 2_147_483_647;
 export const unsignedIntMax = 4_294_967_295;
 export const longMax = 9_223_372_036_854_775_807n;
 export const unsignedLongMax = 18_446_744_073_709_551_615n;
+
+/** The types with bounds that many rows have. */
+export const ranges = {
+  portNumber: { type: "integer", min: 0, max: 65535 },
+  positiveMilliseconds: { type: "integer", min: 1, max: intMax, unit: "ms" },
+  milliseconds: { type: "integer", min: 0, max: intMax, unit: "ms" },
+  positiveSeconds: { type: "integer", min: 1, max: intMax, unit: "s" },
+  seconds: { type: "integer", min: 0, max: intMax, unit: "s" },
+  count: { type: "integer", min: 0, max: intMax },
+  positiveCount: { type: "integer", min: 1, max: intMax },
+  longCount: { type: "integer", min: 0, max: longMax },
+  /** -1 turns the feature off. */
+  longThreshold: { type: "integer", min: -1, max: longMax },
+  size: { type: "memory", min: 0, max: longMax },
+  safeSize: { type: "memory", min: 0, max: Number.MAX_SAFE_INTEGER },
+} as const;

@@ -7,7 +7,8 @@ import { redisOptions } from "./redis-options.ts";
 import { tlsOptions } from "./tls-options.ts";
 import { vlotOptions } from "./vlot-options.ts";
 
-const table = [...redisOptions, ...tlsOptions, ...raftOptions, ...vlotOptions, ...archiveOptions] as const;
+const raftRows = raftOptions.map((row) => ({ raft: true as const, ...row }));
+const table = [...redisOptions, ...tlsOptions, ...raftRows, ...vlotOptions, ...archiveOptions] as const;
 
 type Row = (typeof table)[number];
 /** The name of an option, as in `config.get("election-timeout")`. */

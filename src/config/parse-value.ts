@@ -140,6 +140,11 @@ export function formatPercentile(percentile: number): string {
 
 const decimal = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 
+/** Compares the texts; it resolves no names. */
+export function isSameAddress(one: Address, other: Address): boolean {
+  return one.host === other.host && one.port === other.port;
+}
+
 // Redis splits at single spaces.
 function parsePercentiles(text: string): Parsed {
   const percentiles: number[] = [];

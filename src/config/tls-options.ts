@@ -1,6 +1,6 @@
 // The rows of the option table that concern encrypted connections: Redis' names and meanings.
 
-import { type OptionRow, intMax } from "./option.ts";
+import { type OptionRow, ranges } from "./option.ts";
 
 /** Versions of the protocol, in the order of their age. */
 export const tlsVersions = ["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"] as const;
@@ -10,9 +10,7 @@ export const tlsOptions = [
   {
     name: "tls-port",
     group: "encryption",
-    type: "integer",
-    min: 0,
-    max: 65535,
+    ...ranges.portNumber,
     default: "0",
     when: "start",
     help: "TCP port for TLS connections, in addition to port, or the only port with port 0. Needs tls-cert-file and tls-key-file. 0: none.",
@@ -20,9 +18,7 @@ export const tlsOptions = [
   {
     name: "cluster-announce-tls-port",
     group: "encryption",
-    type: "integer",
-    min: 0,
-    max: 65535,
+    ...ranges.portNumber,
     default: "0",
     when: "start",
     help: "TLS port at which clients reach this node, if different from tls-port. 0: tls-port.",
@@ -32,7 +28,6 @@ export const tlsOptions = [
     group: "encryption",
     type: "path",
     default: "",
-    when: "runtime",
     help: "This node's certificate in PEM format, followed by any intermediate certificates. When the file is replaced, new connections use the new certificate.",
   },
   {
@@ -40,7 +35,6 @@ export const tlsOptions = [
     group: "encryption",
     type: "path",
     default: "",
-    when: "runtime",
     help: "Private key for tls-cert-file, in PEM format. Keep it readable only by the node's user.",
   },
   {
@@ -48,7 +42,6 @@ export const tlsOptions = [
     group: "encryption",
     type: "string",
     default: "",
-    when: "runtime",
     secret: true,
     help: "Password of tls-key-file, if it is encrypted.",
   },
@@ -57,7 +50,6 @@ export const tlsOptions = [
     group: "encryption",
     type: "path",
     default: "",
-    when: "runtime",
     help: "CA certificates, in PEM format, used to verify clients and other nodes. Use your own CA: any certificate signed by one of these CAs is accepted.",
   },
   {
@@ -65,7 +57,6 @@ export const tlsOptions = [
     group: "encryption",
     type: "path",
     default: "",
-    when: "runtime",
     help: "Directory of CA certificates, all of which are trusted.",
   },
   {
@@ -74,7 +65,6 @@ export const tlsOptions = [
     type: "enum",
     values: ["no", "yes", "optional"],
     default: "yes",
-    when: "runtime",
     help: "Whether clients on tls-port must present a certificate. yes: a certificate signed by a trusted CA is required. optional: a certificate is not required, but an invalid one is rejected. no: none is requested, so only passwords restrict access.",
   },
   {
@@ -83,7 +73,6 @@ export const tlsOptions = [
     type: "enum",
     values: ["off", "CN", "URI"],
     default: "off",
-    when: "runtime",
     help: "Authenticates a client as the ACL user named in its certificate, by the common name or by a URI among the subject alternative names. A client whose certificate matches no user connects as `default`.",
   },
   {
@@ -92,7 +81,6 @@ export const tlsOptions = [
     type: "string",
     check: checkProtocols,
     default: "",
-    when: "runtime",
     help: "Allowed TLS versions, separated by spaces: TLSv1 TLSv1.1 TLSv1.2 TLSv1.3. Versions between the oldest and the newest listed are also allowed. Empty: TLSv1.2 and TLSv1.3.",
   },
   {
@@ -100,7 +88,6 @@ export const tlsOptions = [
     group: "encryption",
     type: "string",
     default: "",
-    when: "runtime",
     help: "Ciphers for TLSv1.2 and older, in OpenSSL's cipher list format. Empty: secure defaults.",
   },
   {
@@ -108,7 +95,6 @@ export const tlsOptions = [
     group: "encryption",
     type: "boolean",
     default: "no",
-    when: "runtime",
     help: "Chooses the cipher by the order of tls-ciphers instead of the client's preference.",
   },
   {
@@ -116,18 +102,13 @@ export const tlsOptions = [
     group: "encryption",
     type: "boolean",
     default: "yes",
-    when: "runtime",
     help: "Lets a reconnecting client resume its TLS session, which skips most of the handshake. Clients store the sessions, so they use no memory on the node.",
   },
   {
     name: "tls-session-cache-timeout",
     group: "encryption",
-    type: "integer",
-    min: 0,
-    max: intMax,
-    unit: "s",
+    ...ranges.seconds,
     default: "300",
-    when: "runtime",
     help: "How long a TLS session can be resumed.",
   },
   {
@@ -136,7 +117,6 @@ export const tlsOptions = [
     type: "enum",
     values: ["no", "yes", "optional"],
     default: "no",
-    when: "runtime",
     raft: "shared",
     aliases: ["tls-enabled"],
     help: "Whether connections between nodes use TLS. yes: both nodes must present a certificate from a trusted CA that is valid for their host. optional: TLS is used if the other node supports it; use this while switching a cluster to or from yes. With yes or optional, port also accepts TLS connections.",
@@ -146,7 +126,6 @@ export const tlsOptions = [
     group: "encryption",
     type: "boolean",
     default: "no",
-    when: "runtime",
     help: "yes is the same as tls-cluster yes, because replication uses the connections between nodes. Accepted for compatibility with Redis.",
   },
   {
@@ -154,7 +133,6 @@ export const tlsOptions = [
     group: "encryption",
     type: "path",
     default: "",
-    when: "runtime",
     help: "Certificate that this node presents when it connects to other nodes, if different from tls-cert-file.",
   },
   {
@@ -162,7 +140,6 @@ export const tlsOptions = [
     group: "encryption",
     type: "path",
     default: "",
-    when: "runtime",
     help: "Private key for tls-client-cert-file.",
   },
   {
@@ -170,7 +147,6 @@ export const tlsOptions = [
     group: "encryption",
     type: "string",
     default: "",
-    when: "runtime",
     secret: true,
     help: "Password of tls-client-key-file, if it is encrypted.",
   },

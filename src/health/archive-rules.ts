@@ -3,6 +3,7 @@
 import { type ArchiveView, lagText } from "./archive-view.ts";
 import type { Finding } from "./finding.ts";
 import type { NodeView } from "./node-view.ts";
+import { addressesOf } from "./phrases.ts";
 
 /** A working archive is up to two intervals behind. This much more allows for a slow upload or a retry. */
 const lagAllowanceMs = 10_000;
@@ -108,8 +109,4 @@ export function differentArchives(nodes: readonly NodeView[]): readonly Finding[
     });
   }
   return findings;
-}
-
-function addressesOf(nodes: readonly NodeView[]): string {
-  return nodes.map(({ address }) => address).join(", ");
 }

@@ -5,11 +5,11 @@ import type { Clock } from "../base/clock.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
-import { type Election, electionsIn } from "./elections.ts";
 import type { Finding } from "./finding.ts";
 import { findingsIn } from "./findings.ts";
 import { InfoSections, partsOf } from "./info-fields.ts";
 import { type NodeAnswer, type NodeView, nodeView, numberOf } from "./node-view.ts";
+import { optionsIn, textOf } from "./reply-values.ts";
 
 /** Sends one command to one node; resolves to its reply, or to why there is none. */
 export type Ask = (
@@ -125,12 +125,12 @@ export class ClusterPoller {
     const { ask, clock, readsSettings } = this.#options;
     const [askedAtMs, askedWallMs] = [clock.monotonicMs(), clock.wallMs()];
     const reply = await ask(address, question);
-    const text = reply.kind === "bulk" || reply.kind === "verbatim" ? reply.text : "";
-    const info = new InfoSections(text);
+    const info = new InfoSections(textOf(reply));
     const answeredAtMs = clock.monotonicMs();
     const problem = problemOf(reply, info);
-    const settings =
-      readsSettings && problem === null ? settingsIn(await ask(address, ["CONFIG", "GET", "*"])) : null;
+    const config = readsSettings && problem === null ? await ask(address, ["CONFIG", "GET", "*"]) : null;
+    // The user may lack the permission.
+    const settings = config?.kind === "array" ? optionsIn(config) : null;
     const isRefusal = reply.kind === "error";
     return { address, problem, isRefusal, info, settings, askedAtMs, askedWallMs, answeredAtMs };
   }
@@ -174,21 +174,37 @@ function ofMember(answer: NodeAnswer, members: readonly NamedMember[]): NodeAnsw
   return { ...answer, problem, isRefusal: false, info: new InfoSections(""), settings: null };
 }
 
-/** Null when the user may not know them. */
-function settingsIn(reply: Awaited<ReturnType<Ask>>): ReadonlyMap<string, string> | null {
-  if (reply.kind !== "array") return null;
-  const texts = reply.items.map((item) => (item.kind === "bulk" ? item.text : ""));
-  const settings = new Map<string, string>();
-  // Those of RedisRaft are listed under its prefix.
-  for (let at = 0; at + 1 < texts.length; at += 2)
-    settings.set(texts[at]!.replace(/^raft\./, ""), texts[at + 1]!);
-  return settings;
-}
-
 function problemOf(reply: Awaited<ReturnType<Ask>>, info: InfoSections): string | null {
   if (reply.kind === "unreachable") return reply.reason;
   // Before a login a node takes no command with as many arguments as the question.
   if (reply.kind === "error")
     return reply.text.includes("unauthenticated") ? "NOAUTH Authentication required." : reply.text;
   return info.get("raft_state") === "" ? "not a vlot node" : null;
+}
+
+export interface Election {
+  readonly term: number;
+  /** The address of who was elected; `node 7` when that is no member any more. */
+  readonly leader: string;
+  /** Since 1970, by the clock of a node that has seen it. */
+  readonly atSeconds: number;
+}
+
+/** The changes of leader that the nodes remember, the newest first. Each keeps the last ones that it has seen since its start. */
+function electionsIn(
+  answers: readonly NodeAnswer[],
+  nodes: readonly Pick<NodeView, "id" | "address">[],
+): readonly Election[] {
+  const addresses = new Map(nodes.map(({ id, address }) => [String(id), address]));
+  const byTerm = new Map<number, Election>();
+  for (const { info } of answers)
+    for (const value of info.section("raft_leaders").values()) {
+      const change = partsOf(value);
+      const term = numberOf(change.get("term") ?? "");
+      const id = change.get("id") ?? "";
+      if (term === null || byTerm.has(term)) continue;
+      const leader = addresses.get(id) ?? `node ${id}`;
+      byTerm.set(term, { term, leader, atSeconds: numberOf(change.get("since") ?? "") ?? 0 });
+    }
+  return [...byTerm.values()].sort((a, b) => b.term - a.term);
 }

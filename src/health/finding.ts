@@ -12,3 +12,10 @@ export interface Finding {
   /** The command that does it; "" when no single one does. */
   readonly command: string;
 }
+
+const severityOrder: readonly Severity[] = ["down", "risk", "hint"];
+
+/** Findings of one severity keep their order. */
+export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
+  return findings.toSorted((a, b) => severityOrder.indexOf(a.severity) - severityOrder.indexOf(b.severity));
+}

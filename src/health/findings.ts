@@ -1,11 +1,9 @@
 // What is wrong with a cluster, or soon will be, and what to do about it. Each finding is a sentence that an operator on call can
 // understand at once. A rule examines one moment, and relies on what the nodes report about themselves.
 
-import type { NodeAnswer, NodeView } from "./node-view.ts";
-import { formatAddress } from "../config/parse-value.ts";
 import { accessProblem } from "./access-problems.ts";
 import { archiveProblems } from "./archive-rules.ts";
-import { unresolvedTransactions } from "./cross-shard-rules.ts";
+import { type Finding, worstFirst } from "./finding.ts";
 import {
   evenVoters,
   leaderNotPreferred,
@@ -14,26 +12,22 @@ import {
   nonVotingReplicas,
   selfRedirects,
 } from "./membership-rules.ts";
-import type { Finding, Severity } from "./finding.ts";
 import { haltedNodes } from "./halted-nodes.ts";
 import { nodeRules, turnsClientsAway } from "./node-rules.ts";
-import { cliAddress, durationText } from "./phrases.ts";
-import { writesWaiting } from "./writes-waiting.ts";
-
-/** The worst first. */
-export const severityOrder: readonly Severity[] = ["down", "risk", "hint"];
+import type { LongWaitView, NodeAnswer, NodeView } from "./node-view.ts";
+import { differentOptions } from "./option-rules.ts";
+import { addressesOf, cliAddress, durationText } from "./phrases.ts";
 
 /** The worst first. `answers` are those from which `nodes` were made. */
 export function findingsIn(nodes: readonly NodeView[], answers: readonly NodeAnswer[]): readonly Finding[] {
   const unknown = accessProblem(nodes);
   if (unknown !== null) return [unknown];
-  const findings = [
+  return worstFirst([
     ...clusterRules.flatMap((rule) => rule(nodes)),
     ...nodeRules(nodes, answers),
     ...selfRedirects(answers),
     ...differentOptions(answers),
-  ];
-  return findings.sort((a, b) => severityOrder.indexOf(a.severity) - severityOrder.indexOf(b.severity));
+  ]);
 }
 
 type ClusterRule = (nodes: readonly NodeView[]) => readonly Finding[];
@@ -81,7 +75,7 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
     {
       severity: "down",
       text: `There is no majority: ${members.length - away.length} of ${members.length} ${counted} answer, and ${majority} are needed. Reads and writes fail.`,
-      advice: `Start ${away.map(({ address }) => address).join(", ")}, or restore network connectivity. No data is lost. ${recoverAdvice}${busyHint(away)}`,
+      advice: `Start ${addressesOf(away)}, or restore network connectivity. No data is lost. ${recoverAdvice}${busyHint(away)}`,
       command: "systemctl start vlot",
     },
   ];
@@ -223,46 +217,60 @@ function lacksMajority(nodes: readonly NodeView[], isWell: (node: NodeView) => b
   return voters.filter(isWell).length * 2 <= voters.length;
 }
 
-/** Options that must be equal on all nodes, so that the cluster behaves the same under any leader. */
-const sameEverywhere = [
-  "election-timeout",
-  "request-timeout",
-  "quorum-reads",
-  "log-fsync",
-  "maxmemory",
-  "maxmemory-policy",
-  "follower-mode",
-  "cluster-enabled",
-  "tls-cluster",
-  "max-uncommitted-size",
-] as const;
+/** Writes are slow because the leader waits for the same node, its own disk included, before a majority has stored them. */
+function writesWaiting(nodes: readonly NodeView[]): readonly Finding[] {
+  const leader = nodes.find(({ role }) => role === "leader");
+  const wait = leader?.longWait ?? null;
+  const culprit = nodes.find(({ id }) => id === wait?.nodeId);
+  if (leader === undefined || wait === null || culprit === undefined) return [];
+  const { totalMs, diskMs, networkMs, processorMs } = wait;
+  const whom = culprit === leader ? "the leader itself" : culprit.address;
+  return [
+    {
+      severity: "risk",
+      text: `Writes wait for ${whom}, which is too slow: one write took ${totalMs} ms (disk ${diskMs}, network ${networkMs}, CPU ${processorMs}).`,
+      ...remedyFor(wait, culprit),
+    },
+  ];
+}
 
-function differentOptions(answers: readonly NodeAnswer[]): readonly Finding[] {
-  const known = answers.filter(({ settings }) => settings !== null);
-  return sameEverywhere.flatMap((name) => {
-    const values = new Map<string, string[]>();
-    for (const { address, settings } of known) {
-      const value = settings?.get(name);
-      if (value !== undefined) values.set(value, [...(values.get(value) ?? []), formatAddress(address)]);
-    }
-    if (values.size < 2) return [];
-    const [[common = ""] = []] = [...values].sort(([, a], [, b]) => b.length - a.length);
-    const odd = [...values].filter(([value]) => value !== common);
-    const places = odd.map(
-      ([value, addresses]) => `${value === "" ? '""' : value} on ${addresses.join(", ")}`,
-    );
-    const difference = `${name} is ${common === "" ? '""' : common} on most nodes, but ${places.join(" and ")}`;
-    if (name === "cluster-enabled") {
-      const text = `${difference}: a client that detects clusters behaves differently on each node.`;
-      const advice = "Restart the nodes one at a time with the same value.";
-      return [{ severity: "hint", text, advice, command: "" }];
-    }
+/** For what took most of the time. */
+function remedyFor(
+  { diskMs, networkMs, processorMs }: LongWaitView,
+  culprit: NodeView,
+): Pick<Finding, "advice" | "command"> {
+  if (diskMs >= Math.max(networkMs, processorMs))
+    return {
+      advice: "Check for other writers on the node's disk, or use a faster disk.",
+      command: "iostat -x 1",
+    };
+  if (processorMs >= networkMs)
+    return {
+      advice: "Check the node for slow commands, and for other processes that compete for CPU.",
+      command: `redis-cli ${cliAddress(culprit)} SLOWLOG GET`,
+    };
+  return {
+    advice:
+      "Check the network to the node for packet loss and latency. A stalled node has the same symptoms.",
+    command: `redis-cli ${cliAddress(culprit)} --latency`,
+  };
+}
+
+/** Longer than a failover of the home and the wait before it is asked. */
+const ageSecondsMax = 5;
+
+/** Cross-shard transactions that keep their locks. A shard without a leader has a finding of its own. */
+function unresolvedTransactions(nodes: readonly NodeView[]): readonly Finding[] {
+  return nodes.flatMap(({ address, role, unresolved }): readonly Finding[] => {
+    if (role !== "leader" || unresolved === null || unresolved.ageSeconds < ageSecondsMax) return [];
+    const { id, home, ageSeconds, count } = unresolved;
+    const others = count > 1 ? `, and ${count - 1} more hold locks` : "";
     return [
       {
-        severity: "hint",
-        text: `${difference}: the cluster's behaviour depends on which node is the leader.`,
-        advice: "Set the same value on all nodes, and in their configuration files.",
-        command: `redis-cli ${cliAddress({ address: odd[0]?.[1][0] ?? "" })} CONFIG SET ${name} ${common}`,
+        severity: "down",
+        text: `Cross-shard transaction ${id} has been unresolved on ${address} for ${durationText(ageSeconds)}${others}. Commands and scripts on the locked keys fail with TRYAGAIN.`,
+        advice: `Only shard ${home} can decide it. Give that shard a leader that ${address} can reach, and the locks are released. If it is lost for good, replace it (vlot restore --rejoin).`,
+        command: "",
       },
     ];
   });

@@ -1,31 +1,7 @@
 // Nodes that have halted at a command which crashed them twice, and what is to be done about it.
 
 import type { Finding } from "./finding.ts";
-import type { InfoSections } from "./info-fields.ts";
-import type { NodeView } from "./node-view.ts";
-
-/** The command at which a node has halted. */
-export interface HaltView {
-  readonly index: number;
-  readonly position: number;
-  /** Names the command, its first key and its user, for people. At position 0 it names a value that cannot be decoded. */
-  readonly text: string;
-}
-
-/** From a node's INFO; null when it has not halted. */
-export function haltIn(info: InfoSections): HaltView | null {
-  if (info.get("raft_halted") !== "yes") return null;
-  const index = Number(info.get("raft_halted_index"));
-  const position = Number(info.get("raft_halted_position"));
-  if (position === 0) {
-    const key = `key "${info.get("raft_halted_key")}" of database ${info.get("raft_halted_db")}`;
-    return { index, position, text: `${key} in the snapshot at index ${index - 1}` };
-  }
-  const part = (words: string, field: string): string =>
-    info.get(field) === "" ? "" : ` ${words} "${info.get(field)}"`;
-  const what = `${info.get("raft_halted_command")}${part("of key", "raft_halted_key")}${part("by user", "raft_halted_user")}`;
-  return { index, position, text: `${what} (log index ${index}, position ${position})` };
-}
+import type { HaltView, NodeView } from "./node-view.ts";
 
 /**
  * The command that has to be skipped in a shard with these nodes: the last one at which any has halted, if no node has applied it.

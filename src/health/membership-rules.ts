@@ -3,7 +3,7 @@
 import { formatAddress } from "../config/parse-value.ts";
 import type { Finding } from "./finding.ts";
 import type { NodeAnswer, NodeView } from "./node-view.ts";
-import { cliAddress } from "./phrases.ts";
+import { addressesOf, cliAddress } from "./phrases.ts";
 
 /** Voters whose answers are missing. `busyHint` adds to the advice about one of them. */
 export function nodesAway(
@@ -92,7 +92,7 @@ export function levelHeld(nodes: readonly NodeView[]): readonly Finding[] {
   return [
     {
       severity: "hint",
-      text: `The feature level is held at ${first.heldLevel} by max-feature-level on ${holding.map(({ address }) => address).join(", ")}: newer features are off.`,
+      text: `The feature level is held at ${first.heldLevel} by max-feature-level on ${addressesOf(holding)}: newer features are off.`,
       advice:
         "When you no longer need to roll back, remove the option from the configuration, and run this on each of those nodes:",
       command: `redis-cli ${cliAddress(first)} CONFIG SET max-feature-level 0`,

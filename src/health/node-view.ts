@@ -1,15 +1,13 @@
 // One node as it is at a moment, from its INFO; and what it did since the moment before.
 
 import { bytesOf } from "../base/byte-strings.ts";
+import { isObserving } from "../base/observing-commands.ts";
 import type { Address } from "../config/option.ts";
+import { options } from "../config/options.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { archiveIn, type ArchiveView } from "./archive-view.ts";
-import { unresolvedIn, type UnresolvedView } from "./cross-shard-rules.ts";
-import { haltIn, type HaltView } from "./halted-nodes.ts";
-import { InfoSections, partsOf } from "./info-fields.ts";
-import { type OptionValues, sharedOptionsIn } from "./option-rules.ts";
+import { type InfoFields, InfoSections, partsOf } from "./info-fields.ts";
 import { prefixesIn, type PrefixView } from "./prefix-rules.ts";
-import { workloadIn } from "./workload.ts";
 import { tierIn, type TierView } from "./tier-view.ts";
 
 /** What a node has answered, or why it has not. */
@@ -259,4 +257,84 @@ function needsPassword({ info, problem }: NodeAnswer): boolean | null {
   if (problem?.startsWith("NOAUTH") === true) return true;
   const text = info.get("password_required");
   return text === "" ? null : text === "yes";
+}
+
+/** The command at which a node has halted. */
+export interface HaltView {
+  readonly index: number;
+  readonly position: number;
+  /** Names the command, its first key and its user, for people. At position 0 it names a value that cannot be decoded. */
+  readonly text: string;
+}
+
+/** From a node's INFO; null when it has not halted. */
+function haltIn(info: InfoSections): HaltView | null {
+  if (info.get("raft_halted") !== "yes") return null;
+  const index = Number(info.get("raft_halted_index"));
+  const position = Number(info.get("raft_halted_position"));
+  if (position === 0) {
+    const key = `key "${info.get("raft_halted_key")}" of database ${info.get("raft_halted_db")}`;
+    return { index, position, text: `${key} in the snapshot at index ${index - 1}` };
+  }
+  const part = (words: string, field: string): string =>
+    info.get(field) === "" ? "" : ` ${words} "${info.get(field)}"`;
+  const what = `${info.get("raft_halted_command")}${part("of key", "raft_halted_key")}${part("by user", "raft_halted_user")}`;
+  return { index, position, text: `${what} (log index ${index}, position ${position})` };
+}
+
+/** The transaction that has held its locks in a node's shard for longest. */
+export interface UnresolvedView {
+  readonly id: string;
+  /** The id of the shard that decides it. */
+  readonly home: string;
+  readonly ageSeconds: number;
+  /** Of all transactions that hold locks there. */
+  readonly count: number;
+}
+
+/** Null while there is none. `field` returns "" for a missing field of INFO. */
+function unresolvedIn(field: (name: string) => string): UnresolvedView | null {
+  const id = field("cross_shard_oldest_id");
+  if (id === "") return null;
+  return {
+    id,
+    home: field("cross_shard_oldest_home"),
+    ageSeconds: Number(field("cross_shard_oldest_usec")) / 1e6,
+    count: Number(field("cross_shard_prepared")),
+  };
+}
+
+/** By name. */
+export type OptionValues = Readonly<Record<string, string>>;
+
+/** The options that should be the same on all shards. `follower-mode` is an option of each node. */
+export const sharedOptionNames: readonly string[] = options
+  .filter(({ name, scope }) => scope === "cluster" || name === "follower-mode")
+  .map(({ name }) => name);
+
+/** Those among a node's options. */
+function sharedOptionsIn(settings: ReadonlyMap<string, string>): OptionValues {
+  return Object.fromEntries([...settings].filter(([name]) => sharedOptionNames.includes(name)));
+}
+
+interface Workload {
+  readonly calls: number;
+  /** Spent in executing them; waiting for disks and other nodes is not in it. */
+  readonly micros: number;
+}
+
+/**
+ * A node's commands since its start, from the section Commandstats; null without any. Those of monitoring tools and other nodes
+ * do not count, so that a node that is only being watched appears idle.
+ */
+function workloadIn(statistics: InfoFields): Workload | null {
+  if (statistics.size === 0) return null;
+  let [calls, micros] = [0, 0];
+  for (const [name, value] of statistics) {
+    if (isObserving(name.slice("cmdstat_".length))) continue;
+    const parts = partsOf(value);
+    calls += Number(parts.get("calls"));
+    micros += Number(parts.get("usec"));
+  }
+  return { calls, micros };
 }

@@ -1,30 +1,12 @@
-// Findings about cluster-wide options that differ between shards. Each shard has them in its own log.
+// Findings about options that differ between the nodes of a cluster, or between its shards, each of which has them in its own log.
 
-import { options } from "../config/options.ts";
+import { formatAddress } from "../config/parse-value.ts";
 import type { Finding } from "./finding.ts";
-import { cliAddress } from "./phrases.ts";
-
-/** By name. */
-export type OptionValues = Readonly<Record<string, string>>;
-
-interface ReportingNode {
-  readonly address: string;
-  readonly role: string;
-  readonly sharedOptions: OptionValues | null;
-}
-
-/** The options that should be the same on all shards. `follower-mode` is an option of each node. */
-export const sharedOptionNames: readonly string[] = options
-  .filter(({ name, scope }) => scope === "cluster" || name === "follower-mode")
-  .map(({ name }) => name);
-
-/** Those among a node's options. */
-export function sharedOptionsIn(settings: ReadonlyMap<string, string>): OptionValues {
-  return Object.fromEntries([...settings].filter(([name]) => sharedOptionNames.includes(name)));
-}
+import { type NodeAnswer, type NodeView, sharedOptionNames } from "./node-view.ts";
+import { addressesOf, cliAddress } from "./phrases.ts";
 
 /** About the nodes of all shards. The first shard's value counts unless more shards have another. */
-export function differentShardOptions(nodes: readonly ReportingNode[]): readonly Finding[] {
+export function differentShardOptions(nodes: readonly NodeView[]): readonly Finding[] {
   const leaders = nodes.filter(({ role }) => role === "leader");
   return sharedOptionNames.flatMap((name): readonly Finding[] => {
     const known = leaders.filter(({ sharedOptions }) => sharedOptions?.[name] !== undefined);
@@ -49,4 +31,63 @@ export function differentShardOptions(nodes: readonly ReportingNode[]): readonly
 
 function shown(value: string): string {
   return value === "" ? '""' : value;
+}
+
+/** About the nodes of all shards. The option requirepass applies only to the node that is started with it. */
+export function differentPasswordNeeds(nodes: readonly NodeView[]): readonly Finding[] {
+  const guarded = nodes.filter(({ needsPassword }) => needsPassword === true);
+  const open = nodes.filter(({ needsPassword }) => needsPassword === false);
+  if (guarded.length === 0 || open.length === 0) return [];
+  return [
+    {
+      severity: "risk",
+      text: `Clients need a password on ${addressesOf(guarded)}, but none on ${addressesOf(open)}.`,
+      advice:
+        "Give all nodes the same cluster-password, then set the clients' password with CONFIG SET, which applies to all nodes and shards.",
+      command: `redis-cli ${cliAddress(open[0]!)} CONFIG SET requirepass "$PASSWORD"`,
+    },
+  ];
+}
+
+/** Options that must be equal on all nodes, so that the cluster behaves the same under any leader. */
+const sameEverywhere = [
+  "election-timeout",
+  "request-timeout",
+  "quorum-reads",
+  "log-fsync",
+  "maxmemory",
+  "maxmemory-policy",
+  "follower-mode",
+  "cluster-enabled",
+  "tls-cluster",
+  "max-uncommitted-size",
+] as const;
+
+/** About the nodes of one shard. */
+export function differentOptions(answers: readonly NodeAnswer[]): readonly Finding[] {
+  return sameEverywhere.flatMap((name) => {
+    const withValue = answers.filter(({ settings }) => settings?.has(name));
+    const values = Map.groupBy(withValue, ({ settings }) => settings!.get(name)!);
+    if (values.size < 2) return [];
+    const [[common = ""] = []] = [...values].sort(([, a], [, b]) => b.length - a.length);
+    const odd = [...values].filter(([value]) => value !== common);
+    const places = odd.map(
+      ([value, group]) =>
+        `${shown(value)} on ${group.map(({ address }) => formatAddress(address)).join(", ")}`,
+    );
+    const difference = `${name} is ${shown(common)} on most nodes, but ${places.join(" and ")}`;
+    if (name === "cluster-enabled") {
+      const text = `${difference}: a client that detects clusters behaves differently on each node.`;
+      const advice = "Restart the nodes one at a time with the same value.";
+      return [{ severity: "hint", text, advice, command: "" }];
+    }
+    return [
+      {
+        severity: "hint",
+        text: `${difference}: the cluster's behaviour depends on which node is the leader.`,
+        advice: "Set the same value on all nodes, and in their configuration files.",
+        command: `redis-cli ${cliAddress({ address: formatAddress(odd[0]![1][0]!.address) })} CONFIG SET ${name} ${common}`,
+      },
+    ];
+  });
 }

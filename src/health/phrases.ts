@@ -1,12 +1,16 @@
 // Amounts and places in sentences for operators.
 
 import { humanBytes } from "../base/numbers/human-bytes.ts";
-import type { NodeView } from "./node-view.ts";
 
 /** How redis-cli is told where to go. */
-export function cliAddress({ address }: Pick<NodeView, "address">): string {
+export function cliAddress({ address }: { readonly address: string }): string {
   const colon = address.lastIndexOf(":");
   return `-h ${address.slice(0, colon).replace(/^\[(.*)\]$/, "$1")} -p ${address.slice(colon + 1)}`;
+}
+
+/** Separated by commas. */
+export function addressesOf(nodes: readonly { readonly address: string }[]): string {
+  return nodes.map(({ address }) => address).join(", ");
 }
 
 /** `3.5 GB`, for people. */

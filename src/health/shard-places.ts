@@ -3,6 +3,7 @@
 import type { Address } from "../config/option.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import type { SlotRange } from "../sharding/state/slots.ts";
+import { fieldsOf, integerOf, itemsOf, textOf } from "./reply-values.ts";
 
 export interface ShardPlace {
   readonly id: string;
@@ -36,11 +37,11 @@ export function isUnderWay({ state }: KnownMigration): boolean {
 export function shardPlacesIn(reply: ReplyValue, isEncrypted: boolean): readonly ShardPlace[] | null {
   if (reply.kind !== "array") return null;
   return reply.items.flatMap((item) => {
-    const fields = fieldsIn(item);
-    const nodes = itemsIn(fields.get("nodes")).map(fieldsIn);
+    const fields = fieldsOf(item);
+    const nodes = itemsOf(fields.get("nodes")).map(fieldsOf);
     const [first] = nodes;
     if (first === undefined) return [];
-    const numbers = itemsIn(fields.get("slots")).map(numberIn);
+    const numbers = itemsOf(fields.get("slots")).map(integerOf);
     const slots = numbers.flatMap((start, at) =>
       at % 2 === 0 ? [{ first: start, last: numbers[at + 1] ?? start }] : [],
     );
@@ -56,10 +57,10 @@ export function outgoingMigrationsIn(
 ): readonly KnownMigration[] {
   if (reply.kind !== "array") return [];
   return reply.items.flatMap((item) => {
-    const fields = fieldsIn(item);
-    if (textIn(fields.get("operation")) !== "EXPORT") return [];
-    const ranges = textIn(fields.get("slot_ranges")).split(" ");
-    const state = textIn(fields.get("state"));
+    const fields = fieldsOf(item);
+    if (textOf(fields.get("operation")) !== "EXPORT") return [];
+    const ranges = textOf(fields.get("slot_ranges")).split(" ");
+    const state = textOf(fields.get("state"));
     // Builds of level 7 tell of each part by itself.
     const isOfJob = fields.has("moves");
     return [
@@ -70,40 +71,20 @@ export function outgoingMigrationsIn(
           return { first, last };
         }),
         state,
-        begunSeconds: numberIn(fields.get("create_time")),
-        parts: isOfJob ? numberIn(fields.get("moves")) : 1,
-        partsDone: isOfJob ? numberIn(fields.get("moves_done")) : Number(state === "success"),
+        begunSeconds: integerOf(fields.get("create_time")),
+        parts: isOfJob ? integerOf(fields.get("moves")) : 1,
+        partsDone: isOfJob ? integerOf(fields.get("moves_done")) : Number(state === "success"),
       },
     ];
   });
 }
 
 function addressIn(node: ReadonlyMap<string, ReplyValue>, isEncrypted: boolean): Address {
-  const port = numberIn(node.get("port"));
-  const tlsPort = numberIn(node.get("tls-port"));
-  return { host: textIn(node.get("ip")), port: isEncrypted ? tlsPort || port : port || tlsPort };
+  const port = integerOf(node.get("port"));
+  const tlsPort = integerOf(node.get("tls-port"));
+  return { host: textOf(node.get("ip")), port: isEncrypted ? tlsPort || port : port || tlsPort };
 }
 
 function shardIn(nodeName: ReplyValue | undefined): string {
-  return textIn(nodeName).slice(0, -nodeDigits);
-}
-
-/** Names and values in turn. */
-function fieldsIn(value: ReplyValue): ReadonlyMap<string, ReplyValue> {
-  const items = itemsIn(value);
-  return new Map(
-    items.flatMap((item, at) => (at % 2 === 0 ? [[textIn(item), items[at + 1]!] as const] : [])),
-  );
-}
-
-function itemsIn(value: ReplyValue | undefined): readonly ReplyValue[] {
-  return value?.kind === "array" ? value.items : [];
-}
-
-function textIn(value: ReplyValue | undefined): string {
-  return value?.kind === "bulk" ? value.text : "";
-}
-
-function numberIn(value: ReplyValue | undefined): number {
-  return value?.kind === "integer" ? Number(value.value) : 0;
+  return textOf(nodeName).slice(0, -nodeDigits);
 }

@@ -13,11 +13,11 @@ import {
 } from "../sharding/state/slots.ts";
 import { differentArchives } from "./archive-rules.ts";
 import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cluster-poller.ts";
-import type { Finding } from "./finding.ts";
-import { severityOrder } from "./findings.ts";
-import { withRejoinAdvice } from "./lost-shard-advice.ts";
-import { differentShardOptions } from "./option-rules.ts";
-import { differentPasswordNeeds } from "./password-rules.ts";
+import { type Finding, worstFirst } from "./finding.ts";
+import { recoverAdvice } from "./findings.ts";
+import type { NodeView } from "./node-view.ts";
+import { differentPasswordNeeds, differentShardOptions } from "./option-rules.ts";
+import { addressesOf } from "./phrases.ts";
 import { unpinnedPrefixes } from "./prefix-rules.ts";
 import {
   contestedSlots,
@@ -175,10 +175,6 @@ export class ShardsPoller {
 
 const allSlots = [{ first: 0, last: slotCount - 1 }];
 
-function worstFirst(findings: readonly Finding[]): readonly Finding[] {
-  return findings.toSorted((a, b) => severityOrder.indexOf(a.severity) - severityOrder.indexOf(b.severity));
-}
-
 function firstOf({ nodes }: ShardPlace): Address {
   return nodes.toSorted(compareAddresses)[0] ?? { host: "", port: 0 };
 }
@@ -215,4 +211,36 @@ function findingsOf({ nodes, slots }: ShardView, findings: readonly Finding[]): 
       ? finding
       : { ...finding, text: `${place}: ${finding.text}` },
   );
+}
+
+/**
+ * Advice for one of several shards that may be lost: RAFT.CLUSTER INIT and `vlot recover` would make a separate cluster that claims all
+ * slots. `findings` are about the shard of `nodes`, judged as a cluster by itself; `allNodes` are those of all shards.
+ */
+function withRejoinAdvice(
+  findings: readonly Finding[],
+  nodes: readonly NodeView[],
+  allNodes: readonly NodeView[],
+): readonly Finding[] {
+  const other = allNodes.find(({ role, problem }) => role === "leader" && problem === null);
+  const command = `vlot restore SOURCE --dir DIRECTORY --rejoin ${other?.address ?? "NODE"}`;
+  if (nodes.length > 0 && nodes.every(({ role }) => role === "uninitialized"))
+    return [
+      {
+        severity: "down",
+        text: `The shard has lost its data: ${addressesOf(nodes)} started with an empty directory.`,
+        advice:
+          "If the old directories still exist, start the nodes on them. Otherwise replace the shard from an archive or a backup. Do not bootstrap a new cluster on these nodes.",
+        command,
+      },
+    ];
+  const rejoinAdvice = `If the shard's disks are gone for good, replace it from an archive, a backup or the directory of one of its nodes: ${command}`;
+  const isAway = nodes.every((node) => node.isAway);
+  return findings.map((finding) => {
+    if (finding.advice.includes(recoverAdvice))
+      return { ...finding, advice: `${finding.advice.replace(` ${recoverAdvice}`, "")} ${rejoinAdvice}` };
+    return isAway && finding.severity === "down"
+      ? { ...finding, advice: `${finding.advice} ${rejoinAdvice}` }
+      : finding;
+  });
 }

@@ -1,7 +1,6 @@
 // What a node's INFO says of its tier, and what its operator should know of that.
 
 import type { Finding } from "./finding.ts";
-import type { NodeView } from "./node-view.ts";
 import { bytesText } from "./phrases.ts";
 
 /** The counts are since the node's start. */
@@ -24,6 +23,11 @@ export interface TierView {
   /** "" while the files can be written. */
   readonly writeError: string;
   readonly corruptPageCount: number;
+}
+
+interface TieredNode {
+  readonly address: string;
+  readonly tier: TierView | null;
 }
 
 /** Fewer reads say little. */
@@ -59,7 +63,7 @@ export function tierIn(text: (field: string) => string): TierView | null {
 }
 
 /** A sentence for each node that has a tier. */
-export function tierLines(nodes: readonly NodeView[]): string[] {
+export function tierLines(nodes: readonly TieredNode[]): string[] {
   return nodes.flatMap(({ address, tier }) =>
     tier === null
       ? []
@@ -69,7 +73,7 @@ export function tierLines(nodes: readonly NodeView[]): string[] {
 }
 
 /** The most urgent problem of the node's tier, if it has one. */
-export function tierFinding({ address, tier }: NodeView): Finding | null {
+export function tierFinding({ address, tier }: TieredNode): Finding | null {
   if (tier === null) return null;
   const { blockingReadCount, budgetBytes, hotBytes, readCount, readMs, writeError } = tier;
   const found = (severity: Finding["severity"], problem: string, advice: string): Finding => ({

@@ -4,7 +4,7 @@
 //
 //   RUNNING=1,3          by how much higher their ports are
 
-import { ConfigError, usageExitStatus } from "../config/config-error.ts";
+import { usageError } from "../config/config-error.ts";
 import type { Siblings } from "../sharding/coordination/member.ts";
 import type { SlotRange } from "../sharding/state/slots.ts";
 
@@ -47,7 +47,7 @@ export function hostLinkOf(argv: readonly string[]): HostLink | null {
   if (argv[0] !== hostedCommand) return null;
   const count = Number(argv[1]);
   if (process.connected !== true || !(count >= 0))
-    throw new ConfigError("BAD_ARGUMENTS", `vlot ${hostedCommand} is for internal use only`, usageExitStatus);
+    throw usageError(`vlot ${hostedCommand} is for internal use only`);
   return {
     siblings: count === 0 ? undefined : siblingsByMessage(count),
     firstSlots: count === 0 ? [] : undefined,

@@ -2,8 +2,8 @@
 // host what there is once: log file, process id, unix socket.
 
 import { join, resolve } from "node:path";
+import { ConfigError, foreignExitStatus, usageError } from "../config/config-error.ts";
 import type { Config } from "../config/config.ts";
-import { ConfigError, foreignExitStatus, usageExitStatus } from "../config/config-error.ts";
 import { type Flag, splitCommandLine } from "../config/flags.ts";
 import { findOption, type OptionName } from "../config/options.ts";
 import { formatAddress } from "../config/parse-value.ts";
@@ -110,7 +110,7 @@ function refuseSharedPorts(config: Config, count: number): void {
 }
 
 function conflict(what: string): ConfigError {
-  return new ConfigError("CONFLICT", what, usageExitStatus);
+  return usageError(what, "CONFLICT");
 }
 
 interface NodeDirectory {

@@ -1,7 +1,6 @@
 // What the options of the configuration mean to the Raft core and to the transport.
 
-import type { Config } from "../config/config.ts";
-import { linkEncryptionOf } from "../config/link-encryption.ts";
+import { type Config, linkEncryptionOf } from "../config/config.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { defaultTransportOptions, type TransportOptions } from "../peer/transport-options.ts";

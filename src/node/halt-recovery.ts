@@ -157,9 +157,7 @@ export class HaltRecovery implements HaltPort {
   #stateOf(other: Member, done: (state: ApplyState | null) => void): void {
     if (other.id === this.#options.member.id) return done(this.state);
     callNode(this.#options, { address: other, args: ["RAFT.HALT", "STATE"] }, (answer) => {
-      const reply = replyOf(answer);
-      const items = reply?.kind === "array" ? reply.items : [];
-      const state = applyStateOf(items.map((item) => (item.kind === "integer" ? Number(item.value) : 0)));
+      const state = applyStateOf(replyOf(answer));
       // Another node may have its address now.
       done(state.nodeId === other.id ? state : null);
     });

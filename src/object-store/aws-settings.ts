@@ -1,11 +1,10 @@
 // Credentials, region, endpoint and CA from the variables and files that the AWS CLI uses. Variables take precedence over the files.
 // There is no lookup of instance metadata, and no program is run for credentials.
 
+import type { Environment } from "../base/environment.ts";
 import { messageOf } from "../base/message-of.ts";
 import { asyncFs } from "./async-fs.ts";
 import { StoreError } from "./object-store.ts";
-
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface AwsCredentials {
   readonly accessKeyId: string;

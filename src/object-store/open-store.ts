@@ -1,5 +1,6 @@
 // The store that a URL names.
 
+import type { Environment } from "../base/environment.ts";
 import { type BulkStore, checkKey } from "./bulk-store.ts";
 import { FileStore } from "./file-store.ts";
 import { StoreError } from "./object-store.ts";
@@ -9,7 +10,7 @@ import { S3Store } from "./s3-store.ts";
 export interface StoreOptions {
   /** Address of an S3-compatible store; "" for the one that the AWS variables and files name, or else AWS. */
   readonly endpoint: string;
-  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly env: Environment;
   /** Replaces the timeouts and pauses of S3 requests. */
   readonly timing?: S3Timing;
 }

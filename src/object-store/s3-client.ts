@@ -1,16 +1,11 @@
 // Signed requests to one S3 bucket, with retries. Every text that leaves this file has had the credentials removed, because S3's
 // error replies can quote them.
 
+import type { Environment } from "../base/environment.ts";
 import { messageOf } from "../base/message-of.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import { systemRandom } from "../platform/system-random.ts";
-import {
-  type AwsCredentials,
-  type AwsSettings,
-  type Environment,
-  isRegion,
-  readAwsSettings,
-} from "./aws-settings.ts";
+import { type AwsCredentials, type AwsSettings, isRegion, readAwsSettings } from "./aws-settings.ts";
 import { StoreDeniedError } from "./bulk-store.ts";
 import { exchange, type HttpResponse } from "./http-exchange.ts";
 import { StoreError } from "./object-store.ts";

@@ -6,8 +6,7 @@ import type { X509Certificate } from "node:crypto";
 import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
-import type { Config, OptionReader } from "../config/config.ts";
-import { linkEncryptionIn, linkEncryptionOf } from "../config/link-encryption.ts";
+import { type Config, linkEncryptionIn, linkEncryptionOf, type OptionReader } from "../config/config.ts";
 import type { OptionValue } from "../config/options.ts";
 import { type Fault, faultsOf, type Use, usageFault } from "./certificate-checks.ts";
 import {

@@ -118,10 +118,8 @@ test("FeedMerge reports at once that the numbering has started over, as after a 
 test("clusterSource() fails when its listings have been incomplete for 60 s in a row", async () => {
   const state = { nowMs: 0, complete: "0" };
   const listing = (): ReplyValue => {
-    const items = ["name", "f", "complete", state.complete].map((text): ReplyValue => ({
-      kind: "bulk",
-      text,
-    }));
+    const names = ["name", "f", "complete"].map((text): ReplyValue => ({ kind: "bulk", text }));
+    const items: ReplyValue[] = [...names, { kind: "integer", value: Number(state.complete) }];
     return { kind: "array", items: [{ kind: "array", items }] };
   };
   const source = clusterSource(

@@ -53,7 +53,7 @@ const raftDefaults: readonly (readonly [name: string, text: string, when: string
 
 test.each(raftDefaults)("raft.%s has RedisRaft's default", (name, text, when) => {
   const row = findOption(`raft.${name}`);
-  expect(row?.when).toBe(when as "init");
+  expect(row?.when ?? "runtime").toBe(when as "init");
   expect(new Config().getMatching([`raft.${name}`])).toEqual([[`raft.${name}`, text]]);
 });
 

@@ -67,7 +67,7 @@ function changeOf(row: OptionRow): string {
       return "at start";
     case "init":
       return "at start, until INIT/JOIN";
-    case "runtime":
+    case undefined:
       return row.scope === "cluster" ? "any time, on all nodes" : "any time";
   }
 }

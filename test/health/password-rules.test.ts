@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { differentPasswordNeeds } from "../../src/health/password-rules.ts";
+import { differentPasswordNeeds } from "../../src/health/option-rules.ts";
 import { seen } from "./made-up-cluster.ts";
 
 const guarded = { info: { password_required: "yes" } };

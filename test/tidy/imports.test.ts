@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { forbiddenImports, importsOf, rooms, runtimeCycles } from "./rooms.ts";
+import { forbiddenImports, importCycles, importsOf, rooms } from "./rooms.ts";
 import { madeUp, sourceFiles } from "./source-text.ts";
 
 test("rooms import only what the table lets them", () => {
@@ -12,13 +12,24 @@ test("no two modules may import each other", () => {
 });
 
 test("no files import each other in a cycle at run time", () => {
-  expect(runtimeCycles(sourceFiles("src"))).toEqual([]);
+  expect(importCycles(sourceFiles("src"))).toEqual([]);
   const pair = (kind) => [
     madeUp("src/base/a.ts", 'import { b } from "./b.ts";'),
     madeUp("src/base/b.ts", `${kind} { A } from "./a.ts";`),
   ];
-  expect(runtimeCycles(pair("import"))).toEqual(["src/base/a.ts → src/base/b.ts → src/base/a.ts"]);
-  expect(runtimeCycles(pair("import type"))).toEqual([]);
+  expect(importCycles(pair("import"))).toEqual(["src/base/a.ts → src/base/b.ts → src/base/a.ts"]);
+  expect(importCycles(pair("import type"))).toEqual([]);
+  expect(importCycles(pair("import type"), true)).toHaveLength(1);
+});
+
+test("these modules have no cycles of types either", () => {
+  const modules = ["archive", "base", "cli", "config", "health", "host", "object-store", "rdb", "tls"];
+  expect(
+    importCycles(
+      modules.flatMap((name) => sourceFiles(`src/${name}`)),
+      true,
+    ),
+  ).toEqual([]);
 });
 
 test.each([

@@ -287,11 +287,12 @@ export function importsOf(file: SourceFile): string[] {
   });
 }
 
-/** The cycles among the imports that remain when types are removed. */
-export function runtimeCycles(files: readonly SourceFile[]): string[] {
+/** The cycles among the imports of these files. Imports of types count only if `countsTypes`. */
+export function importCycles(files: readonly SourceFile[], countsTypes = false): string[] {
   const importsByPath = new Map(
     files.map(({ path, text }) => {
-      const found = text.matchAll(/^(?:import|export) (?!type )[^;]*?from "(\.[^"]+)";/gm);
+      const all = text.matchAll(/^(?:import|export) [^;]*?from "(\.[^"]+)";/gm);
+      const found = all.filter(([statement]) => countsTypes || !/^\w+ type /.test(statement));
       return [path, Array.from(found, ([, target = ""]) => posix.join(posix.dirname(path), target))];
     }),
   );

@@ -5,7 +5,8 @@ import type { Position } from "../../archive/catalog.ts";
 import { noKey } from "../../archive/key-ring.ts";
 import { namesBefore, oldestNeeded } from "../../archive/retention.ts";
 import { promiseOf } from "../../archive/task-promises.ts";
-import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
+import type { Environment } from "../../base/environment.ts";
+import { startExitStatus, usageError } from "../../config/config-error.ts";
 import { Config } from "../../config/config.ts";
 import { intMax } from "../../config/option.ts";
 import { systemClock } from "../../platform/system-clock.ts";
@@ -13,7 +14,7 @@ import { withScratchFolder } from "../backup/scratch-folder.ts";
 import { isConfirmed } from "../confirmation.ts";
 import { counted } from "../counted.ts";
 import { archiveExitStatuses, withFailuresTold } from "../failures.ts";
-import { numberFlag, subcommandFlags } from "../flags.ts";
+import { numberFlag, printUsage, subcommandFlags } from "../flags.ts";
 import { printable } from "../printable.ts";
 import { megabytes, Progress } from "../progress.ts";
 import type { ArchivedCluster, ArchivedHistory } from "./archived-history.ts";
@@ -37,8 +38,6 @@ prune    deletes what no restore within the retention period needs (default 7 da
 
 ${archiveUsage}`;
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
 interface Action {
   readonly flags: readonly string[];
   readonly run: (
@@ -56,17 +55,10 @@ const actions: ReadonlyMap<string, Action> = new Map([
 
 /** The exit status is one of the table in docs/operations.md. */
 export async function archive(args: readonly string[], env: Environment): Promise<number> {
-  if (args.includes("--help")) {
-    console.log(usage);
-    return 0;
-  }
+  if (args.includes("--help")) return printUsage(usage);
   const [name = "", ...rest] = args;
   const action = actions.get(name);
-  const misuse = new ConfigError(
-    "BAD_ARGUMENTS",
-    "vlot archive takes list, verify or prune, and a URL; see --help",
-    usageExitStatus,
-  );
+  const misuse = usageError("vlot archive takes list, verify or prune, and a URL; see --help");
   if (action === undefined) throw misuse;
   const { words, flags } = subcommandFlags(
     `archive ${name}`,

@@ -6,7 +6,7 @@ import { ArchiveError } from "../../archive/archive-error.ts";
 import type { Position } from "../../archive/catalog.ts";
 import { type ArchiveSettings, openArchive } from "../../archive/open-archive.ts";
 import { promiseOf } from "../../archive/task-promises.ts";
-import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { usageError } from "../../config/config-error.ts";
 import { fillRandom } from "../../platform/system-random.ts";
 import { isStoreUrl } from "../../object-store/open-store.ts";
 import { type ArchivedCluster, archivedClusters } from "./archived-history.ts";
@@ -90,7 +90,7 @@ export async function historiesIn(
     "the archive has several clusters, for example because one was restored from another. Choose one:",
     ...lines,
   ];
-  throw new ConfigError("BAD_ARGUMENTS", text.join("\n"), usageExitStatus);
+  throw usageError(text.join("\n"));
 }
 
 /** Those that had begun by `target`, except a cluster whose shards had all joined another by then. */
@@ -131,5 +131,5 @@ function chosen<Item>(
   const matching = items.filter((item) => idOf(item).startsWith(start));
   if (new Set(matching.map(idOf)).size === 1) return matching;
   const ids = [...new Set(items.map(idOf))].join(", ");
-  throw new ConfigError("BAD_VALUE", `--${flag} must match exactly one of: ${ids}`, usageExitStatus);
+  throw usageError(`--${flag} must match exactly one of: ${ids}`, "BAD_VALUE");
 }

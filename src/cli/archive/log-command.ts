@@ -2,13 +2,14 @@
 
 import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import { promiseOf } from "../../archive/task-promises.ts";
+import type { Environment } from "../../base/environment.ts";
 import { allCommands } from "../../commands/all-commands.ts";
+import { damagedExitStatus, usageError } from "../../config/config-error.ts";
 import { CommandTable } from "../../engine/table.ts";
-import { ConfigError, damagedExitStatus, usageExitStatus } from "../../config/config-error.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { bodyOf } from "../../storage/log/record.ts";
 import { withFailuresTold } from "../failures.ts";
-import { subcommandFlags } from "../flags.ts";
+import { printUsage, subcommandFlags } from "../flags.ts";
 import { printable } from "../printable.ts";
 import { forEachEntry, type History, isMissing, missingError } from "./history.ts";
 import { archiveFlags, archiveUsage, historiesIn, selectionFlags, settingsOf } from "./history-source.ts";
@@ -38,28 +39,18 @@ interface Period {
 }
 
 /** The exit status is one of the table in docs/operations.md. */
-export async function log(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function log(args: readonly string[], env: Environment): Promise<number> {
   const known = ["since", "until", "key", "command", "json", ...selectionFlags, ...archiveFlags, "help"];
   const { words, flags } = subcommandFlags("log", args, known, 1);
-  if (flags.has("help")) {
-    console.log(usage);
-    return 0;
-  }
+  if (flags.has("help")) return printUsage(usage);
   const [source] = words;
   if (source === undefined)
-    throw new ConfigError(
-      "BAD_ARGUMENTS",
-      "vlot log takes the URL of an archive, or the directory of a stopped node",
-      usageExitStatus,
-    );
+    throw usageError("vlot log takes the URL of an archive, or the directory of a stopped node");
   const commands = new CommandTable(allCommands);
   const period = { sinceMs: timeFlag("since", flags) ?? 0, untilMs: timeFlag("until", flags) ?? Infinity };
   if (flags.has("since") && period.sinceMs > period.untilMs) {
     const text = `--since ${timeText(period.sinceMs)} is later than --until ${timeText(period.untilMs)}`;
-    throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
+    throw usageError(text);
   }
   const keyPattern = flags.has("key") ? Buffer.from(flags.get("key") ?? "").toString("latin1") : null;
   const names = commandNames(flags.get("command"), commands);
@@ -107,11 +98,7 @@ function commandNames(text: string | undefined, commands: CommandTable): readonl
     (name) => !commands.commands.some((command) => command.name === name.split("|")[0]),
   );
   if (unknown === undefined) return names;
-  throw new ConfigError(
-    "BAD_VALUE",
-    printable(`--command: there is no command '${unknown}'`),
-    usageExitStatus,
-  );
+  throw usageError(printable(`--command: there is no command '${unknown}'`), "BAD_VALUE");
 }
 
 /** The reader with the oldest next entry; null when all have ended. */

@@ -1,6 +1,6 @@
 // Times as operators type them.
 
-import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { usageError } from "../../config/config-error.ts";
 import { timeText } from "./restore-plan.ts";
 
 export interface Moment {
@@ -27,10 +27,9 @@ const absolute =
 export function parseMoment(flag: string, text: string, nowMs: number): Moment {
   const moment = relativeMoment(text.trim(), nowMs) ?? absoluteMoment(text.trim());
   if (moment !== null && moment.atMs >= 0) return moment;
-  throw new ConfigError(
-    "BAD_VALUE",
+  throw usageError(
     `--${flag} takes a time such as 2026-03-01T14:02:59Z, 2026-03-01T15:02:59+01:00 or "10 minutes ago"`,
-    usageExitStatus,
+    "BAD_VALUE",
   );
 }
 

@@ -2,7 +2,7 @@
 
 import { ArchiveError } from "../../archive/archive-error.ts";
 import { promiseOf } from "../../archive/task-promises.ts";
-import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { usageError } from "../../config/config-error.ts";
 import type { ReplayedState } from "../../node/snapshots/stored-state.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { counted } from "../counted.ts";
@@ -33,26 +33,17 @@ export const targetFlags = ["at", "to-index", "allow-partial"] as const;
 export function targetOf(flags: ReadonlyMap<string, string>): Target {
   const at = flags.get("at");
   const toIndex = flags.get("to-index");
-  if (at !== undefined && toIndex !== undefined)
-    throw new ConfigError("BAD_ARGUMENTS", "give either --at or --to-index", usageExitStatus);
+  if (at !== undefined && toIndex !== undefined) throw usageError("give either --at or --to-index");
   if (toIndex !== undefined)
     return { ...newestState, toIndex: numberFlag("to-index", toIndex, 1, Number.MAX_SAFE_INTEGER) };
   if (at === undefined) return newestState;
   const nowMs = systemClock.wallMs();
   const { atMs, echo, isRelative } = parseMoment("at", at, nowMs);
   if (isRelative && flags.has("shard"))
-    throw new ConfigError(
-      "BAD_VALUE",
-      `with --shard, each run needs the same time: give --at ${timeText(atMs)}`,
-      usageExitStatus,
-    );
+    throw usageError(`with --shard, each run needs the same time: give --at ${timeText(atMs)}`, "BAD_VALUE");
   if (echo !== null) console.log(`${echo}.`);
   if (atMs > nowMs + clockErrorMsMax)
-    throw new ConfigError(
-      "BAD_VALUE",
-      `--at ${timeText(atMs)} is in the future; it is now ${timeText(nowMs)}`,
-      usageExitStatus,
-    );
+    throw usageError(`--at ${timeText(atMs)} is in the future; it is now ${timeText(nowMs)}`, "BAD_VALUE");
   return { ...newestState, atMs };
 }
 
@@ -84,7 +75,7 @@ export class PointInTime {
     if (target.toIndex !== Infinity && histories.length > 1) {
       const ids = histories.map(({ shardId }) => shardId).join(", ");
       const text = `each shard has its own log indexes: use --at, or choose one shard with --from-shard: ${ids}`;
-      throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
+      throw usageError(text);
     }
     this.#options = options;
     this.#plans = plansOf(histories, target);

@@ -1,6 +1,6 @@
 // The place of a backup in an object store: one object, named by a URL on the command line.
 
-import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { usageError } from "../../config/config-error.ts";
 import type { BulkStore } from "../../object-store/bulk-store.ts";
 import { StoreError } from "../../object-store/object-store.ts";
 import { openStore, type StoreOptions } from "../../object-store/open-store.ts";
@@ -24,9 +24,7 @@ export function backupObject(url: string, options: StoreOptions): BackupObject |
   try {
     openStore(url, options);
   } catch (error) {
-    throw error instanceof StoreError
-      ? new ConfigError("BAD_ARGUMENTS", error.message, usageExitStatus)
-      : error;
+    throw error instanceof StoreError ? usageError(error.message) : error;
   }
   const [, parent, name] = /^(\w+:\/\/.*\/)([^/]+)$/s.exec(url) ?? [];
   if (parent === undefined || name === undefined) return null;

@@ -4,12 +4,13 @@
 
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import type { Environment } from "../../base/environment.ts";
+import { usageError } from "../../config/config-error.ts";
 import { isStoreUrl } from "../../object-store/open-store.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
 import { withFailuresTold } from "../failures.ts";
-import { subcommandFlags } from "../flags.ts";
+import { printUsage, subcommandFlags } from "../flags.ts";
 import { megabytes, Progress } from "../progress.ts";
 import { endpointUsage, storeOptionsOf } from "./backup-url.ts";
 import { backupToStandardOutput, backupToUrl } from "./send-backup.ts";
@@ -35,23 +36,16 @@ ${connectionUsage}`;
 const partialEnd = ".partial";
 
 /** Makes the backup; the exit status is one of the table in docs/operations.md. */
-export async function backup(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function backup(args: readonly string[], env: Environment): Promise<number> {
   const { words, flags } = subcommandFlags(
     "backup",
     args,
     ["rdb", "quiet", "archive-endpoint", ...connectionFlags, "help"],
     2,
   );
-  if (flags.has("help")) {
-    console.log(usage);
-    return 0;
-  }
+  if (flags.has("help")) return printUsage(usage);
   const [node, file] = words;
-  if (node === undefined || file === undefined)
-    throw new ConfigError("BAD_ARGUMENTS", "vlot backup takes host:port and a file", usageExitStatus);
+  if (node === undefined || file === undefined) throw usageError("vlot backup takes host:port and a file");
   const source = {
     ...nodeTarget(node, flags, env),
     format: flags.has("rdb") ? "rdb" : "snapshot",

@@ -3,14 +3,11 @@
 import { statSync } from "node:fs";
 import { basename } from "node:path";
 import { damagedExitStatus, foreignExitStatus, startExitStatus } from "../../config/config-error.ts";
-import { StateLoader } from "../../node/replica/state-loader.ts";
 import { RdbError } from "../../values/rdb/rdb-error.ts";
 import { Shard } from "../../sharding/state/shard.ts";
 import { formatSlots, rangesOf } from "../../sharding/state/slots.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
-import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { isDamage, StorageError } from "../../storage/errors.ts";
-import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import { sizeOf } from "../founding.ts";
 import { importFile } from "../import/file-import.ts";
 import { backupFormatOf, gzipText } from "./backup-format.ts";
@@ -18,6 +15,7 @@ import { fetchBackup, type FetchOptions } from "./fetch-backup.ts";
 import { withScratchFolder } from "./scratch-folder.ts";
 import { shardFiles } from "./shard-backups.ts";
 import { slotSources } from "./slot-sources.ts";
+import { loadedSnapshot } from "./snapshot-files.ts";
 
 /** A file that has been loaded. */
 export interface BackupFile {
@@ -166,10 +164,7 @@ class BackupCheck {
   }
 
   #loadSnapshot(path: string, name: string): void {
-    const reader = new SnapshotReader(new ReadOnlyDisk(), path);
-    const loader = new StateLoader(reader);
-    while (loader.step()) this.#options.progress.show(reader.offset, reader.sizeBytes);
-    const { keyspace, head, size } = loader.result;
+    const { keyspace, head, size } = loadedSnapshot(path, this.#options.progress);
     const shard = keyspace.shard ?? Shard.first(path);
     this.#shards.push(shard);
     this.files.push({

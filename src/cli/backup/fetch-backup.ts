@@ -2,7 +2,7 @@
 
 import { mkdirSync, rmSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { usageError } from "../../config/config-error.ts";
 import { asyncFs } from "../../object-store/async-fs.ts";
 import { StoreDeniedError } from "../../object-store/bulk-store.ts";
 import { isStoreUrl, openStore, type StoreOptions } from "../../object-store/open-store.ts";
@@ -46,12 +46,7 @@ export async function fetchBackup(
 }
 
 async function readStandardInput(path: string, progress: Progress): Promise<void> {
-  if (process.stdin.isTTY)
-    throw new ConfigError(
-      "BAD_ARGUMENTS",
-      "standard input is a terminal: pipe a backup into this command",
-      usageExitStatus,
-    );
+  if (process.stdin.isTTY) throw usageError("standard input is a terminal: pipe a backup into this command");
   await using file = await asyncFs().open(path, "w", 0o600);
   let sizeBytes = 0;
   for await (const piece of Bun.stdin.stream()) {

@@ -8,9 +8,8 @@ import { Keyspace } from "../../keyspace/keyspace.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { FoundingData } from "../founding.ts";
 import type { Progress } from "../progress.ts";
-import { addKeys } from "./add-keys.ts";
-import { shardOfFile } from "./shard-of-file.ts";
 import { slotSources } from "./slot-sources.ts";
+import { addKeys, shardOfFile } from "./snapshot-files.ts";
 
 interface StateBesideKeys {
   readonly rest: Keyspace;
@@ -22,12 +21,7 @@ interface StateBesideKeys {
 /** Throws StorageError if a file is corrupt or missing. */
 export function mergedData(files: readonly string[], progress: Progress): Omit<FoundingData, "slots"> {
   const sources = slotSources(files.map(shardOfFile));
-  if (typeof sources === "string")
-    throw new StorageError(
-      "SNAPSHOT_DAMAGED",
-      files[0] ?? "",
-      `slots ${sources} are in none of these files: the file of a shard is missing`,
-    );
+  if (typeof sources === "string") throw missingShardError(files, sources);
   const keyspace = new Keyspace(databaseCount);
   const states: StateBesideKeys[] = [];
   let clockMs = 0;
@@ -67,4 +61,10 @@ function adoptNewestVersions(definitions: Definitions, states: readonly StateBes
       if (text === undefined) definitions.delete(kind, name);
       else definitions.set(kind, name, text);
     }
+}
+
+/** For a backup none of whose `files` has these slots. */
+export function missingShardError(files: readonly string[], slots: string): StorageError {
+  const text = `slots ${slots} are in none of these files: the file of a shard is missing`;
+  return new StorageError("SNAPSHOT_DAMAGED", files[0] ?? "", text);
 }

@@ -2,20 +2,16 @@
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { keepSlots } from "../../sharding/entries/shard-entries.ts";
-import { StateLoader } from "../../node/replica/state-loader.ts";
 import { inheritTransactions } from "../../sharding/state/in-doubt.ts";
 import { finalSuccessorOf } from "../../sharding/state/lost-shard.ts";
 import { isPinned, slotOfName } from "../../sharding/state/pins.ts";
 import { Shard } from "../../sharding/state/shard.ts";
 import type { ShardId } from "../../sharding/state/slot-table.ts";
 import { rangesOf } from "../../sharding/state/slots.ts";
-import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
-import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import type { FoundingData } from "../founding.ts";
 import type { Progress } from "../progress.ts";
-import { addKeys } from "./add-keys.ts";
 import type { Takeover } from "./rejoin-steps.ts";
-import { pinsOfFile } from "./shard-of-file.ts";
+import { addKeys, loadedSnapshot, pinsOfFile } from "./snapshot-files.ts";
 
 export interface RejoinData extends Omit<FoundingData, "slots"> {
   /** Whose state it continues. */
@@ -28,10 +24,7 @@ export function rejoinData(files: readonly string[], takeover: Takeover, progres
   const isFrom = (at: number, slot: number): boolean =>
     fates[slot]?.owner === replaced && fates[slot].source === at;
   const base = newestOwnSource(takeover);
-  const reader = new SnapshotReader(new ReadOnlyDisk(), files[base] ?? "");
-  const loader = new StateLoader(reader);
-  while (loader.step()) progress.show(reader.offset, reader.sizeBytes);
-  const { keyspace, head } = loader.result;
+  const { keyspace, head } = loadedSnapshot(files[base] ?? "", progress);
   const { editions } = keyspace;
   const kept = new Shard(replaced, shardedClusterId);
   for (const range of rangesOf((slot) => isFrom(base, slot)))

@@ -1,6 +1,7 @@
 // What `vlot restore --rejoin` says to the running shards (sharding/state/takeover.ts). It knows no sockets and no files, so the simulator runs it too.
 
 import { introductionIn } from "../../commands/raft/introduction.ts";
+import { itemsOf, textOf } from "../../health/reply-values.ts";
 import { gossipArgs } from "../../sharding/entries/shard-entries.ts";
 import { declareLostArgs, surveyIn, takeoverCommand } from "../../sharding/entries/takeover-entries.ts";
 import { errors } from "../../resp/errors.ts";
@@ -133,7 +134,7 @@ export async function currentDefinitions(
   takeover: Takeover,
 ): Promise<readonly (readonly string[])[]> {
   const args = [takeoverCommand.name, "definitions", takeover.shardedClusterId];
-  return (await tellAll(ask, takeover, args)).map(textsIn);
+  return (await tellAll(ask, takeover, args)).map((answer) => itemsOf(answer).map(textOf));
 }
 
 /** The cross-shard transactions that the survivors have open with the replaced shard. A shard below feature level 12 has none. */
@@ -153,7 +154,7 @@ export async function openTransactions(
     shardedClusterId,
   ]);
   return answers
-    .flatMap((answer) => openTransactionsIn(textsIn(answer)))
+    .flatMap((answer) => openTransactionsIn(itemsOf(answer).map(textOf)))
     .filter(({ other }) => finalSuccessorOf(lost, other) === replaced);
 }
 
@@ -246,11 +247,7 @@ async function tell(
 }
 
 function surveyFrom(answer: ReplyValue): Survey {
-  const survey = surveyIn(textsIn(answer));
+  const survey = surveyIn(itemsOf(answer).map(textOf));
   if (survey === null) throw new RejoinError("a shard has described its slots in an unknown format");
   return survey;
-}
-
-function textsIn(answer: ReplyValue): readonly string[] {
-  return answer.kind === "array" ? answer.items.map((item) => (item.kind === "bulk" ? item.text : "")) : [];
 }

@@ -1,11 +1,10 @@
 // `vlot restore --rejoin`: a restored shard takes the place of a lost one in its sharded cluster.
 
 import { takeoverLevel } from "../../base/version.ts";
+import { startExitStatus, usageError } from "../../config/config-error.ts";
+import { type Config, linkEncryptionOf } from "../../config/config.ts";
 import { adoptDefinitions } from "../../sharding/entries/definition-entries.ts";
 import { keepSlots } from "../../sharding/entries/shard-entries.ts";
-import type { Config } from "../../config/config.ts";
-import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
-import { linkEncryptionOf } from "../../config/link-encryption.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { credentialsOf } from "../../node/configured.ts";
 import { type Fate, fatesOf, inheritTransactions } from "../../sharding/state/in-doubt.ts";
@@ -13,10 +12,10 @@ import { finalSuccessorOf } from "../../sharding/state/lost-shard.ts";
 import { formatSlots, rangesOf } from "../../sharding/state/slots.ts";
 import type { SlotFate } from "../../sharding/state/takeover-plan.ts";
 import type { DataDirectory } from "../../storage/data-directory.ts";
-import { callNode } from "../ask-node.ts";
+import { askNodeWithin } from "../ask-node.ts";
 import { isConfirmed } from "../confirmation.ts";
 import { counted } from "../counted.ts";
-import { commandNetwork, encryptConnections } from "../encryption.ts";
+import { encryptConnections } from "../encryption.ts";
 import { addressArgument } from "../flags.ts";
 import { founderAddress, founderAt, sizeOf, stateOf } from "../founding.ts";
 import { checkedBootstrapLevel, holdAtLevel } from "../bootstrap-level.ts";
@@ -34,7 +33,7 @@ import {
   takeOver,
 } from "./rejoin-steps.ts";
 import type { RestoreSource } from "./restore-source.ts";
-import { shardOfFile } from "./shard-of-file.ts";
+import { shardOfFile } from "./snapshot-files.ts";
 
 /** The flags of `vlot restore` that belong here. */
 export const rejoinFlags = ["rejoin", "lost", "yes"] as const;
@@ -68,8 +67,7 @@ export async function rejoin(
   config: Config,
   directory: DataDirectory,
 ): Promise<number> {
-  if (flags.has("shard"))
-    throw new ConfigError("BAD_ARGUMENTS", "--shard cannot be combined with --rejoin", usageExitStatus);
+  if (flags.has("shard")) throw usageError("--shard cannot be combined with --rejoin");
   const identity = founderAt(founderAddress(config), config);
   const address = formatAddress(addressArgument(flags.get("rejoin") ?? ""));
   const named = (flags.get("lost") ?? "").split(",").filter((name) => name !== "");
@@ -138,13 +136,7 @@ function askAsNode(config: Config): AskNode {
   }
   const credentials = credentialsOf(config);
   return async (address, args) => {
-    const answer = await callNode({
-      ...addressArgument(address),
-      credentials,
-      args,
-      network: commandNetwork,
-      timeoutMs,
-    });
+    const answer = await askNodeWithin(timeoutMs, addressArgument(address), credentials, args);
     return answer.kind === "unreachable" ? answer.reason : answer;
   };
 }

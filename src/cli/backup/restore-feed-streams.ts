@@ -5,12 +5,12 @@
 //   2. A script replaces the key with the result. It adds the entries that came meanwhile, and the groups that clients have created.
 
 import { parseId } from "../../commands/streams/ids.ts";
+import { fieldsOf, itemsOf, textOf } from "../../health/reply-values.ts";
 import { dumpOf } from "../../rdb/dump.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { idText } from "../../values/stream/stream-id.ts";
 import type { StreamValue } from "../../values/stream/stream-value.ts";
 import { RefusalError, type RoutedClient } from "./routed-client.ts";
-import { fieldsOf } from "./shard-backups.ts";
 
 /** An entry of a feed has at most 128 kB. */
 const entriesAtOnce = 200;
@@ -110,12 +110,4 @@ export class FeedStream {
     if (reply.kind === "error") throw new RefusalError([args[0]!, this.#key], reply.text);
     return reply;
   }
-}
-
-function itemsOf(reply: ReplyValue | undefined): readonly ReplyValue[] {
-  return reply?.kind === "array" ? reply.items : [];
-}
-
-function textOf(reply: ReplyValue | undefined): string {
-  return reply?.kind === "bulk" ? reply.text : "";
 }

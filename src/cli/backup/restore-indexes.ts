@@ -1,9 +1,9 @@
 // The search indexes and aliases that `vlot restore --keys` creates again: a flush drops them with the keys.
 
+import { literalPrefixOf } from "../../base/glob.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import { shownKey } from "../../values/rdb/rdb-error.ts";
 import { listsIn, schemaOf } from "../../search/schema.ts";
-import { mayOverlap } from "./key-patterns.ts";
 import { RefusalError, type RoutedClient } from "./routed-client.ts";
 
 /** An index or an alias of the source. */
@@ -53,4 +53,10 @@ export async function define(client: RoutedClient, { name, commands }: SearchDef
     const advice = "The index lacks fields or synonyms: drop it with FT.DROPINDEX before the next run.";
     throw new RefusalError(args, reply.text, at === 0 ? undefined : advice);
   }
+}
+
+/** False only if no key both matches `pattern` and begins with `prefix`. */
+export function mayOverlap(pattern: string, prefix: string): boolean {
+  const literal = literalPrefixOf(pattern);
+  return literal.startsWith(prefix) || (literal !== pattern && prefix.startsWith(literal));
 }

@@ -5,9 +5,8 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { shownKey } from "../../values/rdb/rdb-error.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { literalPrefixOf } from "../../base/glob.ts";
-import { mayOverlap } from "./key-patterns.ts";
 import { FeedStream } from "./restore-feed-streams.ts";
-import { define, isUndefined, searchDefinitionsFor } from "./restore-indexes.ts";
+import { define, isUndefined, mayOverlap, searchDefinitionsFor } from "./restore-indexes.ts";
 import { RefusalError, type RoutedClient } from "./routed-client.ts";
 import type { SnapshotKey } from "./snapshot-keys.ts";
 

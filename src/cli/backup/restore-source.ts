@@ -3,12 +3,9 @@
 import { statSync } from "node:fs";
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { ArchiveSettings } from "../../archive/open-archive.ts";
+import { usageError } from "../../config/config-error.ts";
 import { leaveOthers } from "../../sharding/entries/shard-entries.ts";
-import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { StateLoader } from "../../node/replica/state-loader.ts";
-import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
-import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import { DirectoryHistory, nodeDirectoriesIn } from "../archive/directory-history.ts";
 import { historiesIn, selectionFlags } from "../archive/history-source.ts";
 import type { LostPart } from "../archive/open-transactions.ts";
@@ -23,6 +20,7 @@ import { fetchBackup } from "./fetch-backup.ts";
 import { shardFiles } from "./shard-backups.ts";
 import { oneShardText, slotSources } from "./slot-sources.ts";
 import { mergedData } from "./merged-data.ts";
+import { loadedSnapshot } from "./snapshot-files.ts";
 
 export type RestoredData = Omit<FoundingData, "slots">;
 
@@ -57,7 +55,7 @@ export async function openSource(options: SourceOptions): Promise<RestoreSource>
   const misplaced = [...targetFlags, ...selectionFlags].find((flag) => flags.has(flag));
   if (misplaced !== undefined) {
     const text = `--${misplaced} needs an archive or the directory of a stopped node; ${settings.url} is a backup of one moment`;
-    throw new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
+    throw usageError(text);
   }
   return {
     files: () => Promise.resolve(isDirectory ? shards : [path]),
@@ -100,11 +98,8 @@ async function historySource(options: SourceOptions): Promise<RestoreSource> {
 }
 
 function dataOfSnapshot(path: string, progress: Progress): RestoredData {
-  const reader = new SnapshotReader(new ReadOnlyDisk(), path);
-  const loader = new StateLoader(reader);
-  while (loader.step()) progress.show(reader.offset, reader.sizeBytes);
+  const { keyspace, head } = loadedSnapshot(path, progress);
   progress.clear();
-  const { keyspace, head } = loader.result;
   makeStandalone(keyspace);
   return { keyspace, point: head.point };
 }

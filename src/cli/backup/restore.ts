@@ -1,14 +1,16 @@
 // `vlot restore`: makes a new cluster, a lost shard's successor or some keys out of a backup, an archive or a stopped node.
 
 import { archiveSettingsOf } from "../../archive/open-archive.ts";
+import type { Environment } from "../../base/environment.ts";
 import { bootstrapLevelMin, takeoverLevel } from "../../base/version.ts";
-import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
+import { startExitStatus, usageError } from "../../config/config-error.ts";
 import { archiveUsage, selectionFlags } from "../archive/history-source.ts";
 import { targetFlags, targetOf } from "../archive/point-in-time.ts";
 import { timeText } from "../archive/restore-plan.ts";
 import { connectionFlags, nodeTarget } from "../connection-flags.ts";
 import { counted } from "../counted.ts";
 import { withFailuresTold } from "../failures.ts";
+import { printUsage } from "../flags.ts";
 import { found, foundingArguments, namedDirectory, openVacant, sizeOf, slotsOfShare } from "../founding.ts";
 import { checkedBootstrapLevel, holdAtLevel } from "../bootstrap-level.ts";
 import { printable } from "../printable.ts";
@@ -54,18 +56,14 @@ const ownFlags = [
 ];
 
 /** Restores; the exit status is one of the table in docs/operations.md. */
-export async function restore(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function restore(args: readonly string[], env: Environment): Promise<number> {
   const { words, flags, config } = foundingArguments("restore", args, env, ownFlags);
-  if (flags.has("help")) {
-    console.log(usage);
-    return 0;
-  }
+  if (flags.has("help")) return printUsage(usage);
   const [name] = words;
   if (name === undefined)
-    throw misuse("vlot restore takes a backup, an archive or the directory of a stopped node; see --help");
+    throw usageError(
+      "vlot restore takes a backup, an archive or the directory of a stopped node; see --help",
+    );
   checkCombination(flags, config.origin("dir").kind === "flag");
   const target = targetOf(flags);
   const slots = slotsOfShare(flags.get("shard"));
@@ -117,20 +115,16 @@ export async function restore(
 
 /** Throws ConfigError for a flag that would be ignored. */
 function checkCombination(flags: ReadonlyMap<string, string>, hasDirectory: boolean): void {
-  if (flags.has("keys") !== flags.has("into")) throw misuse("--keys and --into are needed together");
-  if (flags.has("keys") && hasDirectory) throw misuse("--dir cannot be combined with --into");
+  if (flags.has("keys") !== flags.has("into")) throw usageError("--keys and --into are needed together");
+  if (flags.has("keys") && hasDirectory) throw usageError("--dir cannot be combined with --into");
   const unused = flags.has("keys")
     ? ["shard", "rejoin", "lost"]
     : [...keyFlags, ...(flags.has("rejoin") ? [] : ["lost"])];
   const flag = unused.find((each) => flags.has(each));
   if (flag === undefined) return;
-  throw misuse(
+  throw usageError(
     flags.has("keys")
       ? `--${flag} cannot be combined with --into`
       : `--${flag} needs ${flag === "lost" ? "--rejoin" : "--into"}`,
   );
-}
-
-function misuse(text: string): ConfigError {
-  return new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
 }

@@ -4,17 +4,17 @@
 
 import { keySlot } from "../../base/key-slot.ts";
 import type { Address } from "../../config/option.ts";
-import { formatAddress } from "../../config/parse-value.ts";
+import { formatAddress, isSameAddress } from "../../config/parse-value.ts";
 import { tlsAdvice } from "../../health/access-problems.ts";
+import { optionsIn } from "../../health/reply-values.ts";
 import { redirectionOf } from "../../node/membership/join.ts";
-import { systemClock } from "../../platform/system-clock.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import { shownKey } from "../../values/rdb/rdb-error.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { askNode, otherAddresses, reportOf } from "../ask-node.ts";
 import type { NodeTarget } from "../connection-flags.ts";
-import { type Lost, NodeConnection } from "../node-connection.ts";
-import { pause } from "../pause.ts";
+import { NodeConnection, problemIn } from "../node-connection.ts";
+import { Retries } from "../retries.ts";
 
 /** The cluster cannot be reached, or has refused a command. */
 export class ClusterError extends Error {}
@@ -86,9 +86,8 @@ export class RoutedClient {
 
   /** The value of a numeric option of the first node; null if the user may not read it. */
   async option(name: string): Promise<number | null> {
-    const reply = await askNode(this.#nodes[0]!, this.#login, ["CONFIG", "GET", name]);
-    const value = reply.kind === "array" ? reply.items[1] : undefined;
-    return value?.kind === "bulk" ? Number(value.text) : null;
+    const [value] = optionsIn(await askNode(this.#nodes[0]!, this.#login, ["CONFIG", "GET", name])).values();
+    return value === undefined ? null : Number(value);
   }
 
   /** Runs the commands in one pipeline per node, in any order, until each has been answered. Throws ClusterError. */
@@ -98,7 +97,7 @@ export class RoutedClient {
       slot: keySlot(command.key ?? command.args[1]!),
       isRepeated: false,
     }));
-    let stalledSinceMs: number | null = null;
+    let stall: Retries | null = null;
     while (pending.length > 0) {
       const groups = Map.groupBy(pending, ({ slot }) =>
         this.#linkTo(this.#owners.get(slot) ?? this.#nodes[0]!),
@@ -110,11 +109,10 @@ export class RoutedClient {
         if (outcome.status === "rejected") throw outcome.reason;
         return outcome.value;
       });
-      const nowMs = systemClock.monotonicMs();
-      if (left.length < pending.length) stalledSinceMs = null;
-      else if (stalledSinceMs === null) stalledSinceMs = nowMs;
-      else if (nowMs - stalledSinceMs < outageMsMax) await pause(pauseMs);
-      else
+      if (left.length < pending.length) stall = null;
+      // After a redirection, the first retry needs no pause.
+      else if (stall === null) stall = new Retries(outageMsMax, pauseMs);
+      else if (!(await stall.next()))
         throw new ClusterError(
           `the cluster has been unavailable for ${outageMsMax / 1000} s: ${this.#problem}`,
         );
@@ -157,8 +155,9 @@ export class RoutedClient {
       const reply = await link.connection.ask(["SELECT", String(dbIndex)], answerMsMax);
       if (reply.kind === "error" && !temporaryErrors.test(reply.text))
         throw new ClusterError(`${formatAddress(link.address)} refused SELECT ${dbIndex}: ${reply.text}`);
-      if (reply.kind === "error" || reply.kind === "lost") {
-        this.#avoid(link, problemIn(reply));
+      const problem = problemIn(reply);
+      if (problem !== null) {
+        this.#avoid(link, problem);
         return group;
       }
       link.dbIndex = dbIndex;
@@ -170,12 +169,12 @@ export class RoutedClient {
     let failure: string | null = null;
     for (const [at, reply] of replies.entries()) {
       const command = group[at]!;
-      if (reply.kind !== "lost" && !temporaryErrors.test(problemIn(reply))) {
+      const problem = problemIn(reply) ?? "";
+      if (reply.kind !== "lost" && !temporaryErrors.test(problem)) {
         command.answered(reply, command.isRepeated);
         continue;
       }
       left.push(command);
-      const problem = problemIn(reply);
       command.isRepeated ||= reply.kind === "lost" || problem.startsWith("TIMEOUT");
       const owner = redirectionOf(problem);
       if (owner === null) failure = problem;
@@ -188,7 +187,7 @@ export class RoutedClient {
   #learn(slot: number, owner: Address, redirection: string): void {
     this.#owners.set(slot, owner);
     if (this.#problem === "") this.#problem = redirection;
-    if (!this.#nodes.some((node) => isSame(node, owner))) this.#nodes.push(owner);
+    if (!this.#nodes.some((node) => isSameAddress(node, owner))) this.#nodes.push(owner);
   }
 
   /** Sends the next commands for this node's slots to another node, which will redirect or forward them. */
@@ -196,18 +195,8 @@ export class RoutedClient {
     this.#problem = `${formatAddress(address)}: ${problem}`;
     connection.close();
     this.#links.delete(formatAddress(address));
-    for (const [slot, owner] of this.#owners) if (isSame(owner, address)) this.#owners.delete(slot);
-    const at = this.#nodes.findIndex((node) => isSame(node, address));
+    for (const [slot, owner] of this.#owners) if (isSameAddress(owner, address)) this.#owners.delete(slot);
+    const at = this.#nodes.findIndex((node) => isSameAddress(node, address));
     this.#nodes.push(...this.#nodes.splice(at, 1));
   }
-}
-
-/** "" for a successful reply. */
-function problemIn(reply: ReplyValue | Lost): string {
-  if (reply.kind === "lost") return reply.reason;
-  return reply.kind === "error" ? reply.text : "";
-}
-
-function isSame(a: Address, b: Address): boolean {
-  return a.port === b.port && a.host === b.host;
 }

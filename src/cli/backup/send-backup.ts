@@ -3,7 +3,7 @@
 
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { usageError } from "../../config/config-error.ts";
 import type { StoreOptions } from "../../object-store/open-store.ts";
 import type { Progress } from "../progress.ts";
 import { backupObject } from "./backup-url.ts";
@@ -18,11 +18,7 @@ export type BackupWriter = (path: string) => Promise<string>;
 /** Returns the description of the backup. Throws ConfigError if standard output is a terminal. */
 export function backupToStandardOutput(write: BackupWriter): Promise<string> {
   if (process.stdout.isTTY)
-    throw new ConfigError(
-      "BAD_ARGUMENTS",
-      "standard output is a terminal: redirect the backup to a file or a pipe",
-      usageExitStatus,
-    );
+    throw usageError("standard output is a terminal: redirect the backup to a file or a pipe");
   return withScratchFolder(async (folder) => {
     const path = join(folder, "backup");
     const description = await write(path);
@@ -43,10 +39,8 @@ export async function backupToUrl(
 ): Promise<string> {
   const object = backupObject(url, options);
   if (object === null)
-    throw new ConfigError(
-      "BAD_ARGUMENTS",
+    throw usageError(
       `the URL must end with the name of the backup, such as ${url.replace(/\/?$/, "/")}monday.vlot`,
-      usageExitStatus,
     );
   const { store, key } = object;
   const exists = new DownloadError(`${url} already exists: choose another name`);

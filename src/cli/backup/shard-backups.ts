@@ -5,16 +5,17 @@
 import { mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Address } from "../../config/option.ts";
+import { fieldsOf, integerOf, itemsOf } from "../../health/reply-values.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";
 import { askNode, type Unanswered } from "../ask-node.ts";
 import { isEncrypting } from "../encryption.ts";
 import type { Progress } from "../progress.ts";
-import { shardOfFile } from "./shard-of-file.ts";
 import { isOvertaken, slotSources } from "./slot-sources.ts";
 import { copySnapshot } from "./snapshot-copy.ts";
 import { DownloadError, type LentSnapshot } from "./snapshot-download.ts";
+import { shardOfFile } from "./snapshot-files.ts";
 
 /** A slot is handed over in milliseconds. */
 const attemptsMax = 5;
@@ -30,32 +31,18 @@ export function shardFiles(folder: string): readonly string[] {
 
 /** A node of each shard, the leader where one is known; none for a cluster that is not of several. */
 export async function shardNodes(address: Address, login: Credentials | null): Promise<readonly Address[]> {
-  const reply = await askNode(address, login, ["CLUSTER", "SHARDS"]);
-  const shards = reply.kind === "array" ? reply.items : [];
+  const shards = itemsOf(await askNode(address, login, ["CLUSTER", "SHARDS"]));
   return shards.length < 2 ? [] : shards.flatMap((shard) => leaderOf(shard) ?? []);
 }
 
 /** Of a shard in the reply to CLUSTER SHARDS. */
 export function leaderOf(shard: ReplyValue): Address | null {
-  const nodes = fieldsOf(shard).get("nodes");
-  const [first] = nodes?.kind === "array" ? nodes.items : [];
-  const facts = fieldsOf(first);
+  const facts = fieldsOf(itemsOf(fieldsOf(shard).get("nodes"))[0]);
   const host = facts.get("ip");
   const port = (isEncrypting() ? facts.get("tls-port") : undefined) ?? facts.get("port");
   return host?.kind === "bulk" && port?.kind === "integer"
     ? { host: host.text, port: Number(port.value) }
     : null;
-}
-
-/** Of a map as RESP2 has it. */
-export function fieldsOf(value: ReplyValue | undefined): ReadonlyMap<string, ReplyValue> {
-  const items = value?.kind === "array" ? value.items : [];
-  return new Map(
-    items.flatMap((item, at) => {
-      const next = items[at + 1];
-      return at % 2 === 0 && item.kind === "bulk" && next !== undefined ? [[item.text, next]] : [];
-    }),
-  );
 }
 
 export interface ShardBackups {
@@ -114,7 +101,7 @@ async function quiesce(
     Promise.all(nodes.map((node) => askNode(node, login, args)));
   // PREPAREs that a leader had admitted before the first request are applied by the second.
   await askAll();
-  return (await askAll()).map((reply) => (reply.kind === "integer" ? Number(reply.value) : 0));
+  return (await askAll()).map(integerOf);
 }
 
 async function copyAll(

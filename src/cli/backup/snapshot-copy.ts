@@ -3,8 +3,8 @@
 import type { DiskFile } from "../../storage/disk/disk.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";
 import { StorageError } from "../../storage/errors.ts";
-import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import { downloadSnapshot, type LentSnapshot, type SnapshotDownload } from "./snapshot-download.ts";
+import { verifiedSize } from "./snapshot-files.ts";
 
 export interface SnapshotSource extends Pick<SnapshotDownload, "address" | "login" | "format"> {
   readonly progress: SnapshotDownload["progress"];
@@ -24,7 +24,7 @@ export async function copySnapshot(source: SnapshotSource, path: string): Promis
       receive: (bytes) => file.write(bytes, file.sizeBytes),
     });
     file.sync();
-    const checksum = source.format === "rdb" ? checksumOf(file) : checksumOfSnapshot(disk, path);
+    const checksum = source.format === "rdb" ? checksumOf(file) : verifiedSize(path).checksum;
     if (checksum !== snapshot.checksum) throw notAsSent(path);
     return snapshot;
   } catch (error) {
@@ -32,17 +32,6 @@ export async function copySnapshot(source: SnapshotSource, path: string): Promis
     throw error;
   } finally {
     file.close();
-  }
-}
-
-/** Reads the snapshot as a node that starts from it would. Throws StorageError. */
-function checksumOfSnapshot(disk: SystemDisk, path: string): number {
-  const reader = new SnapshotReader(disk, path);
-  try {
-    while (reader.next() !== null);
-    return reader.size.checksum;
-  } finally {
-    reader.close();
   }
 }
 

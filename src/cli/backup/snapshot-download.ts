@@ -10,11 +10,11 @@
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { redirectionOf } from "../../node/membership/join.ts";
-import { systemClock } from "../../platform/system-clock.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { otherAddresses, reportOf } from "../ask-node.ts";
 import { NodeConnection } from "../node-connection.ts";
+import { Retries } from "../retries.ts";
 
 export interface SnapshotDownload {
   readonly address: Address;
@@ -70,8 +70,8 @@ class RunningDownload {
   #attempts = 0;
   /** How many nodes have answered that they are halted. */
   #haltedCount = 0;
-  /** When something last came forward. */
-  #forwardAtMs = systemClock.monotonicMs();
+  /** Since the last progress. */
+  #retries = new Retries(timeoutMs, pauseMs);
 
   constructor(download: SnapshotDownload) {
     this.#download = download;
@@ -84,15 +84,11 @@ class RunningDownload {
     for (;;) {
       const address = this.#snapshot?.address ?? this.#address;
       const connection = new NodeConnection(address, login);
-      try {
-        const problem = (await this.#create(connection)) ?? (await this.#read(connection));
-        if (problem === null && this.#snapshot !== null) return this.#snapshot;
-        if (systemClock.monotonicMs() - this.#forwardAtMs > timeoutMs)
-          throw new DownloadError(`${formatAddress(address)}: ${problem}`);
-      } finally {
-        connection.close();
-      }
-      await new Promise<void>((resolve) => void systemClock.after(pauseMs, resolve));
+      const attempt = async (): Promise<string | null> =>
+        (await this.#create(connection)) ?? this.#read(connection);
+      const problem = await attempt().finally(() => connection.close());
+      if (problem === null && this.#snapshot !== null) return this.#snapshot;
+      if (!(await this.#retries.next())) throw new DownloadError(`${formatAddress(address)}: ${problem}`);
     }
   }
 
@@ -141,7 +137,7 @@ class RunningDownload {
 
   #cameForward(): void {
     this.#attempts = 0;
-    this.#forwardAtMs = systemClock.monotonicMs();
+    this.#retries = new Retries(timeoutMs, pauseMs);
   }
 
   #askAnother(reason: string): string {

@@ -1,19 +1,24 @@
 // Reads the keys of a backup's snapshots one after the other, without building a keyspace.
 
-import { databaseCount } from "../../keyspace/database-count.ts";
 import type { StoredKey } from "../../keyspace/key-entry.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
-import type { KeyReceiver } from "../../keyspace/snapshots/snapshot-loader.ts";
 import { snapshotLoader } from "../../keyspace/snapshots/snapshot.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
 import { slotCount } from "../../sharding/state/slots.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
-import { StorageError } from "../../storage/errors.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import { YoungGarbage } from "../import/young-garbage.ts";
-import { chunksOf, definitionsOfFile, pinsOfFile, shardOfFile, withFormatFaults } from "./shard-of-file.ts";
+import { adoptRest, missingShardError } from "./merged-data.ts";
 import { slotSources } from "./slot-sources.ts";
-import { adoptRest } from "./merged-data.ts";
+import {
+  chunksOf,
+  definitionsOfFile,
+  keyReceivers,
+  pinsOfFile,
+  shardOfFile,
+  verifiedSize,
+  withFormatFaults,
+} from "./snapshot-files.ts";
 
 export interface SnapshotKey extends Pick<StoredKey, "key" | "value" | "expireAtMs"> {
   readonly dbIndex: number;
@@ -30,16 +35,11 @@ export class SnapshotKeys {
   /** Verifies the checksums of all files. Throws StorageError if one is corrupt or missing, or DiskError. */
   constructor(files: readonly string[]) {
     this.#files = files;
-    this.#sizeBytes = files.reduce((sum, path) => sum + verifiedSize(path), 0);
+    this.#sizeBytes = files.reduce((sum, path) => sum + verifiedSize(path).sizeBytes, 0);
     const shards = files.map(shardOfFile);
     const sources = slotSources(shards);
     this.missingSlots = typeof sources === "string" ? sources : "";
-    if (typeof sources === "string" && files.length > 1)
-      throw new StorageError(
-        "SNAPSHOT_DAMAGED",
-        files[0] ?? "",
-        `slots ${sources} are in none of these files: the file of a shard is missing`,
-      );
+    if (typeof sources === "string" && files.length > 1) throw missingShardError(files, sources);
     // A shard may hold keys of a slot that it is still receiving or has given away.
     const ownSource = (_: unknown, slot: number): number =>
       shards[0]!.table.ownerOf(slot) === shards[0]!.id ? 0 : -1;
@@ -70,9 +70,11 @@ export class SnapshotKeys {
     for (const [at, path] of this.#files.entries()) {
       const found: SnapshotKey[] = [];
       const pins = pinsOfFile(path);
-      const isTaken = (dbIndex: number, key: string): boolean =>
-        isWanted(key, dbIndex) && this.#sources[slotOfKey(pins, dbIndex, key)] === at;
-      const loader = snapshotLoader(new Keyspace(0), receivers(isTaken, found));
+      const receivers = keyReceivers((dbIndex, { key, value, expireAtMs }) => {
+        if (isWanted(key, dbIndex) && this.#sources[slotOfKey(pins, dbIndex, key)] === at)
+          found.push({ dbIndex, key, value, expireAtMs });
+      });
+      const loader = snapshotLoader(new Keyspace(0), receivers);
       const reader = new SnapshotReader(new ReadOnlyDisk(), path);
       try {
         for (const chunk of chunksOf(reader)) {
@@ -87,30 +89,5 @@ export class SnapshotKeys {
         reader.close();
       }
     }
-  }
-}
-
-function receivers(
-  isTaken: (dbIndex: number, key: string) => boolean,
-  found: SnapshotKey[],
-): readonly KeyReceiver[] {
-  return Array.from({ length: databaseCount }, (_, index): KeyReceiver & { lastSequence: number } => ({
-    index,
-    lastSequence: 0,
-    restore({ key, value, expireAtMs, sequence }) {
-      this.lastSequence = sequence;
-      if (isTaken(index, key)) found.push({ dbIndex: index, key, value, expireAtMs });
-      return true;
-    },
-  }));
-}
-
-function verifiedSize(path: string): number {
-  const reader = new SnapshotReader(new ReadOnlyDisk(), path);
-  try {
-    while (reader.next() !== null);
-    return reader.sizeBytes;
-  } finally {
-    reader.close();
   }
 }

@@ -1,5 +1,6 @@
 // Reads a change feed from a cluster with ordinary commands: CHANGEFEED LIST and XRANGE.
 
+import { fieldsOf, integerOf, itemsOf, textOf } from "../../health/reply-values.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { ClusterError, type RoutedClient } from "../backup/routed-client.ts";
 
@@ -52,7 +53,7 @@ export function clusterSource(
     const entries = await ask(["XRANGE", key, `(${afterId}`, lastId, "COUNT", String(entriesPerRead)]);
     return entries.map(itemsOf).map(([id, fields]) => ({
       id: textOf(id),
-      fields: new Map(Array.from(pairsOf(fields), ([field, value]) => [field, textOf(value)])),
+      fields: new Map(Array.from(fieldsOf(fields), ([field, value]) => [field, textOf(value)])),
     }));
   };
   const known = new Map<string, ListedStream>();
@@ -60,7 +61,7 @@ export function clusterSource(
   let incompleteSinceMs = Infinity;
   const list = async (): Promise<Listing> => {
     if (final !== null) return final;
-    const feeds = (await ask(["CHANGEFEED", "LIST"])).map(pairsOf);
+    const feeds = (await ask(["CHANGEFEED", "LIST"])).map(fieldsOf);
     const feed = feeds.find((pairs) => textOf(pairs.get("name")) === name);
     if (feed === undefined) {
       if (known.size === 0)
@@ -71,15 +72,15 @@ export function clusterSource(
       return final;
     }
     const streams = itemsOf(feed.get("streams"))
-      .map(pairsOf)
+      .map(fieldsOf)
       .map((pairs) => ({
         key: textOf(pairs.get("key")),
-        isCurrent: textOf(pairs.get("current")) === "1",
+        isCurrent: integerOf(pairs.get("current")) === 1,
         lastId: textOf(pairs.get("last-id")),
-        lastSequence: Number(textOf(pairs.get("last-seq"))),
+        lastSequence: integerOf(pairs.get("last-seq")),
       }));
     for (const stream of streams) known.set(stream.key, stream);
-    const isComplete = textOf(feed.get("complete")) === "1";
+    const isComplete = integerOf(feed.get("complete")) === 1;
     incompleteSinceMs = isComplete ? Infinity : Math.min(incompleteSinceMs, monotonicMs());
     if (monotonicMs() - incompleteSinceMs >= incompleteMsMax)
       throw new ClusterError(
@@ -103,20 +104,4 @@ async function finalListing(known: readonly ListedStream[], read: FeedSource["re
     streams.push({ ...stream, isCurrent: false, lastId });
   }
   return { isComplete: true, isDropped: true, streams };
-}
-
-function itemsOf(reply: ReplyValue | undefined): readonly ReplyValue[] {
-  return reply?.kind === "array" ? reply.items : [];
-}
-
-function pairsOf(reply: ReplyValue | undefined): ReadonlyMap<string, ReplyValue> {
-  const items = itemsOf(reply);
-  const pairs = new Map<string, ReplyValue>();
-  for (let at = 0; at + 1 < items.length; at += 2) pairs.set(textOf(items[at]), items[at + 1]!);
-  return pairs;
-}
-
-function textOf(reply: ReplyValue | undefined): string {
-  if (reply?.kind === "integer") return String(reply.value);
-  return reply?.kind === "bulk" ? reply.text : "";
 }

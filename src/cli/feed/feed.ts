@@ -1,12 +1,13 @@
 // `vlot feed`: prints a change feed of all shards as JSON lines.
 
-import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import type { Environment } from "../../base/environment.ts";
+import { usageError } from "../../config/config-error.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { ClusterError, RoutedClient } from "../backup/routed-client.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
-import { subcommandFlags } from "../flags.ts";
-import { pause } from "../pause.ts";
+import { printUsage, subcommandFlags } from "../flags.ts";
 import { printable } from "../printable.ts";
+import { pause } from "../retries.ts";
 import { lineOf, readPosition, savePosition } from "./feed-lines.ts";
 import { FeedMerge, type StreamPosition } from "./feed-merge.ts";
 import { clusterSource, type FeedSource } from "./feed-source.ts";
@@ -32,22 +33,15 @@ interface Reading {
 }
 
 /** Exit status 0 after `--once` or a signal, 1 when the cluster or the output fails. */
-export async function feed(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function feed(args: readonly string[], env: Environment): Promise<number> {
   const known = ["position", "from", "once", "help", ...connectionFlags];
   const { words, flags } = subcommandFlags("feed", args, known, 2);
-  if (flags.has("help")) {
-    console.log(usage);
-    return 0;
-  }
+  if (flags.has("help")) return printUsage(usage);
   const [node, word] = words;
   if (node === undefined || word === undefined)
-    throw new ConfigError("BAD_ARGUMENTS", "vlot feed needs a node and the name of a feed", usageExitStatus);
+    throw usageError("vlot feed needs a node and the name of a feed");
   const from = flags.get("from") ?? "start";
-  if (from !== "start" && from !== "now")
-    throw new ConfigError("BAD_VALUE", "--from takes start or now", usageExitStatus);
+  if (from !== "start" && from !== "now") throw usageError("--from takes start or now", "BAD_VALUE");
   const name = Buffer.from(word).toString("latin1");
   const reading = { name, path: flags.get("position"), isFromNow: from === "now", isOnce: flags.has("once") };
   try {

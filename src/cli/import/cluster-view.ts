@@ -3,8 +3,10 @@
 
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { itemsOf, textOf } from "../../health/reply-values.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
+import { slotCount } from "../../sharding/state/slots.ts";
 import { askNode, reportOf } from "../ask-node.ts";
 import { sourceNetwork } from "../encryption.ts";
 import { refusal, RedisSourceError, strangeAnswer } from "./redis-source-error.ts";
@@ -25,8 +27,6 @@ export interface ClusterView {
   /** The same in two views that agree. */
   readonly text: string;
 }
-
-const slotCount = 16_384;
 
 /** Whether others than the server at `address` have keys that belong to its own; null when it does not tell this user. */
 export async function isOneOfMany(address: Address, login: Credentials | null): Promise<boolean | null> {
@@ -105,7 +105,7 @@ function addressOf(node: ReplyValue | undefined, asked: Address): Address | null
 /** In the line about itself a node tells of slots that it is giving away, or getting: `[7->-…]`, `[7-<-…]`. */
 async function isMovingSlots(address: Address, login: Credentials | null): Promise<boolean> {
   const reply = await ask(address, login, ["CLUSTER", "NODES"]);
-  const lines = reply.kind === "bulk" || reply.kind === "verbatim" ? reply.text.split("\n") : [];
+  const lines = textOf(reply).split("\n");
   return lines.some((line) => / [^ ]*\bmyself\b/.test(line) && /\[\d+-[<>]-/.test(line));
 }
 
@@ -123,9 +123,4 @@ async function ask(
 
 function located(address: Address, { code, message }: RedisSourceError): RedisSourceError {
   return new RedisSourceError(code, `${formatAddress(address)}: ${message}`);
-}
-
-/** Of an array; none for any other reply. */
-export function itemsOf(reply: ReplyValue | undefined): readonly ReplyValue[] {
-  return reply?.kind === "array" ? reply.items : [];
 }

@@ -2,6 +2,7 @@
 // value and expiry time.
 
 import { digestOfValue } from "../../commands/debug/redis-digest.ts";
+import { infoFields } from "../../health/reply-values.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Value } from "../../values/value.ts";
@@ -11,7 +12,7 @@ import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { counted } from "../counted.ts";
 import { type DumpedKey, dumpedKeys, valueIn } from "./dumped-keys.ts";
 import type { FedShards } from "./fed-shards.ts";
-import { infoFields, type KeyCount, keyCountsIn, type SourceClient } from "./source-client.ts";
+import { type KeyCount, keyCountsIn, type SourceClient } from "./source-client.ts";
 
 export interface ComparisonOptions {
   readonly masters: readonly SourceClient[];

@@ -1,6 +1,7 @@
 // Keys of the source server as DUMP and its expiry commands show them.
 
 import { bytesOf } from "../../base/byte-strings.ts";
+import { textOf } from "../../health/reply-values.ts";
 import type { Value } from "../../values/value.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { isIntact, restoredValue } from "../../rdb/dump.ts";
@@ -42,6 +43,6 @@ export async function dumpedKeys(
 
 /** The value in a reply to DUMP; null for none, and for one that vlot cannot read. */
 export function valueIn(reply: ReplyValue | undefined): Value | null {
-  const payload = bytesOf(reply?.kind === "bulk" ? reply.text : "");
+  const payload = bytesOf(textOf(reply));
   return isIntact(payload) ? restoredValue(payload) : null;
 }

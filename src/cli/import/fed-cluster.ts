@@ -7,13 +7,12 @@ import { followArgs } from "../../commands/raft/live-import.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
-import { systemClock } from "../../platform/system-clock.ts";
 import { systemRandom } from "../../platform/system-random.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { otherAddresses, reportOf } from "../ask-node.ts";
-import { pause } from "../pause.ts";
-import { type Lost, NodeConnection } from "../node-connection.ts";
+import { type Lost, NodeConnection, problemIn } from "../node-connection.ts";
+import { Retries } from "../retries.ts";
 import { FollowError, TakenOverError } from "./follow-error.ts";
 import { toolClientName } from "../../base/tool-client-name.ts";
 
@@ -49,7 +48,7 @@ const endless: OutagePolicy = { outageMsMax: Infinity, say: () => undefined };
 /** One importer of one shard. */
 export class FedCluster {
   readonly #policy: OutagePolicy;
-  #outage: { readonly sinceMs: number; isTold: boolean } | null = null;
+  #outage: { readonly retries: Retries; isTold: boolean } | null = null;
   readonly #login: Credentials | null;
   readonly #importer = randomHex(systemRandom(), 16);
   /** Members, the one first that answers. */
@@ -182,21 +181,19 @@ export class FedCluster {
     }
     if (!this.#hasAnswered || (answer.kind === "error" && !passing.test(answer.text)))
       throw this.#failure(problem);
-    this.#recordOutage(problem);
+    const outage = (this.#outage ??= {
+      retries: new Retries(this.#policy.outageMsMax, pauseMs),
+      isTold: false,
+    });
+    if (!outage.isTold && outage.retries.elapsedMs >= silentOutageMs) {
+      outage.isTold = true;
+      this.#policy.say(`Waiting for the cluster: ${formatAddress(this.address)}: ${problem}`);
+    }
     this.#connection.close();
-    await pause(pauseMs);
+    if (!(await outage.retries.next())) throw this.#failure(problem);
     this.#addresses = [...this.#addresses.slice(1), this.address];
     this.#connection = this.#connect();
     return true;
-  }
-
-  #recordOutage(problem: string): void {
-    const nowMs = systemClock.monotonicMs();
-    const outage = (this.#outage ??= { sinceMs: nowMs, isTold: false });
-    if (nowMs - outage.sinceMs > this.#policy.outageMsMax) throw this.#failure(problem);
-    if (outage.isTold || nowMs - outage.sinceMs < silentOutageMs) return;
-    outage.isTold = true;
-    this.#policy.say(`Waiting for the cluster: ${formatAddress(this.address)}: ${problem}`);
   }
 
   #failure(problem: string): FollowError {
@@ -215,11 +212,6 @@ const advice: readonly (readonly [code: string, meaning: string])[] = [
   ["NOCLUSTER", "the node belongs to no cluster yet: bootstrap one with RAFT.CLUSTER INIT"],
   ["NOAUTH", "authentication required: give --user and --password, or VLOT_REQUIREPASS"],
 ];
-
-function problemIn(answer: ReplyValue | Lost): string | null {
-  if (answer.kind === "lost") return answer.reason;
-  return answer.kind === "error" ? answer.text : null;
-}
 
 function textOf(reply: ReplyValue | Lost): string | null {
   return reply.kind === "bulk" ? reply.text : null;

@@ -5,13 +5,13 @@ import { keySlot } from "../../base/key-slot.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
+import { fieldsOf, itemsOf } from "../../health/reply-values.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { slotCount } from "../../sharding/state/slots.ts";
 import { askNode } from "../ask-node.ts";
-import { fieldsOf, leaderOf } from "../backup/shard-backups.ts";
+import { leaderOf } from "../backup/shard-backups.ts";
 import type { NodeTarget } from "../connection-flags.ts";
 import { callsByShard } from "./call-routing.ts";
-import { itemsOf } from "./cluster-view.ts";
 import { FedCluster, type OutagePolicy } from "./fed-cluster.ts";
 import { FollowError } from "./follow-error.ts";
 

@@ -1,10 +1,11 @@
 // `vlot import --follow`: a running cluster takes over the data of a Redis or Valkey, and all that happens there until it is promoted.
 
-import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
+import type { Environment } from "../../base/environment.ts";
+import { ConfigError, startExitStatus, usageError } from "../../config/config-error.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
 import { withFailuresTold } from "../failures.ts";
-import { subcommandFlags } from "../flags.ts";
+import { printUsage, subcommandFlags } from "../flags.ts";
 import { Progress } from "../progress.ts";
 import type { OutagePolicy } from "./fed-cluster.ts";
 import { FedShards } from "./fed-shards.ts";
@@ -60,15 +61,9 @@ export function isLiveImport(args: readonly string[]): boolean {
 }
 
 /** Follows; the exit status is one of the table in docs/operations.md. */
-export async function runLiveImport(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function runLiveImport(args: readonly string[], env: Environment): Promise<number> {
   const { words, flags } = subcommandFlags("import --follow", args, known, 1);
-  if (flags.has("help")) {
-    console.log(usage);
-    return 0;
-  }
+  if (flags.has("help")) return printUsage(usage);
   const [word] = words;
   const into = flags.get("into") ?? "";
   if (word === undefined || into === "") throw misused("expected redis://host:port and --into host:port");
@@ -141,7 +136,7 @@ async function promoteAsIs(target: FedShards): Promise<void> {
 }
 
 function misused(text: string): ConfigError {
-  return new ConfigError("BAD_ARGUMENTS", `vlot import --follow: ${text}`, usageExitStatus);
+  return usageError(`vlot import --follow: ${text}`);
 }
 
 /** Data and position belong together at any moment, so there is nothing to put in order. A pause of the source ends by itself. */

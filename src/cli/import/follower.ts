@@ -4,8 +4,8 @@
 
 import { systemClock } from "../../platform/system-clock.ts";
 import { counted } from "../counted.ts";
-import { pause } from "../pause.ts";
 import { megabytes } from "../progress.ts";
+import { pause } from "../retries.ts";
 import { CrossShardError } from "./call-routing.ts";
 import type { FedShards } from "./fed-shards.ts";
 import { StartOverError } from "./follow-error.ts";

@@ -1,10 +1,12 @@
 // `vlot import`: the data of a Redis or Valkey, from its files or from the running server, as a new cluster.
 
 import { resolve } from "node:path";
-import { ConfigError, startExitStatus, usageExitStatus } from "../../config/config-error.ts";
+import type { Environment } from "../../base/environment.ts";
+import { startExitStatus, usageError } from "../../config/config-error.ts";
 import { RdbError, type RdbErrorCode } from "../../values/rdb/rdb-error.ts";
 import { encryptConnections, encryptionFlags, encryptionUsage } from "../encryption.ts";
 import { withFailuresTold } from "../failures.ts";
+import { printUsage } from "../flags.ts";
 import { runLiveImport, isLiveImport } from "./follow.ts";
 import { importFile } from "./file-import.ts";
 import { found, foundingArguments, namedDirectory, openVacant, slotsOfShare } from "../founding.ts";
@@ -41,24 +43,14 @@ const advice: Partial<Record<RdbErrorCode, string>> = {
 };
 
 /** Imports; the exit status is one of the table in docs/operations.md. */
-export async function importData(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function importData(args: readonly string[], env: Environment): Promise<number> {
   if (isLiveImport(args)) return runLiveImport(args, env);
   const own = ["skip-damaged", "skip-unsupported", "shard", "quiet", ...encryptionFlags];
   const { words, flags, config } = foundingArguments("import", args, env, own);
-  if (flags.has("help")) {
-    console.log(usage);
-    return 0;
-  }
+  if (flags.has("help")) return printUsage(usage);
   const [source] = words;
   if (source === undefined)
-    throw new ConfigError(
-      "BAD_ARGUMENTS",
-      "vlot import takes an RDB file, an append-only file or redis://host:port",
-      usageExitStatus,
-    );
+    throw usageError("vlot import takes an RDB file, an append-only file or redis://host:port");
   const server = /^\w+:\/\//.test(source) ? redisAddress(source) : null;
   encryptConnections(flags, env, server !== null && (server.isEncrypted || flags.has("tls")));
   const path = namedDirectory("import", config);

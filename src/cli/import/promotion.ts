@@ -3,7 +3,7 @@
 // difference whether another process feeds the cluster, or this one because no other does.
 
 import { systemClock } from "../../platform/system-clock.ts";
-import { pause } from "../pause.ts";
+import { pause } from "../retries.ts";
 import { compare } from "./comparison.ts";
 import type { FedShards } from "./fed-shards.ts";
 import { FollowError } from "./follow-error.ts";

@@ -1,6 +1,6 @@
 // How a running Redis is named: redis://user:password@host:port/db, or rediss:// when it is reached by TLS.
 
-import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import { ConfigError, usageError } from "../../config/config-error.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
@@ -45,7 +45,7 @@ export function redisAddress(source: string): RedisAddress {
 
 function malformed(what: string): ConfigError {
   const text = `${what}: use redis://user:password@host:port/db`;
-  return new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
+  return usageError(text);
 }
 
 /** Null when a % does not stand before two hexadecimal digits, or they spell no text. */

@@ -1,16 +1,15 @@
 // Copies a server that refuses both PSYNC and SYNC, as managed services do, key by key with SCAN and DUMP. Each key is read at another
 // moment, so the copy is consistent only if nobody writes meanwhile.
 
+import { fieldsOf, infoFields, itemsOf } from "../../health/reply-values.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { RdbRecord } from "../../rdb/rdb-reader.ts";
 import { LeftOut } from "../../values/rdb/value-format.ts";
-import { fieldsOf } from "../backup/shard-backups.ts";
 import { counted } from "../counted.ts";
 import type { Progress } from "../progress.ts";
-import { itemsOf } from "./cluster-view.ts";
 import { dumpedKeys } from "./dumped-keys.ts";
 import { type RedisAddress, shownAddress } from "./redis-address.ts";
-import { infoFields, keyCountsIn, SourceClient } from "./source-client.ts";
+import { keyCountsIn, SourceClient } from "./source-client.ts";
 
 const keysPerStep = 200;
 

@@ -1,6 +1,7 @@
 // An ordinary client connection to the server whose data are imported.
 
 import { formatAddress } from "../../config/parse-value.ts";
+import { infoFields, itemsOf } from "../../health/reply-values.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { sourceNetwork } from "../encryption.ts";
 import { NodeConnection } from "../node-connection.ts";
@@ -70,7 +71,7 @@ export class SourceClient {
   /** One step of SCAN in the selected database. */
   async scan(cursor: string, count: number): Promise<{ cursor: string; keys: string[] }> {
     const [reply] = await this.askAll([["SCAN", cursor, "COUNT", String(count)]]);
-    const [next, keys] = reply?.kind === "array" ? reply.items : [];
+    const [next, keys] = itemsOf(reply);
     if (next?.kind !== "bulk" || keys?.kind !== "array") throw this.refusal("SCAN", "unexpected reply");
     return { cursor: next.text, keys: keys.items.flatMap((key) => (key.kind === "bulk" ? [key.text] : [])) };
   }
@@ -85,14 +86,6 @@ export class SourceClient {
     this.#connection = null;
     this.#dbIndex = 0;
   }
-}
-
-/** The fields of a reply to INFO. */
-export function infoFields(reply: ReplyValue | undefined): ReadonlyMap<string, string> {
-  const text = reply?.kind === "bulk" ? reply.text : "";
-  return new Map(
-    [...text.matchAll(/^([^#:\r\n]+):(.*)$/gm)].map(([, name = "", value = ""]) => [name, value]),
-  );
 }
 
 /** By the index of each database that has keys, from the fields of INFO keyspace. */

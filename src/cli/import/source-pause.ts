@@ -1,8 +1,8 @@
 // `--pause-source`: holds back the writes on all masters of the source while the cluster is promoted, and for a day afterwards.
 
 import type { Timer } from "../../base/clock.ts";
+import { itemsOf } from "../../health/reply-values.ts";
 import { systemClock } from "../../platform/system-clock.ts";
-import { itemsOf } from "./cluster-view.ts";
 import { FollowError } from "./follow-error.ts";
 import { shownAddress } from "./redis-address.ts";
 import { RedisSourceError } from "./redis-source-error.ts";

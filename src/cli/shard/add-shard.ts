@@ -4,9 +4,10 @@
 import { quoteArgument } from "../../base/quoting.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { sharedOptionNames } from "../../health/option-rules.ts";
+import { sharedOptionNames } from "../../health/node-view.ts";
 import { forecastOf, prefixesIn, prefixesOfAll } from "../../health/prefix-rules.ts";
 import type { InfoSections } from "../../health/info-fields.ts";
+import { optionsIn } from "../../health/reply-values.ts";
 import { isConfirmed } from "../confirmation.ts";
 import { printable } from "../printable.ts";
 import { checkedPlan, measureMemory } from "./shard-memory.ts";
@@ -221,12 +222,5 @@ async function optionsOf(
   node: Address,
   names = sharedOptionNames,
 ): Promise<ReadonlyMap<string, string>> {
-  const reply = await session.ask(node, ["CONFIG", "GET", ...names]);
-  const texts =
-    reply.kind === "array" ? reply.items.map((item) => (item.kind === "bulk" ? item.text : "")) : [];
-  return new Map(
-    texts.flatMap((name, at) =>
-      at % 2 === 0 ? [[name.replace(/^raft\./, ""), texts[at + 1]!] as const] : [],
-    ),
-  );
+  return optionsIn(await session.ask(node, ["CONFIG", "GET", ...names]));
 }

@@ -2,7 +2,7 @@
 // last, so the same command continues a run that was interrupted.
 
 import type { Address } from "../../config/option.ts";
-import { formatAddress } from "../../config/parse-value.ts";
+import { formatAddress, isSameAddress } from "../../config/parse-value.ts";
 import { checkedPlan, measureMemory } from "./shard-memory.ts";
 import { type LedShard, ShardError, type ShardSession } from "./shard-session.ts";
 import { planDrain } from "./slot-plan.ts";
@@ -17,7 +17,7 @@ export async function removeShard(session: ShardSession, named: Address, isDryRu
   const shards = await shardsToPlanFor(session, isDryRun);
   const info = await session.info(named);
   const shard = shards.find(
-    ({ id, nodes }) => id === info?.get("raft_dbid") || nodes.some((node) => isSame(node, named)),
+    ({ id, nodes }) => id === info?.get("raft_dbid") || nodes.some((node) => isSameAddress(node, named)),
   );
   if (shard === undefined && info?.get("raft_state") === "uninitialized") {
     console.log(`${formatAddress(named)} belongs to no cluster: there is nothing to remove.`);
@@ -40,10 +40,6 @@ export async function removeShard(session: ShardSession, named: Address, isDryRu
   await removeNodes(session, shard, info?.get("raft_node_id") ?? "");
   console.log(`The shard is removed. Its nodes belong to no cluster now, and can be stopped: ${names}.`);
   return 0;
-}
-
-function isSame(one: Address, other: Address): boolean {
-  return one.host === other.host && one.port === other.port;
 }
 
 /** Nodes that do not answer are removed first, while the others have a majority. */

@@ -1,10 +1,11 @@
 // `vlot shard`: its arguments, and what becomes of its errors.
 
-import { ConfigError, usageExitStatus } from "../../config/config-error.ts";
+import type { Environment } from "../../base/environment.ts";
+import { usageError } from "../../config/config-error.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
-import { addressArgument, numberFlag, subcommandFlags } from "../flags.ts";
+import { addressArgument, numberFlag, printUsage, subcommandFlags } from "../flags.ts";
 import { printable } from "../printable.ts";
 import { addShard } from "./add-shard.ts";
 import { removeShard } from "./remove-shard.ts";
@@ -27,22 +28,16 @@ Clients keep running meanwhile. If the command is interrupted, run it again.
 ${connectionUsage}`;
 
 /** Returns the exit status. Throws ConfigError. */
-export async function shard(
-  args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<number> {
+export async function shard(args: readonly string[], env: Environment): Promise<number> {
   const known = ["dry-run", "pin", "no-pin", "timeout", ...connectionFlags, "help"];
   const { words, flags } = subcommandFlags("shard", args, known, 2 + nodesMax);
-  if (flags.has("help")) {
-    console.log(usage);
-    return 0;
-  }
+  if (flags.has("help")) return printUsage(usage);
   const [action, node = "", ...named] = words;
   const nodes = named.map(addressArgument);
   if (action === "add" ? nodes.length === 0 : action !== "remove" || nodes.length !== 1)
-    throw badArguments("use vlot shard add NODE NEW..., or vlot shard remove NODE OLD");
-  if (new Set(nodes.map(formatAddress)).size < nodes.length) throw badArguments("a node is named twice");
-  if (flags.has("pin") && flags.has("no-pin")) throw badArguments("give either --pin or --no-pin");
+    throw usageError("use vlot shard add NODE NEW..., or vlot shard remove NODE OLD");
+  if (new Set(nodes.map(formatAddress)).size < nodes.length) throw usageError("a node is named twice");
+  if (flags.has("pin") && flags.has("no-pin")) throw usageError("give either --pin or --no-pin");
   const { address, login } = nodeTarget(node, flags, env);
   const session = new ShardSession(
     address,
@@ -79,8 +74,4 @@ async function checkAddresses(
     throw new ShardError(
       `${formatAddress(member)} belongs to no cluster: the first address must be a node of the cluster`,
     );
-}
-
-function badArguments(text: string): ConfigError {
-  return new ConfigError("BAD_ARGUMENTS", text, usageExitStatus);
 }

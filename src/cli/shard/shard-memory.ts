@@ -5,6 +5,7 @@ import { type SlotSizes, slotSizesCommand, slotSizesIn } from "../../commands/ra
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { InfoSections } from "../../health/info-fields.ts";
+import { integerOf, itemsOf } from "../../health/reply-values.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { slotCount, slotsOf } from "../../sharding/state/slots.ts";
 import { counted } from "../counted.ts";
@@ -73,7 +74,7 @@ async function estimatedSizesOf(session: ShardSession, { leader, slots }: LedSha
   const [limitBytes = 0, usedBytes = 0] = ["maxmemory", "used_memory"].map((name) => Number(info.get(name)));
   const statistics = ["CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", String(slotCount - 1)];
   const rows = rowsIn(await unlessRefused(session.ask(leader, statistics)));
-  const counts = new Map(rows.map(([slot, fields]) => [numberIn(slot), numberIn(itemsIn(fields)[1])]));
+  const counts = new Map(rows.map(([slot, fields]) => [integerOf(slot), integerOf(itemsOf(fields)[1])]));
   if (rows.length === 0) for (const slot of slotsOf(slots)) counts.set(slot, 1);
   const keyCount = [...counts.values()].reduce((sum, count) => sum + count, 0);
   const bytesPerKey = keyCount === 0 ? 0 : usedBytes / keyCount;
@@ -91,13 +92,13 @@ async function estimatedSizesOf(session: ShardSession, { leader, slots }: LedSha
 async function pinsOf(session: ShardSession, node: Address, slot: number): Promise<string> {
   const pinned = async (subcommand: string): Promise<ReplyValue[]> =>
     rowsIn(await session.retried(() => unlessRefused(session.ask(node, ["CLUSTER", subcommand]))))
-      .filter((row) => numberIn(row[1]) === slot)
+      .filter((row) => integerOf(row[1]) === slot)
       .map((row) => row[0]!);
   const names = [
     ...(await pinned("PINNEDPREFIXES")).map(
       (name) => `prefix ${quoteArgument("text" in name ? name.text : "")}`,
     ),
-    ...(await pinned("PINNEDDBS")).map((index) => `database ${numberIn(index)}`),
+    ...(await pinned("PINNEDDBS")).map((index) => `database ${integerOf(index)}`),
   ];
   return names.length === 0 ? "" : ` (pinned ${names.join(", ")})`;
 }
@@ -113,13 +114,5 @@ async function unlessRefused(asked: Promise<ReplyValue>): Promise<ReplyValue | n
 }
 
 function rowsIn(reply: ReplyValue | null): (readonly ReplyValue[])[] {
-  return itemsIn(reply ?? undefined).map(itemsIn);
-}
-
-function itemsIn(value: ReplyValue | undefined): readonly ReplyValue[] {
-  return value?.kind === "array" ? value.items : [];
-}
-
-function numberIn(value: ReplyValue | undefined): number {
-  return value?.kind === "integer" ? Number(value.value) : 0;
+  return itemsOf(reply).map(itemsOf);
 }

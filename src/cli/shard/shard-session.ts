@@ -4,6 +4,7 @@
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { InfoSections } from "../../health/info-fields.ts";
+import { textOf } from "../../health/reply-values.ts";
 import {
   isUnderWay,
   outgoingMigrationsIn,
@@ -11,11 +12,10 @@ import {
   shardPlacesIn,
 } from "../../health/shard-places.ts";
 import type { Credentials } from "../../peer/hello.ts";
-import { systemClock } from "../../platform/system-clock.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { callNode } from "../ask-node.ts";
-import { commandNetwork, isEncrypting } from "../encryption.ts";
-import { pause } from "../pause.ts";
+import { askNodeWithin } from "../ask-node.ts";
+import { isEncrypting } from "../encryption.ts";
+import { Retries } from "../retries.ts";
 
 /** Why the subcommand cannot go on. With `isTransient`, the step is repeated for a while. */
 export class ShardError extends Error {
@@ -61,14 +61,7 @@ export class ShardSession {
     alsoTransient?: RegExp,
     timeoutMs: number = answerMsMax,
   ): Promise<ReplyValue> {
-    const call = {
-      ...address,
-      credentials: this.#login,
-      args,
-      network: commandNetwork,
-      timeoutMs,
-    };
-    const reply = await callNode(call);
+    const reply = await askNodeWithin(timeoutMs, address, this.#login, args);
     const node = formatAddress(address);
     if (reply.kind === "unreachable") throw new ShardError(`${node} does not answer: ${reply.reason}`, true);
     if (reply.kind !== "error") return reply;
@@ -78,8 +71,7 @@ export class ShardSession {
 
   /** As `ask`, for a reply that is a text. */
   async text(address: Address, args: readonly string[]): Promise<string> {
-    const reply = await this.ask(address, args);
-    return reply.kind === "bulk" || reply.kind === "verbatim" ? reply.text : "";
+    return textOf(await this.ask(address, args));
   }
 
   /** Null if the node does not answer. */
@@ -90,13 +82,11 @@ export class ShardSession {
 
   /** Runs `step` until it throws no transient error. */
   async retried<Result>(step: () => Promise<Result>): Promise<Result> {
-    const untilMs = systemClock.monotonicMs() + this.#timeoutMs;
-    for (; ; await pause(retryMs)) {
+    for (const retries = new Retries(this.#timeoutMs, retryMs); ;) {
       try {
         return await step();
       } catch (error) {
-        if (!(error instanceof ShardError && error.isTransient) || systemClock.monotonicMs() >= untilMs)
-          throw error;
+        if (!(error instanceof ShardError && error.isTransient) || !(await retries.next())) throw error;
       }
     }
   }

@@ -2,8 +2,8 @@
 
 import { formatSlots, slotCount, slotsOf } from "../../sharding/state/slots.ts";
 import { counted } from "../counted.ts";
-import { pause } from "../pause.ts";
 import { megabytes, Progress } from "../progress.ts";
+import { pause } from "../retries.ts";
 import { checkedPlan } from "./shard-memory.ts";
 import { type LedShard, nameOfShard, ShardError, type ShardSession } from "./shard-session.ts";
 import { bytesIn, type ClusterMemory, isShortage, type Plan, sizeOf, type Transfer } from "./slot-plan.ts";

@@ -5,6 +5,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { ApplyState, SkipRequest } from "../../engine/ports/halt-port.ts";
 import { errors } from "../../resp/errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
+import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { raftFacts } from "./facts.ts";
 
@@ -58,17 +59,15 @@ const stateFields = [
   "revision",
 ] as const;
 
-/** The state in the integers of a reply to RAFT.HALT STATE. */
-export function applyStateOf([
-  nodeId = 0,
-  appliedIndex = 0,
-  answeredIndex = 0,
-  haltIndex = 0,
-  haltPosition = 0,
-  answeredPosition = 0,
-  revision = 0,
-]: readonly number[]): ApplyState {
-  return { nodeId, appliedIndex, answeredIndex, answeredPosition, haltIndex, haltPosition, revision };
+/** The state in a reply to RAFT.HALT STATE. A field that an older build does not send is 0, as are all for any other reply. */
+export function applyStateOf(reply: ReplyValue | null): ApplyState {
+  const items = reply?.kind === "array" ? reply.items : [];
+  const state = {} as Record<(typeof stateFields)[number], number>;
+  for (const [at, field] of stateFields.entries()) {
+    const item = items[at];
+    state[field] = item?.kind === "integer" ? Number(item.value) : 0;
+  }
+  return state;
 }
 
 /** The arguments that follow RAFT.SKIP or RAFT.HALT SKIP. */

@@ -1,7 +1,6 @@
 // Whether a client may act as another node, where nodes must prove that by a certificate.
 
-import type { Config } from "../../config/config.ts";
-import { linkEncryptionOf } from "../../config/link-encryption.ts";
+import { type Config, linkEncryptionOf } from "../../config/config.ts";
 import type { ClientPort } from "../../engine/ports/client-port.ts";
 
 /** Whether a node may come on the client's connection. */

@@ -131,8 +131,7 @@ export class SnapshotSources {
     for (; ; yield* this.#pause(loadingPauseMs)) {
       const call = { address, args: ["RAFT.HALT", "STATE"] };
       const reply = replyOf(yield* callback<RemoteAnswer>((done) => callNode(this.#options, call, done)));
-      const items = reply?.kind === "array" ? reply.items : [];
-      const state = applyStateOf(items.map((item) => (item.kind === "integer" ? Number(item.value) : 0)));
+      const state = applyStateOf(reply);
       if (state.nodeId !== to || state.haltIndex !== 0) return 0;
       if (state.revision >= 0) return state.revision;
     }

@@ -1,6 +1,6 @@
 // What the page in the browser gets to show; the page and the server share these records, and nothing else.
 
-import type { Election } from "../../health/elections.ts";
+import type { Election } from "../../health/cluster-poller.ts";
 import type { Finding } from "../../health/finding.ts";
 import type { Headline } from "../../health/headline.ts";
 import type { NodeView } from "../../health/node-view.ts";

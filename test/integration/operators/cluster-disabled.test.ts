@@ -52,7 +52,18 @@ async function grown(
 }
 
 async function inspectAndCopy(place: Place, node: VlotProcess, name: string): Promise<void> {
-  expect(await succeed(place, "doctor", node.address)).not.toMatch(/cluster-enabled|cluster support|DOWN/);
+  const doctor = await runVlot(place, ["doctor", node.address]);
+  expect(doctor.output).toMatch(/^(\d) of \1 nodes answer/);
+  expect(doctor.output).not.toMatch(/cluster-enabled|cluster support|DOWN/);
+  // On a busy machine, writes and syncs really are slow. No other risk may be found.
+  const risks = doctor.output.split("\n").filter((line) => line.startsWith("RISK"));
+  expect(risks.filter((line) => !/one write took \d+ ms|takes \d+ ms to sync the log/.test(line))).toEqual(
+    [],
+  );
+  expect({ status: doctor.status, errors: doctor.errors }).toEqual({
+    status: Math.min(1, risks.length),
+    errors: "",
+  });
   expect(await succeed(place, "top", node.address, "--count", "1")).toMatch(/(\d) of \1 nodes answer/);
   await succeed(place, "backup", node.address, `${name}.backup`);
   await succeed(place, "check", `${name}.backup`);

@@ -1,6 +1,6 @@
-// What a command is: one object with its facts and one handler. From the facts come dispatch, read/write routing, key
-// extraction, COMMAND and its subcommands, ACL categories, statistics and the test grammar. A family's file exports its
-// commands in one array; commands/all-commands.ts lists the families. Adding a command touches one file.
+// What a command is: one object with its metadata ("facts") and one handler. Dispatch, read/write routing, key extraction, COMMAND and its
+// subcommands, ACL categories, statistics and the test grammar are derived from the facts. A family's file declares its commands with
+// `dataCommand`, `localCommand` or `containerCommand` and exports them in one array; commands/all-commands.ts lists the families.
 
 import type { Arguments } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
@@ -69,13 +69,13 @@ export interface CommandFacts {
   /** For a subcommand: the name of its container. */
   readonly container?: string | undefined;
   readonly summary: string;
-  /** The Redis version that brought it, or vlot's for our own. */
+  /** The Redis version that added it, or vlot's version for vlot's own commands. */
   readonly since: string;
   /** What later Redis versions changed in it, oldest first. */
   readonly history?: readonly (readonly [since: string, change: string])[];
-  /** Since when Redis advises against it, and what does its work instead. */
+  /** The Redis version that deprecated it, and its replacement. */
   readonly deprecated?: { readonly since: string; readonly replacedBy: string };
-  /** Nodes use it among themselves; clients have no use for it. */
+  /** Only nodes send it; COMMAND DOCS marks it as `syscmd`. */
   readonly internal?: true;
   readonly group: CommandGroup;
   readonly complexity: string;
@@ -91,12 +91,12 @@ export interface CommandFacts {
   readonly channels?: "first" | "all" | "patterns";
   /** Whether `args[at]` may be a password, which MONITOR and logs of commands hide. A container declares it for its subcommands. */
   isSecret?(args: readonly string[], at: number): boolean;
-  /** Nodes ask it of each other: the cluster password permits it whatever the users are. */
+  /** Nodes send it to each other, so a login with the cluster password may run it regardless of ACL users. */
   readonly isAllowedForNodes?: true;
   /** For a command that covers all keys or subscribers of a standalone Redis: whether it would cover only one of several shards for this client. */
   coversOneShard?(args: readonly string[], client: ShardedClient): boolean;
   /**
-   * The feature level (base/version.ts) that brought it. Until the whole cluster runs at that, a write is refused, and logged scripts,
+   * The feature level (base/version.ts) that added it. Until the whole cluster runs at that level, a write is refused, and logged scripts,
    * transactions and ACL rules do not know the command (`CommandTable.lookupAt`). Left out for the first release.
    */
   readonly level?: number;
@@ -121,52 +121,51 @@ export type Effects =
 
 /**
  * A command on the keyspace: deterministic, synchronous, the same bytes in give the same state and reply on every
- * replica. With flag `write` it goes through the log, else it is a linearizable read. `args[0]` is the command's name.
+ * replica. With `effects` it goes through the log, else it is a linearizable read. `args[0]` is the command's name.
  */
 export interface DataCommand extends CommandFacts, ShardFacts {
   readonly scope: "data";
   /** What a script is charged for a call. Required if scripts can call the command ({@link isForScripts}); the table asserts it. */
   readonly work?: Work;
-  /** Required of every command that goes through the log; the table asserts it. */
+  /** A command goes through the log if it declares these, even if it changes no key. The table asserts that every write does. */
   readonly effects?: Effects;
-  /** For a command on independent keys, as an effect: its share for the key at `at`. A feed must not show keys that it does not match. */
+  /** For a command on independent keys: the part of its effect that concerns the key at `at`, so that a feed shows only matching keys. */
   effectOnKey?(args: readonly string[], at: number): readonly string[];
-  /** For a move of one element, as an effect: a removal and an insertion, so that a feed rebuilds no collection. Null if `db` does not tell them. */
+  /** For a move of one element: its effect as a removal and an insertion, so that a feed rebuilds no collection. Null if they cannot be found from `db`. */
   removalAndInsertion?(args: readonly string[], db: Database): readonly (readonly string[])[] | null;
   /** Whether the call deletes or replaces keys that its arguments do not name. */
   changesUnnamedKeys?(args: readonly string[]): boolean;
   /** Whether its reply can differ between replicas under these rules. Then only read-only scripts may call it. */
   differsBetweenNodes?(rules: LevelRules): boolean;
-  /** It needs only what stays in memory of a key whose value is in the tier, so that value is not prefetched. */
+  /** It needs only the metadata of its keys, which is always in memory, so their values are not prefetched from the tier. */
   readonly ignoresValues?: true;
-  /** It exchanges two databases. */
+  /** It exchanges two databases, and is refused when the cluster has several shards. */
   readonly swapsDatabases?: true;
   /** Redis may send it to replicas although it lacks the flag `write`, so CLIENT PAUSE WRITE holds it. */
   readonly mayReplicate?: true;
   /** What keyspace notifications call its changes of values; the command's name when left out. See engine/key-events.ts. */
   readonly event?: string;
-  /** Whether a call with these arguments may wait for its answer: the client's next commands come after it then. */
+  /** Whether a call with these arguments may block. The client's next commands then wait for its reply. */
   waits?(args: readonly string[]): boolean;
   /**
-   * For a command that takes elements away: gives back those that its answer named, of which `taken` has all texts in a row. Writes
-   * no answer, and drops what the key cannot have any more.
+   * For a blocking pop whose client has disconnected: puts the popped elements back. `taken` has all strings of the reply, in order.
+   * Writes no reply, and drops the elements if the key has another type by now.
    */
   requeue?(context: DataContext, args: readonly string[], taken: readonly string[]): void;
-  /** It goes through the log without the flag `write`: all nodes have to do it together, though it may change no key. */
-  readonly isLogged?: true;
   /** The name or alias of the search index that it reads. The call may answer later (`DataContext.continuation`), so its client's next command waits for it. */
   queriedIndex?(args: readonly string[]): string | undefined;
-  /** For a search command: the indexes or aliases whose keys it needs permission for. The first argument when left out. */
-  namedIndexes?(args: readonly string[]): readonly string[];
-  /** Its first argument is the name of a new index, and the others are the definition. */
-  readonly createsIndex?: true;
-  /** For a call whose reply goes to the client's node, which makes the client's reply of it; null for any other. Not asked within MULTI. */
+  /**
+   * For a search command: the indexes or aliases whose keys it needs permission for. The first argument when left out. With "new", the
+   * first argument names a new index, and the others are its definition.
+   */
+  readonly namedIndexes?: "new" | ((args: readonly string[]) => readonly string[]);
+  /** For a call whose result the client's node turns into the final reply; null for any other call. Not called within MULTI. */
   finishedByClientNode?(args: readonly string[]): Forwarded | null;
-  /** A node that does not lead passes it on whatever follower-mode says: clients give it to any node, and follow no redirection for it. */
+  /** A follower forwards it in every follower-mode, because clients send it to any node and follow no redirect for it. */
   readonly isForAnyNode?: true;
-  /** Passed on, it is answered when the node that got it has applied it as well: there its client may look at what it has done. The client's next command waits for that. */
+  /** A follower that has forwarded it replies only after applying it too, so that the client sees the change there. The client's next command waits for that. */
   readonly isAwaitedHere?: true;
-  /** It runs other commands, for which the permissions of its caller count. */
+  /** It runs other commands, which are checked against its caller's permissions. */
   readonly runsOthers?: true;
   /** It runs Lua, which its first argument names by the text, by its SHA-1, or by the name of a function. */
   readonly script?: "text" | "sha" | "function";
@@ -174,18 +173,18 @@ export interface DataCommand extends CommandFacts, ShardFacts {
   readonly managesScripts?: true;
   /** It is MULTI ... EXEC as one command. */
   readonly isTransaction?: true;
-  /** What it does has changed with feature level 5: it has a caller in the log, who tells what it is to do (`Caller.mayRunLong`). */
+  /** It loads Lua code, whose limits feature level 5 has raised. Its log entry records which limits apply (`Caller.mayRunLong`). */
   readonly goesByLevel?: true;
-  /** The commands that it runs are those of a server whose data are taken over, and the only ones that may change any meanwhile. */
+  /** It runs the commands of a live import, which are the only writes that are allowed while the import lasts. */
   readonly bringsData?: true;
-  /** The database in which it takes room without taking memory. */
-  readonly fills?: (args: readonly string[]) => number;
+  /** The database to which it adds a key without needing memory, as MOVE does. It is refused if that database has the maximum number of keys. */
+  readonly targetDatabase?: (args: readonly string[]) => number;
   /**
-   * What a node without cluster does with it, as redis-cli prepares nodes for one: it has none of what is asked for, or founds a shard
-   * without slots to keep what it is given.
+   * What a node without a cluster does with it, because redis-cli sends it while it adds a node. "has-none": the node replies with an
+   * empty list. "founds": the node first bootstraps a shard without slots, which then stores the data.
    */
   readonly withoutCluster?: "has-none" | "founds";
-  /** An equivalent call that is better to log, such as one without readable passwords: the node that got it puts these arguments in their place. */
+  /** An equivalent call that is better to log, such as one without readable passwords: the node that received it replaces the arguments with these. */
   beforeLogging?(args: readonly string[]): readonly string[];
   run(context: DataContext, args: readonly string[]): void;
   /** The same function as `run`, if that needs no strings: see {@link onBytes}. */
@@ -204,8 +203,8 @@ export function onBytes(handler: BytesHandler): {
 }
 
 /**
- * A command about this connection, this node or the cluster: answered by the node that got it, in every state. With flag `write` it
- * has others write for it.
+ * A command about this connection, this node or the cluster: answered by the node that received it, in every state. With flag `write`
+ * it sends data commands that do the writing.
  */
 export interface LocalCommand extends CommandFacts {
   readonly scope: "local";
@@ -227,8 +226,8 @@ export interface LocalCommand extends CommandFacts {
   /** Only a cluster client or tool sends it. Other clients send CLUSTER INFO to find out what the server is. */
   readonly marksClusterClient?: true;
   /**
-   * For a command whose work is done where the data are: what the leader is to run for it, or null when `run` answers here.
-   * Changes nothing, as it may be asked several times before the leader can be.
+   * The data command that the leader runs in its place, or null if `run` replies on this node. Must have no side effects: it may be
+   * called several times while no leader is reachable.
    */
   forward?(context: LocalContext, args: readonly string[]): Forwarded | null;
   /** Whether the answer depends on users or cluster-wide settings: the node catches up with the leader first (`ClusterPort.catchUp`). */
@@ -256,13 +255,13 @@ export function unlessSpanning(_args: readonly string[], { spansShards }: Sharde
   return !spansShards;
 }
 
-/** A command in the place of another. */
+/** A data command that runs in place of the client's command. */
 export interface Forwarded {
   /** Name and arguments of a data command. */
   readonly args: readonly string[];
   /** If it is not that of the client. */
   readonly dbIndex?: number;
-  /** Answers the client; `encoded` is the whole answer of the leader in the client's protocol, lent for this call. See `Continuation.leave`. */
+  /** Answers the client; `encoded` is the leader's whole reply in the client's protocol, valid only during this call. See `Continuation.leave`. */
   answer(context: LocalContext, encoded: Uint8Array, remainder: Remainder | null): void;
 }
 
@@ -270,14 +269,14 @@ export interface Forwarded {
 export interface ContainerCommand extends CommandFacts {
   readonly scope: "container";
   readonly subcommands: readonly (DataCommand | LocalCommand)[];
-  /** What the word alone does, where it does something: COMMAND. */
+  /** The handler for a call without a subcommand, which only COMMAND has. */
   runAlone?(context: LocalContext, args: readonly string[]): void;
 }
 
 export type RunnableCommand = DataCommand | LocalCommand;
 export type Command = RunnableCommand | ContainerCommand;
 
-/** What the source says about a command. The remaining facts are derived from it. */
+/** What a command declares. The remaining facts are derived from it. */
 export type Declaration<Of extends Command> = Omit<Of, keyof DeclaredFacts | DerivedFact> & DeclaredFacts;
 
 type DerivedFact = "arguments" | "container" | "keySpecs";
@@ -301,12 +300,12 @@ interface DeclaredFacts {
 
 /** Completes the declaration of a data command. Throws if it is malformed. */
 export function dataCommand(declaration: Declaration<DataCommand>): DataCommand {
-  return { ...withDerivedFacts(declaration), scope: "data" };
+  return Object.assign({ ...emptyDataCommand }, declaration, derivedFacts(declaration)) as DataCommand;
 }
 
 /** Completes the declaration of a local command. Throws if it is malformed. */
 export function localCommand(declaration: Declaration<LocalCommand>): LocalCommand {
-  return { ...withDerivedFacts(declaration), scope: "local" };
+  return { ...declaration, ...derivedFacts(declaration), scope: "local" };
 }
 
 /** Completes the declaration of a container. Throws if a subcommand is declared for another container. */
@@ -315,25 +314,112 @@ export function containerCommand(declaration: Declaration<ContainerCommand>): Co
   for (const subcommand of subcommands)
     assert(subcommand.container === name, `a subcommand to be declared as ${name}|${subcommand.name}`);
   const defaults = { arity: runAlone === undefined ? -2 : -1, complexity: "See each subcommand." };
-  return { ...withDerivedFacts({ ...defaults, ...declaration }), scope: "container" };
+  return { ...declaration, ...derivedFacts({ ...defaults, ...declaration }), scope: "container" };
 }
 
-function withDerivedFacts<Declared extends DeclaredFacts>(declaration: Declared) {
-  const { name, syntax = "", keys = [], arity, flags = [], complexity = "O(1)", ...others } = declaration;
+function derivedFacts(
+  declaration: DeclaredFacts,
+): Pick<CommandFacts, DerivedFact | "arity" | "complexity" | "flags" | "name"> {
+  const { name, syntax = "", keys = [], arity, flags = [], complexity = "O(1)" } = declaration;
   const words = name.split("|");
   const specs = parseSyntax(syntax);
   const keySpecs = keySpecsOf(name, keys, specs);
   const count = words.length + wordCountMin(specs);
   return {
-    ...others,
     name: words.at(-1)!,
     container: words.at(-2),
     complexity,
     arity: arity ?? (specs.every(hasFixedLength) ? count : -count),
-    flags: keyRangeOf(keySpecs).movable ? [...flags, "movablekeys" as const] : flags,
+    flags: keyRangeOf(keySpecs).movable ? [...flags, "movablekeys"] : flags,
     keySpecs,
     arguments: specs,
   };
+}
+
+/**
+ * Gives all data commands the same properties in the same order, so that the JIT compiler sees one shape on the hot path. With a mix of
+ * 17 commands, reading 20 properties takes 27 ns instead of 122.
+ */
+const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown> = {
+  scope: "data",
+  name: undefined,
+  container: undefined,
+  summary: undefined,
+  since: undefined,
+  history: undefined,
+  deprecated: undefined,
+  internal: undefined,
+  group: undefined,
+  complexity: undefined,
+  arity: undefined,
+  flags: undefined,
+  categories: undefined,
+  keySpecs: undefined,
+  arguments: undefined,
+  tips: undefined,
+  channels: undefined,
+  isSecret: undefined,
+  isAllowedForNodes: undefined,
+  coversOneShard: undefined,
+  level: undefined,
+  work: undefined,
+  effects: undefined,
+  effectOnKey: undefined,
+  removalAndInsertion: undefined,
+  changesUnnamedKeys: undefined,
+  differsBetweenNodes: undefined,
+  ignoresValues: undefined,
+  swapsDatabases: undefined,
+  mayReplicate: undefined,
+  event: undefined,
+  waits: undefined,
+  requeue: undefined,
+  queriedIndex: undefined,
+  namedIndexes: undefined,
+  finishedByClientNode: undefined,
+  isForAnyNode: undefined,
+  isAwaitedHere: undefined,
+  runsOthers: undefined,
+  script: undefined,
+  managesScripts: undefined,
+  isTransaction: undefined,
+  goesByLevel: undefined,
+  bringsData: undefined,
+  targetDatabase: undefined,
+  withoutCluster: undefined,
+  beforeLogging: undefined,
+  run: undefined,
+  runOnBytes: undefined,
+  routedBy: undefined,
+  usesAllKeys: undefined,
+  changesDefinitions: undefined,
+  usedKeys: undefined,
+  carriesClock: undefined,
+  needsOneShard: undefined,
+  keysInDatabases: undefined,
+  ignoresSlots: undefined,
+  innerCall: undefined,
+  footprint: undefined,
+  split: undefined,
+  conditional: undefined,
+  changesAllShards: undefined,
+  readsEachSlot: undefined,
+  namesInSlots: undefined,
+  namePattern: undefined,
+  pop: undefined,
+  movedEnds: undefined,
+  stores: undefined,
+  addedBytes: undefined,
+  storedType: undefined,
+  replayOn: undefined,
+  drawsRandom: undefined,
+  syntax: undefined,
+  keys: undefined,
+};
+
+/** Whether the command is written to the log, with the flag `write` or without it. */
+export function goesThroughLog({ effects }: DataCommand): boolean {
+  return effects !== undefined;
 }
 
 /** Whether scripts can call the command. */

@@ -528,8 +528,10 @@ export class Execution implements DataContext {
   }
 
   /** The leader cannot know into which database a script will move keys, so none may while any database is full. */
-  #mayOverfill({ fills }: DataCommand): boolean {
-    return this.#someDatabaseIsFull && fills !== undefined && this.keyspace.rules.refusesScriptsWhenFull;
+  #mayOverfill({ targetDatabase }: DataCommand): boolean {
+    return (
+      this.#someDatabaseIsFull && targetDatabase !== undefined && this.keyspace.rules.refusesScriptsWhenFull
+    );
   }
 
   /** Exact up to index 2^33 only, and kept as it is for the entries of clusters below feature level 9. */

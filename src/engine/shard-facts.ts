@@ -1,5 +1,5 @@
 // What a data command declares about several shards: where it runs, how it is divided among shards, and how a slot migration repeats it.
-// A command with one key, or whose keys' values may simply travel to one shard, declares nothing.
+// A command with one key, or whose keys' values can simply be sent to one shard, declares nothing.
 
 import type { LevelRules } from "../base/level-rules.ts";
 import type { Footprint } from "../sharding/state/lock-set.ts";
@@ -18,24 +18,18 @@ import type { DataContext } from "./context.ts";
 export interface ShardFacts {
   /** An argument that is no key, and decides the slot of the call as a key would; undefined when any shard can answer. */
   routedBy?(args: readonly string[]): string | undefined;
-  /** It may read or change any key of its shard, so it waits for all locks of cross-shard transactions. */
-  readonly usesAllKeys?: true;
-  /** With `usesAllKeys`: only those of the selected database. */
-  readonly usesOneDatabase?: true;
+  /** It may read or change any key of its shard, or of the selected database, so it waits for all locks of cross-shard transactions. */
+  readonly usesAllKeys?: "shard" | "database";
   /** It changes users or function libraries, which all shards have in common. */
   readonly changesDefinitions?: true;
   /** For an internal command whose keys no key specification describes. */
   usedKeys?(args: readonly string[]): UsedKeys;
   /** Its first argument is the time of another shard, and its entry must not be stamped earlier. */
   readonly carriesClock?: true;
-  /** Refused as soon as the cluster has several shards. */
-  readonly isForOneShard?: boolean;
-  /** The same for calls with certain arguments. */
+  /** Whether the call is refused, or needs the coordinator, when the cluster has several shards. */
   needsOneShard?(args: readonly string[], pins?: Pins): boolean;
   /** For a command whose keys may be in another database than the selected one: all its keys, in the order of the arguments. */
   keysInDatabases?(args: readonly string[], dbIndex: number): NamedKey[];
-  /** It publishes a message, which the subscribers of all shards get. */
-  readonly reachesAllShards?: true;
   /** Its keys may be in any slots, also in those that migrate. */
   readonly ignoresSlots?: true;
   /** For an internal command that works on the keys of another call: that call. */
@@ -43,15 +37,13 @@ export interface ShardFacts {
   /** For an internal command: the locks that it waits for, if they are not those of its keys. */
   footprint?(args: readonly string[], rules: LevelRules): Footprint;
 
-  /** Divides a call whose keys are on several shards into one call for each shard. */
+  /** Divides a call into one call for each shard: for those that have its keys, or for all if the command has no keys. */
   readonly split?: Splitter;
-  /** The same for a command without keys that covers all shards. */
-  readonly splitOverShards?: Splitter;
   /** Divides a call whose parts depend on what the other shards hold. Not used for a call among others in MULTI. */
   readonly conditional?: Planner;
   /** It changes what all shards must agree on. In every follower-mode, its `conditional` runs on all shards that own slots. */
   readonly changesAllShards?: true;
-  /** Outside MULTI the coordinator reads the shards without locks: it continues a cursor, adds up counts, or draws one key. */
+  /** Outside MULTI the coordinator reads the shards without locks: it continues a cursor, adds up counts, or picks a random key. */
   readonly readsEachSlot?: "cursor" | "count" | "draw";
   /** For a command that lists keys: the names that it finds in some of the shard's slots. */
   namesInSlots?(
@@ -95,7 +87,7 @@ export function usesAllShards({ changesAllShards, group }: DataCommand): boolean
   return group === "search" || changesAllShards === true;
 }
 
-/** The keys that a request uses. They follow the clock in every request that has any. */
+/** The keys that an internal request uses. In its arguments they come right after the clock. */
 export interface UsedKeys {
   readonly keys: readonly NamedKey[];
   readonly isWhole: boolean;

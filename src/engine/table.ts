@@ -10,6 +10,7 @@ import {
   type Command,
   type ContainerCommand,
   fitsArity,
+  goesThroughLog,
   isForScripts,
   type RunnableCommand,
 } from "./command.ts";
@@ -116,7 +117,7 @@ function wrongArity(fullName: string): LookupError {
 }
 
 function commandOf(command: RunnableCommand, fullName: string): FoundCommand {
-  const isWrite = command.scope === "data" && (command.flags.includes("write") || command.isLogged === true);
+  const isWrite = command.scope === "data" && goesThroughLog(command);
   assert(!(isWrite && command.flags.includes("readonly")), `${fullName} to be a write or a read, not both`);
   assert(command.arity !== 0, `${fullName} to have an arity`);
   // An internal command may be a step of a cross-shard transaction, which is charged as well.
@@ -127,8 +128,8 @@ function commandOf(command: RunnableCommand, fullName: string): FoundCommand {
     `${fullName} to declare its work if scripts can call it, and only then`,
   );
   assert(
-    command.scope !== "data" || isWrite === (command.effects !== undefined),
-    `${fullName} to declare its effects if it goes through the log, and only then`,
+    command.scope !== "data" || isWrite || !command.flags.includes("write"),
+    `${fullName} to declare its effects, as it is a write`,
   );
   const beforeLogging = (command.scope === "data" && command.beforeLogging) || null;
   const isForNodes = command.scope === "data" && command.group === "raft" && command.internal === true;

@@ -29,7 +29,7 @@ const changeFacts = {
   complexity: "O(N) with N blocked clients",
   flags: ["write", "admin", "noscript", "no_multi"],
   level: crossShardLevel,
-  usesAllKeys: true,
+  usesAllKeys: "shard",
   syntax: "index:int",
 } as const satisfies Partial<Declaration<DataCommand>>;
 

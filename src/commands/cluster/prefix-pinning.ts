@@ -54,7 +54,7 @@ const changeFacts = {
   complexity: "O(N) with N keys in all databases",
   flags: ["write", "admin", "noscript", "no_multi"],
   level: guaranteesLevel,
-  usesAllKeys: true,
+  usesAllKeys: "shard",
   syntax: "prefix",
 } as const satisfies Partial<Declaration<DataCommand>>;
 

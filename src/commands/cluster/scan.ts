@@ -11,7 +11,7 @@ import { planScan, stepOf } from "./scan-step.ts";
 
 const clusterScan = dataCommand({
   name: "clusterscan",
-  usesAllKeys: true,
+  usesAllKeys: "shard",
   summary: "Iterates over the keys of all shards; the cursor is routed like a key.",
   since: "9.1.0",
   group: "cluster",

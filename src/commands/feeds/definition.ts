@@ -34,7 +34,7 @@ const facts = {
   group: "server",
   flags: ["write", "noscript", "no_multi"],
   level: effectsLevel,
-  usesAllKeys: true,
+  usesAllKeys: "shard",
 } as const satisfies Partial<Declaration<DataCommand>>;
 
 const create = dataCommand({

@@ -19,7 +19,7 @@ const flushHistory: CommandFacts["history"] = [
 
 const flushall = dataCommand({
   name: "flushall",
-  usesAllKeys: true,
+  usesAllKeys: "shard",
   summary: "Deletes all keys of all databases.",
   since: "1.0.0",
   history: flushHistory,
@@ -30,7 +30,7 @@ const flushall = dataCommand({
   categories: ["keyspace", "dangerous"],
   syntax: "flush-type=[ASYNC@4.0.0 | SYNC@6.2.0]",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  splitOverShards: onEveryShard(firstErrorOrFirst),
+  split: onEveryShard(firstErrorOrFirst),
   coversOneShard: unlessSpanning,
   changesUnnamedKeys: () => true,
   run(context, args) {
@@ -44,8 +44,7 @@ const flushall = dataCommand({
 
 const flushdb = dataCommand({
   name: "flushdb",
-  usesAllKeys: true,
-  usesOneDatabase: true,
+  usesAllKeys: "database",
   summary: "Deletes all keys of the selected database.",
   since: "1.0.0",
   history: flushHistory,
@@ -56,7 +55,7 @@ const flushdb = dataCommand({
   categories: ["keyspace", "dangerous"],
   syntax: "flush-type=[ASYNC@4.0.0 | SYNC@6.2.0]",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  splitOverShards: onEveryShard(firstErrorOrFirst),
+  split: onEveryShard(firstErrorOrFirst),
   coversOneShard: unlessSpanning,
   changesUnnamedKeys: () => true,
   run(context, args) {
@@ -70,8 +69,7 @@ const flushdb = dataCommand({
 
 const swapdb = dataCommand({
   name: "swapdb",
-  usesAllKeys: true,
-  isForOneShard: true,
+  usesAllKeys: "shard",
   summary: "Swaps the contents of two databases, for all clients at once.",
   since: "4.0.0",
   group: "server",

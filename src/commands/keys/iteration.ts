@@ -22,8 +22,7 @@ import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
 
 const keys = dataCommand({
   name: "keys",
-  usesAllKeys: true,
-  usesOneDatabase: true,
+  usesAllKeys: "database",
   summary: "Returns the names of all keys that match a pattern, in the order of their creation.",
   since: "1.0.0",
   group: "generic",
@@ -33,9 +32,7 @@ const keys = dataCommand({
   categories: ["keyspace", "dangerous"],
   syntax: "pattern",
   tips: ["request_policy:all_shards", "nondeterministic_output_order"],
-  splitOverShards: onEveryShard(
-    (replies) => replies.find(isErrorReply) ?? arrayReply(replies.flatMap(elementsIn)),
-  ),
+  split: onEveryShard((replies) => replies.find(isErrorReply) ?? arrayReply(replies.flatMap(elementsIn))),
   coversOneShard: unlessSpanning,
   namesInSlots: matchingNamesInSlots,
   namePattern: (args) => args[1],
@@ -59,8 +56,7 @@ const keys = dataCommand({
 
 const scan = dataCommand({
   name: "scan",
-  usesAllKeys: true,
-  usesOneDatabase: true,
+  usesAllKeys: "database",
   summary: "Walks over all keys step by step, from the newest to the oldest.",
   since: "2.8.0",
   history: [["6.0.0", "Takes `TYPE`."]],
@@ -76,7 +72,7 @@ const scan = dataCommand({
   },
   syntax: "cursor:int [MATCH pattern] [COUNT count:int] [TYPE type]@6.0.0",
   tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
-  splitOverShards: (call, layout) => onEveryShard(mergeScans)({ ...call, args: scanArgs(call) }, layout),
+  split: (call, layout) => onEveryShard(mergeScans)({ ...call, args: scanArgs(call) }, layout),
   readsEachSlot: "cursor",
   coversOneShard: unlessSpanning,
   namePattern(args) {
@@ -107,15 +103,14 @@ const scan = dataCommand({
 
 const randomkey = dataCommand({
   name: "randomkey",
-  usesAllKeys: true,
-  usesOneDatabase: true,
+  usesAllKeys: "database",
   summary: "Returns the name of a key drawn at random.",
   since: "1.0.0",
   group: "generic",
   flags: ["readonly"],
   work: drawsKey,
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
-  splitOverShards: onEveryShard((replies) => replies.find((reply) => !isNilReply(reply)) ?? replies[0]!),
+  split: onEveryShard((replies) => replies.find((reply) => !isNilReply(reply)) ?? replies[0]!),
   readsEachSlot: "draw",
   coversOneShard: unlessSpanning,
   namesInSlots: randomNameInSlots,
@@ -135,8 +130,7 @@ const randomkey = dataCommand({
 
 const dbsize = dataCommand({
   name: "dbsize",
-  usesAllKeys: true,
-  usesOneDatabase: true,
+  usesAllKeys: "database",
   summary: "Returns how many keys the selected database holds.",
   since: "1.0.0",
   group: "server",
@@ -144,7 +138,7 @@ const dbsize = dataCommand({
   work: plain,
   categories: ["keyspace"],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
-  splitOverShards: onEveryShard(sumOfReplies),
+  split: onEveryShard(sumOfReplies),
   readsEachSlot: "count",
   coversOneShard: unlessSpanning,
   run(context) {

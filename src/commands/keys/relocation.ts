@@ -105,7 +105,7 @@ const move = dataCommand({
   flags: ["write", "fast"],
   effects: "as-called",
   work: changesKeys,
-  fills: (args) => Number(args[2]),
+  targetDatabase: (args) => Number(args[2]),
   keys: ["RW access update"],
   syntax: "key db:int",
   stores: "move",

@@ -91,7 +91,7 @@ export const scanStepCommand = dataCommand({
   summary: "Internal: runs one shard's step of a SCAN over all shards.",
   complexity: "O(COUNT) plus the number of keys in the first and the last slot of the step.",
   runsOthers: true,
-  usesAllKeys: true,
+  usesAllKeys: "shard",
   work: plainWith({ perCall: 5000, before: scanSteps, multiplies: true }),
   usedKeys(args) {
     const from = Math.min(positionIn(parseCursor(args[callAt + 1] ?? "") ?? 0), endPosition - 1);

@@ -9,7 +9,6 @@ import { publishesMessage } from "../costs/values.ts";
 
 export const publishCommand = dataCommand({
   name: "publish",
-  isLogged: true,
   effects: "from-handler",
   isForAnyNode: true,
   summary: "Sends a message to all who listen to a channel, on every node.",
@@ -21,7 +20,6 @@ export const publishCommand = dataCommand({
   syntax: "channel message",
   mayReplicate: true,
   channels: "first",
-  reachesAllShards: true,
   run(context, args) {
     send(context, args, false);
   },
@@ -29,7 +27,6 @@ export const publishCommand = dataCommand({
 
 const spublish = dataCommand({
   name: "spublish",
-  isLogged: true,
   effects: "from-handler",
   isForAnyNode: true,
   summary: "Sends a message to all who listen to a shard channel, on every node.",

@@ -20,7 +20,6 @@ const call = dataCommand({
   ...facts,
   name: "fcall",
   summary: "Runs a function of a library.",
-  isLogged: true,
   effects: "none",
   keys: callKeys("RW"),
   mayReplicate: true,

@@ -34,7 +34,6 @@ const load = dataCommand({
   summary: "Keeps a Lua script for EVALSHA.",
   complexity: "O(N) on every node, to hash and compile N bytes of source",
   flags: ["noscript", "stale"],
-  isLogged: true,
   effects: "none",
   goesByLevel: true,
   syntax: "script",
@@ -57,7 +56,7 @@ const exists = dataCommand({
   flags: ["noscript"],
   syntax: "sha1...",
   tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],
-  splitOverShards: onEveryShard(mergeScriptExists),
+  split: onEveryShard(mergeScriptExists),
   run({ reply, keyspace }, args) {
     reply.array(args.length - 2);
     for (let at = 2; at < args.length; at++) {
@@ -90,11 +89,10 @@ const flush = dataCommand({
   complexity: "O(N) with N stored scripts",
   history: [["6.2.0", "Takes `ASYNC` and `SYNC`, which make no difference in vlot."]],
   flags: ["noscript"],
-  isLogged: true,
   effects: "none",
   syntax: "flush-type=[ASYNC | SYNC]@6.2.0",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  splitOverShards: onEveryShard(firstErrorOrFirst),
+  split: onEveryShard(firstErrorOrFirst),
   coversOneShard: unlessSpanning,
   run({ reply, keyspace }, args) {
     if (!isFlush(args)) return reply.error(errors.scriptFlushOption);

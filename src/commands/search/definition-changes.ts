@@ -44,7 +44,7 @@ export function definitionCommand({ changeOf, ...facts }: DefinitionCommand): Da
   changesOf.set(facts.name, changeOf);
   return searchCommand({
     ...facts,
-    usesAllKeys: true,
+    usesAllKeys: "shard",
     changesAllShards: true,
     conditional: checkedOnAllShards,
     run(context, args) {
@@ -81,7 +81,7 @@ export const indexCheckCommand = dataCommand({
   flags: ["noscript", "no_multi"],
   level: documentsLevel,
   internal: true,
-  usesAllKeys: true,
+  usesAllKeys: "shard",
   arity: -3,
   syntax: "argument...",
   run: answeringErrors((context, [, ...args]) => {

@@ -32,7 +32,7 @@ const create = definitionCommand({
   flags: ["write", "denyoom", "noscript"],
   arity: -5,
   syntax: "index [option...] SCHEMA field...",
-  createsIndex: true,
+  namedIndexes: "new",
   changeOf(context, [, name = "", ...args]) {
     const { definitions } = context.keyspace;
     if (context.dbIndex !== 0) throw new SearchError(searchErrors.otherDatabase);

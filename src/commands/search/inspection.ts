@@ -21,7 +21,7 @@ const ftInfoCommand: DataCommand = searchCommand({
   since: "1.0.0",
   complexity: "O(K) with K fields; on shards, also a pass over the documents",
   flags: ["readonly", "noscript"],
-  usesAllKeys: true,
+  usesAllKeys: "shard",
   syntax: "index",
   run(context, args) {
     const index = findIndex(context, args, searchErrors.unknownIndex(args[1]!));
@@ -36,7 +36,7 @@ const list = searchCommand({
   since: "2.0.0",
   complexity: "O(N log N) to sort N index names",
   flags: ["readonly", "noscript"],
-  usesAllKeys: true,
+  usesAllKeys: "shard",
   run: (context) => writeSet(context.reply, indexNamesFor(context)),
 });
 

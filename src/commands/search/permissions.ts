@@ -66,7 +66,7 @@ export function deniedIndexOf(
     const schema = definition === undefined ? null : schemaOf(definition);
     return schema !== null && !isPermitted(asker, args, schema, writes);
   };
-  if (command.createsIndex === true) return isDenied(JSON.stringify([args.slice(2)])) ? args[1] : undefined;
+  if (command.namedIndexes === "new") return isDenied(JSON.stringify([args.slice(2)])) ? args[1] : undefined;
   const names = command.namedIndexes?.(args) ?? args.slice(1, 2);
   return names.find((given) => isDenied(definitions.get("index", resolveName(definitions, given) ?? given)));
 }

@@ -61,7 +61,7 @@ export function queryCommand({ parse, ...facts }: QueryCommand): DataCommand {
   queryParsers.set(facts.name, parse);
   return searchCommand({
     ...facts,
-    usesAllKeys: true,
+    usesAllKeys: "shard",
     queriedIndex: (args) => args[1]!,
     run(context, args) {
       const query = parse(args, defaultsFor(context));

@@ -95,7 +95,7 @@ const dumpWords = searchCommand({
   name: "ft.dictdump",
   summary: "Returns the words of a dictionary.",
   flags: ["readonly", "noscript"],
-  usesAllKeys: true,
+  usesAllKeys: "shard",
   syntax: "dict",
   namedIndexes: () => [],
   run(context, args) {

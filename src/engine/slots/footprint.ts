@@ -26,7 +26,7 @@ export function readsByPattern(call: Invocation): boolean {
 
 /** Whether a command other than a transaction may use keys that it does not name. */
 export function usesAnyKey(call: Invocation): boolean {
-  return call.command.usesAllKeys === true || isScript(call) || readsByPattern(call);
+  return call.command.usesAllKeys !== undefined || isScript(call) || readsByPattern(call);
 }
 
 /** The keys that must not be locked when a call begins. */

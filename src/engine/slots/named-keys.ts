@@ -45,7 +45,7 @@ export function routingKeysOf(call: FoundCall, pins: Pins): NamedKey[] {
 /** As `pinOfKey`, for the pin within which a call is expected to stay when it uses keys that it does not name. */
 export function pinOfCall(pins: Pins, call: FoundCall): string | null {
   const { command, dbIndex } = call;
-  if (command.usesAllKeys === true && command.usesOneDatabase !== true) return null;
+  if (command.usesAllKeys === "shard") return null;
   if (isPinned(pins, dbIndex)) return pinName(dbIndex);
   if (pins.prefixes.length === 0 || !isScript(call)) return null;
   const [first = null, ...others] = namedKeysOf(call).map(({ key }) => pinOfKey(pins, dbIndex, key));

@@ -62,7 +62,7 @@ export function usesNamedKeysOnly({
   needsOneShard: needs,
   usesAllKeys,
 }: DataCommand): boolean {
-  return internal !== true && usesAllKeys !== true && needs === undefined && group !== "scripting";
+  return internal !== true && usesAllKeys === undefined && needs === undefined && group !== "scripting";
 }
 
 /** False if the names of the call's keys alone decide their slots. */
@@ -160,7 +160,7 @@ function slotOfTransaction(commands: CommandTable, args: GivenArguments, pins: P
 /** Whether a call that an unsharded cluster has executed would be refused by a sharded one, wherever its keys are. */
 export function needsOneShard(commands: CommandTable, call: Invocation): boolean {
   const { command } = call;
-  if (command.isForOneShard === true || command.needsOneShard?.(call.args) === true) return true;
+  if (command.swapsDatabases === true || command.needsOneShard?.(call.args) === true) return true;
   const slot = slotFromBytes(commands, call, 0, noPins);
   if (slot !== null) return slot === "several";
   return new Set(Array.from(keysTouched(commands, command, call.args), keySlot)).size > 1;

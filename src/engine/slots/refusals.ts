@@ -56,9 +56,7 @@ export function innerRefusalOf(
   const needsAll = isOfScript && caller.seesOneServer === true;
   const refusal = needsAll ? refusalOfAllKeys(keyspace, call) : null;
   if (refusal !== null)
-    return context.spansShards && command.splitOverShards !== undefined
-      ? obstacleToAllKeys(context, call)
-      : refusal;
+    return context.spansShards && command.split !== undefined ? obstacleToAllKeys(context, call) : refusal;
   const foreign = foreignKeyOf(keyspace, call);
   if (foreign !== undefined) return { ...foreign, reason: "other-shard" };
   // A part with a script has locked its whole shard.
@@ -92,12 +90,12 @@ function obstacleToAllKeys(
  * some.
  */
 function refusalOfAllKeys({ pins, shard }: Keyspace, { command, dbIndex }: FoundCall): string | null {
-  if (shard === null || command.usesAllKeys !== true) return null;
+  if (shard === null || command.usesAllKeys === undefined) return null;
   const hasAllKeys =
-    command.usesOneDatabase === true && isPinned(pins, dbIndex)
+    command.usesAllKeys === "database" && isPinned(pins, dbIndex)
       ? shard.standingOf(pinnedSlot(dbIndex)) === "served"
       : shard.servesAllSlots;
   return hasAllKeys
     ? null
-    : crossShardErrors.scriptUsesAllKeys(command.name, command.usesOneDatabase === true);
+    : crossShardErrors.scriptUsesAllKeys(command.name, command.usesAllKeys === "database");
 }

@@ -1,7 +1,7 @@
 // Which commands give way to a reservation (commands/waiting/reservations.ts): those that may remove or replace its element.
 
 import type { Footprint } from "../../sharding/state/lock-set.ts";
-import type { RunnableCommand } from "../command.ts";
+import { goesThroughLog, type RunnableCommand } from "../command.ts";
 import type { CommandTable } from "../table.ts";
 import { transactionOf } from "../transactions/codec.ts";
 import { isBlockedGuard, type WatchedKey } from "../transactions/watch-tokens.ts";
@@ -28,11 +28,11 @@ export function keysTakenBy(
   const takers = watched.some(isBlockedGuard)
     ? []
     : calls.filter((call) =>
-        isScript(call) ? !checksScripts && call.command.isLogged === true : mayTakeElements(call.command),
+        isScript(call) ? !checksScripts && goesThroughLog(call.command) : mayTakeElements(call.command),
       );
   return {
     keys: takers.flatMap(namedKeysOf).map(({ key }) => key),
-    isWhole: takers.some(({ command }) => command.usesAllKeys === true),
+    isWhole: takers.some(({ command }) => command.usesAllKeys !== undefined),
   };
 }
 

@@ -113,5 +113,6 @@ export function onEveryShard(merge: Split["merge"]): Splitter {
 
 /** For a command without keys that covers all shards; undefined for others. */
 export function clusterWideSplitterOf({ command }: Invocation): Splitter | undefined {
-  return command.changesDefinitions === true ? changingDefinitions : command.splitOverShards;
+  if (command.changesDefinitions === true) return changingDefinitions;
+  return command.keySpecs.length === 0 ? command.split : undefined;
 }

@@ -75,7 +75,7 @@ export function refusalWhenFull(
   const isTierFull = keyspace.tier?.isFull === true;
   return refusalOfCalls(request, commands, isTierFull ? errors.tierFull : errors.outOfMemory, (call) => {
     if (isTierFull && addsPendingEntries(keyspace, request.dbIndex, call)) return true;
-    const filled = call.command.fills?.(call.args);
+    const filled = call.command.targetDatabase?.(call.args);
     return needsMemory(call) || (filled !== undefined && keyspace.databases[filled]?.isFull === true);
   });
 }

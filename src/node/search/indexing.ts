@@ -195,7 +195,7 @@ export class Indexing {
   /** A TEMPORARY index must not be dropped while a command that may define it again is under way. */
   #recordUse(write: Invocation): void {
     const { commands, keyspace } = this.#options;
-    if (write.command.usesAllKeys !== true && !isTransaction(write)) return;
+    if (write.command.usesAllKeys === undefined && !isTransaction(write)) return;
     const calls = isTransaction(write)
       ? foundCalls(commands, transactionOf(write.args)?.calls ?? [])
       : [write];

@@ -150,7 +150,7 @@ export class CommandLedger {
 
   #add(command: Command, name: string): void {
     const mayNeedOneShard =
-      command.scope === "data" && (command.isForOneShard === true || !hasOneKeyAtMost(command));
+      command.scope === "data" && (command.swapsDatabases === true || !hasOneKeyAtMost(command));
     const statistics = new CommandStatistics(name, mayNeedOneShard);
     this.#byCommand.set(command, statistics);
     if (!isBetweenNodes(command)) this.#byName.set(name, statistics);

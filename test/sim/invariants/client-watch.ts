@@ -176,7 +176,7 @@ export class ClientWatch implements ClientTap {
     return (
       usesAllShards(found.command) ||
       found.command.changesDefinitions === true ||
-      found.command.splitOverShards !== undefined ||
+      (found.command.split !== undefined && found.command.keySpecs.length === 0) ||
       found.command.needsOneShard?.(args, node.member.replica.stateMachine.keyspace.pins) === true ||
       (isScript({ command: found.command, args }) && args[2] === "0") ||
       slotOfCall(this.#options.commands, { command: found.command, args, dbIndex: 0 }, noPins) === "several"

@@ -115,7 +115,7 @@ export class Coordinator {
     const { pins } = member.sharding.proxy;
     if (usesNamedKeysOnly(call.command) && typeof slotOfCall(commands, call, pins) === "number") return false;
     if (usesAllShards(call.command) || sortsByPatterns(call, pins)) return true;
-    if (call.command.usesAllKeys === true) return clusterWideSplitterOf(call) !== undefined;
+    if (call.command.usesAllKeys !== undefined) return clusterWideSplitterOf(call) !== undefined;
     if (call.command.group === "scripting") {
       if (
         call.command.changesDefinitions === true ||
@@ -126,7 +126,7 @@ export class Coordinator {
         return true;
     }
     const calls = isTransaction(call) ? foundCalls(commands, transactionOf(call.args)?.calls ?? []) : [];
-    if (calls.some(({ command }) => command.usesAllKeys === true && command.swapsDatabases !== true))
+    if (calls.some(({ command }) => command.usesAllKeys !== undefined && command.swapsDatabases !== true))
       return true;
     if (calls.some((inner) => clusterWideSplitterOf(inner) !== undefined || this.#lacksScript(call, inner)))
       return true;
@@ -288,7 +288,7 @@ function sortsByPatterns({ command, args, dbIndex }: SlottedCall, pins: Pins): b
 
 function* knowsShardsFor(session: Session, calls: readonly FoundCall[]): Task<boolean> {
   if (calls.some(isScript) && !(yield* awaitShardLevels(session))) return false;
-  const needsAll = calls.some(({ command }) => command.usesAllKeys === true || usesAllShards(command));
+  const needsAll = calls.some(({ command }) => command.usesAllKeys !== undefined || usesAllShards(command));
   return !needsAll || (yield* awaitSlotOwners(session));
 }
 

@@ -1,6 +1,7 @@
 // Runs a transaction on whichever shards have its keys, attempt after attempt: a client never sees a retry. Only the time in which a shard
 // is unavailable counts towards `leader-wait-timeout`, and not the time in which other transactions have the locks.
 
+import { goesThroughLog } from "../../../engine/command.ts";
 import type { Task } from "../../../base/task.ts";
 import { elementsIn, errorReply, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
 import { type FoundCall, isScript, namedKeysOf } from "../../../engine/slots/footprint.ts";
@@ -76,9 +77,7 @@ class TransactionRun {
     this.#given = transaction;
     this.#checked = checked;
     this.#findings = new Findings(hasRounds ? new Rounds(session) : null);
-    this.#isWrite = transaction.calls.some(
-      ({ command }) => command.flags.includes("write") || command.isLogged === true,
-    );
+    this.#isWrite = transaction.calls.some(({ command }) => goesThroughLog(command));
     this.#isBatch = transaction.callCounts !== undefined;
     this.#untilMs = timeoutAtOf(session);
     this.#mayJoinBatch = hasRounds && this.#isWrite;

@@ -97,7 +97,7 @@ export class GatheredRound {
   readonly #refusalOf = (call: FoundCall): Obstacle | null => {
     const gathering = this.#gathering;
     if (!this.#finder.mayGoOn()) return needsOtherShards;
-    if (call.command.usesAllKeys === true) return this.#refusalOfAllKeys(call);
+    if (call.command.usesAllKeys !== undefined) return this.#refusalOfAllKeys(call);
     const keys = namedKeysOf(call);
     this.#finder.use(call, keys, gathering.canUse);
     return gathering.refusalOfWrite(call, keys, () => this.#tooLargeError());
@@ -105,7 +105,7 @@ export class GatheredRound {
 
   #refusalOfAllKeys({ args, command, dbIndex }: FoundCall): string | null {
     const { keyspace } = this.#context;
-    if (command.splitOverShards === undefined) return crossShardErrors.scriptUsesAllKeys(command.name, false);
+    if (command.split === undefined) return crossShardErrors.scriptUsesAllKeys(command.name, false);
     const pattern =
       this.#view?.isFlushed(keyspace.db(dbIndex)) === true ? undefined : command.namePattern?.(args);
     const listing = pattern === undefined ? null : { dbIndex, key: pattern };
@@ -114,7 +114,7 @@ export class GatheredRound {
     if (!command.flags.includes("write")) return null;
     this.#flushes.push({ args, dbIndex });
     for (const { index } of keyspace.databases)
-      if (index === dbIndex || command.usesOneDatabase !== true) keyspace.feeds.dropForeignEvents(index);
+      if (index === dbIndex || command.usesAllKeys !== "database") keyspace.feeds.dropForeignEvents(index);
     return null;
   }
 

@@ -120,7 +120,7 @@ export class Gathering {
   /** Below feature level 16: why a command must not run in this transaction; null if it may. */
   readonly refusalOf = (call: FoundCall): MissingKey | string | null => {
     if (
-      call.command.usesAllKeys === true ||
+      call.command.usesAllKeys !== undefined ||
       (readsByPattern(call) && !this.#locked.isWhole && !hasPatternKeys(this.#locked, this.#calls))
     )
       return crossShardErrors.needsAllKeys;

@@ -28,7 +28,7 @@ export const actualReplyBytesMax = 4 * replyBytesMax;
 
 /** The keys of a command or MULTI that can be in such a transaction, none for PUBLISH; null if it cannot. */
 export function pipelinedKeysOf(commands: CommandTable, call: FoundCall): readonly NamedKey[] | null {
-  if (call.command.reachesAllShards === true) return [];
+  if (call.command.channels !== undefined && call.command.keySpecs.length === 0) return [];
   const calls = plainCallsOf(commands, call);
   const keys = calls?.flatMap(namedKeysOf) ?? [];
   return keys.length === 0 ? null : keys;

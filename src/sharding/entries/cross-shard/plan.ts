@@ -115,7 +115,8 @@ export function planOf(
   const divided = undeclaredKeys === undefined ? divide(transaction, layout, keyless) : null;
   if (divided === null) {
     const canGather = onAllShards.every(
-      ({ command }) => options.hasRounds && command.usesAllKeys === true && command.changesAllShards !== true,
+      ({ command }) =>
+        options.hasRounds && command.usesAllKeys !== undefined && command.changesAllShards !== true,
     );
     if (!canGather) return crossShardErrors.needsAllKeys;
     for (const shardId of isClusterWide ? layout.owners : [keyless])
@@ -138,12 +139,14 @@ export function planOf(
 /** The pinned database to which a transaction is confined, if it has a command on all keys of that database; else null. */
 export function pinnedDatabaseOf({ calls, watched }: CrossShardTransaction, pins: Pins): number | null {
   const onAllKeys = calls.filter(
-    (call) => call.command.usesAllKeys === true || clusterWideSplitterOf(call) !== undefined,
+    (call) => call.command.usesAllKeys !== undefined || clusterWideSplitterOf(call) !== undefined,
   );
   const dbIndex = onAllKeys[0]?.dbIndex ?? 0;
   if (
     !isPinned(pins, dbIndex) ||
-    !onAllKeys.every(({ command }) => command.usesOneDatabase === true && command.readsEachSlot !== "cursor")
+    !onAllKeys.every(
+      ({ command }) => command.usesAllKeys === "database" && command.readsEachSlot !== "cursor",
+    )
   )
     return null;
   const used = [...calls, ...calls.flatMap(namedKeysOf), ...watched];

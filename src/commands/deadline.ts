@@ -1,28 +1,57 @@
-// A deadline from an amount of time, in Redis' 64 bits: what EXPIRE and its kin, SET and GETEX have in common.
+// A deadline from an amount of time, in Redis' 64 bits: what EXPIRE and its variants, SET and GETEX have in common.
 
-import { int64Max, int64Min } from "../base/numbers/parse-integer.ts";
-import { errorFor } from "../resp/errors.ts";
+import type { ByteString } from "../base/byte-range.ts";
+import { int64Max, int64Min, parseInteger } from "../base/numbers/parse-integer.ts";
+import { errorFor, errors } from "../resp/errors.ts";
 
-/** What an amount counts, and from where. */
-export interface DeadlineScale {
-  readonly unitMs: 1 | 1000;
-  readonly fromMs: number;
-  /** For the error. */
-  readonly commandName: string;
+/** The options of SET by their names in lower case: seconds or milliseconds, from now on or since 1970. */
+export type DeadlineUnit = "ex" | "px" | "exat" | "pxat";
+
+/** Whether `word`, in lower case, is one of the options. */
+export function isDeadlineUnit(word: string): word is DeadlineUnit {
+  return word === "ex" || word === "px" || word === "exat" || word === "pxat";
+}
+
+/** The length of the unit in milliseconds. */
+export function unitMsOf(unit: DeadlineUnit): 1 | 1000 {
+  return unit === "ex" || unit === "exat" ? 1000 : 1;
+}
+
+/** The time from which an amount in this unit counts. */
+export function originMsOf(unit: DeadlineUnit, nowMs: number): number {
+  return unit === "ex" || unit === "px" ? nowMs : 0;
 }
 
 /**
  * The deadline that a 64-bit `amount` means, milliseconds since 1970 (beyond 2^53 to the nearest double); or the text of the
- * error to answer when it leaves 64 bits on the way.
+ * error to answer when it leaves 64 bits on the way. `commandName` is for that text.
  */
-export function deadlineOf(amount: number | bigint, scale: DeadlineScale): number | string {
+export function deadlineOf(
+  amount: number | bigint,
+  unit: DeadlineUnit,
+  nowMs: number,
+  commandName: string,
+): number | string {
   if (typeof amount === "number") {
-    const productMs = amount * scale.unitMs;
-    const deadlineMs = productMs + scale.fromMs;
+    const productMs = amount * unitMsOf(unit);
+    const deadlineMs = productMs + originMsOf(unit, nowMs);
     if (Number.isSafeInteger(productMs) && Number.isSafeInteger(deadlineMs)) return deadlineMs;
   }
-  const productMs = BigInt(amount) * BigInt(scale.unitMs);
-  const deadlineMs = productMs + BigInt(scale.fromMs);
-  if (productMs < int64Min || deadlineMs > int64Max) return errorFor.invalidExpireTime(scale.commandName);
+  const productMs = BigInt(amount) * BigInt(unitMsOf(unit));
+  const deadlineMs = productMs + BigInt(originMsOf(unit, nowMs));
+  if (productMs < int64Min || deadlineMs > int64Max) return errorFor.invalidExpireTime(commandName);
   return Number(deadlineMs);
+}
+
+/** As {@link deadlineOf}, for an argument that must be a positive integer. */
+export function readDeadline(
+  amount: ByteString,
+  unit: DeadlineUnit,
+  nowMs: number,
+  commandName: string,
+): number | string {
+  const value = parseInteger(amount);
+  if (value === null) return errors.notAnInteger;
+  if (value <= 0) return errorFor.invalidExpireTime(commandName);
+  return deadlineOf(value, unit, nowMs, commandName);
 }

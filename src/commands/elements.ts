@@ -1,6 +1,8 @@
 // What the commands of hashes, sets and sorted sets share that take elements in no order of theirs: a step of a walk (HSCAN, SSCAN,
 // ZSCAN), several drawn at random (HRANDFIELD, SRANDMEMBER, ZRANDMEMBER), and some by name that go (HDEL, SREM, ZREM).
 
+import type { Arguments } from "../base/argument-views.ts";
+import type { ByteString } from "../base/byte-range.ts";
 import { matchesGlob } from "../base/glob.ts";
 import { int64Max, parseInteger } from "../base/numbers/parse-integer.ts";
 import type { Collection } from "../values/collections/collection.ts";
@@ -10,6 +12,7 @@ import type { DataContext } from "../engine/context.ts";
 import { distinctPicks, type Positioned, repeatedPicks, repeatedPicksMax, stepFrom } from "./positions.ts";
 import { parseCursor, readScanOptions } from "./scan-arguments.ts";
 import { findCollection, readCollection } from "./typed-entry.ts";
+import { onBytes } from "../engine/command.ts";
 
 /** What such a command takes behind the key. */
 export const walkArguments = "cursor:int [MATCH pattern] [COUNT count:int]";
@@ -101,9 +104,9 @@ export function pickElements<Value extends Collection & Positioned>(
 }
 
 /** Deletes the elements named from `args[2]` on, and answers how many there were. */
-export function deleteElements<Value extends Collection & { delete(name: string): boolean }>(
+export function deleteElements<Value extends Collection & { delete(name: ByteString): boolean }>(
   context: DataContext,
-  args: readonly string[],
+  args: Arguments,
   type: new () => Value,
 ): void {
   const entry = findCollection(context, args[1] ?? "", type);
@@ -114,4 +117,12 @@ export function deleteElements<Value extends Collection & { delete(name: string)
     if (count > 0) context.db.changed(entry);
   }
   context.reply.integer(count);
+}
+
+/** The handler of a command that answers how many elements a collection of this type has. */
+export function countsElements(type: new () => Collection): ReturnType<typeof onBytes> {
+  return onBytes((context, args) => {
+    const entry = readCollection(context, args[1] ?? "", type);
+    if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
+  });
 }

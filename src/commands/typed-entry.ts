@@ -63,7 +63,7 @@ export function keepCollection(
 export function keepCollectionAs(
   event: string,
   db: Database,
-  key: string,
+  key: ByteString,
   { entry, value }: { readonly entry: KeyEntry | undefined; readonly value: Collection },
 ): void {
   if (entry !== undefined) db.changed(entry, event);

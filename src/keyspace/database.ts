@@ -242,16 +242,16 @@ export class Database {
   }
 
   /** Tells clients and feeds of an event that goes with a change and is none of its own. Changes nothing. */
-  notice(key: string, event: string): void {
+  notice(key: ByteString, event: string): void {
     this.#timeline.announceNotice(this.index, key, event);
   }
 
   /** Removes `key`; false when there was none, or only one whose deadline had come. */
-  remove(key: string, event?: string): boolean {
+  remove(key: ByteString, event?: string): boolean {
     const row = this.#keys.table.rowOf(key);
     if (row === 0) return false;
     const live = !this.#isExpired(row);
-    this.#drop(new KeyEntry(this.#keys, row, key), "removed", event);
+    this.#drop(this.#keys.entryFor(row, key), "removed", event);
     return live;
   }
 

@@ -124,7 +124,7 @@ export class Timeline {
   }
 
   /** As `Database.notice`. */
-  announceNotice(dbIndex: number, key: string, event: string): void {
+  announceNotice(dbIndex: number, key: ByteString, event: string): void {
     if (!this.changes.hasSubscribers) return;
     this.#describe("changed", dbIndex, key, event);
     this.changes.announceNotice();

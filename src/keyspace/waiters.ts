@@ -33,9 +33,6 @@ export interface Wait {
   readonly formerId?: number | undefined;
 }
 
-/** The command that waits in order to reserve a key (commands/waiting/reservations.ts). */
-export const reserveName = "raft.reserve";
-
 /** What XREADGROUP with CLAIM waits for beside new entries. */
 export interface Claim {
   /** For how long a pending entry must have been idle. */
@@ -113,8 +110,8 @@ export class Waiters implements ChangeSubscriber {
   term = 0;
   /** How many ids `nextId` has given. Replicated. */
   issuedCount = 0;
-  /** The keys for which some waiter waits in order to reserve them. */
-  readonly reserving = new LockSet();
+  /** For `keysAwaitedBy`, by the names that it has been asked for. */
+  readonly #keysByCommand = new Map<string, LockSet>();
   readonly #all = new Map<number, Waiter>();
   /** By `dbIndex:key`, in the order of arrival. */
   readonly #byKey = new Map<string, Set<Waiter>>();
@@ -162,6 +159,16 @@ export class Waiters implements ChangeSubscriber {
     return this.#all.get(id);
   }
 
+  /** The keys that calls with this first word wait for. It is kept up to date from the first call on, which takes O(waiters). */
+  keysAwaitedBy(name: string): LockSet {
+    let awaited = this.#keysByCommand.get(name);
+    if (awaited !== undefined) return awaited;
+    this.#keysByCommand.set(name, (awaited = new LockSet()));
+    for (const { wait } of this.#all.values())
+      if (wait.args[0] === name) awaited.add({ keys: wait.keys, isWhole: false });
+    return awaited;
+  }
+
   /** The id of the next shared waiter. */
   nextId(): number {
     assert(this.issuedCount < Number.MAX_SAFE_INTEGER - countedIdsFrom, "fewer than 2^52 waiter ids");
@@ -180,7 +187,7 @@ export class Waiters implements ChangeSubscriber {
     this.#all.set(waiter.id, waiter);
     this.#changes.subscribe("waiters", this);
     if (waiter.isShared) this.#newestId = waiter.id;
-    if (waiter.wait.args[0] === reserveName) this.reserving.add({ keys: waiter.wait.keys, isWhole: false });
+    this.#keysByCommand.get(waiter.wait.args[0]!)?.add({ keys: waiter.wait.keys, isWhole: false });
     if (waiter.wait.group !== null) this.#needingKey++;
     for (const key of waiter.wait.keys) {
       const name = `${waiter.dbIndex}:${key}`;
@@ -216,8 +223,7 @@ export class Waiters implements ChangeSubscriber {
   }
 
   #unlink(waiter: Waiter): void {
-    if (waiter.wait.args[0] === reserveName)
-      this.reserving.delete({ keys: waiter.wait.keys, isWhole: false });
+    this.#keysByCommand.get(waiter.wait.args[0]!)?.delete({ keys: waiter.wait.keys, isWhole: false });
     if (waiter.wait.group !== null) this.#needingKey--;
     for (const key of waiter.wait.keys) {
       const name = `${waiter.dbIndex}:${key}`;

@@ -6,9 +6,9 @@
 //
 // It knows no Redis command: a host does what redis.call asks. Nothing is loaded before the first script.
 
-import type { GivenArguments } from "../base/argument-views.ts";
+import type { Arguments, GivenArguments } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
-import { byteAt } from "../base/byte-range.ts";
+import { byteAt, type ByteString, writeBytes } from "../base/byte-range.ts";
 import { lazily } from "../base/lazily.ts";
 import { recordGarbage, recordScriptStart } from "../base/command-garbage.ts";
 import { CallArguments } from "./call-arguments.ts";
@@ -18,7 +18,7 @@ import { type ScriptLimits, tightLimits } from "./limits.ts";
 import loading from "./loading.lua" with { type: "text" };
 import { LuaMachine, type MachineHost, MachineFault, type ReplyPlace } from "./lua-machine.ts";
 import { errorAt, type ReplySink, readValue } from "./value-reader.ts";
-import { ValueWriter, writeLatin1 } from "./value-writer.ts";
+import { ValueWriter } from "./value-writer.ts";
 import { bootstrapOf, redisVersionIn, type Variant } from "./variants.ts";
 import { exchange } from "./write-marks.ts";
 
@@ -86,7 +86,7 @@ interface Base extends Program {
 
 /** The arguments of a run: `args` from `firstKey` on, of which `keyCount` are KEYS. */
 export interface ScriptArguments {
-  readonly args: readonly string[];
+  readonly args: Arguments;
   readonly firstKey: number;
   readonly keyCount: number;
   /** Of a library; null for a script. */
@@ -415,9 +415,10 @@ function writeArguments(machine: LuaMachine, given: ScriptArguments, variant: Va
   return { address, length };
 }
 
-function writeArgument({ bytes, view }: LuaMachine, at: number, text: string): number {
+function writeArgument({ bytes, view }: LuaMachine, at: number, text: ByteString): number {
   view.setInt32(at, text.length, true);
-  return writeLatin1(bytes, at + 4, text);
+  writeBytes(bytes, at + 4, text);
+  return at + 4 + text.length;
 }
 
 /** Keeps the text of an error, where nothing else is expected. */

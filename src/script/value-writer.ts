@@ -3,6 +3,7 @@
 //
 //   value: kind 1, length or count 4, then so many bytes (numbers 8) or values (of a map: pairs)
 
+import { writeBytes } from "../base/byte-range.ts";
 import { formatDouble } from "../base/numbers/format-double.ts";
 
 /** The kinds of values, in replies to Lua and from it. */
@@ -201,7 +202,8 @@ export class ValueWriter {
   }
 
   #write(text: string): void {
-    this.#length = writeLatin1(this.#buffer, this.#length, text);
+    writeBytes(this.#buffer, this.#length, text);
+    this.#length += text.length;
   }
 
   #grow(needed: number): void {
@@ -209,12 +211,4 @@ export class ValueWriter {
     this.#buffer.copy(grown, 0, 0, this.#length);
     this.#buffer = grown;
   }
-}
-
-/** Writes a byte string at `at`, and gives where it ends. A loop is faster than the runtime's function for a short one. */
-export function writeLatin1(buffer: Buffer, at: number, text: string): number {
-  const length = text.length;
-  if (length > loopCharsMax) buffer.latin1Write(text, at, length);
-  else for (let index = 0; index < length; index++) buffer[at + index] = text.charCodeAt(index);
-  return at + length;
 }

@@ -1,6 +1,6 @@
 // The work of commands on streams. A stream counts the entries that a command passes, deleted ones included.
 
-import { equalsString } from "../../base/byte-range.ts";
+import { asString, type ByteString } from "../../base/byte-range.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { StreamGroup } from "../../values/stream/stream-group.ts";
 import { compareIds } from "../../values/stream/stream-id.ts";
@@ -132,13 +132,17 @@ function countStreamsVisits(call: WorkMeter, name: "xread" | "xreadgroup"): numb
 
 /** For XADD with IDMPAUTO. */
 function hashingSteps({ views: args, context: { keyspace } }: WorkMeter): number {
-  if (!keyspace.rules.hasRedis8Commands || equalsString(args[2]!, "*")) return 0;
+  if (!keyspace.rules.hasRedis8Commands || !args.some(isAutomaticId)) return 0;
   const options = readTrimOptions(args, "xadd", { keyspace, isImported: false });
   if (typeof options === "string" || options.idempotency?.messageId !== null) return 0;
   return (
     Math.max(0, args.length - options.end) * stepsPerHashedText +
     bytesOfArguments(args, options.end) * stepsPerHashedByte
   );
+}
+
+function isAutomaticId(word: ByteString): boolean {
+  return word.length === "idmpauto".length && asString(word).toLowerCase() === "idmpauto";
 }
 
 /** For the IDs that XCLAIM names more than once. */

@@ -10,8 +10,8 @@ import {
 import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
-import { type Command, dataCommand } from "../../engine/command.ts";
-import { findCollection, keepCollection } from "../typed-entry.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
+import { findCollection, keepCollection, valueOrNew } from "../typed-entry.ts";
 import { setsFields } from "../costs/elements.ts";
 import { addsFloatToField } from "../costs/strings.ts";
 import { addFields } from "../../engine/effects/rewrites.ts";
@@ -26,14 +26,15 @@ const hincrby = dataCommand({
   work: setsFields,
   keys: ["RW access update"],
   syntax: "key field increment:int",
-  run(context, args) {
+  ...onBytes((context, args) => {
     const { reply } = context;
-    const [, keyName = "", fieldName = "", increment = ""] = args;
-    const amount = parseInteger(increment);
+    const keyName = args[1]!;
+    const fieldName = args[2]!;
+    const amount = parseInteger(args[3]!);
     if (amount === null) return reply.error(errors.notAnInteger);
     const entry = findCollection(context, keyName, HashValue);
     if (entry === null) return;
-    const hash = entry?.value ?? new HashValue();
+    const hash = valueOrNew(context, entry, HashValue);
     const position = hash.positionOf(fieldName);
     const old = position < 0 ? 0 : parseInteger(hash.valueAt(position));
     if (old === null) return reply.error(errors.hashValueNotAnInteger);
@@ -43,7 +44,7 @@ const hincrby = dataCommand({
     hash.setAt(position, fieldName, String(sum));
     keepCollection(context, keyName, entry, hash);
     reply.integer(sum);
-  },
+  }),
 });
 
 const hincrbyfloat = dataCommand({
@@ -64,7 +65,7 @@ const hincrbyfloat = dataCommand({
     if (amount.infinite) return reply.error(errors.notFinite);
     const entry = findCollection(context, keyName, HashValue);
     if (entry === null) return;
-    const hash = entry?.value ?? new HashValue();
+    const hash = valueOrNew(context, entry, HashValue);
     const position = hash.positionOf(fieldName);
     const old = position < 0 ? longDoubleFromInteger(0) : parseLongDouble(hash.valueAt(position));
     if (old === null) return reply.error(errors.hashValueNotAFloat);

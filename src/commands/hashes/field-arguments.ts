@@ -3,8 +3,7 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
-import type { DeadlineScale } from "../deadline.ts";
-import { isDeadlineUnit, scaleOf } from "../strings/deadline.ts";
+import { type DeadlineUnit, isDeadlineUnit, originMsOf, unitMsOf } from "../deadline.ts";
 
 export const fieldsArgument = "FIELDS <numfields:int field...>";
 
@@ -15,12 +14,14 @@ const countMax = 2 ** 31 - 1;
 /** Milliseconds since 1970; or the text of the error to answer. */
 export function readFieldDeadline(
   text: string,
-  { unitMs, fromMs, commandName }: DeadlineScale,
+  unit: DeadlineUnit,
+  nowMs: number,
+  commandName: string,
 ): number | string {
   const amount = parseInteger(text);
   if (amount === null) return errors.notAnInteger;
   if (amount < 0) return errors.fieldExpiryNegative;
-  const deadlineMs = Number(amount) * unitMs + fromMs;
+  const deadlineMs = Number(amount) * unitMsOf(unit) + originMsOf(unit, nowMs);
   return deadlineMs > deadlineMsMax ? errorFor.invalidExpireTime(commandName) : deadlineMs;
 }
 
@@ -108,7 +109,7 @@ export function readAccessOptions(
       options.expiry = "other";
       if (!isDeadlineUnit(word)) continue;
       if (++at === args.length) return valueErrors.expiryMissing;
-      const deadlineMs = readFieldDeadline(args[at] ?? "", scaleOf(word, nowMs, commandName));
+      const deadlineMs = readFieldDeadline(args[at] ?? "", word, nowMs, commandName);
       if (typeof deadlineMs === "string") return deadlineMs;
       options.expiry = deadlineMs;
     } else if (sets && (word === "fnx" || word === "fxx")) {

@@ -5,7 +5,7 @@ import { HashValue } from "../../values/hash/hash-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { type Command, type DataCommand, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import type { DeadlineScale } from "../deadline.ts";
+import { type DeadlineUnit, originMsOf, unitMsOf } from "../deadline.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
 import { wideInteger } from "../wide-integer.ts";
 import { changesElements, findsElements } from "../costs/elements.ts";
@@ -25,19 +25,14 @@ const isSet = 1;
 const isDeleted = 2;
 
 export const fieldExpiryCommands: readonly Command[] = [
-  setter("hexpire", "seconds", 1000, "now"),
-  setter("hpexpire", "milliseconds", 1, "now"),
-  setter("hexpireat", "unix-time-seconds", 1000, "1970"),
-  setter("hpexpireat", "unix-time-milliseconds", 1, "1970"),
-  getter("httl", "seconds that fields have left", (leftMs) => Math.floor((leftMs + 999) / 1000), "now"),
-  getter("hpttl", "milliseconds that fields have left", (leftMs) => leftMs, "now"),
-  getter(
-    "hexpiretime",
-    "expiry times of fields in Unix seconds",
-    (ms) => Math.floor((ms + 999) / 1000),
-    "1970",
-  ),
-  getter("hpexpiretime", "expiry times of fields in Unix milliseconds", (ms) => ms, "1970"),
+  setter("hexpire", "ex", "a number of seconds from now", "seconds:int"),
+  setter("hpexpire", "px", "a number of milliseconds from now", "milliseconds:int"),
+  setter("hexpireat", "exat", "at a Unix time in seconds", "unix-time-seconds:unix-time"),
+  setter("hpexpireat", "pxat", "at a Unix time in milliseconds", "unix-time-milliseconds:unix-time"),
+  getter("httl", "ex", "seconds that fields have left"),
+  getter("hpttl", "px", "milliseconds that fields have left"),
+  getter("hexpiretime", "exat", "expiry times of fields in Unix seconds"),
+  getter("hpexpiretime", "pxat", "expiry times of fields in Unix milliseconds"),
   dataCommand({
     name: "hpersist",
     summary: "Removes the expiry times of fields of a hash.",
@@ -53,16 +48,7 @@ export const fieldExpiryCommands: readonly Command[] = [
   }),
 ];
 
-function setter(
-  name: string,
-  amount: string,
-  unitMs: DeadlineScale["unitMs"],
-  from: "now" | "1970",
-): DataCommand {
-  const when =
-    from === "now"
-      ? `a number of ${amount} from now`
-      : `at a ${unitMs === 1 ? "Unix time in milliseconds" : "Unix time in seconds"}`;
+function setter(name: string, unit: DeadlineUnit, when: string, amount: string): DataCommand {
   return dataCommand({
     name,
     summary: `Lets fields of a hash expire ${when}.`,
@@ -73,19 +59,14 @@ function setter(
     effects: "from-handler",
     work: changesElements,
     keys: ["RW update"],
-    syntax: `key ${amount}:${from === "now" ? "int" : "unix-time"} condition=[NX | XX | GT | LT] ${fieldsArgument}`,
+    syntax: `key ${amount} condition=[NX | XX | GT | LT] ${fieldsArgument}`,
     run(context, args) {
-      expireFields(context, args, { unitMs, fromMs: from === "now" ? context.nowMs : 0, commandName: name });
+      expireFields(context, args, unit, name);
     },
   });
 }
 
-function getter(
-  name: string,
-  what: string,
-  shown: (ms: number) => number,
-  from: "now" | "1970",
-): DataCommand {
+function getter(name: string, unit: DeadlineUnit, what: string): DataCommand {
   return dataCommand({
     name,
     summary: `Returns the ${what}, -1 for one without a TTL, -2 for one that is not there.`,
@@ -96,7 +77,7 @@ function getter(
     work: findsElements,
     keys: ["RO access"],
     syntax: `key ${fieldsArgument}`,
-    ...(from === "now" ? { tips: ["nondeterministic_output"] } : {}),
+    ...(unit === "ex" || unit === "px" ? { tips: ["nondeterministic_output"] } : {}),
     run(context, args) {
       const entry = readCollection(context, args[1] ?? "", HashValue);
       if (entry === null) return;
@@ -105,20 +86,19 @@ function getter(
       context.reply.array(names.length);
       for (const field of names) {
         const deadlineMs = entry === undefined ? noField : deadlineOfField(entry.value, field);
-        const fromMs = from === "now" ? context.nowMs : 0;
-        context.reply.integer(
-          deadlineMs < 0 ? deadlineMs : wideInteger(shown(Math.max(0, deadlineMs - fromMs))),
-        );
+        const leftMs = Math.max(0, deadlineMs - originMsOf(unit, context.nowMs));
+        const amount = unitMsOf(unit) === 1 ? leftMs : Math.floor((leftMs + 999) / 1000);
+        context.reply.integer(deadlineMs < 0 ? deadlineMs : wideInteger(amount));
       }
     },
   });
 }
 
-function expireFields(context: DataContext, args: readonly string[], scale: DeadlineScale): void {
+function expireFields(context: DataContext, args: readonly string[], unit: DeadlineUnit, name: string): void {
   const { db, reply } = context;
   const entry = findCollection(context, args[1] ?? "", HashValue);
   if (entry === null) return;
-  const deadlineMs = readFieldDeadline(args[2] ?? "", scale);
+  const deadlineMs = readFieldDeadline(args[2] ?? "", unit, context.nowMs, name);
   if (typeof deadlineMs === "string") return reply.error(deadlineMs);
   const options = context.keyspace.rules.hasRedis8Commands
     ? readExpiryOptions(args)

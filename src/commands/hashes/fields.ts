@@ -6,7 +6,7 @@ import { HashValue } from "../../values/hash/hash-value.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { deleteElements } from "../elements.ts";
+import { countsElements, deleteElements } from "../elements.ts";
 import { findCollection, keepCollection, readCollection, valueOrNew } from "../typed-entry.ts";
 import { changesElements, findsElements, setsFields } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
@@ -58,7 +58,7 @@ const hsetnx = dataCommand({
   work: setsFields,
   keys: ["RW insert"],
   syntax: "key field value",
-  run(context, args) {
+  ...onBytes((context, args) => {
     const keyName = args[1] ?? "";
     const entry = findCollection(context, keyName, HashValue);
     if (entry === null) return;
@@ -69,7 +69,7 @@ const hsetnx = dataCommand({
       keepCollection(context, keyName, entry, hash);
     }
     context.reply.integer(isNew ? 1 : 0);
-  },
+  }),
 });
 
 const hget = dataCommand({
@@ -117,7 +117,7 @@ const hdel = dataCommand({
   work: changesElements,
   keys: ["RW delete"],
   syntax: "key field...",
-  run: (context, args) => deleteElements(context, args, HashValue),
+  ...onBytes((context, args) => deleteElements(context, args, HashValue)),
 });
 
 const hexists = dataCommand({
@@ -145,10 +145,7 @@ const hlen = dataCommand({
   work: plain,
   keys: ["RO"],
   syntax: "key",
-  ...onBytes((context, args) => {
-    const entry = readCollection(context, args[1] ?? "", HashValue);
-    if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
-  }),
+  ...countsElements(HashValue),
 });
 
 const hstrlen = dataCommand({

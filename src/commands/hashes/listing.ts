@@ -1,7 +1,7 @@
 // All fields of a hash, a walk over them, and some at random: HGETALL, HKEYS, HVALS, HSCAN, HRANDFIELD.
 
 import { HashValue } from "../../values/hash/hash-value.ts";
-import { type Command, dataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import {
   type PickedElements,
   pickElements,
@@ -25,7 +25,7 @@ const hgetall = dataCommand({
   keys: ["RO access"],
   syntax: "key",
   tips: ["nondeterministic_output_order"],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const { reply } = context;
     const entry = readCollection(context, args[1] ?? "", HashValue);
     if (entry === null) return;
@@ -36,7 +36,7 @@ const hgetall = dataCommand({
       hash.writeField(at, reply);
       hash.writeValue(at, reply);
     }
-  },
+  }),
 });
 
 const hkeys = dataCommand({

@@ -1,15 +1,18 @@
 // Setting and dropping deadlines: EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, PERSIST. "Now" is the stamp of the entry, so every
 // replica computes the same deadline; one that has come already deletes the key at once.
 
+import type { Arguments } from "../../base/argument-views.ts";
+import { asString } from "../../base/byte-range.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { type Command, type CommandFacts, dataCommand } from "../../engine/command.ts";
+import { type Command, type CommandFacts, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { deadlineOf, type DeadlineScale } from "../deadline.ts";
+import { deadlineOf, type DeadlineUnit } from "../deadline.ts";
 import { changesKeys } from "../costs/values.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { addExpiry } from "../../engine/effects/rewrites.ts";
+import { keywordTable } from "../keywords.ts";
 
 const conditionHistory: CommandFacts["history"] = [["7.0.0", "Takes `NX`, `XX`, `GT` and `LT`."]];
 
@@ -26,9 +29,7 @@ const expire = dataCommand({
   ignoresValues: true,
   keys: ["RW update"],
   syntax: "key seconds:int condition=[NX | XX | GT | LT]@7.0.0",
-  run(context, args) {
-    expireKey(context, args, { unitMs: 1000, fromMs: context.nowMs, commandName: "expire" });
-  },
+  ...onBytes((context, args) => expireKey(context, args, "ex", "expire")),
 });
 
 const pexpire = dataCommand({
@@ -44,9 +45,7 @@ const pexpire = dataCommand({
   ignoresValues: true,
   keys: ["RW update"],
   syntax: "key milliseconds:int condition=[NX | XX | GT | LT]@7.0.0",
-  run(context, args) {
-    expireKey(context, args, { unitMs: 1, fromMs: context.nowMs, commandName: "pexpire" });
-  },
+  ...onBytes((context, args) => expireKey(context, args, "px", "pexpire")),
 });
 
 const expireat = dataCommand({
@@ -62,9 +61,7 @@ const expireat = dataCommand({
   ignoresValues: true,
   keys: ["RW update"],
   syntax: "key unix-time-seconds:unix-time condition=[NX | XX | GT | LT]@7.0.0",
-  run(context, args) {
-    expireKey(context, args, { unitMs: 1000, fromMs: 0, commandName: "expireat" });
-  },
+  ...onBytes((context, args) => expireKey(context, args, "exat", "expireat")),
 });
 
 const pexpireat = dataCommand({
@@ -80,9 +77,7 @@ const pexpireat = dataCommand({
   ignoresValues: true,
   keys: ["RW update"],
   syntax: "key unix-time-milliseconds:unix-time condition=[NX | XX | GT | LT]@7.0.0",
-  run(context, args) {
-    expireKey(context, args, { unitMs: 1, fromMs: 0, commandName: "pexpireat" });
-  },
+  ...onBytes((context, args) => expireKey(context, args, "pxat", "pexpireat")),
 });
 
 const persist = dataCommand({
@@ -97,55 +92,50 @@ const persist = dataCommand({
   ignoresValues: true,
   keys: ["RW update"],
   syntax: "key",
-  run(context, args) {
+  ...onBytes((context, args) => {
     const entry = context.db.find(args[1] ?? "");
     const had = entry !== undefined && entry.expireAtMs !== 0;
     if (had) context.db.clearExpiry(entry);
     context.reply.integer(had ? 1 : 0);
-  },
+  }),
 });
 
 export const expiryCommands: readonly Command[] = [expire, pexpire, expireat, pexpireat, persist];
 
-interface Conditions {
-  nx: boolean;
-  xx: boolean;
-  gt: boolean;
-  lt: boolean;
-}
+/** The options are bits, so that a call allocates nothing. */
+const conditionBits = { nx: 1, xx: 2, gt: 4, lt: 8 } as const;
+const conditionWords = keywordTable("nx", "xx", "gt", "lt");
 
-function expireKey(context: DataContext, args: readonly string[], scale: DeadlineScale): void {
+function expireKey(context: DataContext, args: Arguments, unit: DeadlineUnit, commandName: string): void {
   const { db, reply } = context;
   const conditions = readConditions(args);
   if (typeof conditions === "string") return reply.error(conditions);
   const amount = parseInteger(args[2] ?? "");
   if (amount === null) return reply.error(errors.notAnInteger);
-  const deadlineMs = deadlineOf(amount, scale);
+  const deadlineMs = deadlineOf(amount, unit, context.nowMs, commandName);
   if (typeof deadlineMs === "string") return reply.error(deadlineMs);
   const entry = db.find(args[1] ?? "");
-  if (entry === undefined || !meets(entry, deadlineMs, conditions)) return reply.integer(0);
+  if (entry === undefined || (conditions & ~conditionsMet(entry, deadlineMs)) !== 0) return reply.integer(0);
   db.setExpiry(entry, deadlineMs);
   reply.integer(1);
 }
 
 /** The options after the amount; or the text of the error to answer. */
-function readConditions(args: readonly string[]): Conditions | string {
-  const found: Conditions = { nx: false, xx: false, gt: false, lt: false };
+function readConditions(args: Arguments): number | string {
+  const { nx, gt, lt } = conditionBits;
+  let found = 0;
   for (let at = 3; at < args.length; at++) {
-    const word = args[at]?.toLowerCase();
-    if (word === "nx" || word === "xx" || word === "gt" || word === "lt") found[word] = true;
-    else return errorFor.unsupportedOption(args[at] ?? "");
+    const word = conditionWords.get(args[at]!);
+    if (word === undefined) return errorFor.unsupportedOption(asString(args[at]!));
+    found |= conditionBits[word];
   }
-  if (found.nx && (found.xx || found.gt || found.lt)) return errors.expireNxConflict;
-  if (found.gt && found.lt) return errors.expireGtLtConflict;
-  return found;
+  if ((found & nx) !== 0 && found !== nx) return errors.expireNxConflict;
+  return (found & gt) !== 0 && (found & lt) !== 0 ? errors.expireGtLtConflict : found;
 }
 
 /** A key without deadline counts as living for ever: no deadline is greater, every one is less. */
-function meets(entry: KeyEntry, deadlineMs: number, conditions: Conditions): boolean {
-  const currentMs = entry.expireAtMs === 0 ? Infinity : entry.expireAtMs;
-  if (conditions.nx && currentMs !== Infinity) return false;
-  if (conditions.xx && currentMs === Infinity) return false;
-  if (conditions.gt && deadlineMs <= currentMs) return false;
-  return !conditions.lt || deadlineMs < currentMs;
+function conditionsMet({ expireAtMs }: KeyEntry, deadlineMs: number): number {
+  const { nx, xx, gt, lt } = conditionBits;
+  if (expireAtMs === 0) return nx | lt;
+  return xx | (deadlineMs > expireAtMs ? gt : 0) | (deadlineMs < expireAtMs ? lt : 0);
 }

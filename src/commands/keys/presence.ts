@@ -1,6 +1,7 @@
 // Whether keys are there, what they hold, and away with them: DEL, UNLINK, EXISTS, TOUCH, TYPE.
 
-import { type Command, dataCommand } from "../../engine/command.ts";
+import type { Arguments } from "../../base/argument-views.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { countingKeys } from "../../engine/slots/splits.ts";
 import { changesKeys } from "../costs/values.ts";
@@ -21,7 +22,7 @@ const del = dataCommand({
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
   split: countingKeys,
   effectOnKey: (args, at) => ["DEL", args[at]!],
-  run: removeKeys,
+  ...onBytes(removeKeys),
 });
 
 const unlink = dataCommand({
@@ -38,7 +39,7 @@ const unlink = dataCommand({
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
   split: countingKeys,
   effectOnKey: (args, at) => ["DEL", args[at]!],
-  run: removeKeys,
+  ...onBytes(removeKeys),
 });
 
 const exists = dataCommand({
@@ -55,11 +56,11 @@ const exists = dataCommand({
   syntax: "key...",
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
   split: countingKeys,
-  run(context, args) {
+  ...onBytes((context, args) => {
     let count = 0;
     for (let at = 1; at < args.length; at++) if (context.db.inspect(args[at] ?? "") !== undefined) count += 1;
     context.reply.integer(count);
-  },
+  }),
 });
 
 const touch = dataCommand({
@@ -102,7 +103,7 @@ const type = dataCommand({
 
 export const presenceCommands: readonly Command[] = [del, unlink, exists, touch, type];
 
-function removeKeys(context: DataContext, args: readonly string[]): void {
+function removeKeys(context: DataContext, args: Arguments): void {
   let count = 0;
   for (let at = 1; at < args.length; at++) if (context.db.remove(args[at] ?? "")) count += 1;
   context.reply.integer(count);

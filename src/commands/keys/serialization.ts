@@ -65,8 +65,7 @@ const restoreFacts: Declaration<DataCommand> = {
     const ttl = parseInteger(args[2] ?? "");
     if (ttl === null) return reply.error(errors.notAnInteger);
     if (ttl < 0) return reply.error(errors.restoreTtlInvalid);
-    const fromMs = options.isAbsolute ? 0 : nowMs;
-    const deadlineMs = ttl === 0 ? 0 : deadlineOf(ttl, { unitMs: 1, fromMs, commandName: "restore" });
+    const deadlineMs = ttl === 0 ? 0 : deadlineOf(ttl, options.isAbsolute ? "pxat" : "px", nowMs, "restore");
     if (typeof deadlineMs === "string") return reply.error(deadlineMs);
     const payload = bytesOf(args[3] ?? "");
     if (!isIntact(payload, context.keyspace.level)) return reply.error(errors.payloadNotIntact);

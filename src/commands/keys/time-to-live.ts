@@ -1,9 +1,11 @@
 // Asking for deadlines: TTL, PTTL, EXPIRETIME, PEXPIRETIME. -2 says that there is no key, -1 that it never expires.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { int64Max } from "../../base/numbers/parse-integer.ts";
-import { type Command, dataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { plain } from "../../engine/limits/work.ts";
+import { type DeadlineUnit, originMsOf, unitMsOf } from "../deadline.ts";
 
 const ttl = dataCommand({
   name: "ttl",
@@ -17,9 +19,7 @@ const ttl = dataCommand({
   keys: ["RO access"],
   syntax: "key",
   tips: ["nondeterministic_output"],
-  run(context, args) {
-    replyDeadline(context, args[1] ?? "", { unitMs: 1000, fromMs: context.nowMs });
-  },
+  ...onBytes((context, args) => replyDeadline(context, args[1] ?? "", "ex")),
 });
 
 const pttl = dataCommand({
@@ -34,9 +34,7 @@ const pttl = dataCommand({
   keys: ["RO access"],
   syntax: "key",
   tips: ["nondeterministic_output"],
-  run(context, args) {
-    replyDeadline(context, args[1] ?? "", { unitMs: 1, fromMs: context.nowMs });
-  },
+  ...onBytes((context, args) => replyDeadline(context, args[1] ?? "", "px")),
 });
 
 const expiretime = dataCommand({
@@ -49,9 +47,7 @@ const expiretime = dataCommand({
   ignoresValues: true,
   keys: ["RO access"],
   syntax: "key",
-  run(context, args) {
-    replyDeadline(context, args[1] ?? "", { unitMs: 1000, fromMs: 0 });
-  },
+  ...onBytes((context, args) => replyDeadline(context, args[1] ?? "", "exat")),
 });
 
 const pexpiretime = dataCommand({
@@ -64,33 +60,26 @@ const pexpiretime = dataCommand({
   ignoresValues: true,
   keys: ["RO access"],
   syntax: "key",
-  run(context, args) {
-    replyDeadline(context, args[1] ?? "", { unitMs: 1, fromMs: 0 });
-  },
+  ...onBytes((context, args) => replyDeadline(context, args[1] ?? "", "pxat")),
 });
 
 export const timeToLiveCommands: readonly Command[] = [ttl, pttl, expiretime, pexpiretime];
 
-interface Scale {
-  readonly unitMs: 1 | 1000;
-  readonly fromMs: number;
-}
-
-function replyDeadline(context: DataContext, name: string, scale: Scale): void {
+function replyDeadline(context: DataContext, name: ByteString, unit: DeadlineUnit): void {
   const entry = context.db.inspect(name);
   if (entry === undefined) context.reply.integer(-2);
   else if (entry.expireAtMs === 0) context.reply.integer(-1);
-  else context.reply.integer(amountOf(entry.expireAtMs, scale));
+  else context.reply.integer(amountOf(entry.expireAtMs, unitMsOf(unit), originMsOf(unit, context.nowMs)));
 }
 
-/** The time from `scale.fromMs` to the deadline in the unit asked for, rounded half up; never negative. */
-function amountOf(deadlineMs: number, scale: Scale): number | bigint {
+/** The time from `fromMs` to the deadline in the unit asked for, rounded half up; never negative. */
+function amountOf(deadlineMs: number, unitMs: 1 | 1000, fromMs: number): number | bigint {
   if (Number.isSafeInteger(deadlineMs)) {
-    const leftMs = Math.max(0, deadlineMs - scale.fromMs);
-    return scale.unitMs === 1 ? leftMs : Math.floor((leftMs + 500) / 1000);
+    const leftMs = Math.max(0, deadlineMs - fromMs);
+    return unitMs === 1 ? leftMs : Math.floor((leftMs + 500) / 1000);
   }
   // A deadline near 2^63 is kept as a double, which may be 2^63 itself.
   const exactMs = BigInt(deadlineMs) > int64Max ? int64Max : BigInt(deadlineMs);
-  const leftMs = exactMs - BigInt(scale.fromMs);
-  return scale.unitMs === 1 ? leftMs : (leftMs + 500n) / 1000n;
+  const leftMs = exactMs - BigInt(fromMs);
+  return unitMs === 1 ? leftMs : (leftMs + 500n) / 1000n;
 }

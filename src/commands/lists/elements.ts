@@ -1,14 +1,16 @@
 // Elements of a list by their place: LLEN, LINDEX, LSET, LRANGE, LTRIM. Places count from 0; negative ones from the end, where
 // the last element is -1.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errors } from "../../resp/errors.ts";
-import { type Command, dataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
 import { walksList } from "../costs/lists.ts";
 import { plain } from "../../engine/limits/work.ts";
+import { countsElements } from "../elements.ts";
 
 const llen = dataCommand({
   name: "llen",
@@ -19,10 +21,7 @@ const llen = dataCommand({
   work: plain,
   keys: ["RO"],
   syntax: "key",
-  run(context, args) {
-    const entry = readCollection(context, args[1] ?? "", ListValue);
-    if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
-  },
+  ...countsElements(ListValue),
 });
 
 const lindex = dataCommand({
@@ -35,7 +34,7 @@ const lindex = dataCommand({
   work: walksList,
   keys: ["RO access"],
   syntax: "key index:int",
-  run(context, args) {
+  ...onBytes((context, args) => {
     const { reply } = context;
     const entry = readCollection(context, args[1] ?? "", ListValue);
     if (entry === null) return;
@@ -46,7 +45,7 @@ const lindex = dataCommand({
     const at = fromStart(place, list.size);
     if (at < 0 || at >= list.size) reply.nil();
     else list.writeTo(reply, at, 1);
-  },
+  }),
 });
 
 const lset = dataCommand({
@@ -88,7 +87,7 @@ const lrange = dataCommand({
   work: walksList,
   keys: ["RO access"],
   syntax: "key start:int stop:int",
-  run(context, args) {
+  ...onBytes((context, args) => {
     const { reply } = context;
     const first = parseInteger(args[2] ?? "");
     const last = parseInteger(args[3] ?? "");
@@ -102,7 +101,7 @@ const lrange = dataCommand({
     if (count <= 0) return reply.array(0);
     reply.array(count);
     list.writeTo(reply, from, count);
-  },
+  }),
 });
 
 const ltrim = dataCommand({
@@ -116,12 +115,12 @@ const ltrim = dataCommand({
   work: walksList,
   keys: ["RW delete"],
   syntax: "key start:int stop:int",
-  run: trim,
+  ...onBytes(trim),
 });
 
 export const listElementCommands: readonly Command[] = [llen, lindex, lset, lrange, ltrim];
 
-function trim(context: DataContext, args: readonly string[]): void {
+function trim(context: DataContext, args: Arguments): void {
   const { reply } = context;
   const first = parseInteger(args[2] ?? "");
   const last = parseInteger(args[3] ?? "");
@@ -136,7 +135,7 @@ function trim(context: DataContext, args: readonly string[]): void {
     list.remove(to, size - to);
     list.remove(0, from);
     if (list.size < size) context.db.changed(entry);
-    else context.db.notice(entry.key, "ltrim");
+    else context.db.notice(entry.name, "ltrim");
   }
   reply.ok();
 }

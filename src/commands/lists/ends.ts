@@ -2,6 +2,7 @@
 
 import type { ByteString } from "../../base/byte-range.ts";
 import type { ListValue } from "../../values/list/list-value.ts";
+import { keywordTable } from "../keywords.ts";
 
 export type ListEnd = "left" | "right";
 
@@ -13,10 +14,11 @@ export const popEvents = { left: "lpop", right: "rpop" } as const;
 export const pushNames = { left: "LPUSH", right: "RPUSH" } as const;
 export const popNames = { left: "LPOP", right: "RPOP" } as const;
 
+const endWords = keywordTable("left", "right");
+
 /** null for any other word. */
-export function parseEnd(word: string): ListEnd | null {
-  const end = word.toLowerCase();
-  return end === "left" || end === "right" ? end : null;
+export function parseEnd(word: ByteString): ListEnd | null {
+  return endWords.get(word) ?? null;
 }
 
 /** `ListValue.expect` has been told of the text. */

@@ -1,12 +1,20 @@
 // An element that goes from one list to another, or to the other end of the same: LMOVE and RPOPLPUSH, and BLMOVE and
 // BRPOPLPUSH, which wait for it.
 
+import { asString, equalsString } from "../../base/byte-range.ts";
+import type { Arguments } from "../../base/argument-views.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
-import { type Command, dataCommand, type DataCommand, type Declaration } from "../../engine/command.ts";
+import {
+  type Command,
+  dataCommand,
+  type DataCommand,
+  type Declaration,
+  onBytes,
+} from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
+import { findCollection, holds, keepCollectionAs, valueOrNew } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsElements } from "../costs/lists.ts";
 import { moveFacts, popAndPush } from "./across-shards.ts";
@@ -21,7 +29,7 @@ import {
   pushTo,
 } from "./ends.ts";
 
-const lmoveFacts: Declaration<DataCommand> = {
+const lmoveFacts = {
   name: "lmove",
   summary: "Moves an element from an end of one list to an end of another, or of the same, and returns it.",
   since: "6.2.0",
@@ -33,15 +41,17 @@ const lmoveFacts: Declaration<DataCommand> = {
   syntax: "source:key destination:key wherefrom=<LEFT | RIGHT> whereto=<LEFT | RIGHT>",
   ...moveFacts((args) => args.slice(3, 5)),
   removalAndInsertion: popAndPush,
-  run(context, args) {
+} as const satisfies Partial<Declaration<DataCommand>>;
+
+const lmove = dataCommand({
+  ...lmoveFacts,
+  ...onBytes((context, args) => {
     const from = parseEnd(args[3] ?? "");
     const to = parseEnd(args[4] ?? "");
     if (from === null || to === null) return context.reply.error(errors.syntax);
     if (!moveElement(context, args, from, to)) context.reply.nil();
-  },
-};
-
-const lmove = dataCommand(lmoveFacts);
+  }),
+});
 
 const blmove = dataCommand({
   ...lmoveFacts,
@@ -49,7 +59,6 @@ const blmove = dataCommand({
   summary:
     "Moves an element from an end of one list to an end of another, or of the same, and waits for it if there is none.",
   flags: ["write", "denyoom", "blocking"],
-  effects: "from-handler",
   syntax: "source:key destination:key wherefrom=<LEFT | RIGHT> whereto=<LEFT | RIGHT> timeout:double",
   waits: always,
   run(context, args) {
@@ -65,7 +74,7 @@ const blmove = dataCommand({
   },
 });
 
-const rpoplpushFacts: Declaration<DataCommand> = {
+const rpoplpushFacts = {
   name: "rpoplpush",
   summary: "Moves the last element of a list to the front of another, or of the same, and returns it.",
   since: "1.2.0",
@@ -77,12 +86,14 @@ const rpoplpushFacts: Declaration<DataCommand> = {
   keys: ["RW access delete", "RW insert"],
   syntax: "source:key destination:key",
   ...moveFacts(() => ["right", "left"]),
-  run(context, args) {
-    if (!moveElement(context, args, "right", "left")) context.reply.nil();
-  },
-};
+} as const satisfies Partial<Declaration<DataCommand>>;
 
-const rpoplpush = dataCommand(rpoplpushFacts);
+const rpoplpush = dataCommand({
+  ...rpoplpushFacts,
+  ...onBytes((context, args) => {
+    if (!moveElement(context, args, "right", "left")) context.reply.nil();
+  }),
+});
 
 const brpoplpush = dataCommand({
   ...rpoplpushFacts,
@@ -93,7 +104,6 @@ const brpoplpush = dataCommand({
   history: [["6.0.0", "`timeout` may have a fraction."]],
   deprecated: { since: "6.2.0", replacedBy: "`BLMOVE` with `RIGHT` and `LEFT`" },
   flags: ["write", "denyoom", "blocking"],
-  effects: "from-handler",
   syntax: "source:key destination:key timeout:double",
   waits: always,
   run(context, args) {
@@ -115,22 +125,24 @@ function moveOrWait(context: DataContext, args: readonly string[], from: ListEnd
 }
 
 /** Moves an element from the list that `args[1]` names to that of `args[2]`; false, without an answer, when there is none. */
-function moveElement(context: DataContext, args: readonly string[], from: ListEnd, to: ListEnd): boolean {
-  const sourceEntry = findCollection(context, args[1] ?? "", ListValue);
+function moveElement(context: DataContext, args: Arguments, from: ListEnd, to: ListEnd): boolean {
+  // As a string, because the database has only one entry for keys that are ranges.
+  const sourceKey = asString(args[1]!);
+  const sourceEntry = findCollection(context, sourceKey, ListValue);
   if (sourceEntry === null) return true;
   if (sourceEntry === undefined) return false;
   const destinationKey = args[2] ?? "";
   const destinationEntry = findCollection(context, destinationKey, ListValue);
   if (destinationEntry === null) return true;
   const text = popFrom(sourceEntry.value, from);
-  const list = destinationEntry?.value ?? new ListValue();
+  const list = valueOrNew(context, destinationEntry, ListValue);
   list.expect(text.length);
   pushTo(list, to, text);
   const { db } = context;
   keepCollectionAs(pushEvents[to], db, destinationKey, { entry: destinationEntry, value: list });
-  if (sourceEntry.key !== destinationKey) db.changed(sourceEntry, popEvents[from]);
-  else db.notice(sourceEntry.key, popEvents[from]);
-  if (context.effects.isOn) addMove(context, args, { element: text, from, to });
+  if (!equalsString(destinationKey, sourceKey)) db.changed(sourceEntry, popEvents[from]);
+  else db.notice(sourceKey, popEvents[from]);
+  if (context.effects.isOn) addMove(context, args.map(asString), { element: text, from, to });
   context.reply.bulk(text);
   return true;
 }

@@ -1,10 +1,11 @@
 // Elements of a list by what they are: LPOS, LREM, LINSERT.
 
+import { asString } from "../../base/byte-range.ts";
 import { int64Max, int64Min, parseInteger } from "../../base/numbers/parse-integer.ts";
 import { soughtText } from "../../values/collections/listpack-entry.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { type Command, dataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
 import { removesFromList, walksList } from "../costs/lists.ts";
@@ -53,7 +54,7 @@ const lrem = dataCommand({
   work: removesFromList,
   keys: ["RW delete"],
   syntax: "key count:int element",
-  run(context, args) {
+  ...onBytes((context, args) => {
     const { reply } = context;
     const count = parseInteger(args[2] ?? "");
     if (count === null) return reply.error(errors.notAnInteger);
@@ -61,10 +62,10 @@ const lrem = dataCommand({
     if (entry === null) return;
     if (entry === undefined) return reply.integer(0);
     const limit = count === 0 ? Infinity : Math.abs(Number(count));
-    const removed = entry.value.removeEqual(args[3] ?? "", limit, count < 0);
+    const removed = entry.value.removeEqual(asString(args[3]!), limit, count < 0);
     if (removed > 0) context.db.changed(entry);
     reply.integer(removed);
-  },
+  }),
 });
 
 const linsert = dataCommand({

@@ -1,7 +1,15 @@
 // FCALL and FCALL_RO: running a function of a library.
 
+import { asString } from "../../base/byte-range.ts";
+import type { Arguments } from "../../base/argument-views.ts";
 import { errors } from "../../resp/errors.ts";
-import { type Command, type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
+import {
+  type Command,
+  dataCommand,
+  type DataCommand,
+  type Declaration,
+  onBytes,
+} from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { callFacts, callKeys } from "./evaluation.ts";
 import { functionNamed } from "./libraries.ts";
@@ -23,7 +31,7 @@ const call = dataCommand({
   effects: "none",
   keys: callKeys("RW"),
   mayReplicate: true,
-  run: (context, args) => runFunction(context, args, false),
+  ...onBytes((context, args) => runFunction(context, args, false)),
 });
 
 const callReadOnly = dataCommand({
@@ -32,12 +40,12 @@ const callReadOnly = dataCommand({
   summary: "Runs a function of a library that changes nothing.",
   flags: ["readonly", ...callFacts.flags],
   keys: callKeys("RO"),
-  run: (context, args) => runFunction(context, args, true),
+  ...onBytes((context, args) => runFunction(context, args, true)),
 });
 
-function runFunction(context: DataContext, args: readonly string[], isReadOnly: boolean): void {
+function runFunction(context: DataContext, args: Arguments, isReadOnly: boolean): void {
   const { reply, keyspace, caller } = context;
-  const found = functionNamed(keyspace, args[1] ?? "", !caller.mayRunLong);
+  const found = functionNamed(keyspace, asString(args[1]!), !caller.mayRunLong);
   if (found === undefined) return reply.error(errors.functionNotFound);
   const keyCount = keyCountOf(args, errors.functionKeyCount);
   if (typeof keyCount === "string") return reply.error(keyCount);

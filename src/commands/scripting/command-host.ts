@@ -1,7 +1,7 @@
 // What redis.call and its kin do: they run data commands in the place of the script's own, with the time, the chance and the caller
 // of that. Of the commands about a connection or a node only those can be asked whose answer is the same on every replica.
 
-import { argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
+import { type Arguments, argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import { logLevels } from "../../base/logger.ts";
 import { featureLevel } from "../../base/version.ts";
 import { errorOfUnexecutedScript, type MissingKey } from "../../engine/slots/missing-keys.ts";
@@ -29,7 +29,7 @@ import { declaredKeysOf } from "./script-keys.ts";
 const checkedStepsMin = 10_000;
 /** For the estimate of the garbage that a command leaves, by the work that it does on the data. */
 const garbageBytesPerStep = 32 / stepsPerMember;
-const noArguments: readonly string[] = [];
+const noArguments: Arguments = [];
 
 /** What a script may do beyond its own computing. */
 export interface ScriptRights {
@@ -61,12 +61,7 @@ export class CommandHost implements ScriptHost {
   readonly #allowed = new WeakSet<FoundCommand>();
 
   /** To be called before each run. */
-  begin(
-    context: DataContext,
-    rights: ScriptRights,
-    args: readonly string[],
-    sampler: KeySampler | null,
-  ): void {
+  begin(context: DataContext, rights: ScriptRights, args: Arguments, sampler: KeySampler | null): void {
     this.#sampler = sampler;
     this.#args = args;
     this.unexecutedError = null;

@@ -2,11 +2,19 @@
 // after a change of leader. Scripts that only came by EVAL are forgotten, oldest first, when there are many: programs that write their
 // arguments into the script would fill the memory of all nodes otherwise.
 
+import { asString, byteAt, type ByteString, equalsString } from "../../base/byte-range.ts";
+import type { Arguments } from "../../base/argument-views.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { sha1Hex } from "../../script/script-engine.ts";
 import { errors } from "../../resp/errors.ts";
-import { type Command, type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
+import {
+  type Command,
+  dataCommand,
+  type DataCommand,
+  type Declaration,
+  onBytes,
+} from "../../engine/command.ts";
 import type { KeyDeclaration } from "../../engine/key-specs.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { compiledScript, knownScript, type Script } from "../../engine/scripts/programs.ts";
@@ -17,6 +25,7 @@ const passingMark = "\0";
 /** Beyond so many scripts, one that came by EVAL goes for each that comes. */
 const scriptCountMax = 1000;
 const shaLength = 40;
+const recentShas = new Array<string>(64).fill("");
 
 /** What calls of scripts and functions have in common. */
 export const callFacts = {
@@ -43,7 +52,7 @@ const evaluate = dataCommand({
   syntax: "script numkeys:int [key...] [arg...]",
   script: "text",
   mayReplicate: true,
-  run: (context, args) => runBody(context, args, false),
+  ...onBytes((context, args) => runBody(context, args, false)),
 });
 
 const evaluateReadOnly = dataCommand({
@@ -55,7 +64,7 @@ const evaluateReadOnly = dataCommand({
   keys: callKeys("RO"),
   syntax: "script numkeys:int [key...] [arg...]",
   script: "text",
-  run: (context, args) => runBody(context, args, true),
+  ...onBytes((context, args) => runBody(context, args, true)),
 });
 
 const evaluateKnown = dataCommand({
@@ -68,7 +77,7 @@ const evaluateKnown = dataCommand({
   syntax: "sha1 numkeys:int [key...] [arg...]",
   script: "sha",
   mayReplicate: true,
-  run: (context, args) => runKnown(context, args, false),
+  ...onBytes((context, args) => runKnown(context, args, false)),
 });
 
 const evaluateKnownReadOnly = dataCommand({
@@ -80,14 +89,14 @@ const evaluateKnownReadOnly = dataCommand({
   keys: callKeys("RO", false),
   syntax: "sha1 numkeys:int [key...] [arg...]",
   script: "sha",
-  run: (context, args) => runKnown(context, args, true),
+  ...onBytes((context, args) => runKnown(context, args, true)),
 });
 
-function runBody(context: DataContext, args: readonly string[], isReadOnly: boolean): void {
+function runBody(context: DataContext, args: Arguments, isReadOnly: boolean): void {
   const { reply, keyspace } = context;
   const keyCount = keyCountOf(args, errors.notAnInteger);
   if (typeof keyCount === "string") return reply.error(keyCount);
-  const body = args[1] ?? "";
+  const body = asString(args[1]!);
   const sha = sha1Hex(body);
   const script = compiledScript(sha, body, keyspace.level, !context.caller.mayRunLong);
   if (typeof script === "string") return reply.error(script);
@@ -95,15 +104,21 @@ function runBody(context: DataContext, args: readonly string[], isReadOnly: bool
   runScript(context, script, { args, keyCount, isReadOnly });
 }
 
-function runKnown(context: DataContext, args: readonly string[], isReadOnly: boolean): void {
+function runKnown(context: DataContext, args: Arguments, isReadOnly: boolean): void {
   const { reply, keyspace } = context;
-  const sha = args[1] ?? "";
+  const sha = args[1]!;
   if (sha.length !== shaLength) return reply.error(errors.noScript);
   const keyCount = keyCountOf(args, errors.notAnInteger);
   if (typeof keyCount === "string") return reply.error(keyCount);
-  const script = definedScript(keyspace, sha);
+  const script = definedScript(keyspace, stringOfSha(sha));
   if (typeof script === "string") reply.error(script);
   else runScript(context, script, { args, keyCount, isReadOnly });
+}
+
+/** The string of a recent call is used again, because it keeps its hash for the lookups. */
+function stringOfSha(sha: ByteString): string {
+  const place = (byteAt(sha, 0) + 5 * byteAt(sha, 1)) % recentShas.length;
+  return equalsString(sha, recentShas[place]!) ? recentShas[place]! : (recentShas[place] = asString(sha));
 }
 
 /** The script that is defined under `sha`, in either case, or an error text. */

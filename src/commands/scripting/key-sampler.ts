@@ -1,7 +1,7 @@
 // While one shard has all slots, looks at some runs of each script for keys that a second shard would separate, so that an operator can be
 // warned before adding one (keyspace/prefix-use.ts). It changes no result.
 
-import { type GivenArguments, stringsOf } from "../../base/argument-views.ts";
+import { type Arguments, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { keysOf } from "../../engine/keys-of.ts";
@@ -29,11 +29,7 @@ export class KeySampler {
   #callsLeft = callsPerSampleMax;
 
   /** Null for a run that is not sampled. `args` are those of EVAL or FCALL. */
-  static of(
-    { dbIndex, keyspace }: DataContext,
-    program: Program,
-    args: readonly string[],
-  ): KeySampler | null {
+  static of({ dbIndex, keyspace }: DataContext, program: Program, args: Arguments): KeySampler | null {
     const runs = runCounts.get(program) ?? { count: 0 };
     if (runs.count++ === 0) runCounts.set(program, runs);
     if (runs.count > runsPerSample && runs.count % runsPerSample !== 0) return null;

@@ -1,6 +1,7 @@
 // Running a script or a function for a client: whether it may run at all, and what the client is told when it does not come to its
 // end. What it had changed until then stays changed, on every replica alike, unless it lacks a key of another shard.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { configuredLimits, type ScriptLimits, tightLimits, wideLimits } from "../../script/limits.ts";
 import type { Program, ScriptArguments } from "../../script/script-engine.ts";
@@ -33,7 +34,7 @@ export interface Runnable {
 }
 
 /** How many of the arguments are keys, or an error text; `notANumber` is the one for what is none. */
-export function keyCountOf(args: readonly string[], notANumber: string): number | string {
+export function keyCountOf(args: Arguments, notANumber: string): number | string {
   const count = parseInteger(args[keyCountAt] ?? "");
   if (count === null) return notANumber;
   if (count > args.length - firstKeyAt) return errors.keyCountTooHigh;
@@ -42,14 +43,18 @@ export function keyCountOf(args: readonly string[], notANumber: string): number 
 
 /** The command that runs a script. With `isReadOnly` that may change nothing. */
 interface ScriptCall {
-  readonly args: readonly string[];
+  readonly args: Arguments;
   readonly keyCount: number;
   readonly isReadOnly: boolean;
 }
 
 /** Runs `runnable` with the keys and arguments of the command. */
 export function runScript(context: DataContext, runnable: Runnable, call: ScriptCall): void {
-  if (!needsAttempt(context)) return runOnce(context, runnable, call);
+  if (needsAttempt(context)) runAttempt(context, runnable, call);
+  else runOnce(context, runnable, call);
+}
+
+function runAttempt(context: DataContext, runnable: Runnable, call: ScriptCall): void {
   const obstacle = context.attempts.run(() => runOnce(context, runnable, call));
   if (obstacle !== null) refuseForObstacle(context, obstacle, declaredKeysOf(call.args));
 }
@@ -85,7 +90,7 @@ function runOnce(context: DataContext, runnable: Runnable, call: ScriptCall): vo
   if (outcome === "overflowed") reply.error(errors.scriptOverflowed);
   if (outcome !== "stopped") return;
   reply.error(stoppedError(args.limits));
-  context.keyspace.whenFinal(() => noteStop(context, scriptId(runnable.sha, functionName)));
+  context.keyspace.whenFinal(noteStop.bind(null, context, scriptId(runnable.sha, functionName)));
 }
 
 function wasStopped(

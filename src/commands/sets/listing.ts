@@ -2,7 +2,7 @@
 
 import { SetValue } from "../../values/set/set-value.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { type Command, dataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import { scanElements, walkArguments, type WalkedElements } from "../elements.ts";
 import { readCollection } from "../typed-entry.ts";
 import { scansElements } from "../costs/scans.ts";
@@ -19,10 +19,10 @@ const smembers = dataCommand({
   keys: ["RO access"],
   syntax: "key",
   tips: ["nondeterministic_output_order"],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", SetValue);
     if (entry !== null) answerMembers(context.reply, entry?.value);
-  },
+  }),
 });
 
 const sscan = dataCommand({

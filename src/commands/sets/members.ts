@@ -2,7 +2,7 @@
 
 import { SetValue } from "../../values/set/set-value.ts";
 import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
-import { deleteElements } from "../elements.ts";
+import { countsElements, deleteElements } from "../elements.ts";
 import { findCollection, keepCollection, readCollection, valueOrNew } from "../typed-entry.ts";
 import { addsMembers, changesElements, findsElements, movesMember } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
@@ -46,7 +46,7 @@ const srem = dataCommand({
   work: changesElements,
   keys: ["RW delete"],
   syntax: "key member...",
-  run: (context, args) => deleteElements(context, args, SetValue),
+  ...onBytes((context, args) => deleteElements(context, args, SetValue)),
 });
 
 const smove = dataCommand({
@@ -110,13 +110,13 @@ const smismember = dataCommand({
   work: findsElements,
   keys: ["RO access"],
   syntax: "key member...",
-  run(context, args) {
+  ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", SetValue);
     if (entry === null) return;
     context.reply.array(args.length - 2);
     for (let at = 2; at < args.length; at++)
       context.reply.integer(entry !== undefined && entry.value.has(args[at] ?? "") ? 1 : 0);
-  },
+  }),
 });
 
 const scard = dataCommand({
@@ -128,10 +128,7 @@ const scard = dataCommand({
   work: plain,
   keys: ["RO"],
   syntax: "key",
-  run(context, args) {
-    const entry = readCollection(context, args[1] ?? "", SetValue);
-    if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
-  },
+  ...countsElements(SetValue),
 });
 
 export const setMemberCommands: readonly Command[] = [sadd, srem, smove, sismember, smismember, scard];

@@ -1,13 +1,15 @@
 // Where members of a sorted set stand and how many there are: ZCARD, ZCOUNT, ZLEXCOUNT, ZRANK, ZREVRANK.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { type Command, dataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { readCollection } from "../typed-entry.ts";
 import { findsRange } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { parseRange, ranksOf } from "./member-range.ts";
+import { countsElements } from "../elements.ts";
 
 const zcard = dataCommand({
   name: "zcard",
@@ -18,10 +20,7 @@ const zcard = dataCommand({
   work: plain,
   keys: ["RO"],
   syntax: "key",
-  run(context, args) {
-    const entry = readCollection(context, args[1] ?? "", SortedSetValue);
-    if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
-  },
+  ...countsElements(SortedSetValue),
 });
 
 const zcount = dataCommand({
@@ -34,9 +33,7 @@ const zcount = dataCommand({
   work: findsRange,
   keys: ["RO access"],
   syntax: "key min:double max:double",
-  run(context, args) {
-    countRange(context, args, "score");
-  },
+  ...onBytes((context, args) => countRange(context, args, "score")),
 });
 
 const zlexcount = dataCommand({
@@ -49,9 +46,7 @@ const zlexcount = dataCommand({
   work: findsRange,
   keys: ["RO access"],
   syntax: "key min max",
-  run(context, args) {
-    countRange(context, args, "text");
-  },
+  ...onBytes((context, args) => countRange(context, args, "text")),
 });
 
 const zrank = dataCommand({
@@ -88,7 +83,7 @@ const zrevrank = dataCommand({
 
 export const sortedSetCountCommands: readonly Command[] = [zcard, zcount, zlexcount, zrank, zrevrank];
 
-function countRange(context: DataContext, args: readonly string[], by: "score" | "text"): void {
+function countRange(context: DataContext, args: Arguments, by: "score" | "text"): void {
   const { reply } = context;
   const range = parseRange(by, args[2] ?? "", args[3] ?? "");
   if (typeof range === "string") return reply.error(range);

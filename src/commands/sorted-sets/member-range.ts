@@ -3,8 +3,9 @@
 // The end of a range is a cut in the order of members: `(score, "")` is before all of that score, `(score, null)` behind
 // them, and `"k\0"` is the first text behind "k". So inclusive and exclusive ends are the same thing from here on.
 
+import { asString, byteAt, type ByteString } from "../../base/byte-range.ts";
 import { parseDoubleLoosely } from "../../base/numbers/parse-double.ts";
-import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import { parseInteger, parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
 
@@ -50,19 +51,21 @@ export interface Selection {
   readonly count: number;
 }
 
+const openBracket = 0x28;
+
 const everything: Selection = { isReversed: false, offset: 0, count: -1 };
 
 const noRanks: Ranks = { from: 0, to: 0, isReversed: false };
 
 /** The range from `min` to `max`, or the text of the error to answer. */
-export function parseRange(by: RangeOrder, min: string, max: string): MemberRange | string {
+export function parseRange(by: RangeOrder, min: ByteString, max: ByteString): MemberRange | string {
   if (by === "rank") {
     const start = parseInteger(min);
     const stop = parseInteger(max);
     if (start === null || stop === null) return errors.notAnInteger;
     return { by, start: Number(start), stop: Number(stop) };
   }
-  return by === "score" ? parseScoreRange(min, max) : parseTextRange(min, max);
+  return by === "score" ? parseScoreRange(min, max) : parseTextRange(asString(min), asString(max));
 }
 
 /** The ranks of those members of `set`, which is not empty, that `range` and `selection` name. O(log n). */
@@ -77,11 +80,11 @@ export function ranksOf(set: SortedSetValue, range: MemberRange, selection: Sele
   return selected(from, set.countBefore(range.max, range.maxMember), selection);
 }
 
-function parseScoreRange(min: string, max: string): ScoreRange | string {
-  const minIsOpen = min.startsWith("(");
-  const maxIsOpen = max.startsWith("(");
-  const lowest = parseDoubleLoosely(minIsOpen ? min.slice(1) : min);
-  const highest = parseDoubleLoosely(maxIsOpen ? max.slice(1) : max);
+function parseScoreRange(min: ByteString, max: ByteString): ScoreRange | string {
+  const minIsOpen = min.length > 0 && byteAt(min, 0) === openBracket;
+  const maxIsOpen = max.length > 0 && byteAt(max, 0) === openBracket;
+  const lowest = parseSafeInteger(min) ?? parseDoubleLoosely(asString(min).slice(Number(minIsOpen)));
+  const highest = parseSafeInteger(max) ?? parseDoubleLoosely(asString(max).slice(Number(maxIsOpen)));
   if (lowest === null || highest === null) return errors.scoreRangeInvalid;
   return {
     by: "score",

@@ -1,5 +1,6 @@
 // Members of a sorted set one by one: ZADD, ZINCRBY, ZREM, and their scores.
 
+import type { ByteString } from "../../base/byte-range.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
@@ -60,7 +61,7 @@ const zrem = dataCommand({
   work: removesMembers,
   keys: ["RW delete"],
   syntax: "key member...",
-  run: (context, args) => deleteElements(context, args, SortedSetValue),
+  ...onBytes((context, args) => deleteElements(context, args, SortedSetValue)),
 });
 
 const zscore = dataCommand({
@@ -72,10 +73,10 @@ const zscore = dataCommand({
   work: findsScores,
   keys: ["RO access"],
   syntax: "key member",
-  run(context, args) {
+  ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", SortedSetValue);
     if (entry !== null) answerScore(context, entry?.value, args[2] ?? "");
-  },
+  }),
 });
 
 const zmscore = dataCommand({
@@ -88,17 +89,17 @@ const zmscore = dataCommand({
   work: findsScores,
   keys: ["RO access"],
   syntax: "key member...",
-  run(context, args) {
+  ...onBytes((context, args) => {
     const entry = readCollection(context, args[1] ?? "", SortedSetValue);
     if (entry === null) return;
     context.reply.array(args.length - 2);
     for (let at = 2; at < args.length; at++) answerScore(context, entry?.value, args[at] ?? "");
-  },
+  }),
 });
 
 export const sortedSetMemberCommands: readonly Command[] = [zadd, zincrby, zrem, zscore, zmscore];
 
-function answerScore({ reply }: DataContext, set: SortedSetValue | undefined, memberName: string): void {
+function answerScore({ reply }: DataContext, set: SortedSetValue | undefined, memberName: ByteString): void {
   const score = set?.scoreOf(memberName);
   if (score === undefined) reply.nil();
   else reply.double(score);

@@ -1,6 +1,6 @@
 // The ranges of sorted sets that had commands of their own before ZRANGE learned all of them.
 
-import { type Command, dataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import { findsRange } from "../costs/elements.ts";
 import { answerRange, type RangeForm } from "./range-query.ts";
 
@@ -21,9 +21,7 @@ const zrevrange = dataCommand({
   work: findsRange,
   keys: ["RO access"],
   syntax: "key start:int stop:int [WITHSCORES]",
-  run(context, args) {
-    answerRange(context, args, byRankReversed);
-  },
+  ...onBytes((context, args) => answerRange(context, args, byRankReversed)),
 });
 
 const zrangebyscore = dataCommand({
@@ -38,9 +36,7 @@ const zrangebyscore = dataCommand({
   work: findsRange,
   keys: ["RO access"],
   syntax: "key min:double max:double [WITHSCORES]@2.0.0 [LIMIT <offset:int count:int>]",
-  run(context, args) {
-    answerRange(context, args, byScore);
-  },
+  ...onBytes((context, args) => answerRange(context, args, byScore)),
 });
 
 const zrevrangebyscore = dataCommand({
@@ -55,9 +51,7 @@ const zrevrangebyscore = dataCommand({
   work: findsRange,
   keys: ["RO access"],
   syntax: "key max:double min:double [WITHSCORES] [LIMIT <offset:int count:int>]",
-  run(context, args) {
-    answerRange(context, args, byScoreReversed);
-  },
+  ...onBytes((context, args) => answerRange(context, args, byScoreReversed)),
 });
 
 const zrangebylex = dataCommand({
@@ -71,9 +65,7 @@ const zrangebylex = dataCommand({
   work: findsRange,
   keys: ["RO access"],
   syntax: "key min max [LIMIT <offset:int count:int>]",
-  run(context, args) {
-    answerRange(context, args, byText);
-  },
+  ...onBytes((context, args) => answerRange(context, args, byText)),
 });
 
 const zrevrangebylex = dataCommand({
@@ -88,9 +80,7 @@ const zrevrangebylex = dataCommand({
   work: findsRange,
   keys: ["RO access"],
   syntax: "key max min [LIMIT <offset:int count:int>]",
-  run(context, args) {
-    answerRange(context, args, byTextReversed);
-  },
+  ...onBytes((context, args) => answerRange(context, args, byTextReversed)),
 });
 
 export const sortedSetOlderRangeCommands: readonly Command[] = [

@@ -1,9 +1,10 @@
 // Members taken from either end of a sorted set: ZPOPMIN, ZPOPMAX, ZMPOP.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
-import { type Command, dataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { popFacts } from "../../engine/slots/pops.ts";
 import { type PopArguments, readPopArguments } from "../../engine/pop-arguments.ts";
@@ -25,9 +26,7 @@ const zpopmin = dataCommand({
   work: popsMembers,
   keys: ["RW access delete"],
   syntax: "key [count:int]",
-  run(context, args) {
-    popFromOne(context, args, "min");
-  },
+  ...onBytes((context, args) => popFromOne(context, args, "min")),
 });
 
 const zpopmax = dataCommand({
@@ -41,9 +40,7 @@ const zpopmax = dataCommand({
   work: popsMembers,
   keys: ["RW access delete"],
   syntax: "key [count:int]",
-  run(context, args) {
-    popFromOne(context, args, "max");
-  },
+  ...onBytes((context, args) => popFromOne(context, args, "max")),
 });
 
 const zmpop = dataCommand({
@@ -74,7 +71,7 @@ export function parseScoreEnd(word: string): ScoreEnd | null {
   return end === "min" || end === "max" ? end : null;
 }
 
-function popFromOne(context: DataContext, args: readonly string[], end: ScoreEnd): void {
+function popFromOne(context: DataContext, args: Arguments, end: ScoreEnd): void {
   const { reply } = context;
   if (args.length > 3) return reply.error(errors.syntax);
   const isCounted = args.length === 3;
@@ -119,5 +116,5 @@ function pop(
   answerMembers(context.reply, set, { from, to: from + taken, isReversed: end === "max" }, form);
   if (taken === 0) return;
   set.deleteRange(from, from + taken);
-  context.db.changed(entry, `zpop${end}`);
+  context.db.changed(entry, end === "min" ? "zpopmin" : "zpopmax");
 }

@@ -1,5 +1,6 @@
 // ZRANGE and its older kin: they differ in what their name fixes and what an option says, and mean the same.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errors } from "../../resp/errors.ts";
@@ -14,6 +15,7 @@ import {
   type Selection,
 } from "./member-range.ts";
 import { answerMembers, formOf } from "./results.ts";
+import { keywordTable } from "../keywords.ts";
 
 /** What the command's name says; null where an option does. */
 export interface RangeForm {
@@ -27,8 +29,10 @@ interface RangeQuery extends Selection {
   readonly withScores: boolean;
 }
 
+const optionWords = keywordTable("withscores", "limit", "rev", "bylex", "byscore");
+
 /** Answers the members of `args[1]` between `args[2]` and `args[3]`. */
-export function answerRange(context: DataContext, args: readonly string[], form: RangeForm): void {
+export function answerRange(context: DataContext, args: Arguments, form: RangeForm): void {
   const { reply } = context;
   const query = parseQuery(args, 2, form);
   if (typeof query === "string") return reply.error(query);
@@ -67,13 +71,13 @@ function copyMembers(source: SortedSetValue, target: SortedSetValue, { from, to,
 }
 
 /** What the arguments from `at` on ask for, the first of the range's ends; or the text of the error to answer. */
-function parseQuery(args: readonly string[], at: number, form: RangeForm): RangeQuery | string {
+function parseQuery(args: Arguments, at: number, form: RangeForm): RangeQuery | string {
   let { by, isReversed } = form;
   let withScores = false;
   let offset = 0;
   let count = -1;
   for (let option = at + 2; option < args.length; option++) {
-    const word = args[option]?.toLowerCase();
+    const word = optionWords.get(args[option]!);
     if (word === "withscores" && form.takesScores) withScores = true;
     else if (word === "limit" && option + 2 < args.length) {
       const givenOffset = parseInteger(args[++option] ?? "");

@@ -1,7 +1,7 @@
 // Members of a sorted set in order: ZRANGE in all its forms, and ZRANGESTORE. The commands that ZRANGE has replaced are in
 // older-ranges.ts.
 
-import { type Command, dataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import { findsRange, storesRange } from "../costs/elements.ts";
 import { answerRange, type RangeForm, storeRange } from "./range-query.ts";
 
@@ -21,9 +21,7 @@ const zrange = dataCommand({
   keys: ["RO access"],
   syntax: `key start stop sortby=[BYSCORE | BYLEX]@6.2.0 [REV]@6.2.0 [LIMIT <offset:int count:int>]@6.2.0
     [WITHSCORES]`,
-  run(context, args) {
-    answerRange(context, args, answered);
-  },
+  ...onBytes((context, args) => answerRange(context, args, answered)),
 });
 
 const zrangestore = dataCommand({

@@ -1,7 +1,8 @@
 // Ranges of members taken out of a sorted set: ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
-import { type Command, dataCommand } from "../../engine/command.ts";
+import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { findCollection } from "../typed-entry.ts";
 import { removesRange } from "../costs/elements.ts";
@@ -18,9 +19,7 @@ const zremrangebyrank = dataCommand({
   work: removesRange,
   keys: ["RW delete"],
   syntax: "key start:int stop:int",
-  run(context, args) {
-    removeRange(context, args, "rank");
-  },
+  ...onBytes((context, args) => removeRange(context, args, "rank")),
 });
 
 const zremrangebyscore = dataCommand({
@@ -34,9 +33,7 @@ const zremrangebyscore = dataCommand({
   work: removesRange,
   keys: ["RW delete"],
   syntax: "key min:double max:double",
-  run(context, args) {
-    removeRange(context, args, "score");
-  },
+  ...onBytes((context, args) => removeRange(context, args, "score")),
 });
 
 const zremrangebylex = dataCommand({
@@ -50,9 +47,7 @@ const zremrangebylex = dataCommand({
   work: removesRange,
   keys: ["RW delete"],
   syntax: "key min max",
-  run(context, args) {
-    removeRange(context, args, "text");
-  },
+  ...onBytes((context, args) => removeRange(context, args, "text")),
 });
 
 export const sortedSetRemovalCommands: readonly Command[] = [
@@ -61,7 +56,7 @@ export const sortedSetRemovalCommands: readonly Command[] = [
   zremrangebylex,
 ];
 
-function removeRange(context: DataContext, args: readonly string[], by: RangeOrder): void {
+function removeRange(context: DataContext, args: Arguments, by: RangeOrder): void {
   const { reply } = context;
   const range = parseRange(by, args[2] ?? "", args[3] ?? "");
   if (typeof range === "string") return reply.error(range);

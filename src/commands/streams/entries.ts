@@ -9,7 +9,7 @@ import { entryBytesMax, StreamValue, textBytesOf } from "../../values/stream/str
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { findCollection, keepCollection, readCollection } from "../typed-entry.ts";
+import { findCollection, keepCollection } from "../typed-entry.ts";
 import { addsEntry, walksStream } from "../costs/streams.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { answerId } from "./entry-reply.ts";
@@ -26,6 +26,7 @@ import { policyArgument } from "./reference-policy.ts";
 import { readTrimOptions, trimArguments, type TrimOptions } from "./trim-arguments.ts";
 import { StreamRemovals } from "../../values/stream/stream-references.ts";
 import { addDeletions, addStreamCounters, addTrim, needsRemovals } from "./stream-effects.ts";
+import { countsElements } from "../elements.ts";
 
 const xadd = dataCommand({
   name: "xadd",
@@ -90,7 +91,7 @@ const xtrim = dataCommand({
   keys: ["RW delete"],
   syntax: `key trim=<${trimArguments} ${policyArgument}>`,
   tips: ["nondeterministic_output"],
-  run(context, args) {
+  ...onBytes((context, args) => {
     const { reply } = context;
     const options = readTrimOptions(args, "xtrim", context);
     if (typeof options === "string") return reply.error(options);
@@ -103,7 +104,7 @@ const xtrim = dataCommand({
       if (context.effects.isOn) addTrim(context, entry.key, entry.value, removals);
     }
     reply.integer(count);
-  },
+  }),
 });
 
 const xsetid = dataCommand({
@@ -129,10 +130,7 @@ const xlen = dataCommand({
   work: plain,
   keys: ["RO"],
   syntax: "key",
-  run(context, args) {
-    const entry = readCollection(context, args[1] ?? "", StreamValue);
-    if (entry !== null) context.reply.integer(entry?.value.size ?? 0);
-  },
+  ...countsElements(StreamValue),
 });
 
 export const streamEntryCommands: readonly Command[] = [xadd, xdel, xtrim, xsetid, xlen];
@@ -172,7 +170,7 @@ function addEntry(context: DataContext, args: Arguments): void {
   const removals = needsRemovals(context, options.trim) ? new StreamRemovals() : null;
   const trimmed = options.trim === null ? 0 : stream.trim(options.trim, removals);
   keepCollection(context, keyName, entry, stream);
-  if (trimmed > 0) context.db.notice(asString(keyName), "xtrim");
+  if (trimmed > 0) context.db.notice(keyName, "xtrim");
   answerId(reply, id);
   if (!context.effects.isOn) return;
   const trim = trimmed > 0 && removals === null ? ["MAXLEN", "=", String(stream.size)] : [];

@@ -1,7 +1,7 @@
 // The options of XADD and XTRIM, which share how to trim.
 
 import type { Arguments } from "../../base/argument-views.ts";
-import { asString, byteAt, type ByteString, equalsString } from "../../base/byte-range.ts";
+import { asString, type ByteString, equalsString } from "../../base/byte-range.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
 import type { StreamTrim } from "../../values/stream/stream-value.ts";
@@ -9,8 +9,9 @@ import { errors } from "../../resp/errors.ts";
 import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { type OpenId, parseId, parseOpenId } from "./ids.ts";
-import { isPolicy } from "./reference-policy.ts";
+import { isPolicy, policies } from "./reference-policy.ts";
 import type { StreamSettings } from "../../values/stream/stream-settings.ts";
+import { keywordTable } from "../keywords.ts";
 
 /** An approximate trimming removes at most so many full nodes when the client gives no limit, and at most so many entries. */
 const limitNodes = 100;
@@ -20,6 +21,8 @@ const limitOfUnlimitedNodes = 10_000;
 
 export const trimArguments = `strategy=<MAXLEN | MINID@6.2.0> operator=[equal='=' | approximately='~']
     threshold [LIMIT count:int]@6.2.0`;
+
+const optionWords = keywordTable("maxlen", "minid", "limit", "nomkstream", "idmp", "idmpauto", ...policies);
 
 export interface TrimOptions {
   /** null: nothing is to be trimmed. */
@@ -59,7 +62,7 @@ export function readTrimOptions(
     const word = args[at]!;
     if (command === "xadd" && equalsString(word, "*")) break;
     const hasMore = at + 1 < args.length;
-    const option = keywordOf(word);
+    const option = optionWords.get(word) ?? "";
     if ((option === "maxlen" || option === "minid") && hasMore) {
       if (threshold !== null) return errors.trimTwice;
       const operator = at + 2 < args.length ? args[at + 1]! : "";
@@ -104,30 +107,6 @@ export function readTrimOptions(
   limit ??= isApproximate ? defaultLimit(streamSettings) : 0;
   const trim = threshold === null ? null : { threshold, isApproximate, limit, policy: policy ?? "keepref" };
   return { trim, createsKey, id, idempotency, end: at + 1 };
-}
-
-const keywords: readonly string[] = [
-  "maxlen",
-  "minid",
-  "limit",
-  "nomkstream",
-  "idmp",
-  "idmpauto",
-  "keepref",
-  "delref",
-  "acked",
-];
-
-/** The keyword that `word` spells in any case; "" for none. Unlike `toLowerCase`, it makes no string. */
-function keywordOf(word: ByteString): string {
-  for (let index = 0; index < keywords.length; index++) {
-    const keyword = keywords[index]!;
-    if (keyword.length !== word.length) continue;
-    let at = 0;
-    while (at < keyword.length && (byteAt(word, at) | 0x20) === keyword.charCodeAt(at)) at++;
-    if (at === keyword.length) return keyword;
-  }
-  return "";
 }
 
 /** The threshold, or the text of the error to answer. */

@@ -9,7 +9,7 @@ import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { addsWithinBounds } from "../costs/strings.ts";
 import { type Arithmetic, floats, integers } from "./bounded-arithmetic.ts";
-import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "./deadline.ts";
+import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "../deadline.ts";
 import { findString, type StringEntry } from "./string-value.ts";
 
 const increx = dataCommand({

@@ -4,7 +4,8 @@ import { bytesOf } from "../../base/byte-strings.ts";
 import { lengthOf, stringOf, type StringValue } from "../../values/string/string-value.ts";
 
 /** The options by their names in lower case. */
-export type ComparisonKind = "ifeq" | "ifne" | "ifdeq" | "ifdne";
+export const comparisonKinds = ["ifeq", "ifne", "ifdeq", "ifdne"] as const;
+export type ComparisonKind = (typeof comparisonKinds)[number];
 
 export interface Comparison {
   readonly kind: ComparisonKind;
@@ -16,7 +17,7 @@ const digestLength = 16;
 
 /** Whether `word`, in lower case, is one of the options. */
 export function isComparisonKind(word: string): word is ComparisonKind {
-  return word === "ifeq" || word === "ifne" || word === "ifdeq" || word === "ifdne";
+  return comparisonKinds.some((kind) => kind === word);
 }
 
 /** The 64 bits of XXH3 in hexadecimal. O(N) with N bytes. */

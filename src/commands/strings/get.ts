@@ -5,7 +5,7 @@ import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { changesKeys } from "../costs/values.ts";
 import { plain } from "../../engine/limits/work.ts";
-import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "./deadline.ts";
+import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "../deadline.ts";
 import { readString } from "./string-value.ts";
 import { addExpiry } from "../../engine/effects/rewrites.ts";
 

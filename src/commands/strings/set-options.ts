@@ -2,8 +2,9 @@
 
 import type { Arguments } from "../../base/argument-views.ts";
 import { asString, type ByteString } from "../../base/byte-range.ts";
-import { type Comparison, isComparisonKind } from "./comparison.ts";
-import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "./deadline.ts";
+import { type Comparison, comparisonKinds, isComparisonKind } from "./comparison.ts";
+import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "../deadline.ts";
+import { keywordTable } from "../keywords.ts";
 
 export interface SetOptions {
   condition: "none" | "nx" | "xx";
@@ -15,6 +16,18 @@ export interface SetOptions {
   amount: ByteString;
 }
 
+const optionWords = keywordTable(
+  "nx",
+  "xx",
+  "get",
+  "keepttl",
+  "ex",
+  "px",
+  "exat",
+  "pxat",
+  ...comparisonKinds,
+);
+
 /** The options from `args[from]` on; null when they are not understood, exclude each other, or are not among those `taken`. */
 export function parseSetOptions(
   args: Arguments,
@@ -23,7 +36,7 @@ export function parseSetOptions(
 ): SetOptions | null {
   const options: SetOptions = { condition: "none", comparison: null, get: false, expiry: "none", amount: "" };
   for (let at = from; at < args.length; at++) {
-    const word = asString(args[at] ?? "").toLowerCase();
+    const word = optionWords.get(args[at]!) ?? "";
     if (word === "nx" || word === "xx") {
       if (options.condition !== "none" && options.condition !== word) return null;
       options.condition = word;

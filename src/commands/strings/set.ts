@@ -9,7 +9,7 @@ import type { DataContext } from "../../engine/context.ts";
 import { storesValue, storesValueIf } from "../costs/strings.ts";
 import { isComparisonKind, meets } from "./comparison.ts";
 import { deadlineIn, parseSetOptions } from "./set-options.ts";
-import { type DeadlineUnit, readDeadline } from "./deadline.ts";
+import { type DeadlineUnit, readDeadline } from "../deadline.ts";
 import { isStringEntry, readString } from "./string-value.ts";
 
 const set = dataCommand({

@@ -1,11 +1,15 @@
 // Reports the inner commands of scripts and transactions to INFO and MONITOR. Redis counts each as if a client had sent it, and
 // shows it after the outer command. An error that an inner call raises, and that then ends the script, is counted once.
+//
+// Reading the clock twice takes as long as a short command, so most such calls are not timed: they count with the duration of the last
+// one that was. All counts are exact.
 
-import { type GivenArguments, stringsOf } from "../../base/argument-views.ts";
+import { argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { RunnableCommand } from "../../engine/command.ts";
 import type { InnerCalls } from "../../engine/inner-calls.ts";
 import type { Monitors } from "../messaging/monitors.ts";
+import type { CommandStatistics } from "./command-statistics.ts";
 import type { Sender } from "./slow-log.ts";
 import type { Statistics } from "./statistics.ts";
 
@@ -15,9 +19,29 @@ const theScript: Sender = { address: "", name: "" };
 interface BegunCall {
   args: GivenArguments;
   isOfScript: boolean;
-  /** On the monotonic clock. */
+  timing: Timing;
+  /** On the monotonic clock; NaN for a call that is not timed. */
   sinceMs: number;
 }
+
+/** How the inner calls of one command are timed. */
+interface Timing {
+  readonly counters: CommandStatistics;
+  /** Redis gives it the flag `fast`. Any other command is always timed, so that SLOWLOG shows it. */
+  readonly isFast: boolean;
+  /** How many more calls may go untimed, and the duration with which they count. */
+  untimedCount: number;
+  sampleMs: number;
+}
+
+/** One call in 17 is timed. That is a prime, so that the samples do not always come from the same line of a script. */
+const untimedInARow = 16;
+/** Until a command has had so many calls, all are timed. */
+const sampledCallsMin = 100;
+/** A call with more arguments is always timed. */
+const untimedArgumentsMax = 32;
+/** A longer call is not typical of the next ones. With a lower threshold for SLOWLOG, all calls are timed. */
+const sampleMsMax = 0.1;
 
 const noArguments: readonly string[] = [];
 
@@ -36,6 +60,7 @@ export class InnerCallLog implements InnerCalls {
   #depth = 0;
   /** The unfinished calls. The objects are reused, because a script may make millions of calls. */
   readonly #begun: BegunCall[] = [];
+  readonly #timings = new Map<RunnableCommand, Timing>();
   /** The slow calls from a transaction's first slow command on. Its sender is known only when it has ended. */
   #slow: SlowCall[] = [];
   /** The command that is being answered has run others: any errors in its reply are theirs. */
@@ -51,22 +76,29 @@ export class InnerCallLog implements InnerCalls {
     if (this.#monitors.isWatched)
       this.#monitors.recordInner({ command, args: stringsOf(args), dbIndex, isOfScript });
     this.hasRun = true;
-    const begun = (this.#begun[this.#depth++] ??= { args, isOfScript, sinceMs: 0 });
+    const timing = this.#timings.get(command) ?? this.#newTiming(command);
+    const begun = (this.#begun[this.#depth++] ??= { args, isOfScript, timing, sinceMs: NaN });
+    begun.timing = timing;
     begun.args = args;
     begun.isOfScript = isOfScript;
     this.#statistics.commands.forgetErrorsBelow(this.#depth);
-    begun.sinceMs = this.#clock.monotonicMs();
+    const isUntimed =
+      timing.untimedCount > 0 &&
+      timing.counters.calls >= sampledCallsMin &&
+      argumentsOf(args).length <= untimedArgumentsMax &&
+      this.#statistics.slowCommands.thresholdMs > sampleMsMax;
+    begun.sinceMs = isUntimed ? NaN : this.#clock.monotonicMs();
   }
 
   ended(command: RunnableCommand, error: string | null): void {
     if (this.#depth === 0) return;
     const depth = this.#depth--;
     const begun = this.#begun[depth - 1] as BegunCall;
-    const tookMs = this.#clock.monotonicMs() - begun.sinceMs;
+    const tookMs = this.#durationOf(begun);
     const { args, isOfScript } = begun;
     begun.args = noArguments;
     const { commands, latencyTracked, slowCommands } = this.#statistics;
-    const counters = commands.of(command);
+    const { counters } = begun.timing;
     counters.called(tookMs, latencyTracked);
     if (tookMs >= slowCommands.thresholdMs) {
       const call = { command, args: stringsOf(args), tookMs, isOfScript };
@@ -97,6 +129,23 @@ export class InnerCallLog implements InnerCalls {
     this.hasRun = false;
     this.#statistics.commands.forgetErrorsBelow(0);
     this.#monitors.forgetInner();
+  }
+
+  #newTiming(command: RunnableCommand): Timing {
+    const counters = this.#statistics.commands.of(command);
+    const timing = { counters, isFast: command.flags.includes("fast"), untimedCount: 0, sampleMs: 0 };
+    this.#timings.set(command, timing);
+    return timing;
+  }
+
+  #durationOf({ sinceMs, timing }: BegunCall): number {
+    if (Number.isNaN(sinceMs)) {
+      timing.untimedCount--;
+      return timing.sampleMs;
+    }
+    timing.sampleMs = this.#clock.monotonicMs() - sinceMs;
+    timing.untimedCount = timing.isFast && timing.sampleMs <= sampleMsMax ? untimedInARow : 0;
+    return timing.sampleMs;
   }
 
   /** SLOWLOG would drop them too. */

@@ -4,7 +4,7 @@
 // Fields and values are reached by position: `first()`, `next(position)` until -1. The order is that in which fields were
 // added; in a table the last field takes the place of one that is removed.
 
-import type { ByteString } from "../../base/byte-range.ts";
+import { asString, type ByteString } from "../../base/byte-range.ts";
 import {
   more,
   packedForms,
@@ -146,7 +146,7 @@ export class HashValue implements Packable {
   }
 
   /** As {@link set} for who knows already that `positionOf` the field is `position`: a small hash would be searched once more. */
-  setAt(position: number, field: string, value: string): void {
+  setAt(position: number, field: ByteString, value: string): void {
     const isPacked = this.#pack !== null && field.length <= packedTextMax && value.length <= packedTextMax;
     if (isPacked) this.#setInPack(this.#pack!, position, field, value);
     else if (this.#pack !== null || position < 0) this.set(field, value);
@@ -154,10 +154,10 @@ export class HashValue implements Packable {
   }
 
   /** False when it was not there. */
-  delete(field: string): boolean {
+  delete(field: ByteString): boolean {
     const position = this.positionOf(field);
     if (position < 0) return false;
-    if (this.#deadlines !== null) this.clearDeadline(field);
+    if (this.#deadlines !== null) this.clearDeadline(asString(field));
     if (this.#pack === null) this.#table!.deleteAt(position);
     else this.#pack = removeEntries(this.#pack, position, 2);
     return true;

@@ -169,7 +169,7 @@ export class SetValue implements Packable {
   }
 
   /** False when it was not there. */
-  delete(member: string): boolean {
+  delete(member: ByteString): boolean {
     const position = this.#positionOf(member);
     if (position < 0) return false;
     this.deleteAt(position);

@@ -6,7 +6,7 @@
 // ZRANDMEMBER): `first()`, `next(position)` until -1; in a table that is the order in which members were added, but the last
 // takes the place of one that is removed.
 
-import type { ByteString } from "../../base/byte-range.ts";
+import { asString, type ByteString } from "../../base/byte-range.ts";
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import {
   more,
@@ -172,7 +172,7 @@ export class SortedSetValue implements Packable {
   }
 
   /** False when it was not there. */
-  delete(member: string): boolean {
+  delete(member: ByteString): boolean {
     const position = this.positionOf(member);
     if (position < 0) return false;
     if (this.#pack !== null) {
@@ -180,7 +180,7 @@ export class SortedSetValue implements Packable {
       return true;
     }
     const { members, order } = this.#table!;
-    order.delete(members.scoreAt(position), member);
+    order.delete(members.scoreAt(position), asString(member));
     members.deleteAt(position);
     return true;
   }

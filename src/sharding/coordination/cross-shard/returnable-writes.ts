@@ -12,6 +12,7 @@ import { transactionOf } from "../../../engine/transactions/codec.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import type { Replica } from "../../../node/replica/replica.ts";
 import type { Request } from "../../../node/requests/request.ts";
+import { reserveName } from "../../entries/cross-shard/messages.ts";
 
 /** Sets `request.returnable`. False if the request has to wait for an earlier one of its requester. */
 export function placeInSequence(replica: Replica, commands: CommandTable, request: Request): boolean {
@@ -27,7 +28,8 @@ function mayBeReturned(keyspace: Keyspace, commands: CommandTable, request: Requ
   if (shard === null || !rules.rollsBackScripts) return false;
   const isAttempt = request.caller.seesOneServer === true && hasOtherShards(keyspace);
   if (isAttempt && hasCallBeyondKeys(commands, request)) return true;
-  return !waiters.reserving.isEmpty && waiters.reserving.overlaps(keysTakenByCall(commands, request, false));
+  const reserving = waiters.keysAwaitedBy(reserveName);
+  return !reserving.isEmpty && reserving.overlaps(keysTakenByCall(commands, request, false));
 }
 
 function hasCallBeyondKeys(commands: CommandTable, request: Request): boolean {

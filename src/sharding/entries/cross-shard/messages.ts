@@ -22,6 +22,9 @@ import type { ShardId } from "../../state/slot-table.ts";
 import { roundOf } from "../../state/transaction-ids.ts";
 import { type NamedKey, type TextReader, TextWriter } from "../../../engine/slots/text-lists.ts";
 
+/** The command that waits in order to reserve a key (commands/waiting/reservations.ts). */
+export const reserveName = "raft.reserve";
+
 /** Keys with their values, as pieces of a slot migration (sharding/entries/key-copies.ts). */
 export type Pieces = readonly (readonly string[])[];
 

@@ -24,6 +24,7 @@ import {
   type Prepared,
   preparedTexts,
   readPrepare,
+  reserveName,
   writePartCalls,
 } from "./messages.ts";
 import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
@@ -82,7 +83,7 @@ function meetsReservation(
   prepare: Prepare,
 ): boolean {
   const { reserved } = transactions;
-  const { reserving } = keyspace.waiters;
+  const reserving = keyspace.waiters.keysAwaitedBy(reserveName);
   if (reserved.isEmpty && reserving.isEmpty) return false;
   const { calls, givesWay, isPipeline, isWhole, keys } = prepare;
   if (!isPipeline)

@@ -14,7 +14,7 @@ export type Arguments = readonly ByteString[];
 export const viewedArgumentsMax = 64;
 
 const recent = new RecentArguments();
-const noArguments: ByteString[] = [];
+const noRanges: ByteRange[] = [];
 
 /** By their count of arguments. */
 const spareViews = Array.from(
@@ -24,10 +24,12 @@ const spareViews = Array.from(
 
 /** Filled by `begin`, and then by `set` or `setText` for each argument in order. */
 export class ArgumentViews {
-  #all = noArguments;
-  readonly #ranges: ByteRange[] = [];
-  /** By count, an array for `all`: changing the length of one array would reallocate it. */
-  readonly #byCount: (ByteString[] | undefined)[] = [];
+  /** `#ranges`, unless some argument is a string. */
+  #all: ByteString[] = noRanges;
+  /** One for each argument. */
+  #ranges = noRanges;
+  /** Once commands of different lengths have been begun: `#ranges` for each count. Changing the length of one array would reallocate it. */
+  #byCount: (ByteRange[] | undefined)[] | null = null;
   #strings: string[] | null = null;
   /** For views from `take`: who has yet to call `release`, and the large buffers that the ranges refer to. */
   #userCount = 0;
@@ -72,20 +74,26 @@ export class ArgumentViews {
   begin(count: number): void {
     if (count > viewedArgumentsMax) this.#all = this.#strings = [];
     else {
-      this.#all = this.#byCount[count] ?? this.#makeRanges(count);
+      if (count !== this.#ranges.length) this.#ranges = this.#byCount?.[count] ?? this.#makeRanges(count);
+      this.#all = this.#ranges;
       this.#strings = null;
     }
   }
 
   set(index: number, bytes: Uint8Array, from: number, length: number): void {
-    if (this.#strings === null) this.#all[index] = this.#ranges[index]!.set(bytes, from, length);
+    if (this.#strings === null) this.#ranges[index]!.set(bytes, from, length);
     else this.#strings.push(recent.stringOf(index, bytes, from, from + length));
   }
 
-  /** A range remains its owner's, and must stay valid as long as these views. */
+  /** The bytes of a range must stay valid as long as these views. */
   setText(index: number, text: ByteString): void {
-    if (this.#strings === null) this.#all[index] = text;
-    else this.#strings.push(stringOf(index, text));
+    if (this.#strings !== null) this.#strings.push(stringOf(index, text));
+    else if (typeof text !== "string")
+      this.#ranges[index]!.set(text.bytes, text.from, text.length).keyHash = text.keyHash;
+    else {
+      if (this.#all === this.#ranges) this.#all = this.#ranges.slice();
+      this.#all[index] = text;
+    }
   }
 
   /** Keeps `buffer`, to which a range refers, from being freed until these views are released. */
@@ -121,19 +129,22 @@ export class ArgumentViews {
     return this.#strings ?? this.#makeStrings();
   }
 
-  /** Drops the references to the last command, whose bytes may be large. */
+  /** Drops the references to the bytes of earlier commands, which may be large. */
   clear(): void {
-    const all = this.#all;
-    const ranges = this.#ranges;
+    const ranges = this.#byCount?.at(-1) ?? this.#ranges;
     for (let at = 0; at < ranges.length; at++) ranges[at]!.clear();
-    if (all.length <= ranges.length) for (let at = 0; at < all.length; at++) all[at] = ranges[at]!;
-    this.#all = noArguments;
+    this.#all = noRanges;
     this.#strings = null;
   }
 
-  #makeRanges(count: number): ByteString[] {
-    while (this.#ranges.length < count) this.#ranges.push(new ByteRange());
-    return (this.#byCount[count] = this.#ranges.slice(0, count));
+  /** The arrays of all counts share their ranges. */
+  #makeRanges(count: number): ByteRange[] {
+    const ranges = (this.#byCount?.at(-1) ?? this.#ranges).slice(0, count);
+    while (ranges.length < count) ranges.push(new ByteRange());
+    if (this.#ranges === noRanges && this.#byCount === null) return ranges;
+    this.#byCount ??= [];
+    this.#byCount[this.#ranges.length] = this.#ranges;
+    return (this.#byCount[count] = ranges);
   }
 
   #makeStrings(): readonly string[] {

@@ -148,12 +148,13 @@ function slotOfTransaction(commands: CommandTable, args: GivenArguments, pins: P
   const calls = unwatchedCallsIn(all);
   let slot: CallSlot | null = "none";
   while (slot !== null && calls?.next() === true) {
+    if (slot === "several") continue;
     const command = commands.match(innerViews.partOf(all, calls.from, calls.to - calls.from).all)?.command;
     const next =
       command?.scope === "data" ? slotOfSpecifiedKeys(command, innerViews, calls.dbIndex, pins) : null;
     slot = next === null ? null : joinSlots(slot, next);
-    innerViews.clear();
   }
+  innerViews.clear();
   return calls?.isAtEnd === true ? slot : null;
 }
 

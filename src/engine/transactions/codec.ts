@@ -3,7 +3,7 @@
 //   RAFT.EXEC watches { database token key } … { database count name argument … } …
 
 import type { Arguments } from "../../base/argument-views.ts";
-import { asString, type ByteString } from "../../base/byte-range.ts";
+import { asString, byteAt, type ByteString } from "../../base/byte-range.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { WatchedKey } from "./watch-tokens.ts";
@@ -11,6 +11,8 @@ import type { WatchedKey } from "./watch-tokens.ts";
 export const executeName = "raft.exec";
 /** For a transaction that only reads. */
 export const executeReadsName = "raft.exec_ro";
+
+const zero = 0x30;
 
 /** A command within a transaction. */
 export interface InnerCall<Text extends ByteString = string> {
@@ -124,6 +126,10 @@ export class CallCursor {
 }
 
 function countAt(args: Arguments, at: number, max: number): number | null {
-  const count = at < args.length ? parseSafeInteger(args[at]!) : null;
+  if (at >= args.length) return null;
+  const text = args[at]!;
+  // Nearly all are one digit, and each transaction is walked four times.
+  const digit = text.length === 1 ? byteAt(text, 0) - zero : -1;
+  const count = digit >= 0 && digit <= 9 ? digit : parseSafeInteger(text);
   return count !== null && count >= 0 && count <= max ? count : null;
 }

@@ -30,14 +30,13 @@ export function hasHungUp(fileDescriptor: number): boolean {
 }
 
 /**
- * For a connection whose input has ended: how many milliseconds after the last data that was. Null when the system does not say, or
- * cannot tell the end from a sign that later replies have arrived.
+ * For a connection whose input has ended: how many milliseconds after the last data in either direction that was. Null when the system
+ * does not say. Unlike the node's own clock, this does not count the time that a busy node took to notice the end.
  */
 export function idleBeforeEnd(fileDescriptor: number): number | null {
   if (!ask(fileDescriptor)) return null;
-  const sinceDataMs = info.readUInt32LE(dataReceivedAt);
-  if (info.readUInt32LE(dataSentAt) < sinceDataMs) return null;
-  return sinceDataMs - info.readUInt32LE(anythingReceivedAt);
+  const sinceDataMs = Math.min(info.readUInt32LE(dataReceivedAt), info.readUInt32LE(dataSentAt));
+  return Math.max(0, sinceDataMs - info.readUInt32LE(anythingReceivedAt));
 }
 
 function ask(fileDescriptor: number): boolean {

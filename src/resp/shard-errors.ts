@@ -20,7 +20,7 @@ export const shardErrors = {
   setSlotInvalid: "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP",
   bothAreSharded: "ERR both clusters are already sharded and own slots: empty one of them first",
   otherTooOld: "ERR the other cluster must be upgraded before a cluster that owns slots can join it",
-  /** Of the other cluster or the shard that has founded its sharded cluster; passes. */
+  /** A temporary error, from the other cluster or from the shard that has bootstrapped its sharded cluster. */
   shardedClusterForming: "TRYAGAIN this cluster is about to become part of another one",
   introductionOld: "TRYAGAIN a node's view of its cluster's slots is out of date",
   founderUnknown: "TRYAGAIN this node does not yet know the shard that assigns unowned slots",
@@ -46,7 +46,7 @@ export const shardErrors = {
   shardReplaced:
     "CLUSTERDOWN this shard was declared lost and serves no slots: use another node of the cluster",
   otherTakeover: "ERR another restored shard is taking over these slots",
-  /** Of a script or function; the same on every node, as it may find its way into the data. */
+  /** For a script or function. It is the same on every node, because a script can store it. */
   keyOfOtherShard: "ERR Script attempted to access a non local key in a cluster node",
   notListening: "TRYAGAIN this shard has not yet recorded the versions of its ACL users and functions",
   libraryTooNew: "ERR a function library needs a newer vlot than this shard runs: upgrade this shard",

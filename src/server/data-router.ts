@@ -156,7 +156,7 @@ export class DataRouter {
       return (
         pendingCount(client) === 0 && this.refuse(client, sentArgs(requester, request), shardErrors.crossSlot)
       );
-    // Those are from when this node led.
+    // Those writes are from when this node was the leader.
     if (client.pendingWrites > 0) return false;
     if (client.pendingProxied + client.pendingReads >= proxiedPerClientMax) return false;
     request.assumesOneShard =
@@ -214,7 +214,10 @@ export class DataRouter {
     return read;
   }
 
-  /** What becomes of a command for another shard, or behind one; null when it goes the way of all others. */
+  /**
+   * Takes or holds a command that is for another shard, or follows such a command. Null for a command that this node's shard handles
+   * directly.
+   */
   #takeIntoQueues(client: Client, requester: Client | ForwardedCall, request: Request): boolean | null {
     const known = this.#queues.size === 0 ? undefined : this.#queues.get(client);
     if (known?.isActive !== true) {
@@ -249,7 +252,7 @@ export class DataRouter {
     return queues;
   }
 
-  /** Answers a read from what this node has, though it does not lead. */
+  /** Answers a read from this follower's own data. */
   #readHere(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
     const startMs = this.#clock.monotonicMs();
     const outcome = this.#node.answerStale(request);
@@ -269,7 +272,7 @@ export class DataRouter {
     return true;
   }
 
-  /** Refuses what another node is to do. */
+  /** Refuses a command with a redirect to another node. */
   #sendAway(client: Client, args: readonly string[], redirection: string): true {
     this.refuse(client, args, redirection);
     if (!client.followsRedirects && this.#routing.dispositionFor(client) === "redirect")

@@ -32,7 +32,7 @@ export class HeldClients {
     }
     if (nowMs - (sinceMs ?? nowMs) < this.#config.get("leader-wait-timeout")) return false;
     if (pendingCount(client) > 0 || refusal === null) return false;
-    // The client's next commands would wait as long again: what it has sent meanwhile fails at once, until it pauses.
+    // The client is not released, so the commands that it has sent meanwhile fail at once, instead of each waiting as long again.
     client.refuse(args, refusal);
     return true;
   }

@@ -30,7 +30,7 @@ export interface ServerOptions {
   readonly observe: (observer: KeyspaceObserver | null) => void;
   /** Sends the commit index to the other nodes at once. */
   readonly announce: () => void;
-  /** What is applied now happened before this process began. */
+  /** Whether the entries being applied are from before this process started. */
   readonly appliesPastEntries: () => boolean;
   /** The client has disconnected, so its pending commands need no answer. */
   readonly forget: (client: Client) => void;
@@ -42,9 +42,9 @@ export interface ServerOptions {
   /** Sends all data over the connection as an RDB file, and closes it. */
   readonly sendRdb: (connection: PeerConnection) => ConnectionHandlers;
   readonly shutdown: Shutdown;
-  /** That of this process when left out. */
+  /** Default: the memory of this process. */
   readonly memory?: Memory;
-  /** The one that this process runs on when left out. */
+  /** Default: the machine of this process. */
   readonly machine?: Machine;
   /** The resident pages of mapped files. */
   readonly mappedFiles: {

@@ -27,7 +27,7 @@ export function tokensIn(reply: string): readonly string[] | null {
     .map((line) => line.slice(1));
 }
 
-/** They are no `readonly` commands, as their answers have to be current also after READONLY. */
+/** They lack the flag `readonly`, because their replies must be current even after READONLY. */
 const facts = {
   scope: "data",
   group: "raft",

@@ -27,7 +27,7 @@ interface Objection {
   readonly position: number;
 }
 
-/** Of the objections of several selectors the one is told that came furthest: in this order, then by position. */
+/** If several selectors object, the client is told the objection that is last in this order, and then the one at the highest position. */
 const order: readonly DenialReason[] = ["command", "key", "channel"];
 
 const deniedCommand: Objection = { reason: "command", position: 0 };
@@ -115,7 +115,7 @@ function hiddenKeysOption(
     if (option === "get" || (option === "by" && args[at + 1]?.includes("*") === true)) {
       return { option, position: at };
     }
-    // Their arguments are no options.
+    // The arguments of these options must not be taken for options.
     if (option === "limit") at += 2;
     else if (option === "by" || option === "store") at++;
   }

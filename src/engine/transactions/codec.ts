@@ -49,7 +49,7 @@ export function appendCalls<Text extends ByteString>(
   }
 }
 
-/** What `transactionArgs` has made these arguments of; null when they are others. */
+/** Decodes the result of `transactionArgs`; null if the arguments are malformed. */
 export function transactionOf(args: readonly string[]): DecodedTransaction | null {
   const watched = watchedKeysIn(args);
   const calls = watched === null ? null : callsIn(args, firstCallAt(watched.length));
@@ -79,7 +79,7 @@ export function unwatchedCallsIn(args: Arguments): CallCursor | null {
   return countAt(args, 1, 0) === 0 ? new CallCursor(args, firstCallAt(0)) : null;
 }
 
-/** What `appendCalls` has appended from position `from` on; null when it is something else. */
+/** Decodes what `appendCalls` has appended from position `from` on; null if it is malformed. */
 export function callsIn(args: readonly string[], from: number): InnerCall[] | null {
   const calls: InnerCall[] = [];
   const cursor = new CallCursor(args, from);

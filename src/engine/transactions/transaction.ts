@@ -1,5 +1,5 @@
-// What a connection remembers of its transaction: the keys it watches, and the commands that wait for EXEC. Of one connection
-// and in memory only; what decides is in the log (commands/transactions/execute.ts).
+// The transaction of one connection: the keys that it watches, and the commands that wait for EXEC. This is not replicated. Whether the
+// transaction runs is decided when its log entry is applied (commands/transactions/execute.ts).
 
 import { ArgumentViews, argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import type { ByteString } from "../../base/byte-range.ts";
@@ -30,7 +30,7 @@ export class Transaction {
   queued: QueuedCommand[] = [];
   /** By database and name. */
   readonly #watched = new Map<string, WatchedKey>();
-  /** Where the commands queued next will run: SELECT counts from its place on. */
+  /** The database of the next queued command, which a queued SELECT changes. */
   #dbIndex = 0;
   #queuedBytes = 0;
 
@@ -91,7 +91,7 @@ export class Transaction {
     if (this.isWatching) this.#watched.clear();
   }
 
-  /** A command of the client was refused: no other may be done without it, and EXEC has no second try. */
+  /** A command of the client was refused. That dooms an open transaction, and a refused EXEC ends it. */
   refused(isExec: boolean): void {
     if (isExec) this.end();
     else if (this.isOpen) this.isDoomed = true;
@@ -106,7 +106,7 @@ export class Transaction {
     this.unwatch();
   }
 
-  /** The command that does in one step what was queued, but for what this node does itself; null when nothing is left. */
+  /** The arguments of the one command that runs all queued data commands; null if there are none and no key is watched. */
   toArgs(): ByteString[] | null {
     const calls: InnerCall<ByteString>[] = [];
     let hasWrite = false;

@@ -24,7 +24,7 @@ const requestBytes = 1024 * 1024;
 
 /** One for each term of leadership. */
 export class ArchiveUpkeep {
-  /** Rung when a snapshot may be needed. */
+  /** Signalled when a snapshot may be needed. */
   readonly needed: Alarm;
   readonly #context: ArchivingContext;
   readonly #startedMs: number;

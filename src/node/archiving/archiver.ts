@@ -23,7 +23,7 @@ export class Archiver {
   #leaderTerm = 0;
   #tasks: readonly RunningTask[] = [];
   #uploader: LogUploader | null = null;
-  /** Makes a follower list the archive now, and the snapshot for which it was last rung. */
+  /** Makes a follower list the archive now; and the snapshot for which that was last requested. */
   #listNow: Alarm | null = null;
   #listedFor: unknown = null;
   /** The time of the cluster's first data, if this node was the leader then. Nothing was due in the archive before. */

@@ -13,7 +13,7 @@ import { Alarm, type ArchivingContext, retried, snapshotCovering } from "./archi
 
 /** One for each term of leadership. */
 export class LogUploader {
-  /** Rung when entries have been applied. */
+  /** Signalled when entries have been applied. */
   readonly entries: Alarm;
   /** The unbroken run of log objects that this leader extends follows this index. */
   runStart: LogIndex = 0;

@@ -11,7 +11,7 @@ type Options = Pick<ProxyOriginOptions, "clock" | "unheard" | "waiting">;
 
 export class AbandonedPops {
   readonly #options: Options;
-  /** Those of which the log has not told yet, by request id; oldest first. */
+  /** The pops that this node has not applied yet, by request id; oldest first. */
   readonly #open = new Map<number, { readonly request: Request; readonly atMs: number }>();
 
   constructor(options: Options) {

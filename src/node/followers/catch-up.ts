@@ -33,7 +33,7 @@ interface Caller {
 interface Question {
   readonly number: number;
   readonly leaderId: NodeId;
-  /** It is for so many of the oldest callers. */
+  /** How many of the oldest callers the question is for. */
   callerCount: number;
   answer: ReadIndexAnswer | null;
 }

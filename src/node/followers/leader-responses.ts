@@ -1,4 +1,5 @@
-// The leader's responses to forwarded commands: replies, refusals, reports, and word that a command waits. The rules are in proxy-origin.ts.
+// The leader's responses to forwarded commands: replies, refusals, reports, and notices that a command is blocked. The rules are in
+// proxy-origin.ts.
 
 import { assert } from "../../base/assert.ts";
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
@@ -34,7 +35,7 @@ export class LeaderResponses {
   #receiveOne(from: NodeId, response: ProxyResponse): void {
     const client = this.#clients.byRequest.get(response.requestId);
     if (client === undefined) this.#unblocks.receive(response);
-    // Given up already: its client has been told that the outcome is unknown. Or never asked of that node.
+    // The request has been answered or has timed out already, or it was not sent to that node.
     if (client === undefined || client.leader !== from) return;
     if (response.kind === "notExecuted") this.#returned(client, response.requestId);
     else if (response.kind === "waits")
@@ -48,7 +49,7 @@ export class LeaderResponses {
     const oldest = client.outstanding[0];
     assert(oldest !== undefined, "a client with a request under way");
     if (oldest.requestId !== response.requestId) {
-      // A leader answers in order; one that does not is not to be trusted with the order of the rest.
+      // A leader answers in order. If it has not, the outcomes of the client's other requests count as unknown.
       return this.giveUp(client);
     }
     const { unheard } = this.#options;
@@ -56,7 +57,7 @@ export class LeaderResponses {
       this.#clients.answerUnknown(client, this.#clients.takeOldest(client).request);
       this.#clients.settle(client);
     } else if (oldest.reply === null && isAwaited(oldest, response.bytes))
-      // Should this node be long in coming as far, its client gets that all the same.
+      // Kept for the case that this node does not apply the command in time.
       oldest.reply = new Uint8Array(asBytes(response.bytes));
     else if (oldest.waiterId === 0) this.#clients.answerOldest(client, response.bytes);
     else {
@@ -68,12 +69,12 @@ export class LeaderResponses {
     }
   }
 
-  /** The command waits: this node's own state will say what becomes of it as well, and does so when the leader cannot. */
+  /** The command is blocked. This node then also follows it in its own state, so that it can answer if the leader is lost. */
   adopt(client: OriginClient, requestId: number, call: WaitingCall | null): void {
     const waiting = client.outstanding.find((outstanding) => outstanding.requestId === requestId);
     if (waiting === undefined || call === null) return;
     const { request } = waiting;
-    // A negative number comes also when another shard is about to send it back: with the rest of its time.
+    // Another shard also sends a negative id just before it returns the command, with the remaining timeout in the arguments.
     if (waiting.waiterId === 0 || call.waiterId < 0) request.args = call.args;
     if (waiting.waiterId !== 0) return;
     client.requester.waits?.(request, call.waiterId);
@@ -101,7 +102,7 @@ export class LeaderResponses {
     client.broken = true;
     const returned = client.outstanding.find((outstanding) => outstanding.requestId === requestId);
     if (returned !== undefined) {
-      // The leader may say so before this node has come as far.
+      // The leader's response may arrive before this node has applied the entry that drops the command.
       const rest = this.#options.state.argsOfWaiter(returned.waiterId);
       if (rest.length > 0) returned.request.args = rest;
       this.#clients.markReturned(client, returned);
@@ -126,7 +127,7 @@ function takeReport({ outstanding }: OriginClient, requestId: number, bytes: Uin
   if (reported !== undefined) reported.request.report = decodeReport(bytes);
 }
 
-/** Whether this node has to run the command before it passes on the leader's answer. An error means that nobody runs it. */
+/** Whether this node has to apply the command before it passes on the leader's reply. After an error reply, no node applies it. */
 function isAwaited({ request, term }: Outstanding, encodedReply: Uint8Array | ByteRange): boolean {
   return request.command.isAwaitedHere === true && term !== 0 && asBytes(encodedReply)[0] !== 0x2d;
 }

@@ -40,7 +40,7 @@ export class LoggedOutcomes implements PassedWrites {
     this.#ownReply.isUnheard = true;
   }
 
-  /** The link to `leader` is lost with all that was on its way. */
+  /** The link to `leader` is lost, and so are the requests and responses in transit. */
   linkLost(leader: NodeId): void {
     this.#unblocks.linkLost(leader);
     for (const client of [...this.#clients.byRequester.values()]) {
@@ -54,7 +54,7 @@ export class LoggedOutcomes implements PassedWrites {
 
   replyTo(requestId: number): Reply {
     const client = this.#clients.byRequest.get(requestId);
-    // The leader has answered: so it is nearly always.
+    // The leader's reply has arrived first, which is the usual case.
     if (client === undefined) return this.#abandoned.has(requestId) ? this.#ownReply : noReply;
     this.#ownReply.protocol = client.requester.reply.protocol;
     if (client.outstanding[client.seenCount]?.requestId !== requestId) this.#readBefore(client, requestId);
@@ -71,7 +71,7 @@ export class LoggedOutcomes implements PassedWrites {
     for (; client.seenCount < client.outstanding.length; client.seenCount++) {
       const earlier = client.outstanding[client.seenCount] as Outstanding;
       if (earlier.requestId === requestId) break;
-      // It was sent before the write and must not see it: what is there now is what it may be answered with.
+      // The read was sent before the write and must not see it, so its reply is taken from the current state.
       if (earlier.request.isWrite || client.seenCount >= firstReturned || earlier.waiterId !== 0) continue;
       if (state.isLocked(earlier.request)) continue;
       const waiterId = state.read(earlier.request, this.#ownReply, { nowMs, noTouch: true });
@@ -110,14 +110,14 @@ export class LoggedOutcomes implements PassedWrites {
     if (this.#clients.lost.size > 0) for (const client of [...this.#clients.lost]) this.#resolve(client);
   }
 
-  /** A snapshot has taken the place of entries: what was in them nobody here has seen. */
+  /** A snapshot has replaced entries that this node never applied, so the log no longer tells the outcomes of open writes. */
   restored(): void {
     for (const client of this.#clients.byRequester.values())
       for (const outstanding of client.outstanding) outstanding.term = 0;
     this.applied();
   }
 
-  /** Answers, or asks again, what a lost leader was asked, once it is certain what became of all of it. */
+  /** Answers or resends the requests that went to a lost leader, once all their outcomes are known. */
   #resolve(client: OriginClient): void {
     if (this.#responses.isFirstWaiting(client)) return;
     if (!client.outstanding.some(this.#isOpen)) this.#clients.conclude(client, ({ term }) => term === 0);

@@ -16,7 +16,7 @@ export class Outstanding {
   request!: Request;
   /** Infinity for one whose answer may take any time. */
   sentAtMs = 0.5;
-  /** In which it can be executed; 0 when the log does not tell of it. */
+  /** The only term in which it can be executed; 0 if the log does not show its outcome. */
   term: Term = 0;
   /** In another shard's log, it comes after this entry. */
   index = 0;
@@ -42,7 +42,7 @@ export class OriginClient {
   outstanding: Outstanding[] = [];
   /** How many of the outstanding requests came back unexecuted. */
   returnedCount = 0;
-  /** How many of the oldest have been looked at when a write behind them ran here. */
+  /** How many of the oldest requests precede the last write that this node has applied for the client. */
   seenCount = 0;
   /** When the link to the leader was lost with requests on it. */
   lostAtMs = 0;
@@ -58,7 +58,7 @@ type Options = Pick<ProxyOriginOptions, "closeClient" | "waiting">;
 /** All clients of one `ProxyOrigin`. */
 export class OriginClients {
   readonly byRequester = new Map<Requester, OriginClient>();
-  /** Whose each outstanding request is. */
+  /** The client of each outstanding request, by request id. */
   readonly byRequest = new Map<number, OriginClient>();
   /** Those whose leader is lost, with requests on their way. */
   readonly lost = new Set<OriginClient>();
@@ -124,10 +124,7 @@ export class OriginClients {
     client.returnedCount++;
   }
 
-  /**
-   * Answers what is known to have been executed, or may have been by `isUnknown`, and all that stands before; the rest is asked
-   * again.
-   */
+  /** Answers the requests up to the last one that was executed, or whose outcome `isUnknown`. The later ones are dispatched again. */
   conclude(client: OriginClient, isUnknown: (outstanding: Outstanding) => boolean): void {
     client.broken = true;
     const last = client.outstanding.findLastIndex(
@@ -164,8 +161,8 @@ export class OriginClients {
   }
 
   /**
-   * Hands back what came back, once all of it is here: what is handed back goes before anything newer, so a request
-   * that came later would pass those before it. Then the client gets its new number.
+   * Once all outstanding requests have come back unexecuted, hands them back together, which keeps their order. Then the client gets a new
+   * id.
    */
   settle(client: OriginClient): void {
     if (!client.broken || client.outstanding.length > client.returnedCount) return;
@@ -184,7 +181,7 @@ export class OriginClients {
     }
   }
 
-  /** The client goes on under a new number: whoever knows the old one may forget it. */
+  /** Gives the client a new id, and tells the leader that the old one is closed. */
   renumber(client: OriginClient): void {
     this.#announceClosed(client);
     client.clientId = this.#nextClientId++;

@@ -1,14 +1,13 @@
-// The follower's side of the proxy: clients' commands go to the leader, and its answers back to whoever asked. What the
-// rules are for:
-//   · a client's answers leave in the order of its requests, so what comes back unexecuted waits for those before it;
-//   · once one came back, all that followed come back too (the leader refuses the rest of that client number), and the
-//     client goes on under a new number, in its old order;
-//   · a write is never sent twice: only what the leader surely did not execute is dispatched anew;
-//   · when the leader is lost, the log tells what became of the writes on their way: this node notes the reply when it runs
-//     one of its own, and none of a term can come any more once an entry of a later term has been applied;
-//   · where the log cannot tell, the outcome of a write is unknown, and the answer says so.
+// The follower's side of the proxy: it forwards clients' commands to the leader, and passes the replies back. The rules:
+//   · a client's replies leave in the order of its requests, so a request that is returned unexecuted waits for the earlier ones;
+//   · after one request is returned, the leader returns all later ones with that client id. The client then gets a new id, and its
+//     commands are sent again in their order;
+//   · a write is sent again only if the leader certainly did not execute it;
+//   · when the leader is lost, the log shows the outcomes of the writes in flight: this node records the reply when it applies such a
+//     write, and no write of a term can appear after an entry of a later term has been applied;
+//   · where the log does not show the outcome of a write, the reply says that it is unknown.
 //
-// This file sends requests. leader-responses.ts takes the responses, and logged-outcomes.ts what the log tells.
+// This file sends requests. leader-responses.ts handles the responses, and logged-outcomes.ts the outcomes in the log.
 
 import { argumentsOf, givenIn } from "../../base/argument-views.ts";
 import { assert } from "../../base/assert.ts";
@@ -33,9 +32,9 @@ export type LogPosition = Pick<SentWrite, "index" | "term">;
 
 export interface ProxyOriginOptions {
   readonly node: NodeId;
-  /** Of requests; another one for each life of the node, so that nothing of an earlier one is taken for the present. */
+  /** The first request id. It differs at each start of the node, so that requests of an earlier process are not taken for current ones. */
   readonly firstId: number;
-  /** The term that the leader leads; 0 where this node's log does not tell what became of a write. */
+  /** The leader's term; 0 if this node's log does not show the outcome of a write. */
   readonly term: () => Term;
   /** For a request to another shard whose outcome can be asked for there: it replaces `term`. */
   readonly positionFor?: (request: Request, to: NodeId) => LogPosition | undefined;
@@ -48,9 +47,9 @@ export interface ProxyOriginOptions {
   readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
   /** What this node has applied of the log. */
   readonly state: Pick<StateMachine, "appliedTerm" | "argsOfWaiter" | "isLocked" | "isWaiting" | "read">;
-  /** Where answers of waiting commands go when this node's own state gives them. */
+  /** Receives the blocked commands that this node follows in its own state. */
   readonly waiting: Pick<BlockedRequests, "add" | "release">;
-  /** Is told of answers whose clients have gone. */
+  /** Receives the replies for clients that have disconnected. */
   readonly unheard: Pick<UnheardAnswers, "add" | "isUnheard">;
 }
 
@@ -140,8 +139,8 @@ export class ProxyOrigin {
   }
 
   /**
-   * Takes several requests of one client; false when the first may not go yet. What cannot leave behind that counts as come
-   * back, and so keeps its place.
+   * Takes several requests of one client; false if the first cannot be sent yet. A later one that cannot be sent counts as returned, and so
+   * keeps its place.
    */
   submitAll(requests: readonly Request[], leader: NodeId): boolean {
     for (let i = 0; i < requests.length; i++) {
@@ -198,8 +197,8 @@ export class ProxyOrigin {
   }
 
   /**
-   * Gives up what has waited for longer than `responseMs`, and with it all else that its client has under way; and what nobody
-   * could say anything of for `leaderWaitMs` since its leader was lost.
+   * Times out all requests of a client whose oldest one has waited for `responseMs`, or whose leader was lost `leaderWaitMs` ago without the
+   * log showing the outcomes.
    */
   checkTimeouts(responseMs: number, leaderWaitMs: number): void {
     const nowMs = this.#options.clock.monotonicMs();

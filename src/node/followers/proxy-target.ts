@@ -1,8 +1,7 @@
-// The leader's side of the proxy: a stand-in for each client of each proxying follower. It hands the client's commands to
-// the node in their order and sends back each answer under its request's number. A command that this node surely did
-// not execute is sent back as such, and all that the client has sent after it: the follower then starts it anew. While
-// this node leads but cannot serve for the moment, commands are held here as those of its own clients are: sent back, they
-// would return at once.
+// The leader's side of the proxy, with a stand-in for each client of each forwarding node. The stand-in submits the client's commands in
+// their order, and sends each reply back under its request id. A command that this node certainly did not execute is returned, with all
+// later ones of its client, and the other node sends them again. While this node leads but cannot serve yet, commands are held here like
+// those of its own clients: if they were returned, they would be resent at once.
 
 import { argumentsOf, stringsOf } from "../../base/argument-views.ts";
 import { asBytes, ByteRange, equalsString, startsWith } from "../../base/byte-range.ts";
@@ -40,8 +39,8 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   /** The error reply to a command that was held too long. */
   readonly waitRefusal: () => string | null;
   /**
-   * The error that sends a node of another shard to where the command belongs, which is yet another shard or the leader of this one; null
-   * when that is here, or unknown. Also for followers, if they can do something with what is sent back.
+   * The redirect for a node of another shard, to a third shard or to the leader of this one. Null if the command belongs here, or its place
+   * is unknown. For a follower it is given only from the feature level at which followers can route a returned command again.
    */
   readonly redirection: (
     call: Pick<Request, "command" | "args" | "dbIndex">,
@@ -49,12 +48,12 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   ) => string | null;
   /** As `Sharding.isMisrouted`. */
   readonly isMisrouted: (request: Request) => boolean;
-  /** Those of the state that is applied here. */
+  /** The users in the applied state. */
   readonly users: () => Users;
-  /** The term of now. */
+  /** The current term. */
   readonly term: () => Term;
   readonly monotonicMs: () => number;
-  /** The command that waits under this number, as it is to be asked again. */
+  /** The arguments with which the blocked command of that id would be resent. */
   readonly argsOfWaiter: (waiterId: number) => readonly string[];
   /** As `KeptReplies.keep`. */
   readonly keep: (origin: PassedFrom, encoded: Uint8Array | null) => void;
@@ -97,7 +96,7 @@ export class ProxyTarget {
     this.#sessions.delete(session);
   }
 
-  /** What waits here may go on, or must be sent back. */
+  /** The held commands may be submitted now, or must be returned. */
   standingChanged(): void {
     for (const clients of this.#sessions.values()) clients.pumpAll();
   }
@@ -167,9 +166,9 @@ class ProxiedClient implements Requester {
   readonly #options: ProxyTargetOptions;
   readonly #session: ProxySession;
   #waiting: ProxyRequest[] = [];
-  /** Since when the oldest of them has been that; Infinity while nothing waits. */
+  /** Since when the first of `#waiting` has been the first; Infinity while none waits. */
   #waitingSinceMs = Infinity;
-  /** It waits for another shard. */
+  /** The first of `#waiting` is held by a lock, a slot migration or an index. */
   #isHeld = false;
   /** Its node asks for reports. */
   #takesReports = false;
@@ -186,7 +185,7 @@ class ProxiedClient implements Requester {
   /** `item` is valid during the call. */
   take(item: ProxyRequest): void {
     const name = argumentsOf(item.args)[0]!;
-    // Behind the command that waits it would never get its turn.
+    // It must not queue behind the blocked command that it is to end.
     if (equalsString(name, unblockCommand.name)) return this.#unblock(item);
     if (this.#isOfOtherShard && equalsString(name, outcomesWord)) return this.#reportOutcomes(item);
     if (this.#waiting.length === 0 && this.#submit(item)) return;
@@ -243,7 +242,7 @@ class ProxiedClient implements Requester {
       this.#respond({ kind: "report", requestId, bytes: encodeReport(report) });
   }
 
-  /** Tells the follower what it takes to answer its client itself, should this node not be there to do it. */
+  /** Tells the follower what it needs to answer the blocked client itself if this node is lost. */
   waits(request: Request, waiterId: number): void {
     this.#keep(request, null);
     this.#reportWait(request, { waiterId, args: this.#options.argsOfWaiter(waiterId) });
@@ -256,7 +255,7 @@ class ProxiedClient implements Requester {
 
   takeBack(request: Request): void {
     this.#refusing = true;
-    // A node of another shard cannot see how much of its time is left.
+    // A node of another shard cannot see the remaining timeout in its own log.
     if (this.#isOfOtherShard && request.command.waits?.(request.args) === true)
       this.#reportWait(request, { waiterId: -1, args: request.args });
     if (!this.#closed) this.#respond({ kind: "notExecuted", requestId: request.forwardedId });
@@ -277,7 +276,7 @@ class ProxiedClient implements Requester {
     else this.#session.respondElsewhere(response);
   }
 
-  /** Hands on what may go now. */
+  /** Submits the waiting commands, as far as possible. */
   pump(): void {
     let done = 0;
     while (done < this.#waiting.length && this.#submit(this.#waiting[done] as ProxyRequest)) done++;
@@ -287,7 +286,7 @@ class ProxiedClient implements Requester {
       this.#waitingSinceMs = this.#options.monotonicMs();
   }
 
-  /** What has come meanwhile fails too: it would wait as long again. */
+  /** Fails the commands that were held for too long. Those that arrived behind them fail too, or each would wait as long again. */
   checkHeld(limitMs: number): void {
     if (this.#waiting.length === 0) return;
     this.pump();
@@ -315,7 +314,7 @@ class ProxiedClient implements Requester {
     if (this.#refusing || isLate || standing === "refuse") return this.#sendBack(item);
     if (standing === "wait") return false;
     const found = this.#options.commands.lookup(item.args);
-    // A follower of another version may know what this node does not; what it does not know must not get into the log.
+    // A follower of another version may know a command that this node does not, and that must not enter the log.
     if (found.kind === "error") return this.#answerError(item, found.text);
     if (found.command.scope !== "data")
       return this.#answerError(item, errorFor.unknownCommand(stringsOf(item.args)));
@@ -329,7 +328,7 @@ class ProxiedClient implements Requester {
 
   /** Null if the request is to be submitted. Otherwise true if it has been answered or sent back, and false if it has to wait. */
   #admit(item: ProxyRequest, found: FoundCommand, request: Request): boolean | null {
-    // The follower has asked as well, but may not have heard of the newest rules.
+    // The follower has checked this too, but it may not have applied the newest rules.
     const user = found.isForNodes ? null : restrictedUser(item.user, this.#options.users());
     const denied = user === null ? null : denialFor(user, found, item.args);
     request.assumesOneShard = item.assumesOneShard === true;
@@ -365,7 +364,7 @@ class ProxiedClient implements Requester {
     return this.#options.redirection(call, this.#isOfOtherShard);
   }
 
-  /** In order: answers to what went before leave first, and what comes behind is sent back as well. The first tells where to go. */
+  /** Returns the command once all earlier ones are answered; later ones are then returned too. Another shard gets a redirect for the first. */
   #sendBack(item: ProxyRequest): boolean {
     if (pendingHere(this) > 0) return false;
     const getsRedirect = this.#isOfOtherShard && !this.#refusing;

@@ -1,6 +1,6 @@
-// Answers that a leader takes from its own membership, without an entry: "that is so already", and "there is no such node". A leader that
-// has been replaced and does not know it yet would give them from an old membership. So they wait, as a read does, until a majority has
-// confirmed that this node still leads.
+// Replies that a leader takes from its own membership without a log entry, such as "no change is needed" and "there is no such node". A
+// leader that has been replaced and does not know it yet would answer from an old membership. So these replies wait, as a read does, until a
+// majority has confirmed that this node still leads.
 
 import type { Raft } from "../../raft/raft.ts";
 import type { Term } from "../../raft/types.ts";

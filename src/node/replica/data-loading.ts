@@ -1,6 +1,6 @@
-// Whether a node has its data: after a start it reads the last snapshot and applies the log behind it, and how much of the log's end
-// counts it may hear only from a leader; a new node gets everything from the others. Until then nothing that it could say of the data
-// would be true, so it says that it is loading.
+// Whether a node has loaded its data. After a start it reads its last snapshot and applies the log after that, and only a leader can tell it
+// how much of that log is committed. A new node gets all data from other nodes. Until then its data are incomplete, so it reports that it is
+// loading.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -27,7 +27,7 @@ export interface DataLoadingOptions {
 
 const reportIntervalMs = 5000;
 
-/** The loading of one member, from its start on. */
+/** The loading of one member since its start. */
 export class DataLoading {
   readonly #options: DataLoadingOptions;
   readonly #startedAtSeconds: number;
@@ -59,7 +59,7 @@ export class DataLoading {
     return !isLoaded || (appliedIndex < this.#foundIndex && appliedIndex < raft.commitIndex);
   }
 
-  /** The data are there, and count as that ever after: later entries are ordinary writes. */
+  /** Loading has ended. This never becomes false again. */
   get isDone(): boolean {
     this.applied();
     return this.#isDone;
@@ -70,7 +70,7 @@ export class DataLoading {
     if (!this.#isDone) this.#isDone = this.#hasAll;
   }
 
-  /** Null when all is there; `snapshotBytes` of the snapshot have been read. */
+  /** Null when loading has ended. `snapshotBytes` of the snapshot have been read. */
   statusAfter(snapshotBytes: number): LoadingStatus | null {
     if (this.isDone) return null;
     const { isLoaded } = this.#options.stateMachine;
@@ -105,7 +105,7 @@ export class DataLoading {
     // A node votes once it has caught up. A non-voting replica has when it has applied the newest membership.
     const own = raft.membership.members.find(({ id }) => id === raft.id);
     if (!hasFinalRole(own) || appliedIndex < raft.membershipIndex) return false;
-    // The end of the log may never have been committed, and be gone by now.
+    // The end of the log may never have been committed, and may have been truncated since.
     return appliedIndex >= this.#foundIndex || raft.commitIndex > this.#knownIndex;
   }
 

@@ -1,10 +1,10 @@
-// Gives back the memory that the data no longer need, a millisecond's work at a time: after a million keys have expired, or a database was
-// emptied, others are served meanwhile, and it goes on when no commands come.
+// Frees the memory that the data no longer need, in steps of a millisecond, as after a million keys have expired or a database was flushed.
+// Clients are served between the steps, and the work continues while the node is idle.
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 
-/** As long as there is something to do, half of the time is left to others. */
+/** While there is work, it takes half of the time. */
 const pauseMs = 2;
 
 export class Defragmentation {

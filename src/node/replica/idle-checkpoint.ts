@@ -1,5 +1,5 @@
-// Notes on disk how far the log is safe, once nothing has been committed for a while: recovery then knows the end of an idle node's log
-// for certain.
+// Records on disk up to which index the log is synced, once nothing has been committed for a while. Recovery then knows exactly where the
+// log of an idle node ends.
 
 import type { Clock } from "../../base/clock.ts";
 import type { LogIndex } from "../../raft/types.ts";
@@ -14,7 +14,7 @@ export interface IdleCheckpointOptions {
 const checkpointAfterMs = 1000;
 
 export class IdleCheckpoint {
-  /** Up to here the log was noted as safe. */
+  /** The index that was last recorded. */
   index: LogIndex = 0;
   readonly #options: IdleCheckpointOptions;
   #idleAtIndex: LogIndex = 0;

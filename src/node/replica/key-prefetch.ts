@@ -1,5 +1,5 @@
-// Commands that are about to run, by the dozen: nearly all name a key first, and the database finds those faster when it hears of
-// them together. With 100,000 keys that takes two fifths off the time of a SET (test/bench/keyspace.ts).
+// Prefetches the keys of the next commands into the CPU cache. Nearly all commands name a key first, and the key table finds several keys
+// faster together than one by one. With 100,000 keys that takes two fifths off the time of a SET (test/bench/keyspace.ts).
 
 import type { Arguments } from "../../base/argument-views.ts";
 import type { ByteString } from "../../base/byte-range.ts";

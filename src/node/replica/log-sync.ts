@@ -1,10 +1,9 @@
-// When the log is put on disk, and how the core hears of it. One sync at a time: what arrives meanwhile forms the next entry
-// (group commit). A leader syncs in the background. So does a follower, which applies the entries before meanwhile: 12 % more SETs a
-// second with 50 clients, 10 to 30 % with a pipeline of 16. But a small entry it syncs on the loop, for that is sooner done (0.18 ms
-// against 0.22 ms through the thread pool, 10 % more SETs a second with one client).
-// So does the only member of a cluster on a fast disk: it has nothing to send meanwhile, and saves the system calls of two thread switches.
-// Nobody syncs on the loop while the disk is slow: the node has to answer heartbeats meanwhile. Nor during a snapshot: a sync that has
-// to wait behind the snapshot's data takes 50 ms and more.
+// When the log is synced, and how the Raft core learns of that. One sync runs at a time, and what arrives meanwhile forms the next entry
+// (group commit). A leader syncs in the background. So does a follower, which meanwhile applies earlier entries: that gives 12 % more SETs a
+// second with 50 clients, and 10 to 30 % with pipelines of 16. A follower syncs a small entry on the event loop, which is quicker (0.18 ms
+// against 0.22 ms through the thread pool, and 10 % more SETs a second with one client). So does the only member of a cluster on a fast
+// disk: it has nothing to send meanwhile, and saves two thread switches. No node syncs on the event loop while its disk is slow, because it
+// has to answer heartbeats, or during a snapshot, when a sync can take 50 ms and more.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -20,7 +19,7 @@ export interface LogSyncOptions {
   readonly logger: Logger;
   readonly raft: Raft;
   readonly log: Log;
-  /** Off: what is written counts as stable. */
+  /** When it is off, written entries count as stable without a sync. */
   readonly fsync: () => boolean;
   readonly isWritingSnapshot: () => boolean;
   readonly trace?: WriteTrace;
@@ -28,7 +27,7 @@ export interface LogSyncOptions {
 }
 
 export interface LogSyncEvents {
-  /** The core has been told that more is stable: do what it asks for. */
+  /** The core has been told that more entries are stable, and its `Ready` has to be handled. */
   stable(): void;
   /** The same, by a sync in the background: a turn may begin. */
   stableLater(): void;
@@ -40,9 +39,9 @@ export interface LogSyncEvents {
 const slowDiskMs = 10;
 /** How far a leader's slow disk may fall behind its followers. At twice this size the compactor begins no snapshot. */
 const unsyncedBytesMax = 8 * 1024 * 1024;
-/** What a disk writes that is slow, and no worse. */
+/** The throughput of a disk that is slow but not stalled. */
 const slowBytesPerMs = 50_000;
-/** More than this a follower puts on disk in the background too. */
+/** A follower syncs more than this in the background. */
 const syncedAtOnceBytesMax = 4096;
 /** The only member of a cluster syncs up to this much on the loop, if its last sync took less than this long: reads wait meanwhile. */
 const syncedAloneBytesMax = 256 * 1024;
@@ -56,9 +55,9 @@ export class LogSync {
   #startedMs: number | null = null;
   /** How long the last one took. */
   #lastMs = 0;
-  /** When a slow disk would be done with it. */
+  /** When a slow disk would have finished the current sync. */
   #dueMs = 0;
-  /** Somebody needs the log on disk, also with log-fsync off. */
+  /** A sync has been requested, which counts even with log-fsync off. */
   #isWanted = false;
   #stopped = false;
 
@@ -99,22 +98,22 @@ export class LogSync {
       );
   }
 
-  /** For how much longer it has been waited for than a slow disk takes to write as much; 0 while it has not. */
+  /** By how much the current sync exceeds the time that a slow disk would need for it; 0 if it does not. */
   get overdueMs(): number {
     return this.#startedMs === null ? 0 : Math.max(0, this.#options.clock.monotonicMs() - this.#dueMs);
   }
 
-  /** Nothing is told any more. */
+  /** No further events are reported. */
   stop(): void {
     this.#stopped = true;
   }
 
-  /** The next `begin` puts what is in the log then on disk, also with log-fsync off. */
+  /** The next `begin` syncs the log, even with log-fsync off. */
   want(): void {
     this.#isWanted = true;
   }
 
-  /** Begins to put on disk what is not there yet, unless a sync is under way. */
+  /** Starts a sync of what is not synced yet, unless one is under way. */
   begin(): void {
     const { clock, fsync, log, trace } = this.#options;
     if (this.#stopped || this.isUnderWay) return;
@@ -166,7 +165,7 @@ export class LogSync {
     const { lastIndex } = log;
     if (raft.stableIndex >= lastIndex) return;
     try {
-      // Or they would be lost with the process.
+      // Unwritten entries would otherwise be lost with the process.
       if (log.isNaming) log.sync();
     } catch (error) {
       return events.failed(error);

@@ -213,7 +213,7 @@ class OpenQuery implements Continuation {
   }
 }
 
-/** Any other kind of reply is that of a client which wants none. */
+/** Any other kind of reply belongs to a client that has switched replies off. */
 function bufferOf({ reply }: Requester): ReplyBuffer | null {
   return reply instanceof ReplyBuffer ? reply : null;
 }

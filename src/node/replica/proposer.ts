@@ -66,13 +66,13 @@ export class Proposer {
   /** Proposes the writes gathered so far, unless the group commit holds them back. */
   flush(): void {
     const { groupCommit, handleReady, holdsWrites, intake, raft, wake } = this.#options;
-    // Only a full batch has another behind it in the same turn; nothing is left of either when the first is taken back.
+    // Only a full batch is followed by another in the same turn. If the first is handed back, so are all later ones.
     for (let more = true; more && !intake.isBatchEmpty;) {
       if (holdsWrites() || !groupCommit.mayPropose(intake.batchSizeBytes)) return;
       if (intake.batchSizeBytes >= largeBatchBytes) {
         raft.beat();
         handleReady();
-        // In a turn of its own, so that the others hear this node's signs of life between the one and the other.
+        // Encoding gets a turn of its own, so that heartbeats leave between it and the write to the log.
         if (intake.encodeLate()) return wake();
       }
       const hasRoom = this.#hasRoomFor(intake.batchSizeBytes);
@@ -94,7 +94,7 @@ export class Proposer {
     if (typeof proposed === "string") {
       if (proposed === "too-much-uncommitted") this.#throttledAtIndex = raft.commitIndex;
       events.changed();
-      // Nor what came after it: each requester's writes keep their order.
+      // Later batches are handed back too, so that each requester's writes keep their order.
       return takeBackWrites([...requests, ...intake.takeAll()]);
     }
     groupCommit.proposed(proposed.index);
@@ -136,8 +136,8 @@ export class Proposer {
   }
 
   /**
-   * Long after leadership was lost, or the logs of a majority became full, nobody has told what became of the writes: say
-   * just that. A read behind one of them goes unanswered too.
+   * Tells requesters that the outcomes of their writes are unknown, long after leadership was lost or the logs of a majority became full. A
+   * read behind such a write gets a timeout too.
    */
   giveUpStalled(nowMs: number, isLeading: boolean): void {
     const { config, events, fullness, raft, reads, stateMachine } = this.#options;

@@ -1,5 +1,5 @@
-// By what a leader knows that it still leads when it answers reads: the option `quorum-reads`, as far as the cluster and the machine
-// allow it.
+// How a leader proves that it still leads when it answers reads: by the option `quorum-reads`, as far as the cluster and the machine allow
+// that.
 
 import type { Clock } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
@@ -8,7 +8,7 @@ import type { Config } from "../../config/config.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { levelOf } from "../../raft/types.ts";
 
-/** The word of a majority; the promises of one; or nothing. */
+/** A confirmation by a majority; the lease grants of a majority; or no proof. */
 export type ReadProof = "majority" | "lease" | "none";
 
 export interface ReadProofOptions {
@@ -18,7 +18,10 @@ export interface ReadProofOptions {
   readonly logger: Logger;
 }
 
-/** What counts now. `lease` is `yes` until all members know promises, and where the clock may stand still while others go on. */
+/**
+ * The proof in effect. `lease` falls back to a majority until all members support leases, and where the monotonic clock can stop while time
+ * passes.
+ */
 export function readProofOf({ config, raft, clock, logger }: ReadProofOptions): () => ReadProof {
   const wanted = config.watch("quorum-reads");
   let isTold = false;

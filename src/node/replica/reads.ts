@@ -1,9 +1,8 @@
 // The reads of a leader, from the turn in which they arrive to their answers (dissertation §6.4): which may start, in which
 // round, and from which state they are answered.
 //
-// A read of a key whose deadline has passed waits for the entry that expires it (intake.ts). When no entry can be written,
-// because disks are full, there is no such entry: such a key is neither there nor gone, and who asks for it gets an error.
-// Reads behind writes that are still open then wait in the intake, so that they hold up nobody else's.
+// A read of a key whose TTL has passed waits for the entry that expires the key (intake.ts). While disks are full, no such entry can be
+// written, and the read gets an error. Reads behind open writes then stay in the intake, so that they do not delay other clients' reads.
 
 import { argumentsOf, givenIn } from "../../base/argument-views.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -27,11 +26,11 @@ import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
 import { OpenQueries, type OpenQueriesOptions } from "./open-queries.ts";
 import { ReadPrefetch, type ReadPrefetchOptions } from "./read-prefetch.ts";
 
-/** Longest stretch of answering reads before other work gets its turn, unless a single one takes longer. */
+/** The longest time for answering reads before other work gets its turn, unless a single read takes longer. */
 const answerSliceMs = 10;
 /** The same for reads that are answered as they come. */
 const atOnceMsMax = 1;
-/** So much longer for queries of indexes. A pipeline of them gets only one more answered in each turn. */
+/** The additional time for queries of indexes. A pipeline of them gets only one more answered in each turn. */
 const queriesAtOnceMs = 3;
 
 /** A waiter id that means: the read is a query that is still running, and `OpenQueries` sends its reply. */
@@ -73,9 +72,9 @@ export class Reads {
   #atOnceMs = atOnceMsMax;
   #confirmedRound = 0;
   #locksRevision = 0;
-  /** Time was up before all were answered that could be. */
+  /** The time slice ended before all answerable reads were answered. */
   isBehind = false;
-  /** The oldest cannot be answered until an entry has moved the clock. */
+  /** The oldest read cannot be answered until an entry has advanced the clock. */
   waitsForClock = false;
   /** Entries can be written, also those that move the clock. */
   #writable = true;
@@ -104,8 +103,8 @@ export class Reads {
   }
 
   /**
-   * Answers a read as it comes, if there is nothing to wait for: no word of others, no entry, no deadline, and nothing that its
-   * requester has asked before. False when it has to take its place in the turn. Who sends one command at a time waits a tenth less.
+   * Answers a read immediately if it needs no confirmation by other nodes, no entry and no expiry, and its requester has nothing else under
+   * way. That cuts the latency of a single client by a tenth. False if the read has to be submitted.
    */
   answerAtOnce(read: Request): boolean {
     const { appliedIndex, isLoaded, nextDeadlineMs } = this.#stateMachine;
@@ -118,12 +117,12 @@ export class Reads {
       appliedIndex < this.#raft.commitIndex
     )
       return false;
-    // Whoever is the only voter has a lease for ever, however it is set.
+    // The only voter always has a lease, whatever `quorum-reads` says.
     const proof = this.#raft.leaseEndMs === Infinity ? "lease" : this.proof();
     if (proof === "majority" || !this.prefetch.isReady(read)) return false;
     const startMs = this.#clock.monotonicMs();
     const isLeading = requestRead(this.#raft, proof, startMs) === 0;
-    // It may have asked for the next lease.
+    // The core may have asked for the next lease.
     if (this.#raft.hasReady) this.#wake();
     const nowMs = this.#clock.wallMs();
     if (!isLeading || nextDeadlineMs <= nowMs) return false;
@@ -146,7 +145,7 @@ export class Reads {
     const reads = writable ? this.#withoutDue(arrivedMs) : this.#intake.takeReadsWithoutWrites();
     if (unready.size > 0) this.#intake.putBackReads(unready);
     if (reads.length === 0) return;
-    // Read after they have come: a lease may have ended while this process stood still.
+    // The clock is read after the reads have arrived: a lease may have ended while this process was stalled.
     const round = requestRead(this.#raft, this.proof(), this.#clock.monotonicMs());
     if (round === null || !this.#raft.canServe)
       takeBack(unready.size === 0 ? reads : [...reads, ...this.#intake.takeReads()]);
@@ -188,7 +187,10 @@ export class Reads {
     return false;
   }
 
-  /** Answers what may be answered, keys that nobody can expire with `stillError`; true if that was anything. */
+  /**
+   * Answers the reads that are confirmed and applied. Reads of keys that are due but cannot be expired get `stillError`. True if any was
+   * answered.
+   */
   answer(stillError: () => string): boolean {
     this.isBehind = false;
     this.waitsForClock = false;
@@ -235,9 +237,8 @@ export class Reads {
   }
 
   /**
-   * Answers reads from the state applied here, whoever leads; their requesters count them as pending. Keys with a deadline
-   * by `nowMs` that are still there are shown, or with `stillError` are answered with that. Returns those that are left at
-   * `untilMs`; at least one is answered.
+   * Answers at least one of the reads from the applied state, on a leader or a follower, and returns those that are left at `untilMs`. Their
+   * requesters count them as pending. A key that is due at `nowMs` but not expired yet is returned as it is, unless `stillError` is given.
    */
   execute(
     reads: readonly Request[],
@@ -271,7 +272,7 @@ export class Reads {
     return endMs;
   }
 
-  /** Who of the requesters of `requests` reads a key whose deadline has passed by `nowMs`, and that is still there. */
+  /** The requesters that read a key which is due at `nowMs` but not expired yet. */
   whoReadsDueKeys(requests: readonly Request[], nowMs: number): ReadonlySet<Requester> {
     const due = new Set<Requester>();
     if (!this.#anyDue(nowMs)) return due;
@@ -280,8 +281,8 @@ export class Reads {
   }
 
   /**
-   * Whether one of the reads arrived after the deadline of its key, and the clock has yet to pass that: a write that was
-   * under way when they arrived has set it. They wait for the clock, which the next tick moves at the latest.
+   * Whether a read arrived after the expiry time of its key, which the replicated clock has not reached yet. A write that was in flight when
+   * the read arrived may have set that time. The reads then wait for the clock, which advances by the next tick.
    */
   #cameAfterDeadline({ arrivedMs, requests }: ReadBatch): boolean {
     if (!this.#anyDue(arrivedMs)) return false;
@@ -303,7 +304,7 @@ export class Reads {
     return this.#stateMachine.read(request, reply, options);
   }
 
-  /** This node leads no more: all reads go back to where they came from, and rounds count anew. */
+  /** This node no longer leads: all reads are handed back to their requesters, and rounds start over. */
   takeBackAll(): void {
     this.#confirmedRound = 0;
     for (const batch of this.#queue.takeAll()) takeBack(batch.requests);

@@ -1,4 +1,4 @@
-// Has a node's configuration follow what the cluster was told of its options (commands/server/settings.ts).
+// Applies the cluster-wide settings to a node's configuration (commands/server/settings.ts).
 
 import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
@@ -6,7 +6,7 @@ import type { Config } from "../../config/config.ts";
 export class SharedSettings {
   readonly #config: Config;
   readonly #logger: Logger;
-  /** Options of which the log has said that the node's own value does not count. */
+  /** The options for which a log line has said that the node's own value is overridden. */
   readonly #overruled = new Set<string>();
 
   constructor(config: Config, logger: Logger) {
@@ -14,7 +14,7 @@ export class SharedSettings {
     this.#logger = logger;
   }
 
-  /** `told` is all that the cluster was told, by name. */
+  /** `told` has all cluster-wide settings, by name. */
   follow(told: ReadonlyMap<string, string>): void {
     for (const name of this.#config.follow(told)) {
       if (this.#overruled.has(name)) continue;

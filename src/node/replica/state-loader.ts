@@ -1,4 +1,4 @@
-// Reads a snapshot into a state that nobody uses yet, a chunk at a time, so that a node at work can go on in between.
+// Loads a snapshot into a new state, one chunk at a time, so that a running node can serve in between.
 
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -86,7 +86,7 @@ export class StateLoader {
     return this.#reader.offset;
   }
 
-  /** Gives it up before its end. */
+  /** Abandons the loading. */
   abandon(): void {
     if (this.#result !== null) return;
     this.#reader.close();
@@ -114,7 +114,7 @@ export function storageErrorOf(cause: SnapshotFormatError, path: string): Storag
 /** Longest stretch of loading before other work gets its turn. */
 const sliceMs = 10;
 
-/** A state on its way into memory. */
+/** A state that is being loaded. */
 export interface Loading {
   /** Of its file. */
   readonly readBytes: number;

@@ -39,7 +39,7 @@ import { StreamConsumer } from "./stream-consumer.ts";
 /** What the state machine asks of an entry before its commands. */
 export type EntryHead = Pick<Entry, "index" | "stampMs" | "term"> & Partial<Pick<Entry, "membership">>;
 
-/** The writes that this node has passed on to a leader, whose ends it finds in the log. */
+/** The writes that this node has forwarded to a leader, whose outcomes it finds in the log. */
 export interface PassedWrites {
   readonly node: NodeId;
   /** The write is about to run here: where its reply goes. */
@@ -56,7 +56,7 @@ export interface EntryPlan {
   readonly watcher: { began(index: LogIndex, position: number): void; ended(): void } | null;
 }
 
-/** The reused calls keep no longer body in memory. */
+/** After a longer body, the reused calls drop their references to it. */
 const keptBodyBytesMax = 1024 * 1024;
 
 const never = (): boolean => false;
@@ -69,9 +69,9 @@ export class StateMachine {
   isWithinEntry = false;
   /** The state up to `appliedIndex` is there; false while it is being read from a snapshot, and nothing can be applied. */
   isLoaded = true;
-  /** The keyspace's revision at the last snapshot: what came after it only the log has. */
+  /** The keyspace's revision at the last snapshot. Later changes are only in the log. */
   savedRevision = 0;
-  /** Null where nobody passes writes on. */
+  /** Null on a state machine that forwards no writes. */
   passed: PassedWrites | null = null;
   /** The same for writes from other shards. */
   kept: KeptReplies | null = null;
@@ -124,17 +124,17 @@ export class StateMachine {
     return Math.min(this.#keyspace.nextDeadlineMs, this.#keyspace.waiters.nextDeadlineMs);
   }
 
-  /** The state after the entry at `index` is to come by `restore`. */
+  /** The state after the entry at `index` is being loaded, and will arrive by `restore`. */
   awaitState(index: LogIndex): void {
     this.#begunIndex = index;
     this.isLoaded = false;
   }
 
-  /** Goes on from the state after another entry. */
+  /** Continues from a loaded state. */
   restore({ keyspace, head, dropped }: LoadedState): void {
-    // They are no part of what takes its place.
+    // Blocked reads are not part of the new state.
     this.dropReads();
-    // What this node has counted for INFO goes on, so do those who listen here, and the judge of how often keys are used.
+    // The counters for INFO, the observer and the access frequencies belong to this node, and carry over.
     keyspace.counters.takeOver(this.#keyspace.counters);
     keyspace.observer = this.#keyspace.observer;
     keyspace.frequency = this.#keyspace.frequency;
@@ -223,7 +223,10 @@ export class StateMachine {
     return awaitsLocks(transactions, footprintOf(this.#keyspace, this.#commands, call));
   }
 
-  /** Whether `waiterId`, a number that the leader has told, still waits here, or will when this node has come as far. */
+  /**
+   * Whether the command that the leader has reported as `waiterId` is still blocked here, or is in an entry that this node has not applied
+   * yet.
+   */
   isWaiting(waiterId: number): boolean {
     const keyspace = this.#keyspace;
     return (
@@ -231,7 +234,7 @@ export class StateMachine {
     );
   }
 
-  /** The command that waits under this number, as it is to be asked again; empty when none does. */
+  /** The arguments with which the blocked command of that id would be resent; empty if there is none. */
   argsOfWaiter(waiterId: number): readonly string[] {
     const waiter = this.#keyspace.waiters.get(waiterId);
     if (waiter === undefined) return [];

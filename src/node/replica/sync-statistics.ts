@@ -1,4 +1,4 @@
-// How long the log's syncs take, for INFO raft and for the operator's eye on a failing disk.
+// How long the log's syncs take, for INFO raft and for recognizing a failing disk.
 
 /** Microseconds; each step counts the syncs that took no longer. A healthy disk takes 100 to 5,000. */
 const stepsMicros = [100, 250, 500, 1000, 2500, 5000, 10_000, 25_000, 50_000, 100_000, 250_000, 1_000_000];
@@ -22,7 +22,7 @@ export class SyncStatistics {
   totalMicros = 0;
   /** The longest since `takeLongestMs` was last called. */
   #longestMs = 0;
-  /** By the step that is the lowest for them; the last for those above all. */
+  /** The count of syncs in each bucket; the last is for those above all bounds. */
   readonly #counts = new Float64Array(stepsMicros.length + 1);
   /** Times that applying was cut short so that other work got its turn. */
   applyThrottled = 0;

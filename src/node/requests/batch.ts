@@ -33,7 +33,7 @@ export const itemHeaderBytes = 6;
 export const callerHeaderBytes = 3;
 export const originBytes = 12;
 
-/** The follower that passed a command on, and its number for it: by this it finds out what became of it. */
+/** The follower that has forwarded a command, and its request id, by which that follower finds the outcome in its log. */
 export interface PassedFrom {
   readonly node: NodeId;
   readonly requestId: number;
@@ -50,7 +50,7 @@ export class BatchBuilder {
   #buffer: Buffer;
   #length = 0;
   #count = 0;
-  /** Very large commands and what came in behind them: they have yet to be encoded. */
+  /** Very large commands, and all commands after them, which are not encoded yet. */
   #late: LoggedCall[] = [];
   #lateBytes = 0;
   #lateWork: Generator<void, void> | null = null;
@@ -101,7 +101,7 @@ export class BatchBuilder {
       let at = this.#encodeHead(call, call.args.length, itemBytes);
       for (const arg of call.args) {
         at = writeUint32(this.#buffer, arg.length, at);
-        // Its first use puts a string together that came in pieces.
+        // The first access joins a string that arrived in pieces.
         this.#buffer.latin1Write(arg, at, Math.min(1, arg.length));
         if (arg.length >= partBytes) yield;
         for (let from = 0; from < arg.length; from += partBytes) {
@@ -210,7 +210,7 @@ function writeOrigin(buffer: Buffer, { node, requestId }: PassedFrom, at: number
 
 /** A command of this size and more is encoded only when its batch is about to leave. */
 const lateBytesMin = 16 * 1024 * 1024;
-/** So much of an argument at a time: 0.1 s where memory has to be made first. */
+/** The bytes of an argument that are copied in one step, which takes 0.1 s if the memory is new. */
 const partBytes = 64 * 1024 * 1024;
 
 /** Length of the longest user name that an entry can hold. */

@@ -37,7 +37,7 @@ export interface LongWaitsOptions {
   readonly mayTell: () => boolean;
 }
 
-/** So many entries on their way are known, the newest. */
+/** How many of the newest uncommitted entries are tracked. */
 const entriesMax = 4096;
 /** The interval between two readings of the CPU time, each of which costs 10 µs. */
 const cpuPollMs = 25;
@@ -56,7 +56,7 @@ export class LongWaits {
   readonly #proposedMs = new Float64Array(entriesMax);
   /** The first entry proposed here that is not committed; 0 for none. */
   #oldest: LogIndex = 0;
-  /** Of the last committed entry that had to wait for long, until it is applied. */
+  /** The wait of the last committed entry that was slow, until that entry is applied. */
   #found: LongWait | null = null;
   #foundIndex: LogIndex = 0;
   /** The CPU time at the last reading, null if it is unavailable, and the time of that reading. */
@@ -76,7 +76,7 @@ export class LongWaits {
     this.#eventMs = options.config.watch("latency-monitor-threshold");
   }
 
-  /** From how many milliseconds on a wait is long. */
+  /** The threshold for a long wait, in milliseconds. */
   get #thresholdMs(): number {
     const loggedMicros = this.#loggedMicros();
     return Math.min(this.#eventMs() || Infinity, loggedMicros < 0 ? Infinity : loggedMicros / 1000);
@@ -101,7 +101,7 @@ export class LongWaits {
   heard(message: Message): void {
     if (message.kind !== "AppendEntriesResponse" || !message.success) return;
     const { from, matchIndex, round, diskMs = 0 } = message;
-    // What a heartbeat thread says holds of no entry and no round.
+    // A message of a heartbeat thread acknowledges no entry and no round.
     if (matchIndex === 0 && round === 0) this.#busyAtMs.set(from, this.#options.clock.monotonicMs());
     else this.#stored(from, diskMs);
   }
@@ -128,7 +128,7 @@ export class LongWaits {
 
   #recordDisk(nodeId: NodeId, tookMs: number, sinceMs: number): void {
     const waitedMs = this.#options.clock.monotonicMs() - sinceMs;
-    // It may have begun with entries before.
+    // The sync may have begun for earlier entries.
     this.#diskMs.set(nodeId, Math.min(waitedMs, tookMs + (this.#diskMs.get(nodeId) ?? 0)));
   }
 

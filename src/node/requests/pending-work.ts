@@ -1,5 +1,5 @@
-// How much of each requester's work is under way, of which kind. The order of a client's commands hangs on these counts: a read may not
-// overtake a write, nor what is answered here what went to the leader. So only this file changes them.
+// How many requests of each kind a requester has under way. The order of a client's commands depends on these counts: a read must not
+// overtake a write, and a command that is answered here must not overtake a forwarded one. So only this file changes them.
 
 import type { Requester } from "./request.ts";
 
@@ -46,13 +46,13 @@ export function proxiedEnded(requester: PendingCounts): void {
   requester.pendingProxied--;
 }
 
-/** A read between writes waits for a key, and holds up none of them. */
+/** A read that was queued between writes is blocked on a key, and no longer counts as a write. */
 export function becameRead(requester: PendingCounts): void {
   requester.pendingWrites--;
   requester.pendingReads++;
 }
 
-/** All reads of the requester have got a place between writes. */
+/** All reads of the requester have been queued between writes. */
 export function readsBecameWrites(requester: PendingCounts): void {
   requester.pendingWrites += requester.pendingReads;
   requester.pendingReads = 0;

@@ -1,5 +1,5 @@
-// MOVED: how a client is sent to the leader, as Redis Cluster sends it to the owner of a slot. With cluster-enabled no clients know
-// no such error.
+// The MOVED reply that sends a client to the leader, as Redis Cluster sends it to the owner of a slot. With `cluster-enabled no`, clients do
+// not understand MOVED, and get another error.
 
 import { keySlot } from "../../base/key-slot.ts";
 import { keysOf } from "../../engine/keys-of.ts";

@@ -1,4 +1,4 @@
-// One command of one client on its way through the node, and the little that the node needs to know of who asked.
+// One data command on its way through the node, and what the node needs to know about its sender.
 
 import { ArgumentViews, type GivenArguments } from "../../base/argument-views.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
@@ -28,20 +28,20 @@ export interface Requester {
   readonly user: string;
   /** Its reads are not noted as accesses (CLIENT NO-TOUCH). */
   readonly noTouch: boolean;
-  /** When bytes last came from it, on the monotonic clock; undefined where nobody notes that. */
+  /** When bytes last came from it, on the monotonic clock; undefined if that is not recorded. */
   readonly lastActiveAtMs?: number;
   /** Nobody reads the answers any more. */
   readonly isClosed: boolean;
   /**
-   * Whether nobody would get an answer to a command that has waited for a key. Looks at the connection itself, as word of its end may
-   * be on its way, and closes it then. Missing where no client is connected.
+   * Whether the client of a blocked command has disconnected. It asks the socket, because the event may not have been delivered yet, and
+   * closes the connection if so. Missing for requesters without a connection.
    */
   hasGone?(): boolean;
   /** Reads handed to the node and not answered yet. This and the other counts are kept by pending-work.ts. */
   pendingReads: number;
   /** Writes, and reads queued behind them, handed to the node and not answered yet. */
   pendingWrites: number;
-  /** Of the last batch that holds a write of it. The node sets it. */
+  /** The number of the last batch that has one of its writes. The node sets it. */
   batchNumber: number;
   /** Requests handed to the leader through the proxy and not answered yet. */
   pendingProxied: number;
@@ -51,7 +51,7 @@ export interface Requester {
   waits?(request: Request, waiterId: number): void;
   /** As `Continuation.leave`, right before `answered` or `answeredByLeader`. */
   keep?(remainder: Remainder): void;
-  /** `request` was surely not executed and its answer is open again: dispatch it anew, before any newer input. */
+  /** `request` was certainly not executed, and has no reply: dispatch it again, before any newer input. */
   takeBack(request: Request): void;
   /** An answer that the leader has encoded in the requester's protocol: pass it on as it is. Its bytes are valid during the call. */
   answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void;
@@ -68,12 +68,12 @@ export class Request implements Call {
   isWrite = false;
   /** The arguments in the bytes in which they arrived; null if they are strings. */
   views: ArgumentViews | null = null;
-  /** Who asks; set for commands that run others, which ask what this user may. */
+  /** Set for commands that run others, and check this user's permissions for them. */
   caller: Caller = nobody;
   returnable: Returnable = "no";
   /** Its reply says that it was not executed and can be sent again, so the requester's later requests must not be executed either. */
   endsSequence = false;
-  /** The follower that has passed on this write, and wants to find it in the log. */
+  /** The node that has forwarded this write, and will look for it in the log. */
   origin: PassedFrom | null = null;
   /** The id under which another node has forwarded it; -1 for a request of this node. */
   forwardedId = -1;

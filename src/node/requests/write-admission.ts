@@ -19,7 +19,10 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import type { Request } from "./request.ts";
 
-/** The caller of a command that runs others, before it is admitted. What no log keeps may take what this build allows. */
+/**
+ * The caller of a command that runs others, before it is admitted. A read is not logged, so it gets this build's limits at any feature
+ * level.
+ */
 export function callerOf(user: string, { isWrite }: Request, seesOneServer: boolean): Caller {
   return { user, noMemory: false, mayRunLong: !isWrite, seesOneServer };
 }
@@ -43,7 +46,7 @@ export function admitWrite(request: Request, commands: CommandTable, level: numb
   const caller = isNamed ? namedCaller(user) : request.caller;
   const mayRunLong = rules.widensScriptLimits && (runsOthers || command.goesByLevel === true);
   const isNode = rules.checksPermissionsWhenApplied && user === "" && !isBetweenNodes(command);
-  // A command that waits has a caller in the log, whoever that is.
+  // A blocking command always has a caller in the log, even if it is the default user.
   const needsOwn = runsOthers || mayRunLong || isNode || command.waits?.(request.args) === true;
   request.caller = !needsOwn
     ? caller

@@ -31,14 +31,14 @@ export interface WriteTraceOptions extends LongWaitsOptions {
   readonly clock: Clock;
 }
 
-/** Of one member. All of its marks are to be made only while it `isOn`. */
+/** One for each member. Marks may be made only while it `isOn`. */
 export class WriteTrace {
   isOn = false;
   /** Is always on. */
   readonly longWaits: LongWaits;
   readonly #options: WriteTraceOptions;
   #capacity = 0;
-  /** By place, as the rest: the entry's index, 0 for none. */
+  /** A ring, like the following arrays: the index of the entry in each slot, 0 for none. */
   #indexes = new Float64Array();
   #began = new Float64Array();
   #isOwn = new Uint8Array();
@@ -108,7 +108,7 @@ export class WriteTrace {
       const isRequest = message.kind === "AppendEntries" && message.lastEntryIndex > message.prevLogIndex;
       if (isRequest) this.mark("written", message.lastEntryIndex);
       send(message);
-      // The first counts: a follower that is behind gets its entries when they have long been answered.
+      // Only the first send counts: a lagging follower gets its entries long after they were answered.
       if (isRequest) this.mark("sent", message.lastEntryIndex);
       else if (message.kind === "AppendEntriesResponse" && message.success)
         this.mark("answered", message.matchIndex);
@@ -181,7 +181,7 @@ export class WriteTrace {
     return [`${title}; ${places.length} entries`, headings, ...rows, ...waits];
   }
 
-  /** Microseconds from the one to the other, where there are both; sorted. */
+  /** The sorted durations between two stages in microseconds, for the entries that have reached both. */
   #spans(places: readonly number[], from: Float64Array, to: Float64Array): Float64Array {
     const both = places.filter((place) => from[place] !== 0 && to[place] !== 0);
     return Float64Array.from(both, (place) => (to[place]! - from[place]!) * 1000).sort();

@@ -1,4 +1,4 @@
-// Keeps the log short: when it has grown enough since the last snapshot, makes the next one and lets go of what that covers.
+// Keeps the log short: when it has grown enough since the last snapshot, writes the next one and deletes the entries that it covers.
 //
 //   idle ──log has grown, or somebody asks──► making ──whole──► verifying ──reads back──► in force, log shortened ──► idle
 //                                                └──────────────failed: the log stays──────┘
@@ -50,7 +50,7 @@ export interface CompactorOptions {
   readonly failed: (error: Error) => void;
 }
 
-/** A snapshot in the making. */
+/** A snapshot that is being written. */
 interface Making {
   readonly path: string;
   readonly toIndex: LogIndex;
@@ -65,7 +65,7 @@ interface Making {
 const keptBehindFraction = 4;
 const keptFactorMax = 2;
 const heldFactor = 4;
-/** After a failure it is tried again so much later, and each time twice as late. */
+/** The delay before a retry, which doubles with each failure. */
 const firstRetryMs = 1000;
 const retryMsMax = 60_000;
 /** While more of the log is on its way to the disk, no snapshot is begun. */
@@ -87,7 +87,7 @@ export class Compactor {
   #last: { readonly tookSeconds: number; readonly atSeconds: number } | null = null;
   #failures = 0;
   #retryAtMs = 0;
-  /** The snapshot in force may be damaged; and the path of the one of which that was last said. */
+  /** The current snapshot may be corrupt; and the path of the last snapshot for which that was reported. */
   #isInDoubt = false;
   #doubted = "";
   #holdsWrites = false;
@@ -118,7 +118,7 @@ export class Compactor {
     return this.#last;
   }
 
-  /** So much was written since the last snapshot that the next one, which is being made, has to come first. */
+  /** So much has been logged since the last snapshot that writes wait for the one being written. */
   get holdsWrites(): boolean {
     return this.#holdsWrites;
   }
@@ -139,7 +139,7 @@ export class Compactor {
     this.tick();
   }
 
-  /** The snapshot in force may be damaged: another takes its place, be it at the same entry. Once for each. */
+  /** The current snapshot may be corrupt: writes another, even at the same entry. This is done once for each snapshot. */
   renew(): void {
     const { files, tiering } = this.#options;
     const path = files.snapshots.newest?.path ?? "";
@@ -160,7 +160,7 @@ export class Compactor {
     this.#holdsWrites = this.#making !== null && this.triggers.logSizes >= heldFactor;
   }
 
-  /** Gives the space of what was removed back, in steps: at once it would hold up the syncs of the log. */
+  /** Frees the space of deleted files in steps, because freeing it at once would delay the syncs of the log. */
   #free(): void {
     const { clock, files } = this.#options;
     const isLogFree = !files.log.freeRemoved();
@@ -177,17 +177,17 @@ export class Compactor {
     const isRenewal = this.#isInDoubt || triggers.isOutdated;
     if (wantedIndex === 0 && !isRenewal && !triggers.isLogLong) return;
     const toIndex = Math.min(replica.stateMachine.appliedIndex, this.#storedIndex);
-    // Names become durable only with all that the system has to write: for 500 MB a node would stand still for a second.
+    // Syncing a directory waits for all pending writes of the file system, which stalls a node for a second with 500 MB.
     if (replica.log.sizeBytesAfter(replica.log.durableIndex) > unsyncedBytesMax) return replica.syncSoon();
     if (isBeforeSkip(replica.guard.skips, toIndex)) return;
     const isNews = toIndex > this.#coveredIndex || isRenewal;
     if (toIndex < wantedIndex || !isNews) return replica.syncSoon();
-    // A state that commands still change cannot be written: when this entry has been applied.
+    // A snapshot cannot begin within an entry, so it begins when this entry has been applied.
     if (replica.stateMachine.isWithinEntry) clock.after(withinEntryPauseMs, () => this.#beginWhenDue());
     else this.#begin();
   }
 
-  /** A leader's snapshot has taken the place of everything: it covers what was to be covered by one that is made here. */
+  /** A snapshot from the leader has been installed. It covers the entries for which a snapshot was requested here. */
   abandon(): void {
     this.#job?.cancel();
     this.#job = null;
@@ -204,7 +204,7 @@ export class Compactor {
     this.#job?.cancel();
   }
 
-  /** What is on disk, as both know: the log knows that of a full segment before the core does. */
+  /** The index that both the log and the core know to be durable. The log learns that of a full segment first. */
   get #storedIndex(): LogIndex {
     const { log, raft } = this.#options.replica;
     return Math.min(log.durableIndex, raft.stableIndex);
@@ -246,7 +246,7 @@ export class Compactor {
     let file: StateFile | null = null;
     try {
       file = yield* writeStateFile({ clock, disk, keyspace, path: making.path, head, chunks });
-      // A snapshot must not know more than the log does after a power cut.
+      // A snapshot must not cover entries that the log could lose in a power cut.
       while (this.#storedIndex < making.toIndex) {
         replica.syncSoon();
         yield* callback<void>((done) => clock.after(syncPauseMs, done));

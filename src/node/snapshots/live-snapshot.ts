@@ -1,5 +1,5 @@
-// Writes the state of a running node to a file, a piece at a time between its other work: commands go on meanwhile, and the file holds what
-// was there when it began. It takes 0.3 s of the node's time for a million keys, and the memory of the keys and pages that change meanwhile.
+// Writes the state of a running node to a file, in steps between its other work. Commands continue meanwhile, and the file has the state at
+// its start. A million keys take 0.3 s of CPU time, plus memory for the keys and pages that change meanwhile.
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -22,13 +22,16 @@ export interface LiveSnapshotOptions {
   readonly chunks: Generator<Uint8Array, void, undefined>;
   /** It is closed in the end. */
   readonly file: ChunkFile;
-  /** Called once, later, unless it is cancelled before: the file is whole and durable, or the disk refused, or the chunks could not be made. */
+  /**
+   * Called once and later, unless the writing is cancelled: the file is complete and durable, the disk has failed, or the chunks could not
+   * be made.
+   */
   readonly done: (result: SnapshotSize | WriteFailure) => void;
 }
 
 /** Between two steps. A piece takes about a third of a millisecond. */
 const restMs = 1;
-/** On a busy node a step comes late, and writes a piece more for each millisecond: so it has its share of the time there too. */
+/** On a busy node a step comes late. It then writes one more piece for each millisecond of delay, and so keeps its share of the time. */
 const piecesPerStepMax = 16;
 const urgentPiecesMax = 64;
 /** Keys that were kept take several times as long as others. */
@@ -48,7 +51,7 @@ export class LiveSnapshot {
   #dueMs = 0;
   #isOver = false;
 
-  /** Begins. */
+  /** Starts writing. */
   constructor(options: LiveSnapshotOptions) {
     this.#options = options;
     this.#writer = options.file;
@@ -57,7 +60,7 @@ export class LiveSnapshot {
     this.#rest();
   }
 
-  /** Gives it up. What it has written stays behind. */
+  /** Cancels the writing. The partial file is not deleted. */
   cancel(): void {
     if (this.#isOver) return;
     this.#isOver = true;

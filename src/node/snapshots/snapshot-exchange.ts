@@ -73,15 +73,12 @@ export class SnapshotExchange implements SnapshotHost {
 
   // ── As a leader ─────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** The core wants `message.to` to have the newest snapshot; it says so again and again until it has one. */
+  /** The core wants `message.to` to get the newest snapshot. It repeats that until the follower has one. */
   deliver({ to, term }: Pick<InstallSnapshot, "term" | "to">): void {
     this.#options.member.transport.snapshotSender.deliver(to, term, () => this.sources.take(to, term));
   }
 
-  /**
-   * The first entry that followers in touch still need, which are getting a snapshot or have one and catch up; Infinity when
-   * there are none.
-   */
+  /** The first entry that connected followers need which are receiving a snapshot, or catching up after one; Infinity if there are none. */
   get neededIndex(): LogIndex {
     const { raft, transport } = this.#options.member;
     let needed = this.sources.neededIndex;
@@ -245,7 +242,7 @@ export class SnapshotExchange implements SnapshotHost {
   }
 
   #giveUp(incoming: Incoming, error: Error): void {
-    // The way out that the error names is for a node's own files.
+    // The advice in the error applies to a node's own files, and not to a received one.
     const finding = error instanceof StorageError ? error.finding : messageOf(error);
     this.#options.logger.warning(`The received snapshot cannot be used: ${finding}`);
     this.#discard(incoming);
@@ -261,7 +258,7 @@ export class SnapshotExchange implements SnapshotHost {
     });
   }
 
-  /** Null when the disk refuses, which costs this snapshot and nothing else. */
+  /** Null after a disk error, which only makes this snapshot fail. */
   #attempt<Result>(action: () => Result): Result | null {
     try {
       return action();

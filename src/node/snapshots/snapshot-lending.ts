@@ -1,12 +1,12 @@
-// Snapshots lent to clients: for `vlot backup`, and for those who take all data as a Redis hands them to its replicas. A client
-// has one made, gets an id, and reads the file under it piece by piece, at its own speed and over as many connections as it
-// needs. The file stays open here, so it does not matter if a newer snapshot takes its place meanwhile.
+// Snapshots that are exported to clients: for `vlot backup`, and for clients that ask for an RDB file. A client has one made, gets an id,
+// and reads the file by that id in parts, at its own speed and over any number of connections. The file stays open here, so it does not
+// matter if a newer snapshot replaces it meanwhile.
 //
 //   create ──► confirmed: it is up to date ─┬─► snapshot of all that is applied ─┬─► lent, until it is given back
 //                                           └─► or an RDB file of it ────────────┘   or idle for long
 //
-// Bounds: few are lent at once, and only one is being made; an RDB file has no name while it is lent, so nothing is left of
-// it whatever happens.
+// Only a few are exported at once, and only one is written at a time. An RDB file is unlinked while it is exported, so it never stays
+// behind.
 
 import type { Clock } from "../../base/clock.ts";
 import { type Random, randomHex } from "../../base/random.ts";
@@ -63,7 +63,7 @@ interface Loan {
 
 /** Lent or being made. */
 const loansMax = 8;
-/** A client that reads nothing for so long has gone. */
+/** After so long without a read, the client counts as gone. */
 const idleMsMax = 60_000;
 /** An entry so long that it is applied in slices ends soon. */
 const withinEntryPauseMs = 2;
@@ -73,7 +73,7 @@ const catchUpAttemptsMax = 20;
 export class SnapshotLending {
   readonly #options: SnapshotLendingOptions;
   readonly #loans = new Map<string, Loan>();
-  /** Those that are being made, or wait for it; the first one is at it. */
+  /** The orders that are not fulfilled yet; the first is being worked on. */
   readonly #orders: { readonly format: SnapshotFormat; readonly done: Done; task?: RunningTask }[] = [];
   /** The RDB file that is being written. */
   #job: { readonly snapshot: LiveSnapshot; readonly path: string } | null = null;
@@ -243,7 +243,7 @@ export class SnapshotLending {
     if (this.#orders.length > 0) this.#begin();
   }
 
-  /** A disk that refuses costs this snapshot and nothing else. */
+  /** A disk error only makes this snapshot fail. */
   #useDisk(work: () => void): void {
     try {
       work();
@@ -254,7 +254,7 @@ export class SnapshotLending {
   }
 }
 
-/** Opens a file and takes its name away: it can be read as long as it is open, and nothing is left of it then. */
+/** Opens a file and unlinks it. It can be read while it is open, and its space is freed when it is closed. */
 function openUnnamed(disk: Disk, path: string): ExportedFile {
   try {
     return disk.open(path);

@@ -1,4 +1,4 @@
-// What one client's commands count for: the statistics of this node, and what MONITOR shows.
+// Records one client's commands in the statistics of this node, and shows them to MONITOR.
 
 import { exec, multi } from "../../commands/transactions/session.ts";
 import type { Request } from "../../node/requests/request.ts";
@@ -49,13 +49,13 @@ export class Account {
     this.ran(request, tookMs);
   }
 
-  /** The answer to it, which was written elsewhere, is an error. */
+  /** The reply to `request`, which was written to another buffer, is an error. */
   failed(request: Request): void {
     const isExec = this.#client.pipelined.commandsOf(request) !== undefined;
     this.#host.statistics.commands.of(isExec ? exec : request.command).failedCalls++;
   }
 
-  /** The leader has; how long it took only that one knows. */
+  /** The leader has run the command. Only the leader knows how long that took. */
   ranElsewhere(request: Request, failed: boolean): void {
     const { command } = request;
     const queued = this.#client.pipelined.commandsOf(request);
@@ -76,7 +76,7 @@ export class Account {
     this.ran(sentMulti, 0);
   }
 
-  /** The command is about to wait for a key: who watches sees it now, and not when it has its answer. */
+  /** The command is about to block. MONITOR shows it now, and not when it gets its reply. */
   waits({ command, args }: Request): void {
     this.#host.messaging.monitors.show(this.#client, command, args);
   }
@@ -95,7 +95,7 @@ export class Account {
     if (how.failed) counters.failedCalls++;
     // A transaction counts with all that it has queued.
     if (statistics.traffic.isOn) this.#measure(request, request.tookMs, sent);
-    // A transaction, or what is to be watched for one.
+    // `request` is a transaction, or the read for a WATCH.
     statistics.commands.countIfOneShard(counters, request);
     statistics.commandsProcessed++;
     messaging.monitors.showInner(this.#client);
@@ -103,7 +103,7 @@ export class Account {
     innerCalls.outerEnded(this.#client);
   }
 
-  /** Answers with what a command of the client's transaction has answered where the data are. */
+  /** Passes on the reply that the leader has given to one command of the client's transaction. */
   passPart(encoded: Uint8Array): void {
     this.#out.appendPart(encoded);
     this.#host.messaging.monitors.showNextInner(this.#client);
@@ -114,7 +114,7 @@ export class Account {
     this.#host.plainRedirects.record(this.#client.address);
   }
 
-  /** A command has been refused, and told so. */
+  /** A command has been refused, and its error has been written. */
   refused(args: readonly string[]): void {
     this.#host.statistics.commands.rejected(args);
     this.#out.countErrors();

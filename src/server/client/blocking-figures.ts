@@ -1,4 +1,4 @@
-// What INFO tells of the keys that clients of this node are blocked on.
+// The figures in INFO about the keys on which clients of this node are blocked.
 
 import { keyAccesses } from "../../engine/key-access.ts";
 import type { Request } from "../../node/requests/request.ts";
@@ -6,13 +6,13 @@ import type { Client } from "./client.ts";
 
 export interface BlockingFigures {
   readonly blockingKeys: number;
-  /** Those whose deletion ends a wait, too. */
+  /** The keys whose deletion also unblocks a client. */
   readonly blockingKeysOnNoKey: number;
   /** Blocked clients whose wait has a timeout. */
   readonly timedClients: number;
 }
 
-/** Takes time for each client, and for each key that one waits for. */
+/** O(clients + keys that they are blocked on). */
 export function blockingFiguresOf(clients: Iterable<Client>): BlockingFigures {
   const keys = new Set<string>();
   const groupKeys = new Set<string>();

@@ -1,5 +1,5 @@
-// Who a connection is and what it may do: whom its certificate names, else `default` until it logs in, and nothing at all while that needs
-// a password.
+// The user of a connection and its permissions. The user is the one that its certificate names, or else `default` until it logs in. While
+// `default` needs a password, a connection that has not logged in may do nothing.
 
 import { type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import type { Denial } from "../../engine/permissions/permission.ts";
@@ -17,7 +17,7 @@ const newcomer: ClientIdentity = { user: defaultUserName, isUser: true, isNode: 
 
 /** What one connection may do; the server tells it when users have changed. */
 export class ClientAccess implements ClientAccessPort {
-  /** Its commands are all allowed, whatever they are: nobody need look at them. */
+  /** All its commands are allowed, so they need no check. */
   isUnrestricted = false;
   /** Set while commands are dispatched for which the node has just caught up with the leader. */
   hasNewestUsers = false;
@@ -74,7 +74,7 @@ export class ClientAccess implements ClientAccessPort {
     return true;
   }
 
-  /** As when it came. */
+  /** Returns to the state of a new connection. */
   reset(): void {
     const user = this.#access.userAmong(this.#client.encryption?.userNames ?? []);
     const identity = user === undefined ? newcomer : { user, isUser: true, isNode: false };
@@ -95,7 +95,7 @@ export class ClientAccess implements ClientAccessPort {
     this.#update();
   }
 
-  /** Why this command is not allowed, as an error reply, or null. When the client `isTold` so, it is noted for ACL LOG. */
+  /** The error reply if the command is not allowed, else null. With `isTold`, the denial is recorded for ACL LOG. */
   refusalOf(found: FoundCommand, args: GivenArguments, isTold: boolean): string | null {
     if (this.isUnrestricted && !found.isForNodes) return null;
     if (!this.isLoggedIn) return found.command.flags.includes("no_auth") ? null : errors.noAuth;
@@ -138,7 +138,7 @@ export class ClientAccess implements ClientAccessPort {
     return selectors.some((selector) => selector.allowsChannel(name, isPattern));
   }
 
-  /** Notes for ACL LOG what was denied where a command of this client ran. */
+  /** Records for ACL LOG the denials that the node which ran a command of this client has reported. */
   recordReported(denials: readonly ReportedDenial[]): void {
     for (const denial of denials) this.#access.noteDenial(this.#client, { ...denial, user: this.user });
   }
@@ -149,7 +149,7 @@ export class ClientAccess implements ClientAccessPort {
     this.#access.noteDenial(this.#client, { kind: reason, object, user: this.user, context });
   }
 
-  /** Users have changed: goes by that from now on. False when the connection must be closed. */
+  /** Applies a change of the users. False when the connection must be closed. */
   follow(): boolean {
     const { user, isUser } = this.#identity;
     const isGone = this.#hasLoggedIn && isUser && !this.#isLoginValid;

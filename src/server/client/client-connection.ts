@@ -3,7 +3,7 @@
 //
 //   chunk ─► parser ─► process() ─► dispatcher ─► (now, or by answered()) ─► reply buffer ─► flush() ─► socket
 //
-// The order of replies is the order of requests. What may interrupt the flow, each ending in another process():
+// Replies leave in the order of the requests. These interrupt the flow, and each ends in another call of process():
 //   stalled   the dispatcher did not take a command: it is kept and offered again
 //   later     a local command answers when something has happened elsewhere
 //   fairness  so many commands a turn, and so many under way (pace.ts); the rest comes later
@@ -25,14 +25,14 @@ import { type Successor, Takeover } from "./takeover.ts";
 import { pendingCount } from "../../node/requests/pending-work.ts";
 import type { Client } from "./client.ts";
 
-/** Commands of one client in one turn; then the others have theirs. */
+/** The most commands of one client in one turn, before other clients get theirs. */
 const commandsPerTurnMax = 1000;
 
 export interface ClientConnectionOptions {
   readonly socket: ClientSocket;
   readonly host: ClientHost;
   readonly out: ClientOutput;
-  /** What a guest is told instead of being served; null for a client. */
+  /** The error reply for a connection beyond `maxclients`; null for a client. */
   readonly refusal: string | null;
 }
 
@@ -87,7 +87,7 @@ export class ClientConnection {
     return this.#parser.usedBytes <= this.#failedUpToBytes;
   }
 
-  /** Nothing of it is left to be looked at behind the command at hand. */
+  /** No input follows the current command. */
   get hasSentAll(): boolean {
     return this.#waiting.length === 0 && this.#parser.bufferedBytes === 0;
   }
@@ -132,10 +132,10 @@ export class ClientConnection {
     if (this.#inputEnded) this.#host.flushLater(this);
   }
 
-  /** A request's reply has been written: it must leave, and may have been what held up the input. */
+  /** A request's reply has been written. It has to be flushed, and the input may have been waiting for it. */
   replyWritten(): void {
     if (this.#closed) return;
-    // Thousands of requests may be answered before the turn ends: the limit is not left to the flush then.
+    // Thousands of requests may be answered in one turn, so the output limit is checked now, and not only at the flush.
     this.messageWritten();
     if (this.#inputWaits) this.#host.processLater(this);
   }
@@ -151,7 +151,7 @@ export class ClientConnection {
     this.#host.flushLater(this);
   }
 
-  /** What held the client up may be over: go on with its input. */
+  /** The reason why the input waits may have ended: continues with it. */
   resume(): void {
     if (this.#processing) this.#host.processLater(this);
     else this.process();
@@ -159,7 +159,7 @@ export class ClientConnection {
 
   // ── Input ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** Bytes came in; `chunk` is the client's from now on. */
+  /** Bytes have arrived. `chunk` belongs to the connection from now on. */
   received(chunk: Buffer): void {
     if (this.#takeover?.isDone === true) return this.#takeover.data(chunk);
     const { statistics, clock } = this.#host;
@@ -170,14 +170,14 @@ export class ClientConnection {
     if (this.#takeover !== null) return this.#takeover.data(chunk);
     this.#parser.push(chunk);
     this.process();
-    // What waits for its turn is limited by the hold; this limits a single command that does not end, and what is not held.
+    // Pausing the socket limits the input that waits. This limits one endless command, and the input of a blocked client.
     const isLimited = !this.#inputWaits || this.client.wait.isForOthers;
     if (isLimited && this.#parser.bufferedBytes > this.#host.queryBufferBytesMax()) this.#overrun();
   }
 
   /**
-   * The client will send no more, but may still read: it gets the answers to what it has sent. Only what waits for a key ends, as
-   * nearly always the client has gone, and the next element would go with it.
+   * The client sends no more, but may still read, so it gets the replies to what it has sent. Only a blocked command is ended: its client
+   * has nearly always disconnected, and the next element would be lost.
    */
   inputEnded(): void {
     this.#inputEnded = true;
@@ -187,7 +187,7 @@ export class ClientConnection {
     }
     if (this.#takeover?.isDone === true) this.#socket.end();
     else if (this.client.wait.isForKeys) this.#host.flushLater(this);
-    // Nobody knows how long an answer from elsewhere takes, and a client that has gone altogether looks the same.
+    // A deferred reply may take any time, and a client that has disconnected looks the same as one that has only ended its input.
     else if (this.client.wait.isForOthers) this.#socket.end();
     else if (this.client.wait.popsForGoneClient) this.close();
     else this.process();
@@ -258,7 +258,7 @@ export class ClientConnection {
     return pendingCount(this.client) > 0 || this.client.wait.isForLater;
   }
 
-  /** The client does not speak the protocol: told so after the answers it is owed, then closed. */
+  /** After a protocol error the client gets the replies that it is owed, then the error, and is then closed. */
   #protocolError(text: string): void {
     if (this.#parser.beginsHandshake) return this.handOver((connection) => this.#host.shakeHands(connection));
     if (this.#hasPending()) return;
@@ -329,18 +329,18 @@ export class ClientConnection {
     this.close();
   }
 
-  /** A message has come in between the replies: it must leave too. */
+  /** A pushed message has been written between the replies, and has to be flushed too. */
   messageWritten(): void {
     this.#host.flushLater(this);
     if (this.#out.isFull) this.checkOutputLimit();
   }
 
-  /** Only room to become a link between nodes was left when it came. */
+  /** The connection arrived beyond `maxclients`, so it may only become a link between nodes. */
   get isGuest(): boolean {
     return this.#refusal !== null;
   }
 
-  /** Tells a guest why it cannot be served, and ends the connection; at once when it has been told. */
+  /** Tells a connection beyond `maxclients` why it is refused, and closes it. A second call closes it at once. */
   turnAway(): void {
     if (this.#refusal === null || this.#takeover !== null) return;
     if (this.#closing) return this.close();
@@ -415,7 +415,7 @@ export class ClientConnection {
     return this.#closing;
   }
 
-  /** Waits for something other than its own input: then it is no idle client. */
+  /** It waits for something other than its own input, so it does not count as idle. */
   get isWaiting(): boolean {
     return this.isStalled || this.#hasPending();
   }

@@ -1,17 +1,17 @@
-// What INFO tells of all clients together.
+// The figures in INFO about all clients together.
 
 import type { Client } from "./client.ts";
 
 export interface ClientFigures {
   readonly blockedClients: number;
-  /** Bytes of the one with the most. */
+  /** The largest buffer of any client. */
   readonly inputBytesMax: number;
   readonly outputBytesMax: number;
   /** Of all together. */
   readonly clientBytes: number;
 }
 
-/** Takes time for each client. */
+/** O(clients). */
 export function figuresOf(clients: Iterable<Client>): ClientFigures {
   let blockedClients = 0;
   let inputBytesMax = 0;

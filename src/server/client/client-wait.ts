@@ -1,11 +1,11 @@
-// What a client's next command has to wait for: the answer to one that takes any time. Either a local command answers when
-// something has happened elsewhere, or the node has a request that may wait for a key; and nobody knows at first whether it will.
+// What a client's next command has to wait for: the reply to a command that may take any time. That is a local command that answers later,
+// or a request that may block on a key. Whether a request blocks is known only when it has run.
 
 import type { Request } from "../../node/requests/request.ts";
 
 /**
- * A client that ends its side this long after its last command has gone. Before that it may be one of those that send all they have to
- * say, end their side, and read the answers, as `nc` does.
+ * A client that ends its input later than this after its last command counts as disconnected. One that does so earlier may send all its
+ * commands, end its input, and then read the replies, as `nc` does.
  */
 const endOfInputMs = 10;
 
@@ -13,21 +13,21 @@ const endOfInputMs = 10;
 export class ClientWait {
   /** A local command has yet to answer. */
   isForLater = false;
-  /** What it stands for is a command that the node executes as fast as any other. */
+  /** The local command has been forwarded as a data command, so its reply does not take long. */
   isForwarding = false;
-  /** Has found nothing, and waits for somebody to bring it. */
+  /** The request is blocked on keys. */
   isForKeys = false;
   /** Its next command is held by CLIENT PAUSE. */
   isForPause = false;
   /** The request that may wait for a key, or that changes what the client may do next. */
   #request: Request | null = null;
   #hasGone = false;
-  /** What goes on when the answer is there that is waited for. */
+  /** Called after the reply that the client waits for. */
   #afterLater: (() => void) | null = null;
-  /** Who wants to know whether the request waits. */
+  /** The callbacks of `whenKnown`. */
   #curious: (() => void)[] = [];
 
-  /** The client waits for something, of whichever kind. */
+  /** The client is blocked on keys, or waits for a reply that may take any time. */
   get isForOthers(): boolean {
     return this.isForKeys || (this.isForLater && !this.isForwarding);
   }
@@ -42,12 +42,12 @@ export class ClientWait {
     return this.#request !== null;
   }
 
-  /** The client has gone, and its request takes something away: that must not be for nobody. */
+  /** The client has disconnected, and its request would pop an element, which would then be lost. */
   get popsForGoneClient(): boolean {
     return this.#hasGone && this.#request?.command.requeue !== undefined;
   }
 
-  /** The client has ended its side of the connection, so long after its last command. */
+  /** The client has ended its input, `idleMs` after its last command. */
   inputEnded(idleMs: number): void {
     this.#hasGone = idleMs > endOfInputMs;
   }
@@ -65,7 +65,7 @@ export class ClientWait {
     this.#tell();
   }
 
-  /** `request` has its answer, or is about to begin anew; null when the client has gone. */
+  /** `request` has been answered, or will be dispatched again; null when the client has disconnected. */
   ended(request: Request | null): void {
     if (request !== null && request !== this.#request) return;
     this.#request = null;
@@ -89,10 +89,10 @@ export class ClientWait {
     return this.isForLater;
   }
 
-  /** The answer is there; gives what is to follow it. */
+  /** The reply has arrived. Returns the callback of `afterLater`. */
   endLater(): (() => void) | null {
     this.isForLater = false;
-    // The answer itself may leave something to go on with, when one of its parts comes later still.
+    // Writing the reply may set a new callback, if one of its parts comes later still.
     const goOn = this.#afterLater;
     this.#afterLater = null;
     return goOn;

@@ -66,7 +66,7 @@ export class Client implements ClientPort, Requester {
   noTouch = false;
   mayWait = true;
   readOnly = false;
-  /** It has spoken as cluster clients do, so it knows what MOVED means. */
+  /** It has sent commands that only cluster clients send, so it understands MOVED. */
   followsRedirects = false;
   handshake = newHandshake();
   replica: ReplicaLink | null = null;
@@ -82,7 +82,7 @@ export class Client implements ClientPort, Requester {
 
   readonly #host: ClientHost;
   readonly #out: ClientOutput;
-  /** What the client has sent of the command that this node runs for it now, with its name; empty when none does. */
+  /** The name and arguments of the local command that is running; empty if none is. */
   #running: readonly string[] = noArguments;
 
   constructor(id: number, socket: ClientSocket, host: ClientHost, refusal: string | null = null) {
@@ -226,7 +226,7 @@ export class Client implements ClientPort, Requester {
     this.account.refused(args);
   }
 
-  /** Answers a command by what the leader has answered in its place. */
+  /** Makes the reply to a local command from the leader's reply to the command that was forwarded for it. */
   answerForwarded(forwarded: Forwarded, encoded: Uint8Array, remainder: Remainder | null): void {
     if (!this.isClosed) forwarded.answer(this.#host.contextFor(this), encoded, remainder);
   }
@@ -277,7 +277,7 @@ export class Client implements ClientPort, Requester {
   }
 
   answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void {
-    // How long it took only the leader knows.
+    // Only the leader knows how long it took.
     this.connection.pace.answered(0);
     this.account.ranElsewhere(request, this.#out.appendEncoded(encodedReply));
     this.inbox.answered(request, false);
@@ -294,7 +294,7 @@ export class Client implements ClientPort, Requester {
 
   // ── Figures for CLIENT LIST ─────────────────────────────────────────────────────────────────────────────────────
 
-  /** With the command that runs, which Redis keeps until it has. */
+  /** Includes the running command, as in Redis. */
   get inputBytes(): number {
     const running = this.#running.length === 0 ? 0 : encodeRequests([this.#running]).length;
     return running + this.connection.unparsedBytes;
@@ -322,7 +322,7 @@ export class Client implements ClientPort, Requester {
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** A request's answer has been written: it must leave, and may have been what held up the input. */
+  /** A request's reply has been written. It has to be flushed, and the input may have been waiting for it. */
   #finished(request: Request): void {
     this.wait.ended(request);
     if (this.pipelined.answered(request, this.#out.reply)) this.account.openedTransaction();

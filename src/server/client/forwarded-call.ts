@@ -1,5 +1,5 @@
-// A command that a client's command stands for (`LocalCommand.forward`): the node answers this requester, which makes the
-// client's answer of it. The client waits meanwhile, so nothing of it can come in between.
+// The requester of a data command that is sent in the place of a client's command (`LocalCommand.forward`). It turns the node's reply into
+// the client's reply. The client's later commands wait meanwhile.
 
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import type { Forwarded, RunnableCommand } from "../../engine/command.ts";
@@ -89,7 +89,7 @@ export class ForwardedCall implements Requester {
     const { inbox, transaction } = this.#client;
     this.#client.wait.isForwarding = false;
     this.#ended(this);
-    // With the answer the transaction is forgotten.
+    // Answering ends the transaction.
     const { queued } = transaction;
     const failed = encoded[0] === errorMark;
     if (!done.isFromHere) inbox.recordTransaction(queued);

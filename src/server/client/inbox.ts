@@ -1,5 +1,5 @@
-// What one client gets without asking for it at that moment: messages of the channels that it listens to, word of keys that it
-// may hold in a cache, what others send. Also what such a client may still send itself.
+// What is pushed to one client: messages of its channels, invalidations of keys that it may have cached, and the commands of other clients
+// for MONITOR. It also knows which commands such a client may still send.
 
 import { stringsOf } from "../../base/argument-views.ts";
 import type { CallReport } from "../../engine/call-report.ts";
@@ -18,7 +18,7 @@ import { Subscriber } from "../messaging/subscriber.ts";
 import type { TrackingClient } from "../messaging/tracking.ts";
 import { shardsFor } from "../../commands/server/other-shards.ts";
 
-/** What asks for each kind of channels. */
+/** The kinds of subscriptions. */
 const subscriptionKinds = ["channel", "pattern", "shard"] as const;
 
 /** Owned by its client, which calls `close` when it goes. */
@@ -70,18 +70,18 @@ export class Inbox implements InboxPort, TrackingClient {
     return this.subscriber.isActive ? "pubsub" : "normal";
   }
 
-  /** By which client-output-buffer-limit limits it: Redis lets a monitor that does not read take all memory. */
+  /** Its class for client-output-buffer-limit. Unlike in Redis, a monitor that does not read cannot take all memory. */
   get limitClass(): ClientClass {
     return this.isMonitor ? "pubsub" : this.clientClass;
   }
 
-  /** It listens to channels in RESP2, where a reply could not be told from a message, or watches: few commands are allowed. */
+  /** It is a monitor, or a subscriber in RESP2, where a reply could not be told from a message. Few commands are allowed then. */
   get isRestricted(): boolean {
     return this.isMonitor || (this.subscriber.isActive && this.#out.protocol === 2);
   }
 
   send(message: PushMessage): void {
-    // The answers of a transaction are being written, and one of them is yet to come: the message must not stand among them.
+    // The replies of a transaction are being written, and one of them is still to come: the message must not appear between them.
     if (!this.#client.mayWait) {
       this.#held.push(message);
       return;
@@ -90,7 +90,7 @@ export class Inbox implements InboxPort, TrackingClient {
     this.#client.connection.messageWritten();
   }
 
-  /** Hands on what came while answers were written in order. */
+  /** Sends the messages that were held while the replies of a transaction were written. */
   release(): void {
     for (const message of this.#held.splice(0)) this.send(message);
   }
@@ -138,7 +138,7 @@ export class Inbox implements InboxPort, TrackingClient {
     this.#messaging.monitors.add(this);
   }
 
-  /** Nothing more comes unasked. */
+  /** Ends all subscriptions, tracking and monitoring. */
   close(): void {
     this.subscriber.clear();
     if (this.tracking !== null) this.track(null);
@@ -199,7 +199,7 @@ export class Inbox implements InboxPort, TrackingClient {
     this.#afterReports = then;
   }
 
-  /** Another node has run the client's transaction: those who watch are to see of it what is known here. */
+  /** Another node has run the client's transaction. This node's monitors see its queued commands. */
   recordTransaction(queued: Iterable<QueuedCommand>): void {
     const { monitors } = this.#messaging;
     if (!monitors.isWatched) return;
@@ -208,7 +208,7 @@ export class Inbox implements InboxPort, TrackingClient {
         monitors.recordInner({ command, args: stringsOf(sent), dbIndex, isOfScript: false });
   }
 
-  /** It was not executed, and is about to begin anew. */
+  /** The request was not executed, and will be dispatched again. */
   cameBack(request: Request): void {
     if (this.tracking !== null) this.tracking.cameBack(request);
   }

@@ -1,5 +1,5 @@
-// Connections that begin and end in this process: who is on one is a client like any other, with a user's permissions, and needs neither
-// a port that can be reached nor a place among the clients of maxclients. What is written arrives in the next turn.
+// Connections with both ends in this process. The client on such a connection has a user's permissions like any other, but needs no port and
+// does not count for maxclients. Written bytes arrive in the next turn.
 
 import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
@@ -11,11 +11,11 @@ export interface InnerNetworkOptions {
   readonly clock: Pick<Clock, "endOfTurn">;
   /** Makes a client of the server's end. */
   readonly adopt: (socket: ClientSocket) => Client;
-  /** On whose behalf it is: the server sees connections come from there. */
+  /** The address from which the server sees these connections come. */
   readonly from: Address;
 }
 
-/** Whatever host and port are asked for, it is this process that answers. */
+/** Every host and port leads to this process. */
 export class InnerNetwork implements Network {
   readonly #options: InnerNetworkOptions;
 
@@ -48,7 +48,7 @@ export class InnerNetwork implements Network {
     };
     const deliver = (bytes: Uint8Array, take: (chunk: Buffer) => void): number => {
       if (!isOpen) return -1;
-      // The sender may use them again.
+      // The sender may reuse its bytes.
       const chunk = Buffer.from(bytes);
       clock.endOfTurn(() => take(chunk));
       return bytes.length;

@@ -1,6 +1,6 @@
-// Clients that stay with a node which no longer leads. One that follows redirections is gone with the first of them. Who comes by way
-// of a Sentinel understands none, and looks for the leader anew only when its connection ends: so Sentinel has a Redis that
-// is master no more drop its clients. Here it is done to those who go on as if nothing had been said.
+// Finds clients that stay on a node which no longer leads. A cluster client leaves at its first redirect. A Sentinel client does not
+// understand redirects, and looks for the leader again only when its connection ends, which is why Sentinel makes a demoted Redis close its
+// clients. This node closes the clients that ignore redirects.
 
 import type { Clock } from "../../base/clock.ts";
 
@@ -8,7 +8,7 @@ interface ConnectedClient {
   readonly createdAtMs: number;
 }
 
-/** Longer than what a client had under way when it was redirected takes to arrive, from far away too. */
+/** Longer than the commands take to arrive that a client had sent before its first redirect, even over a long distance. */
 const redirectionMs = 500;
 
 export class LeftBehind {
@@ -17,10 +17,10 @@ export class LeftBehind {
   #isLeading = false;
   /** When this node ceased to lead. */
   #ledUntilMs = Number.NEGATIVE_INFINITY;
-  /** Since when those who were here by then have been told to go. */
+  /** When this node first redirected one of the clients that were connected then. */
   #toldAtMs = new WeakMap<ConnectedClient, number>();
 
-  /** `mayFollow`: there are clients that go by redirections. */
+  /** `mayFollow`: some clients may follow redirects. */
   constructor(clock: Clock, mayFollow: boolean) {
     this.#clock = clock;
     this.#timeoutMs = mayFollow ? redirectionMs : 0;
@@ -35,9 +35,9 @@ export class LeftBehind {
     this.#isLeading = isLeading;
   }
 
-  /** The client is being redirected; whether it has to be let go, because it does not go by that. */
+  /** The client is being redirected. Returns whether it has to be closed, because it ignores redirects. */
   isDeaf(client: ConnectedClient): boolean {
-    // Who has come since then would be sent here again.
+    // A client that has connected since then would only connect here again.
     if (client.createdAtMs > this.#ledUntilMs) return false;
     const nowMs = this.#clock.monotonicMs();
     const toldAtMs = this.#toldAtMs.get(client);

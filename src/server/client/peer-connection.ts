@@ -1,4 +1,4 @@
-// A client's socket in the hands of the node's transport, once RAFT.PEER has turned it into a link.
+// A client's socket as the node's transport uses it, after RAFT.PEER has turned it into a link.
 
 import { formatAddress } from "../../config/parse-value.ts";
 import type { Encryption, FollowerMode } from "../../engine/ports/client-port.ts";
@@ -22,9 +22,9 @@ export interface ClientSocket {
   readonly remotePort: number | undefined;
   readonly localAddress: string | undefined;
   readonly localPort: number | undefined;
-  /** Takes a part and says how much; -1 when closed. Keeps no reference. */
+  /** Returns how many bytes it has taken; -1 when closed. Keeps no reference. */
   write(bytes: Uint8Array): number;
-  /** Closes after what was taken. */
+  /** Closes the socket after the bytes that it has taken. */
   end(): void;
   pause(): void;
   resume(): void;
@@ -43,7 +43,7 @@ export class PeerConnection implements Connection {
     this.#socket = socket;
   }
 
-  /** For who goes on with it in another way. */
+  /** For a caller that continues the connection with another protocol. */
   get socket(): ClientSocket {
     return this.#socket;
   }
@@ -56,7 +56,7 @@ export class PeerConnection implements Connection {
     return this.#socket.encryption !== undefined;
   }
 
-  /** None that anybody else may write to when it is encrypted. */
+  /** An encrypted connection has no descriptor that other code may write to. */
   get fd(): number | undefined {
     return this.isEncrypted ? undefined : this.#socket.fd;
   }

@@ -5,26 +5,26 @@ import type { Request } from "../../node/requests/request.ts";
 import type { Client } from "./client.ts";
 import type { ForwardedCall } from "./forwarded-call.ts";
 
-/** The client, or what stands for it while one command takes the place of another. */
+/** The client, or the requester of a command that is forwarded for it. */
 export type Asker = Client | ForwardedCall;
 
 export interface Place {
   readonly asker: Asker;
   readonly request: Request;
-  /** Of its arguments. */
+  /** The size of its arguments. */
   readonly sizeBytes: number;
-  /** What the shard is asked, which may be the same in other words. */
+  /** The call for the shard, which may be an equivalent of the client's, such as EVAL for EVALSHA. */
   call: SlottedCall;
-  /** As its shard has it; null while it has yet to be sent, or to be sent again. */
+  /** The request that its shard has; null while it has to be sent or resent. */
   sent: Request | null;
   answer: Uint8Array | null;
   /** It has come back unexecuted, and has to be sent again. */
   isReturned: boolean;
-  /** The error with which it came back; null when it came back without one, and all behind it too. */
+  /** The error with which it came back; null if it came back without one, together with all later commands. */
   refusal: Uint8Array | null;
   /** The answer is that of this node. */
   isFromHere: boolean;
-  /** How often its answer was to ask elsewhere, or otherwise. */
+  /** How often it has been redirected or replaced by an equivalent call. */
   detours: number;
   /** This node has caught up with its leader, to look for a script that the other shard lacks. */
   hasCaughtUp: boolean;

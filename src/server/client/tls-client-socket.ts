@@ -1,5 +1,4 @@
-// An encrypted connection, as clients need one. Nobody but the runtime may write to its socket: whatever else is told its descriptor could
-// only garble it.
+// An encrypted connection as a `ClientSocket`. Only the runtime may write to its socket, because plain bytes would corrupt the TLS stream.
 
 import type { Socket } from "bun";
 import type { Encryption } from "../../engine/ports/client-port.ts";

@@ -31,7 +31,7 @@ const innerCallsMax = 10_000;
 export class Monitors {
   readonly #targets = new Set<MessageTarget>();
   readonly #clock: Clock;
-  /** Within the command that runs, or was the last to run; in the order in which they began. */
+  /** The inner commands of the running or the last command, in the order in which they began. */
   #inner: MonitoredInnerCall[] = [];
 
   constructor(clock: Clock) {
@@ -46,10 +46,7 @@ export class Monitors {
     this.#targets.delete(target);
   }
 
-  /**
-   * Shows a command of `client` that has run, unless it is one of administration, which may hold secrets. Costs next to
-   * nothing while nobody watches.
-   */
+  /** Shows a command of `client` that has run, unless it is an admin command, which may hold secrets. Cheap without monitors. */
   show(client: MonitoredClient, command: MonitoredCommand, args: readonly string[]): void {
     if (this.#targets.size === 0) return;
     const from = client.unixPath === null ? client.address : `unix:${client.unixPath}`;
@@ -60,7 +57,7 @@ export class Monitors {
     return this.#targets.size > 0;
   }
 
-  /** A command within another begins, while somebody watches: it is kept for `showInner`. */
+  /** An inner command begins while there are monitors. It is kept for `showInner`. */
   recordInner(call: MonitoredInnerCall): void {
     if (this.#inner.length < innerCallsMax) this.#inner.push(call);
   }

@@ -1,4 +1,4 @@
-// The arguments of a command as others than its client may see them, without passwords: the same places as in Redis.
+// The arguments of a command as MONITOR and the logs of commands show them, without passwords, which are hidden where Redis hides them.
 
 import { allCommands } from "../../commands/all-commands.ts";
 import type { Command } from "../../engine/command.ts";

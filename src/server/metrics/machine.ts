@@ -10,9 +10,9 @@ export interface MachineFigures {
   readonly openFilesMax: number | null;
   /** `always`, `madvise` or `never`; "" if unknown. */
   readonly hugePages: string;
-  /** Of the disk that the data are on; null when it cannot be asked. */
+  /** The free space on the disk with the data; null if unknown. */
   readonly disk: { readonly totalBytes: number; readonly freeBytes: number } | null;
-  /** What the container may take; null without a limit. */
+  /** The container's memory limit; null without one. */
   readonly memoryLimitBytes: number | null;
 }
 

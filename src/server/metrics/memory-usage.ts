@@ -1,4 +1,4 @@
-// What the process takes of memory, for INFO and the collection of garbage.
+// The memory that the process uses, for INFO and for garbage collection.
 
 import { fullGC, gcAndSweep } from "bun:jsc";
 import { bytesLeftBehind } from "../../keyspace/left-behind.ts";
@@ -13,7 +13,7 @@ export interface MemoryUsage {
   readonly used: number;
   /** Resident set size. */
   readonly rss: number;
-  /** What of that is as it is in files: the executable's code, the log. */
+  /** The part of that which is mapped files: the executable's code and the log. */
   readonly files: number;
 }
 
@@ -34,12 +34,12 @@ const promotedGarbage = new PromotedGarbage();
 let lastKnown: MemoryUsage = { used: 0, rss: 0, files: 0 };
 
 /**
- * `mappedBytes` are those of files mapped into memory, which the runtime counts as buffers. Asking the system opens a file: when
- * the process may open no more, the last answer has to do.
+ * `mappedBytes` are those of memory-mapped files, which the runtime counts as buffers. Asking the system opens a file, so the last answer is
+ * reused if the process may open no more.
  */
 export function memoryUsage(mappedBytes: number): MemoryUsage {
   try {
-    // Not heapUsed: that learns of a file that was just mapped, or of many new texts, only with the next collection.
+    // Not heapUsed, which reflects a newly mapped file or many new strings only after the next collection.
     const { external, heapTotal, rss } = process.memoryUsage();
     const files = Math.floor(rss * platform.residentFileShare());
     // The runtime goes on counting files that are not mapped any more; the system does not.

@@ -71,7 +71,7 @@ export class SlowCommands {
   }
 }
 
-/** `... (waited 212 ms for 10.0.0.2:6379: disk 198, network 12, CPU 2)`, in the form in which Redis speaks of what it left out. */
+/** `... (waited 212 ms for 10.0.0.2:6379: disk 198, network 12, CPU 2)`, in the form of Redis' notes about omitted arguments. */
 function waitInWords({ totalMs, diskMs, networkMs, processorMs }: LongWait, node: string): string {
   const whom = node === "" ? "" : ` for ${node}`;
   const reasons = `disk ${Math.round(diskMs)}, network ${Math.round(networkMs)}, CPU ${Math.round(processorMs)}`;

@@ -1,5 +1,6 @@
 // What a listing says about the archive of one shard: which states can be restored, and from which objects.
 
+import { firstWhere } from "../base/binary-search.ts";
 import type { LogIndex } from "../raft/types.ts";
 import {
   type IndexRange,
@@ -85,14 +86,7 @@ export class Catalog {
 
   /** The position in `logs` of the first object with entries after `index`; their count if there is none. O(log n). */
   positionAfter(index: LogIndex): number {
-    let low = 0;
-    let high = this.logs.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.logs[middle]!.last > index) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return firstWhere(0, this.logs.length, (at) => this.logs[at]!.last > index);
   }
 
   /** The chain that begins with `start`. */

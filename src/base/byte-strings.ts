@@ -44,6 +44,11 @@ export function isAscii(text: string): boolean {
   return !/[\u0080-\uffff]/.test(text);
 }
 
+/** The UTF-8 of a text, as a byte string. */
+export function utf8Of(text: string): string {
+  return Buffer.from(text).toString("latin1");
+}
+
 /** The text that a byte string holds as UTF-8, for messages. */
 export function textOf(bytes: string): string {
   return Buffer.from(bytes, "latin1").toString("utf8");

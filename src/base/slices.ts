@@ -16,7 +16,7 @@ export type Sliced<Result = void> = Generator<void, Result, void>;
 const runLength = 1024;
 
 /** Runs `work` without pauses. */
-export function completed<Result>(work: Sliced<Result>): Result {
+export function completed<Result>(work: Generator<unknown, Result, undefined>): Result {
   for (;;) {
     const step = work.next();
     if (step.done === true) return step.value;

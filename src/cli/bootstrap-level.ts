@@ -11,7 +11,7 @@ import { presentParts } from "../keyspace/snapshots/state-part.ts";
 import { allowedLevel } from "../node/membership/feature-level.ts";
 import { shownKey } from "../values/rdb/rdb-error.ts";
 import { valueTypeNames, valueTypes } from "../values/table.ts";
-import { counted } from "./counted.ts";
+import { counted } from "./terminal.ts";
 
 /** Something in the data, and the level that it needs. */
 type Finding = readonly [text: string, level: number];

@@ -18,9 +18,10 @@ import type { SnapshotReader } from "../storage/snapshots/snapshot-file.ts";
 import { endpointUsage, storeOptionsOf } from "./backup/backup-url.ts";
 import { backupReportText, checkBackup } from "./backup/check-backup.ts";
 import { shardFiles } from "./backup/shard-backups.ts";
-import { counted } from "./counted.ts";
+import { statusOfFindings } from "./failures.ts";
 import { printUsage, subcommandFlags } from "./flags.ts";
 import { Progress } from "./progress.ts";
+import { counted } from "./terminal.ts";
 
 const usage = `Usage: vlot check <directory> [--json]
        vlot check FILE|FOLDER|URL|- [--json]
@@ -90,11 +91,7 @@ function loadAsNode(reader: SnapshotReader): void {
 
 /** The exit status for what was found. */
 export function statusOf({ kind, findings }: CheckReport): number {
-  const found = (severity: Severity): boolean => findings.some((finding) => finding.severity === severity);
-  if (kind === "nothing") return startExitStatus;
-  if (found("damage")) return damagedExitStatus;
-  if (found("foreign")) return foreignExitStatus;
-  return found("unchecked") ? startExitStatus : 0;
+  return kind === "nothing" ? startExitStatus : statusOfFindings(findings);
 }
 
 // ── For people ──────────────────────────────────────────────────────────────────────────────────────────────────────

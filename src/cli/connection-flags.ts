@@ -1,5 +1,6 @@
 // How every subcommand that talks to a running cluster is told where a node is, and how to log in: one set of flags, or a URL.
 
+import { utf8Of } from "../base/byte-strings.ts";
 import type { Environment } from "../base/environment.ts";
 import { usageError } from "../config/config-error.ts";
 import type { Address } from "../config/option.ts";
@@ -55,5 +56,5 @@ export function nodeTarget(
 
 /** The UTF-8 of `text` as a byte string. */
 function bytesOf(text: string | undefined): string | undefined {
-  return text === undefined ? undefined : Buffer.from(text).toString("latin1");
+  return text === undefined ? undefined : utf8Of(text);
 }

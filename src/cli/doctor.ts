@@ -5,10 +5,10 @@ import { archiveLines, archiveSummary } from "../health/archive-view.ts";
 import type { Finding, Severity } from "../health/finding.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 import { isEncrypting } from "./encryption.ts";
-import { printable } from "./printable.ts";
 import { polledCluster } from "./polled-cluster.ts";
 import { tierLines } from "../health/tier-view.ts";
 import { pause } from "./retries.ts";
+import { printable } from "./terminal.ts";
 
 /** The time between the two polls, over which the disks' latency is measured. */
 const pollIntervalMs = 1000;

@@ -11,13 +11,15 @@ import {
 } from "../config/config-error.ts";
 import { CommandFailure } from "../node/replica/command-failure.ts";
 import { StoreError } from "../object-store/object-store.ts";
+import type { Severity } from "../storage/check/check-finding.ts";
 import { RdbError } from "../values/rdb/rdb-error.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";
+import { RejoinError } from "./backup/rejoin-steps.ts";
 import { FollowError } from "./import/follow-error.ts";
 import { RedisSourceError } from "./import/redis-source-error.ts";
 import { DownloadError } from "./backup/snapshot-download.ts";
-import { printable } from "./printable.ts";
+import { printable } from "./terminal.ts";
 
 /** A wrong key is like a file of another cluster: it may be sound, but cannot be used. */
 export const archiveExitStatuses: Readonly<Record<ArchiveErrorCode, number>> = {
@@ -62,6 +64,14 @@ export function tellUnexpectedErrors(name: string): (error: unknown) => never {
   return tell;
 }
 
+/** The exit status of a check of a directory or a backup. */
+export function statusOfFindings(findings: readonly { readonly severity: Severity }[]): number {
+  const found = (severity: Severity): boolean => findings.some((finding) => finding.severity === severity);
+  if (found("damage")) return damagedExitStatus;
+  if (found("foreign")) return foreignExitStatus;
+  return found("unchecked") ? startExitStatus : 0;
+}
+
 /** Null for what is no fault of the world's. */
 function statusOf(error: unknown): number | null {
   if (error instanceof DiskError)
@@ -70,7 +80,7 @@ function statusOf(error: unknown): number | null {
   if (error instanceof RdbError) return error.code === "UNSUPPORTED" ? startExitStatus : damagedExitStatus;
   if (error instanceof ArchiveError) return archiveExitStatuses[error.code];
   if (error instanceof CommandFailure) return commandExitStatus;
-  if (error instanceof StoreError) return startExitStatus;
+  if (error instanceof StoreError || error instanceof RejoinError) return startExitStatus;
   if (error instanceof RedisSourceError || error instanceof FollowError || error instanceof DownloadError)
     return startExitStatus;
   return null;

@@ -26,11 +26,11 @@ import type { Identity } from "../storage/notes/identity.ts";
 import type { ChainPoint } from "../storage/log/record.ts";
 import { replacementNotePath } from "../storage/notes/replacement-note.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
-import { counted } from "./counted.ts";
 import { subcommandFlags } from "./flags.ts";
 import { checkedBootstrapLevel, holdAtLevel } from "./bootstrap-level.ts";
 import { YoungGarbage } from "./import/young-garbage.ts";
 import { useTierOf } from "./subcommand-tier.ts";
+import { counted } from "./terminal.ts";
 
 export interface FoundingArguments {
   readonly words: readonly string[];

@@ -4,6 +4,7 @@
 
 import type { Environment } from "../base/environment.ts";
 import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
+import { completed } from "../base/slices.ts";
 import { commandExitStatus, startExitStatus, usageError } from "../config/config-error.ts";
 import { leaveOthers } from "../sharding/entries/shard-entries.ts";
 import { allCommands } from "../commands/all-commands.ts";
@@ -19,12 +20,11 @@ import type { Identity } from "../storage/notes/identity.ts";
 import { ReadOnlyDisk } from "../storage/disk/read-only-disk.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
 import { statusOf } from "./check.ts";
-import { isConfirmed } from "./confirmation.ts";
-import { counted } from "./counted.ts";
 import { withFailuresTold } from "./failures.ts";
 import { printUsage } from "./flags.ts";
 import { founderAt, foundingArguments, namedDirectory, sizeOf, stateOf } from "./founding.ts";
 import { checkedBootstrapLevel } from "./bootstrap-level.ts";
+import { counted, isConfirmed } from "./terminal.ts";
 
 const usage = `Usage: vlot recover --dir DIRECTORY --force-new-cluster [--to-index N] [--yes] [--addr host:port]
 
@@ -172,10 +172,7 @@ function warningsOf(node: CheckedNode, toIndex: number | null): string[] {
 function stateIn(files: NodeFiles, toIndex: number): ReplayedState | CommandFailure {
   const steps = replayedState(new SystemDisk(), new CommandTable(allCommands), storedStateIn(files, toIndex));
   try {
-    for (;;) {
-      const step = steps.next();
-      if (step.done === true) return step.value;
-    }
+    return completed(steps);
   } catch (error) {
     if (error instanceof CommandFailure) return error;
     throw error;

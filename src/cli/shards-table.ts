@@ -1,20 +1,19 @@
 // A cluster of several shards on one screen: a line for each shard, and one for slots on their way.
 
-import { parseSlots, slotsOf } from "../sharding/state/slots.ts";
+import { shardSummaries, type ShardSummary } from "../health/summaries.ts";
 import type { NodeView } from "../health/node-view.ts";
 import { bytesText } from "../health/phrases.ts";
-import { type ShardSummary, shardSummaries } from "../health/shard-summary.ts";
 import type { MigrationView, WholeView } from "../health/shards-poller.ts";
-import { printable } from "./printable.ts";
-import { tableOf } from "./table.ts";
+import { countOfSlots, parseSlots } from "../sharding/state/slots.ts";
+import { cellOf, printable, tableOf } from "./terminal.ts";
 
 /** The lines; shards are numbered in the order of the view. */
 export function shardLines({ shards, moves }: Pick<WholeView, "shards" | "moves">): readonly string[] {
   const rows = shardSummaries(shards).map((shard) => [
     String(shard.number),
     shard.slots || "none",
-    shard.keys === null ? "-" : String(shard.keys),
-    shard.memoryBytes === null ? "-" : bytesText(shard.memoryBytes),
+    cellOf(shard.keys),
+    cellOf(shard.memoryBytes, bytesText),
     shard.leader ?? leaderlessText(shard),
     shard.others.map(otherText).join(", "),
   ]);
@@ -39,7 +38,7 @@ function migrationText(
   { from, to, slots, partsDone, parts }: MigrationView,
   numberOf: (id: string) => string,
 ): string {
-  const count = [...slotsOf(parseSlots(slots) ?? [])].length;
+  const count = countOfSlots(parseSlots(slots) ?? []);
   const progress = parts === 1 ? "" : `, ${partsDone} of ${parts} parts done`;
   return `${count} ${count === 1 ? "slot is migrating" : "slots are migrating"} from shard ${numberOf(from)} to shard ${numberOf(to)}${progress}: ${slots}`;
 }

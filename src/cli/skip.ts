@@ -4,19 +4,18 @@ import type { Environment } from "../base/environment.ts";
 import { skipArgs } from "../commands/raft/halt.ts";
 import { commandToSkip } from "../health/halted-nodes.ts";
 import type { HaltView } from "../health/node-view.ts";
-import { shardSummaries } from "../health/shard-summary.ts";
 import type { ShardView } from "../health/shards-poller.ts";
+import { shardSummaries } from "../health/summaries.ts";
 import type { Credentials } from "../peer/hello.ts";
 import type { ClusterView } from "../health/cluster-poller.ts";
 import { errors } from "../resp/errors.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import { droppedValuesName } from "../storage/notes/dropped-values.ts";
 import { askNodeWithin, type Unanswered } from "./ask-node.ts";
-import { isConfirmed } from "./confirmation.ts";
 import { addressArgument } from "./flags.ts";
-import { printable } from "./printable.ts";
 import { polledCluster } from "./polled-cluster.ts";
 import { Retries } from "./retries.ts";
+import { isConfirmed, printable } from "./terminal.ts";
 
 const about = `Skips the command at which the nodes have halted because it crashed them twice. Everything after it in the log is
 applied as usual. All members must be running. The skip is refused if the command may have been acknowledged.

@@ -8,17 +8,17 @@ import {
   type ArchiveSummary,
   type ArchiveView,
 } from "../health/archive-view.ts";
+import { shardSummaries } from "../health/summaries.ts";
 import { type NodeReport, otherAddresses, reportOf } from "./ask-node.ts";
 import { addressArgument } from "./flags.ts";
 import { shardLines } from "./shards-table.ts";
-import { tableOf } from "./table.ts";
 import { polledCluster } from "./polled-cluster.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { roleIn, roleWithPriority } from "../health/node-view.ts";
-import { shardSummaries } from "../health/shard-summary.ts";
 import type { WholeView } from "../health/shards-poller.ts";
+import { cellOf, tableOf } from "./terminal.ts";
 
 /** A node as `vlot status --json` shows it. Numbers are null when the node gives no answer. */
 export interface NodeStatus {
@@ -147,14 +147,14 @@ function textOf(nodes: readonly NodeStatus[], archive: ArchiveSummary | null): s
   const rows = [
     ["NODE", "ADDRESS", "ROLE", "TERM", "INDEX", "COMMIT", "APPLIED", "LAG", ""],
     ...nodes.map((node) => [
-      shown(node.id),
+      cellOf(node.id),
       node.address,
       roleWithPriority(node),
-      shown(node.term),
-      shown(node.index),
-      shown(node.commitIndex),
-      shown(node.appliedIndex),
-      shown(node.lag),
+      cellOf(node.term),
+      cellOf(node.index),
+      cellOf(node.commitIndex),
+      cellOf(node.appliedIndex),
+      cellOf(node.lag),
       node.problem ?? "",
     ]),
   ];
@@ -179,8 +179,4 @@ function heldNote(nodes: readonly NodeStatus[]): readonly string[] {
   return [
     `The feature level is held. To release it, run CONFIG SET max-feature-level 0 on these nodes: ${names.join(", ")}`,
   ];
-}
-
-function shown(value: number | null): string {
-  return value === null ? "-" : String(value);
 }

@@ -6,11 +6,10 @@ import { type NodeView, roleWithPriority } from "../health/node-view.ts";
 import { bytesText, durationText } from "../health/phrases.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 import { numberFlag } from "./flags.ts";
-import { printable } from "./printable.ts";
 import { pause } from "./retries.ts";
 import { shardLines } from "./shards-table.ts";
-import { tableOf } from "./table.ts";
 import { polledCluster } from "./polled-cluster.ts";
+import { cellOf, printable, tableOf } from "./terminal.ts";
 
 /** Home, and nothing below: without clearing first the screen does not flicker. */
 const toTop = "\u001b[H";
@@ -86,20 +85,16 @@ type Column = readonly [title: string, of: (node: NodeView) => string];
 const columns: readonly Column[] = [
   ["NODE", ({ address }) => address],
   ["ROLE", roleWithPriority],
-  ["COMMANDS/S", ({ commandsPerSecond }) => shown(commandsPerSecond, (value) => String(Math.round(value)))],
-  ["CLIENTS", ({ clients }) => shown(clients, String)],
-  ["LAG", ({ lag }) => shown(lag, String)],
-  ["SYNC", ({ syncMs }) => shown(syncMs, (value) => `${value.toFixed(1)} ms`)],
-  ["MEMORY", ({ memoryBytes }) => shown(memoryBytes, bytesText)],
-  ["DISK FREE", ({ diskFreeBytes }) => shown(diskFreeBytes, bytesText)],
-  ["UP", ({ uptimeSeconds }) => shown(uptimeSeconds, durationText)],
+  ["COMMANDS/S", ({ commandsPerSecond }) => cellOf(commandsPerSecond, (value) => String(Math.round(value)))],
+  ["CLIENTS", ({ clients }) => cellOf(clients)],
+  ["LAG", ({ lag }) => cellOf(lag)],
+  ["SYNC", ({ syncMs }) => cellOf(syncMs, (value) => `${value.toFixed(1)} ms`)],
+  ["MEMORY", ({ memoryBytes }) => cellOf(memoryBytes, bytesText)],
+  ["DISK FREE", ({ diskFreeBytes }) => cellOf(diskFreeBytes, bytesText)],
+  ["UP", ({ uptimeSeconds }) => cellOf(uptimeSeconds, durationText)],
   ["", ({ problem }) => problem ?? ""],
 ];
 
 function rowOf(node: NodeView): string[] {
   return columns.map(([, of]) => of(node));
-}
-
-function shown(value: number | null, text: (value: number) => string): string {
-  return value === null ? "-" : text(value);
 }

@@ -8,13 +8,12 @@ import type { ShardPlace } from "../health/shard-places.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { redirectionOf } from "../node/membership/join.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
-import { formatSlots, slotCount } from "../sharding/state/slots.ts";
+import { formatSlots, countOfSlots, slotCount } from "../sharding/state/slots.ts";
 import { askNode, type NodeReport, reportOf, type Unanswered } from "./ask-node.ts";
 import { numberFlag } from "./flags.ts";
 import { polledCluster } from "./polled-cluster.ts";
 import { Retries } from "./retries.ts";
 import { nameOfShard, ShardError, ShardSession } from "./shard/shard-session.ts";
-import { sizeOf } from "./shard/slot-plan.ts";
 
 const about = `Waits until the node's shard has a leader that accepts commands. Exits with status 1 when the timeout, in seconds, has passed.
 
@@ -99,7 +98,7 @@ async function findProblem(session: ShardSession, start: Address, shardsMin: num
   if (migrating !== undefined) return `slots are migrating from ${nameOfShard(shards, migrating.id)}`;
   const empty = shards.find(({ slots }) => slots.length === 0);
   if (empty !== undefined) return `${nameOfShard(shards, empty.id)} has no slots`;
-  const ownedCount = shards.reduce((sum, { slots }) => sum + sizeOf(slots), 0);
+  const ownedCount = shards.reduce((sum, { slots }) => sum + countOfSlots(slots), 0);
   if (ownedCount !== slotCount) return `the shards own ${ownedCount} of ${slotCount} slots`;
   for (const node of [start, ...shards.map(({ leader }) => leader)])
     if (layoutOf(await session.placesAt(node)) !== layoutOf(shards))

@@ -1,11 +1,10 @@
 // The rows of the option table for the continuous archive.
 
-import { type OptionRow, ranges } from "./option.ts";
+import { inGroup, ranges } from "./option.ts";
 
-export const archiveOptions = [
+export const archiveOptions = inGroup("archive", [
   {
     name: "archive-url",
-    group: "archive",
     type: "string",
     default: "",
     when: "start",
@@ -14,7 +13,6 @@ export const archiveOptions = [
   },
   {
     name: "archive-endpoint",
-    group: "archive",
     type: "string",
     default: "",
     when: "start",
@@ -23,7 +21,6 @@ export const archiveOptions = [
   },
   {
     name: "archive-key-file",
-    group: "archive",
     type: "path",
     default: "",
     when: "start",
@@ -31,7 +28,6 @@ export const archiveOptions = [
   },
   {
     name: "archive-interval",
-    group: "archive",
     type: "integer",
     unit: "ms",
     min: 10,
@@ -41,19 +37,17 @@ export const archiveOptions = [
   },
   {
     name: "archive-retention",
-    group: "archive",
     ...ranges.seconds,
     default: "604800",
     help: "How far back a restore must be possible; the default is 7 days. Objects that only older restores need are deleted. The newest snapshot and the log after it are always kept. 0: delete nothing.",
   },
   {
     name: "archive-backlog-size",
-    group: "archive",
     ...ranges.size,
     default: "1gb",
     help: "How much extra log a node keeps on its disk while the archive is behind. Beyond this, the archive gets a gap and continues with a new snapshot. Writes never wait for the archive.",
   },
-] as const satisfies readonly OptionRow[];
+]);
 
 function archiveUrlProblem(text: string): string | null {
   if (text === "" || /^(?:s3:\/\/[^/@:?#\s]+(?:\/|$)|file:\/\/\/)/.test(text)) return null;

@@ -1,7 +1,7 @@
 // From command line, environment and file to a configuration: a flag goes before the environment, that before the file,
 // that before the default. Whatever is wrong, all of it, is in one ConfigError that says where it stands and what would do.
 
-import { textOf } from "../base/byte-strings.ts";
+import { textOf, utf8Of } from "../base/byte-strings.ts";
 import type { Environment } from "../base/environment.ts";
 import { platformVariable } from "../platform/platform.ts";
 import { combined, ConfigError, startExitStatus, usageError } from "./config-error.ts";
@@ -31,7 +31,6 @@ import {
   type OptionName,
   options,
 } from "./options.ts";
-import { didYouMean, nearestWord } from "./suggest.ts";
 import {
   type DeclaredAccess,
   type FirstUsers,
@@ -74,7 +73,7 @@ export function parseArguments(argv: readonly string[], surroundings: Surroundin
     return { kind: "subcommand", name: first, args: rest };
   }
   const { words, flags } = splitCommandLine(argv);
-  if (words.length > 1) throw usage("UNKNOWN_FLAG", `unexpected argument '${words[1]}'`);
+  if (words.length > 1) throw usageError(`unexpected argument '${words[1]}'`, "UNKNOWN_FLAG");
   const action = flags.find(({ name }) => name === "help" || name === "version");
   if (action !== undefined) return { kind: action.name === "help" ? "help" : "version" };
 
@@ -151,7 +150,7 @@ class Loader {
       if (row !== undefined && !isServiceLink(variable, text)) {
         const blame: Blame = (what) =>
           new ConfigError("BAD_VALUE", `environment variable ${variable}: ${what}`, startExitStatus);
-        this.#load(row, toByteString(text), { kind: "environment", detail: variable }, blame);
+        this.#load(row, utf8Of(text), { kind: "environment", detail: variable }, blame);
       } else if (row !== undefined) {
         this.#warnings.push(`${variable}='${text}' looks like a Kubernetes service link and is ignored`);
       } else if (variable !== platformVariable && !/^VLOT_(SERVICE|PORT)_/.test(variable)) {
@@ -171,7 +170,7 @@ class Loader {
         continue;
       }
       const text = flagText(row, values);
-      if ("error" in text) this.#problems.push(usage("BAD_VALUE", `--${name}: ${text.error}`));
+      if ("error" in text) this.#problems.push(usageError(`--${name}: ${text.error}`, "BAD_VALUE"));
       else texts.push([row.name, text.text]);
     }
     for (const [name, given] of collectFlags(texts)) {
@@ -182,8 +181,8 @@ class Loader {
         const counts = row.secret === true ? "the last value is used" : `the last value, '${text}', is used`;
         this.#warnings.push(`--${name} is given ${given.length} times: ${counts}`);
       }
-      const blame: Blame = (what) => usage("BAD_VALUE", `--${name}: ${what}`);
-      this.#load(row, toByteString(text), { kind: "flag", detail: `--${name}` }, blame);
+      const blame: Blame = (what) => usageError(`--${name}: ${what}`, "BAD_VALUE");
+      this.#load(row, utf8Of(text), { kind: "flag", detail: `--${name}` }, blame);
     }
   }
 
@@ -194,7 +193,7 @@ class Loader {
     const withoutEffect = this.#settlePassedOver();
     this.#settleUsers();
     const conflict = this.#problems.length === 0 ? conflictIn(config) : null;
-    if (conflict !== null) this.#problems.push(usage("CONFLICT", conflict));
+    if (conflict !== null) this.#problems.push(usageError(conflict, "CONFLICT"));
     const [problem, ...others] = this.#problems;
     if (problem !== undefined) throw combined([problem, ...others]);
     if (config.get("request-timeout") * 2 > config.get("election-timeout")) {
@@ -227,15 +226,15 @@ class Loader {
   }
 
   #loadStrayFlag(name: string, values: readonly string[]): void {
-    const blame: Blame = (what) => usage("BAD_VALUE", `--${name}: ${what}`);
-    const args = values.map(toByteString);
+    const blame: Blame = (what) => usageError(`--${name}: ${what}`, "BAD_VALUE");
+    const args = values.map(utf8Of);
     if (this.#passOver(name.toLowerCase(), args, { place: `--${name}`, blame })) return;
     const denied = name.startsWith("no-") ? findOption(name.slice(3)) : undefined;
     const hint =
       denied !== undefined && takesYes(denied)
         ? `: write --${denied.name} no`
         : suggestion(name, "--", actions);
-    this.#problems.push(usage("UNKNOWN_FLAG", `unknown flag --${name}${hint}`));
+    this.#problems.push(usageError(`unknown flag --${name}${hint}`, "UNKNOWN_FLAG"));
   }
 
   /** Takes note of what is no option but known all the same; false when it is not known. */
@@ -313,10 +312,6 @@ function conflictIn(config: Config): string | null {
   return null;
 }
 
-function usage(code: "UNKNOWN_FLAG" | "BAD_VALUE" | "CONFLICT", what: string): ConfigError {
-  return usageError(what, code);
-}
-
 function takesManyWords(row: OptionRow): boolean {
   return (
     row.type === "words" ||
@@ -354,11 +349,6 @@ function suggestion(name: string, prefix = "", more: readonly string[] = []): st
   return didYouMean(name, known, prefix);
 }
 
-// Flags and variables are native strings; values are byte strings, compared with what clients send.
-function toByteString(text: string): string {
-  return Buffer.from(text, "utf8").toString("latin1");
-}
-
 /** The values of an option's line, up to a word that begins with `#`. A single value may begin so, as a password may. */
 function withoutComment(args: readonly string[], row: OptionRow): readonly string[] {
   const end = args.findIndex((arg, at) => arg.startsWith("#") && (at > 0 || takesManyWords(row)));
@@ -367,4 +357,54 @@ function withoutComment(args: readonly string[], row: OptionRow): readonly strin
 
 function printable(text: string): string {
   return textOf(text).replace(/[\p{Cc}\ufffd]/gu, "?");
+}
+
+/** Further away than this nobody meant it. */
+const distanceMax = 3;
+const typedLengthMax = 64;
+
+/** The candidate fewest edits away from `typed`, or undefined when none is near. O(candidates × length²). */
+export function nearestWord(typed: string, candidates: Iterable<string>): string | undefined {
+  if (typed.length > typedLengthMax) return undefined;
+  let best: string | undefined;
+  let bestDistance = Math.min(distanceMax, Math.floor(typed.length / 2)) + 1;
+  for (const candidate of candidates) {
+    if (Math.abs(candidate.length - typed.length) >= bestDistance) continue;
+    const distance = editDistance(typed, candidate);
+    if (distance < bestDistance) {
+      best = candidate;
+      bestDistance = distance;
+    }
+  }
+  return best;
+}
+
+/** ` (did you mean 'x'?)`, or nothing. */
+export function didYouMean(typed: string, candidates: Iterable<string>, prefix = ""): string {
+  const nearest = nearestWord(typed.toLowerCase(), candidates);
+  return nearest === undefined ? "" : ` (did you mean '${prefix}${nearest}'?)`;
+}
+
+// Insertions, deletions, replacements and swaps of neighbours (optimal string alignment).
+function editDistance(from: string, to: string): number {
+  let beforeLast: number[] = [];
+  let last = Array.from({ length: to.length + 1 }, (_, at) => at);
+  for (let row = 1; row <= from.length; row++) {
+    const current = [row];
+    for (let column = 1; column <= to.length; column++) {
+      const same = from[row - 1] === to[column - 1];
+      let cost = Math.min(
+        (last[column] ?? 0) + 1,
+        (current[column - 1] ?? 0) + 1,
+        (last[column - 1] ?? 0) + (same ? 0 : 1),
+      );
+      const swapped =
+        row > 1 && column > 1 && from[row - 1] === to[column - 2] && from[row - 2] === to[column - 1];
+      if (swapped) cost = Math.min(cost, (beforeLast[column - 2] ?? 0) + 1);
+      current.push(cost);
+    }
+    beforeLast = last;
+    last = current;
+  }
+  return last[to.length] ?? 0;
 }

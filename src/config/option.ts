@@ -37,7 +37,6 @@ export type BufferLimits = Readonly<Record<ClientClass, BufferLimit>>;
 interface RowBase {
   /** As in CONFIG GET, lower case. */
   readonly name: string;
-  readonly group: OptionGroup;
   /** `start`: only by flag, environment or file. `init`: also by CONFIG SET until the node is part of a cluster. Left out: at any time. */
   readonly when?: "start" | "init";
   /**
@@ -104,8 +103,18 @@ interface PlainRow extends RowBase {
     | "memory-or-percent";
 }
 
+type DeclaredRow = NumberRow | EnumRow | StringRow | PathRow | PlainRow;
+
 /** One row of the table. */
-export type OptionRow = NumberRow | EnumRow | StringRow | PathRow | PlainRow;
+export type OptionRow = DeclaredRow & { readonly group: OptionGroup };
+
+/** Rows that `--help` and the manual list under the heading `group`. */
+export function inGroup<const Rows extends readonly DeclaredRow[]>(
+  group: OptionGroup,
+  rows: Rows,
+): readonly (Rows[number] & { readonly group: OptionGroup })[] {
+  return rows.map((row: Rows[number]) => ({ ...row, group }));
+}
 
 interface ValueByType {
   readonly integer: number;

@@ -12,6 +12,7 @@ import {
   writeSync,
 } from "node:fs";
 import { dirname } from "node:path";
+import { utf8Of } from "../base/byte-strings.ts";
 import { matchesGlob } from "../base/glob.ts";
 import { platform } from "../platform/platform.ts";
 import type { ConfigurationFiles } from "./configuration-file.ts";
@@ -40,9 +41,9 @@ function matchingFiles(pattern: string): string[] {
 
 function namesIn(folder: string, part: string): readonly string[] {
   if (!/[*?[]/.test(part)) return [part];
-  const glob = byteString(part.replaceAll("[!", "[^"));
+  const glob = utf8Of(part.replaceAll("[!", "[^"));
   return namesOf(folder === "" ? "." : folder).filter(
-    (name) => name.startsWith(".") === part.startsWith(".") && matchesGlob(glob, byteString(name)),
+    (name) => name.startsWith(".") === part.startsWith(".") && matchesGlob(glob, utf8Of(name)),
   );
 }
 
@@ -63,10 +64,6 @@ function orElse<Found>(nothing: Found, look: () => Found): Found {
     if (error instanceof Error && "code" in error) return nothing;
     throw error;
   }
-}
-
-function byteString(native: string): string {
-  return Buffer.from(native, "utf8").toString("latin1");
 }
 
 /** Replaces a file so that a crash leaves the old one or the new one, and keeps its mode. Throws what the system says. */

@@ -1,15 +1,14 @@
 // The rows of the option table that concern encrypted connections: Redis' names and meanings.
 
-import { type OptionRow, ranges } from "./option.ts";
+import { inGroup, ranges } from "./option.ts";
 
 /** Versions of the protocol, in the order of their age. */
 export const tlsVersions = ["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"] as const;
 export type TlsVersion = (typeof tlsVersions)[number];
 
-export const tlsOptions = [
+export const tlsOptions = inGroup("encryption", [
   {
     name: "tls-port",
-    group: "encryption",
     ...ranges.portNumber,
     default: "0",
     when: "start",
@@ -17,7 +16,6 @@ export const tlsOptions = [
   },
   {
     name: "cluster-announce-tls-port",
-    group: "encryption",
     ...ranges.portNumber,
     default: "0",
     when: "start",
@@ -25,21 +23,18 @@ export const tlsOptions = [
   },
   {
     name: "tls-cert-file",
-    group: "encryption",
     type: "path",
     default: "",
     help: "This node's certificate in PEM format, followed by any intermediate certificates. When the file is replaced, new connections use the new certificate.",
   },
   {
     name: "tls-key-file",
-    group: "encryption",
     type: "path",
     default: "",
     help: "Private key for tls-cert-file, in PEM format. Keep it readable only by the node's user.",
   },
   {
     name: "tls-key-file-pass",
-    group: "encryption",
     type: "string",
     default: "",
     secret: true,
@@ -47,21 +42,18 @@ export const tlsOptions = [
   },
   {
     name: "tls-ca-cert-file",
-    group: "encryption",
     type: "path",
     default: "",
     help: "CA certificates, in PEM format, used to verify clients and other nodes. Use your own CA: any certificate signed by one of these CAs is accepted.",
   },
   {
     name: "tls-ca-cert-dir",
-    group: "encryption",
     type: "path",
     default: "",
     help: "Directory of CA certificates, all of which are trusted.",
   },
   {
     name: "tls-auth-clients",
-    group: "encryption",
     type: "enum",
     values: ["no", "yes", "optional"],
     default: "yes",
@@ -69,7 +61,6 @@ export const tlsOptions = [
   },
   {
     name: "tls-auth-clients-user",
-    group: "encryption",
     type: "enum",
     values: ["off", "CN", "URI"],
     default: "off",
@@ -77,7 +68,6 @@ export const tlsOptions = [
   },
   {
     name: "tls-protocols",
-    group: "encryption",
     type: "string",
     check: checkProtocols,
     default: "",
@@ -85,35 +75,30 @@ export const tlsOptions = [
   },
   {
     name: "tls-ciphers",
-    group: "encryption",
     type: "string",
     default: "",
     help: "Ciphers for TLSv1.2 and older, in OpenSSL's cipher list format. Empty: secure defaults.",
   },
   {
     name: "tls-prefer-server-ciphers",
-    group: "encryption",
     type: "boolean",
     default: "no",
     help: "Chooses the cipher by the order of tls-ciphers instead of the client's preference.",
   },
   {
     name: "tls-session-caching",
-    group: "encryption",
     type: "boolean",
     default: "yes",
     help: "Lets a reconnecting client resume its TLS session, which skips most of the handshake. Clients store the sessions, so they use no memory on the node.",
   },
   {
     name: "tls-session-cache-timeout",
-    group: "encryption",
     ...ranges.seconds,
     default: "300",
     help: "How long a TLS session can be resumed.",
   },
   {
     name: "tls-cluster",
-    group: "encryption",
     type: "enum",
     values: ["no", "yes", "optional"],
     default: "no",
@@ -123,34 +108,30 @@ export const tlsOptions = [
   },
   {
     name: "tls-replication",
-    group: "encryption",
     type: "boolean",
     default: "no",
     help: "yes is the same as tls-cluster yes, because replication uses the connections between nodes. Accepted for compatibility with Redis.",
   },
   {
     name: "tls-client-cert-file",
-    group: "encryption",
     type: "path",
     default: "",
     help: "Certificate that this node presents when it connects to other nodes, if different from tls-cert-file.",
   },
   {
     name: "tls-client-key-file",
-    group: "encryption",
     type: "path",
     default: "",
     help: "Private key for tls-client-cert-file.",
   },
   {
     name: "tls-client-key-file-pass",
-    group: "encryption",
     type: "string",
     default: "",
     secret: true,
     help: "Password of tls-client-key-file, if it is encrypted.",
   },
-] as const satisfies readonly OptionRow[];
+]);
 
 // Redis' text.
 function checkProtocols(text: string): string | null {

@@ -3,6 +3,7 @@
 import {
   formatSlots,
   hasSlot,
+  overlap,
   rangesOf,
   slotCount,
   type SlotRange,
@@ -55,10 +56,6 @@ export function contestedSlots(
       ];
     }),
   );
-}
-
-function overlap(a: readonly SlotRange[], b: readonly SlotRange[]): boolean {
-  return a.some((x) => b.some((y) => x.first <= y.last && y.first <= x.last));
 }
 
 /** Of the nodes of a shard that owns no slots and is not about to get any. */

@@ -100,17 +100,15 @@ function refuseSharedPorts(config: Config, count: number): void {
   for (const name of used) {
     const first = config.get(name);
     const last = first + count - 1;
-    if (last > portMax) throw conflict(`processes ${count} needs the ports ${first} to ${last} for ${name}`);
+    if (last > portMax)
+      throw usageError(`processes ${count} needs the ports ${first} to ${last} for ${name}`, "CONFLICT");
     const other = used.find((one) => one !== name && config.get(one) >= first && config.get(one) <= last);
     if (other !== undefined)
-      throw conflict(
+      throw usageError(
         `processes ${count} uses the ports ${first} to ${last} for ${name}: choose a different ${other}`,
+        "CONFLICT",
       );
   }
-}
-
-function conflict(what: string): ConfigError {
-  return usageError(what, "CONFLICT");
 }
 
 interface NodeDirectory {

@@ -13,6 +13,7 @@
 //
 // A node that leaves at its own client's request is uninitialized again, once its files are archived.
 
+import type { LifePort } from "../engine/ports/membership-port.ts";
 import { LeaderHistory } from "./leader-history.ts";
 import { assert } from "../base/assert.ts";
 import { randomHex } from "../base/random.ts";
@@ -37,7 +38,6 @@ import type { ClusterNodeOptions } from "./node-options.ts";
 import type { Done } from "./requests/request.ts";
 import { noteDamageAtWork, Replacement } from "./membership/replacement.ts";
 import type { NodeState } from "./status.ts";
-import type { LifePort } from "../engine/ports/life-port.ts";
 
 /** How long JOIN waits for this node to become a voter before it answers anyway. */
 const joinSettleMs = 2000;

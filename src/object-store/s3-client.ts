@@ -10,7 +10,6 @@ import { StoreDeniedError } from "./bulk-store.ts";
 import { exchange, type HttpResponse } from "./http-exchange.ts";
 import { StoreError } from "./object-store.ts";
 import { type Fields, requestUrl, signedHeaders } from "./s3-signature.ts";
-import { textOf } from "./s3-xml.ts";
 
 export interface S3Timing {
   /** The longest pause before the first retry; it doubles with each retry. */
@@ -212,4 +211,28 @@ function printable(text: string, { accessKeyId, secretAccessKey, sessionToken }:
     .replace(/\p{Cc}+/gu, " ")
     .slice(0, messageCharsMax)
     .replace(/\.$/, "");
+}
+
+// Reads the few elements of S3's XML replies that the store needs. None of them has attributes, or contains an element of its own name.
+
+const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+
+/** The raw contents of every element called `name`. */
+export function elementsOf(xml: string, name: string): readonly string[] {
+  return Array.from(xml.matchAll(new RegExp(`<${name}>(.*?)</${name}>`, "gs")), (match) => match[1] ?? "");
+}
+
+/** The text of the first element called `name`; "" if there is none. */
+export function textOf(xml: string, name: string): string {
+  const [raw = ""] = elementsOf(xml, name);
+  return raw.replace(/&(#x[0-9a-f]{1,5}|#\d{1,6}|[a-z]+);/gi, (whole, entity: string) =>
+    entity.startsWith("#")
+      ? String.fromCodePoint(Number(`0${entity.slice(1)}`))
+      : (entities[entity] ?? whole),
+  );
+}
+
+/** An element with `text` as its contents. */
+export function element(name: string, text: string): string {
+  return `<${name}>${text.replace(/[&<>]/g, (char) => `&#${char.charCodeAt(0)};`)}</${name}>`;
 }

@@ -13,9 +13,16 @@ import { systemRandom } from "../platform/system-random.ts";
 import { asyncFs } from "./async-fs.ts";
 import { type BulkStore, byKey, checkFolder, checkKey, type TransferProgress } from "./bulk-store.ts";
 import { type StoredObject, StoreError } from "./object-store.ts";
-import { isRejection, type S3Client, type S3Reply, type S3Request } from "./s3-client.ts";
+import {
+  element,
+  elementsOf,
+  isRejection,
+  type S3Client,
+  type S3Reply,
+  type S3Request,
+  textOf,
+} from "./s3-client.ts";
 import type { Fields } from "./s3-signature.ts";
-import { element, elementsOf, textOf } from "./s3-xml.ts";
 
 /** A file is transferred in parts of this size, or of more if it would have more than `partsMax`. */
 export const partBytes = 8 * 1024 * 1024;

@@ -147,6 +147,11 @@ export class FieldReader {
     return min;
   }
 
+  /** A term, an index or any other safe integer from `min` on. */
+  count(name: string, min = 0): number {
+    return this.integer(name, min, Number.MAX_SAFE_INTEGER);
+  }
+
   boolean(name: string): boolean {
     const value = this.#fields[this.#next++];
     if (typeof value === "boolean") return value;
@@ -163,6 +168,13 @@ export class FieldReader {
   end(): void {
     if (this.#next !== this.#fields.length)
       this.fail(`${this.#fields.length} fields instead of ${this.#next}`);
+  }
+
+  /** Ends a frame that has no body: `message`, or what is wrong. */
+  result<Message>(message: Message, bodyBytes: number): Message | string {
+    this.end();
+    if (bodyBytes > 0) this.fail("unexpected frame body");
+    return this.error ?? message;
   }
 
   fail(error: string): void {

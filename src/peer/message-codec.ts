@@ -131,13 +131,13 @@ function readAppendEntries(reader: FieldReader, bodyBytes: number): AppendEntrie
     kind: "AppendEntries",
     from: readNodeId(reader, "from"),
     to: readNodeId(reader, "to"),
-    term: readTerm(reader, "term", 1),
-    prevLogIndex: readIndex(reader, "prevLogIndex"),
-    prevLogTerm: readTerm(reader, "prevLogTerm", 0),
-    lastEntryIndex: readIndex(reader, "lastEntryIndex"),
+    term: reader.count("term", 1),
+    prevLogIndex: reader.count("prevLogIndex"),
+    prevLogTerm: reader.count("prevLogTerm"),
+    lastEntryIndex: reader.count("lastEntryIndex"),
     entries: noEntries,
-    leaderCommit: readIndex(reader, "leaderCommit"),
-    round: readCount(reader, "round"),
+    leaderCommit: reader.count("leaderCommit"),
+    round: reader.count("round"),
   };
   const entryCount = message.lastEntryIndex - message.prevLogIndex;
   if (entryCount < 0) reader.fail("lastEntryIndex is before prevLogIndex");
@@ -146,8 +146,8 @@ function readAppendEntries(reader: FieldReader, bodyBytes: number): AppendEntrie
   } else if (entryCount === 0 && bodyBytes > 0) reader.fail("records in a heartbeat");
   if (message.prevLogTerm > message.term) reader.fail("prevLogTerm is after term");
   if (!reader.hasMore) return message;
-  const promiseMs = readCount(reader, "promiseMs");
-  return { ...message, promiseMs, leaseEndMs: readCount(reader, "leaseEndMs") };
+  const promiseMs = reader.count("promiseMs");
+  return { ...message, promiseMs, leaseEndMs: reader.count("leaseEndMs") };
 }
 
 function readAppendEntriesResponse(reader: FieldReader): AppendEntriesResponse {
@@ -155,19 +155,19 @@ function readAppendEntriesResponse(reader: FieldReader): AppendEntriesResponse {
     kind: "AppendEntriesResponse",
     from: readNodeId(reader, "from"),
     to: readNodeId(reader, "to"),
-    term: readTerm(reader, "term", 0),
+    term: reader.count("term"),
     success: reader.boolean("success"),
-    matchIndex: readIndex(reader, "matchIndex"),
-    rejectedIndex: readIndex(reader, "rejectedIndex"),
-    hintIndex: readIndex(reader, "hintIndex"),
-    hintTerm: readTerm(reader, "hintTerm", 0),
-    round: readCount(reader, "round"),
+    matchIndex: reader.count("matchIndex"),
+    rejectedIndex: reader.count("rejectedIndex"),
+    hintIndex: reader.count("hintIndex"),
+    hintTerm: reader.count("hintTerm"),
+    round: reader.count("round"),
     full: reader.boolean("full"),
   };
   if (!reader.hasMore) return message;
-  const leaseEndMs = readCount(reader, "leaseEndMs");
+  const leaseEndMs = reader.count("leaseEndMs");
   if (!reader.hasMore) return { ...message, leaseEndMs };
-  const diskMs = readCount(reader, "diskMs");
+  const diskMs = reader.count("diskMs");
   const isLoading = reader.hasMore && reader.boolean("loading");
   return { ...message, leaseEndMs, diskMs, ...(isLoading ? { loading: true } : null) };
 }
@@ -177,12 +177,12 @@ function readRequestVote(reader: FieldReader): RequestVote {
     kind: "RequestVote",
     from: readNodeId(reader, "from"),
     to: readNodeId(reader, "to"),
-    term: readTerm(reader, "term", 1),
+    term: reader.count("term", 1),
     preVote: reader.boolean("preVote"),
-    lastLogIndex: readIndex(reader, "lastLogIndex"),
-    lastLogTerm: readTerm(reader, "lastLogTerm", 0),
+    lastLogIndex: reader.count("lastLogIndex"),
+    lastLogTerm: reader.count("lastLogTerm"),
     leadershipTransfer: reader.boolean("leadershipTransfer"),
-    ...(reader.hasMore ? { releasedMs: readCount(reader, "releasedMs") } : null),
+    ...(reader.hasMore ? { releasedMs: reader.count("releasedMs") } : null),
   };
 }
 
@@ -191,7 +191,7 @@ function readRequestVoteResponse(reader: FieldReader): RequestVoteResponse {
     kind: "RequestVoteResponse",
     from: readNodeId(reader, "from"),
     to: readNodeId(reader, "to"),
-    term: readTerm(reader, "term", 0),
+    term: reader.count("term"),
     preVote: reader.boolean("preVote"),
     voteGranted: reader.boolean("voteGranted"),
   };
@@ -202,23 +202,11 @@ function readTimeoutNow(reader: FieldReader): TimeoutNow {
     kind: "TimeoutNow",
     from: readNodeId(reader, "from"),
     to: readNodeId(reader, "to"),
-    term: readTerm(reader, "term", 1),
-    ...(reader.hasMore ? { releasedMs: readCount(reader, "releasedMs") } : null),
+    term: reader.count("term", 1),
+    ...(reader.hasMore ? { releasedMs: reader.count("releasedMs") } : null),
   };
 }
 
 function readNodeId(reader: FieldReader, name: string): number {
   return reader.integer(name, 1, nodeIdMax);
-}
-
-function readTerm(reader: FieldReader, name: string, min: number): number {
-  return reader.integer(name, min, Number.MAX_SAFE_INTEGER);
-}
-
-function readIndex(reader: FieldReader, name: string): number {
-  return reader.integer(name, 0, Number.MAX_SAFE_INTEGER);
-}
-
-function readCount(reader: FieldReader, name: string): number {
-  return reader.integer(name, 0, Number.MAX_SAFE_INTEGER);
 }

@@ -36,12 +36,10 @@ export function decodeQuestion(
 ): ReadIndexQuestion | string {
   const reader = new FieldReader(fields);
   const question: ReadIndexQuestion = {
-    number: reader.integer("number", 1, Number.MAX_SAFE_INTEGER),
-    term: reader.integer("term", 0, Number.MAX_SAFE_INTEGER),
+    number: reader.count("number", 1),
+    term: reader.count("term"),
   };
-  reader.end();
-  if (bodyBytes > 0) reader.fail("unexpected frame body");
-  return reader.error ?? question;
+  return reader.result(question, bodyBytes);
 }
 
 /** The header of an answer. */
@@ -53,12 +51,10 @@ export function encodeAnswer({ number, index, term, wallMs }: ReadIndexAnswer): 
 export function decodeAnswer(fields: readonly HeaderField[], bodyBytes: number): ReadIndexAnswer | string {
   const reader = new FieldReader(fields);
   const answer: ReadIndexAnswer = {
-    number: reader.integer("number", 1, Number.MAX_SAFE_INTEGER),
-    index: reader.integer("index", 0, Number.MAX_SAFE_INTEGER),
-    term: reader.integer("term at the read index", 0, Number.MAX_SAFE_INTEGER),
-    wallMs: reader.integer("wall clock", 0, Number.MAX_SAFE_INTEGER),
+    number: reader.count("number", 1),
+    index: reader.count("index"),
+    term: reader.count("term at the read index"),
+    wallMs: reader.count("wall clock"),
   };
-  reader.end();
-  if (bodyBytes > 0) reader.fail("unexpected frame body");
-  return reader.error ?? answer;
+  return reader.result(answer, bodyBytes);
 }

@@ -1,14 +1,13 @@
 // macOS: the portable fallback, plus what would be wrong there without it. Its fsync leaves data in the drive's cache, where a power failure
 // loses or reorders it; only fcntl(F_FULLFSYNC) flushes that cache. And laptops sleep, so the clock has to count that time.
 
-import { dlopen } from "bun:ffi";
 import { fsync, fsyncSync } from "node:fs";
 import { getSystemErrorName } from "node:util";
 import { lazily } from "../base/lazily.ts";
-import type { FileCalls, Platform } from "./platform.ts";
+import type { FileCalls, Platform } from "./calls.ts";
 import { portable } from "./portable.ts";
 import { isConnectionRefused, openClock, streamSocket, unixFamily } from "./posix.ts";
-import { errnoOf, fromSystemLibrary } from "./system-library.ts";
+import { systemFunctionsWithErrno } from "./system-library.ts";
 
 /** F_FULLFSYNC. It takes no third argument, so it does not matter that fcntl is variadic. */
 const fullSyncCommand = 51;
@@ -28,10 +27,7 @@ export interface SyncLibrary {
 }
 
 const openLibrary = lazily((): SyncLibrary => {
-  const library = fromSystemLibrary((name) => ({
-    ...dlopen(name, { fcntl: { args: ["i32", "i32"], returns: "i32" } }).symbols,
-    errno: errnoOf(name),
-  }));
+  const library = systemFunctionsWithErrno({ fcntl: { args: ["i32", "i32"], returns: "i32" } });
   if (typeof library === "string") throw Object.assign(new Error(library), { code: "ENOLIBC" });
   return library;
 });

@@ -2,7 +2,7 @@
 
 import { fsync, fsyncSync } from "node:fs";
 import { uptime } from "node:os";
-import type { Platform } from "./platform.ts";
+import type { Platform } from "./calls.ts";
 import * as posix from "./posix.ts";
 
 const nothing = (): void => undefined;
@@ -53,7 +53,6 @@ export const portable: Platform = {
   openFilesMax: posix.openFilesMax,
   memoryLimitBytes: unknown,
   hugePagesMode: () => "",
-  hasSystemCallFilter: no,
   runningImage: process.execPath,
   nameProcess: nothing,
   openHeartbeatCalls: null,

@@ -1,11 +1,10 @@
 // Calls into the C library that have the same name, arguments and constants on Linux and macOS. None is variadic: on Apple's arm64 such
 // arguments are passed on the stack, which the runtime's FFI does not do.
 
-import { dlopen } from "bun:ffi";
 import { closeSync } from "node:fs";
 import { constants } from "node:os";
 import { lazily } from "../base/lazily.ts";
-import { errnoOf, fromSystemLibrary } from "./system-library.ts";
+import { systemFunctions, systemFunctionsWithErrno } from "./system-library.ts";
 
 const lockOperations = { shared: 1, exclusive: 2 } as const;
 const lockNonBlocking = 4;
@@ -19,27 +18,21 @@ export const unixFamily = 1;
 export const streamSocket = 1;
 
 const openFiles = lazily(() =>
-  fromSystemLibrary((name) => ({
-    ...dlopen(name, {
-      flock: { args: ["i32", "i32"], returns: "i32" },
-      getpagesize: { args: [], returns: "i32" },
-      poll: { args: ["buffer", "u64", "i32"], returns: "i32" },
-    }).symbols,
-    errno: errnoOf(name),
-  })),
+  systemFunctionsWithErrno({
+    flock: { args: ["i32", "i32"], returns: "i32" },
+    getpagesize: { args: [], returns: "i32" },
+    poll: { args: ["buffer", "u64", "i32"], returns: "i32" },
+  }),
 );
 
 const openDescriptors = lazily(() =>
-  fromSystemLibrary((name) => ({
-    ...dlopen(name, {
-      dup: { args: ["i32"], returns: "i32" },
-      dup2: { args: ["i32", "i32"], returns: "i32" },
-      getdtablesize: { args: [], returns: "i32" },
-      socket: { args: ["i32", "i32", "i32"], returns: "i32" },
-      connect: { args: ["i32", "buffer", "u32"], returns: "i32" },
-    }).symbols,
-    errno: errnoOf(name),
-  })),
+  systemFunctionsWithErrno({
+    dup: { args: ["i32"], returns: "i32" },
+    dup2: { args: ["i32", "i32"], returns: "i32" },
+    getdtablesize: { args: [], returns: "i32" },
+    socket: { args: ["i32", "i32", "i32"], returns: "i32" },
+    connect: { args: ["i32", "buffer", "u32"], returns: "i32" },
+  }),
 );
 
 /** The page size of the running kernel. */
@@ -94,9 +87,7 @@ export function isConnectionRefused(address: Buffer, type: number): boolean {
 
 /** Reads the clock with this system's number `clock`, in milliseconds; null if there is no such clock. */
 export function openClock(clock: number): (() => number) | null {
-  const library = fromSystemLibrary(
-    (name) => dlopen(name, { clock_gettime: { args: ["i32", "buffer"], returns: "i32" } }).symbols,
-  );
+  const library = systemFunctions({ clock_gettime: { args: ["i32", "buffer"], returns: "i32" } });
   // Seconds and nanoseconds, each in the lower half of 64 bits.
   const time = new Int32Array(4);
   if (typeof library === "string" || library.clock_gettime(clock, time) !== 0) return null;
@@ -108,6 +99,6 @@ export function openClock(clock: number): (() => number) | null {
 
 /** See `MemoryCalls`. Takes 0.3 ms. */
 export function mayExecuteMemory(): boolean {
-  const library = fromSystemLibrary((name) => dlopen(name, { getpid: { args: [], returns: "i32" } }).symbols);
+  const library = systemFunctions({ getpid: { args: [], returns: "i32" } });
   return typeof library !== "string" || !library.includes("requires the JIT");
 }

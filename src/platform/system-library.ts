@@ -1,6 +1,6 @@
 // Where the C library is, for what neither Node nor Bun offers of it.
 
-import { dlopen, type Pointer, read } from "bun:ffi";
+import { dlopen, type FFIFunction, type Library, type Pointer, read } from "bun:ffi";
 import { messageOf } from "../base/message-of.ts";
 
 /** Linux with glibc, with musl (Alpine) on both processors, and macOS for those who develop there. */
@@ -27,4 +27,18 @@ export function errnoOf(library: string): () => number {
   const { symbols } = dlopen(library, { [name]: { args: [], returns: "ptr" } });
   const location: () => unknown = symbols[name]!;
   return () => read.i32(location() as Pointer, 0);
+}
+
+/** These functions of the C library, or why it cannot be loaded. */
+export function systemFunctions<Functions extends Record<string, FFIFunction>>(
+  functions: Functions,
+): Library<Functions>["symbols"] | string {
+  return fromSystemLibrary((name) => dlopen(name, functions).symbols);
+}
+
+/** The same with `errno`, which tells why the last of them has failed. */
+export function systemFunctionsWithErrno<Functions extends Record<string, FFIFunction>>(
+  functions: Functions,
+): (Library<Functions>["symbols"] & { errno(): number }) | string {
+  return fromSystemLibrary((name) => ({ ...dlopen(name, functions).symbols, errno: errnoOf(name) }));
 }

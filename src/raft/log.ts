@@ -13,6 +13,7 @@
 // The bytes of entries stay outside; of sizes the core only knows what `entrySizeBytes` says.
 
 import { assert } from "../base/assert.ts";
+import { firstWhere } from "../base/binary-search.ts";
 import {
   type Entry,
   type LogIndex,
@@ -101,14 +102,8 @@ export class RaftLog {
    * O(log n): terms never go down along a log.
    */
   lastIndexOfTermAtMost(index: LogIndex, term: Term): LogIndex {
-    let low = this.firstIndex - 2; // the answer is in [low, high]
-    let high = Math.min(index, this.#lastIndex);
-    while (low < high) {
-      const middle = high - Math.floor((high - low) / 2);
-      if (this.termAt(middle) <= term) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    const end = Math.min(index, this.#lastIndex) + 1;
+    return firstWhere(this.firstIndex - 1, end, (at) => this.termAt(at) > term) - 1;
   }
 
   /** As `LogView.lastIndexWithin`, but may stop where the stored part ends, for `from` in `[firstIndex, lastIndex]`. */

@@ -2,6 +2,7 @@
 //
 //   for each: 245, the source as a string   version of the format: 2, lowest byte first   CRC-64 of all before: 8
 
+import { orNull } from "../base/or-null.ts";
 import { isIntact } from "./dump.ts";
 import { opcode } from "../values/rdb/opcodes.ts";
 import { RdbError } from "../values/rdb/rdb-error.ts";
@@ -62,13 +63,8 @@ export function librarySources(payload: Buffer): string[] | null {
   input.unpackedBytesLeft = unpackedBytesMax;
   input.push(payload.subarray(0, -tailBytes));
   input.end();
-  try {
-    const { done, value } = readSources(input).next();
-    return done === true ? value : null;
-  } catch (error) {
-    if (error instanceof RdbError) return null;
-    throw error;
-  }
+  const step = orNull(() => readSources(input).next(), RdbError);
+  return step?.done === true ? step.value : null;
 }
 
 function* readSources(input: RdbInput): Steps<string[] | null> {

@@ -9,7 +9,9 @@ import { isNumber, type Json, numericOf } from "../values/json/json.ts";
 import { collectValues, type Tree } from "../values/json/path-selection.ts";
 import { parsePath } from "../values/json/path-syntax.ts";
 import { valueBytes } from "../values/json/sizes.ts";
-import type { Schema } from "./schema.ts";
+
+/** The type of the keys that an index covers. */
+export type KeyType = "HASH" | "JSON";
 
 const stepsPerPathByte = 10;
 
@@ -25,7 +27,7 @@ export class Document {
   }
 
   /** Null for a key of another type. */
-  static of(entry: KeyEntry, keyType: Schema["keyType"], budget: Budget): Document | null {
+  static of(entry: KeyEntry, keyType: KeyType, budget: Budget): Document | null {
     if (!hasType(entry, keyType)) return null;
     const { value } = entry;
     return value instanceof HashValue || value instanceof JsonValue ? new Document(value, budget) : null;
@@ -82,6 +84,6 @@ export class Document {
 }
 
 /** Whether an index on `keyType` takes keys of this type. */
-export function hasType({ type }: KeyEntry, keyType: Schema["keyType"]): boolean {
+export function hasType({ type }: KeyEntry, keyType: KeyType): boolean {
   return type === (keyType === "HASH" ? "hash" : "rejson-rl");
 }

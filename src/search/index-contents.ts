@@ -1,6 +1,7 @@
 // The documents of one index and the indexes of their fields, as of the keys that were last given to `update`.
 
 import { type Budget, BudgetError } from "../base/budget.ts";
+import { utf8Of } from "../base/byte-strings.ts";
 import type { Sliced } from "../base/slices.ts";
 import { noPins, type Pins, slotOfName } from "../sharding/state/pins.ts";
 import { type Json, JsonError } from "../values/json/json.ts";
@@ -8,20 +9,22 @@ import { sizeOf } from "../values/json/sizes.ts";
 import type { DocumentSource } from "./document-source.ts";
 import { CommonValues } from "./fields/common-values.ts";
 import { type FieldIndex, relaxedValues } from "./fields/field-index.ts";
-import { newFieldIndex } from "./fields/field-types.ts";
-import { numberIn } from "./fields/numeric-index.ts";
+import { GeoIndex } from "./fields/geo-index.ts";
+import { numberIn, NumericIndex } from "./fields/numeric-index.ts";
+import { ShapeIndex } from "./fields/shape-index.ts";
+import { TagIndex } from "./fields/tag-index.ts";
 import { TextIndex } from "./fields/text-index.ts";
 import { VectorFieldIndex } from "./fields/vector-field-index.ts";
 import { indexedBytesMax, SearchError } from "./limits.ts";
 import type { Field, Schema } from "./schema.ts";
 import { FloatColumn, IntColumn } from "./storage/columns.ts";
 import { Dictionary } from "./storage/dictionary.ts";
+import { Generations } from "./storage/generations.ts";
 import { TextColumn } from "./storage/text-column.ts";
 import type { VectorIndex } from "./vectors/vector-index.ts";
-import { bytesIn, lowerCase, withPairReplaced } from "./words.ts";
-import { Generations } from "./storage/generations.ts";
 import { fork, type Image } from "./storage/image.ts";
 import { type Language, languageNamed, languages } from "./text/languages.ts";
+import { lowerCase, withPairReplaced } from "./words.ts";
 
 export interface IndexedField {
   readonly field: Field;
@@ -45,7 +48,7 @@ export const noFailures: Failures = { count: 0, key: "N/A", message: "N/A" };
 
 const failedKeysMax = 100;
 /** As in Redis, it is sorted as `ss`. */
-const sharpS = bytesIn("ß");
+const sharpS = utf8Of("ß");
 
 /** Documents are dense ids, which are used again when their keys go. */
 export class IndexContents {
@@ -285,4 +288,15 @@ function firstElementOf(values: readonly Json[]): Json {
     if (first !== null) return first;
   }
   return null;
+}
+
+/** Null for a field that queries cannot ask for. */
+function newFieldIndex(field: Field, schema: Schema, generations: Generations): FieldIndex | null {
+  // It also has the values to sort by.
+  if (field.type === "NUMERIC") return new NumericIndex(field, schema.keyType);
+  if (field.flags.has("NOINDEX")) return null;
+  if (field.type === "TEXT") return new TextIndex(field, schema);
+  if (field.type === "TAG") return new TagIndex(field);
+  if (field.type === "GEOSHAPE") return new ShapeIndex(field);
+  return field.type === "GEO" ? new GeoIndex(field) : new VectorFieldIndex(field, schema, generations);
 }

@@ -3,12 +3,10 @@
 import type { Budget } from "../base/budget.ts";
 import { isContainer, JsonError } from "../values/json/json.ts";
 import { sizeOf } from "../values/json/sizes.ts";
-import { cellOf } from "./aggregation/documents.ts";
 import { compileExpression, type Expression } from "./aggregation/expression.ts";
-import { isTrue } from "./aggregation/values.ts";
+import { cellOf, isTrue } from "./aggregation/values.ts";
 import type { Document } from "./document.ts";
 import { SearchError } from "./limits.ts";
-import type { Field } from "./schema.ts";
 
 /** Its result depends only on the key and its value. */
 export class IndexFilter {
@@ -18,7 +16,10 @@ export class IndexFilter {
   readonly #properties: { readonly identifier: string; readonly isNumeric: boolean }[] = [];
 
   /** A property is a field of the schema, `__key`, or a field of the hash. Throws SearchError. */
-  constructor(text: string, fields: ReadonlyMap<string, Field>) {
+  constructor(
+    text: string,
+    fields: ReadonlyMap<string, { readonly identifier: string; readonly type: string }>,
+  ) {
     const columns = new Map<string, number>();
     const addColumn = (name: string): number => {
       const field = fields.get(name);

@@ -2,9 +2,11 @@
 // FT.ALTER. What this parser accepts decides the results of log entries, so it changes only with a feature level.
 
 import { type LevelRules, ruleLevels } from "../base/level-rules.ts";
+import { orNull } from "../base/or-null.ts";
 import { parsePath } from "../values/json/path-syntax.ts";
 import { JsonError } from "../values/json/json.ts";
 import { Arguments, badArguments, numberOf, shown } from "./arguments.ts";
+import type { KeyType } from "./document.ts";
 import { definitionBytesMax, fieldCountMax, notSupported, prefixCountMax, SearchError } from "./limits.ts";
 import { IndexFilter } from "./index-filter.ts";
 import { type Language, languageNamed } from "./text/languages.ts";
@@ -13,7 +15,7 @@ import { parseVector, type VectorField } from "./vectors/vector-field.ts";
 import { defaultStopWords, lowerCase } from "./words.ts";
 
 export interface Schema {
-  readonly keyType: "HASH" | "JSON";
+  readonly keyType: KeyType;
   /** At least one; "" covers all keys. */
   readonly prefixes: readonly string[];
   readonly filter: IndexFilter | null;
@@ -107,13 +109,8 @@ export function definitionOf(
 
 /** The arguments of FT.CREATE and of each FT.ALTER; none if the text is something else. */
 export function listsIn(definition: string): ArgumentLists {
-  try {
-    const lists: unknown = JSON.parse(definition);
-    return Array.isArray(lists) && lists.every(isTextList) ? lists : [];
-  } catch (error) {
-    if (error instanceof SyntaxError) return [];
-    throw error;
-  }
+  const lists: unknown = orNull(() => JSON.parse(definition), SyntaxError);
+  return Array.isArray(lists) && lists.every(isTextList) ? lists : [];
 }
 
 function isTextList(list: unknown): list is string[] {
@@ -122,12 +119,7 @@ function isTextList(list: unknown): list is string[] {
 
 /** Null for a text that `definitionOf` has not made. */
 export function schemaOf(definition: string): Schema | null {
-  try {
-    return parseSchema(listsIn(definition), () => undefined);
-  } catch (error) {
-    if (error instanceof SearchError) return null;
-    throw error;
-  }
+  return orNull(() => parseSchema(listsIn(definition), () => undefined), SearchError);
 }
 
 /** Whether the key has one of the prefixes. */
@@ -225,7 +217,7 @@ function takeOption(args: Arguments, options: IndexOptions): void {
 function addFields(
   fields: Map<string, Field>,
   args: Arguments,
-  keyType: Schema["keyType"],
+  keyType: KeyType,
   uses: ExtensionListener,
 ): void {
   if (args.isAtEnd) throw new SearchError("SEARCH_PARSE_ARGS Fields arguments are missing");
@@ -240,7 +232,7 @@ function addFields(
   }
 }
 
-function parseField(args: Arguments, keyType: Schema["keyType"], uses: ExtensionListener): Field {
+function parseField(args: Arguments, keyType: KeyType, uses: ExtensionListener): Field {
   const identifier = args.text("SCHEMA");
   const name = args.take("AS") ? args.text("AS") : identifier;
   if (args.isAtEnd) throw new SearchError(`SEARCH_PARSE_ARGS Field \`${shown(name)}\` does not have a type`);

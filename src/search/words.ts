@@ -1,6 +1,6 @@
 // How texts become words. All strings are byte strings; those that are valid UTF-8 are lower-cased as Unicode.
 
-import { textOf } from "../base/byte-strings.ts";
+import { textOf, utf8Of } from "../base/byte-strings.ts";
 import { isUtf8 } from "../values/json/utf8.ts";
 
 /** Redis' list. */
@@ -12,7 +12,7 @@ export const defaultStopWords: ReadonlySet<string> = new Set(
 
 const backslash = 0x5c;
 const beyondAscii = /[\x80-\xff]/;
-const [capitalSigma, smallSigma] = [bytesIn("Σ"), bytesIn("σ")];
+const [capitalSigma, smallSigma] = [utf8Of("Σ"), utf8Of("σ")];
 /** Indexing so much takes up to 2 ms. */
 const pieceBytes = 1024;
 
@@ -78,7 +78,7 @@ export function lowerCase(text: string): string {
   if (!beyondAscii.test(text)) return text.toLowerCase();
   if (!isUtf8(text)) return lowerAscii(text);
   // The lower case of a capital sigma would depend on the letters around it.
-  return bytesIn(textOf(withPairReplaced(text, capitalSigma, smallSigma)).toLowerCase());
+  return utf8Of(textOf(withPairReplaced(text, capitalSigma, smallSigma)).toLowerCase());
 }
 
 /** As `replaceAll`, for two bytes in place of two others. It is ten times as fast if there are many. */
@@ -109,11 +109,6 @@ function withOtherCase(text: string, first: number): string {
   const bytes = Buffer.from(text, "latin1");
   for (let at = 0; at < bytes.length; at++) if ((bytes[at]! - first) >>> 0 < 26) bytes[at]! ^= 0x20;
   return bytes.latin1Slice(0, bytes.length);
-}
-
-/** The UTF-8 of a Unicode string. */
-export function bytesIn(text: string): string {
-  return Buffer.from(text).toString("latin1");
 }
 
 /** The text with one element for each character. */

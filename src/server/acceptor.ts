@@ -2,7 +2,7 @@
 
 import type { Socket, SocketHandler } from "bun";
 import { unknownHost } from "../peer/connection.ts";
-import { keepAlive } from "../peer/sockets/keep-alive.ts";
+import { keepAlive } from "../peer/sockets/tcp-option.ts";
 import { errors } from "../resp/errors.ts";
 import type { Security } from "../tls/security.ts";
 import { guestsFor, refusalOf } from "./client/admission.ts";

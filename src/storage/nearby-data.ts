@@ -2,6 +2,7 @@
 // bootstrap an empty one beside the real data. So nearby directories are checked before a new node is created; nothing is changed.
 
 import { basename, dirname, join, resolve } from "node:path";
+import { orNull } from "../base/or-null.ts";
 import { nodeName } from "./data-directory.ts";
 import { type Disk, DiskError } from "./disk/disk.ts";
 import { StorageError } from "./errors.ts";
@@ -47,11 +48,6 @@ function directoriesIn(disk: Disk, here: string): string[] {
 }
 
 function hasIdentity(disk: Disk, folder: string): boolean {
-  try {
-    return disk.read(identityPath(folder)) !== null;
-  } catch (error) {
-    // A file in the place of a folder, or nothing for this user to see.
-    if (!(error instanceof DiskError)) throw error;
-    return false;
-  }
+  // It may be a file instead of a folder, or not readable by this user.
+  return orNull(() => disk.read(identityPath(folder)), DiskError) !== null;
 }

@@ -2,6 +2,7 @@
 // that check out by themselves, before the damage and after it, and at the head of the snapshots. Good enough to know whom to
 // ask, and for nothing else: it proves nothing about what was committed, or about what lies between.
 
+import { orNull } from "../base/or-null.ts";
 import type { LogIndex, MembershipRecord } from "../raft/types.ts";
 import { type Disk, DiskError, type DiskFile } from "./disk/disk.ts";
 import { StorageError } from "./errors.ts";
@@ -105,10 +106,5 @@ function readInPieces(file: DiskFile, bytes: Uint8Array): void {
 }
 
 function unlessUnreadable<Result>(action: () => Result): Result | null {
-  try {
-    return action();
-  } catch (error) {
-    if (error instanceof DiskError || error instanceof StorageError) return null;
-    throw error;
-  }
+  return orNull(action, DiskError, StorageError);
 }

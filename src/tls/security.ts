@@ -9,6 +9,7 @@ import type { Logger } from "../base/logger.ts";
 import { type Config, linkEncryptionIn, linkEncryptionOf, type OptionReader } from "../config/config.ts";
 import type { OptionValue } from "../config/options.ts";
 import { type Fault, faultsOf, type Use, usageFault } from "./certificate-checks.ts";
+import { namesIn } from "./certificate-fields.ts";
 import {
   CertificateError,
   type KeyPair,
@@ -16,7 +17,6 @@ import {
   readKeyPair,
   stateOfFiles,
 } from "./certificate-files.ts";
-import { namesIn } from "./certificate-names.ts";
 import type { Exit } from "./dial.ts";
 import {
   type ContextOptions,

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { formatFixed } from "../../src/base/format-fixed.ts";
+import { formatFixed } from "../../src/base/numbers/format-double.ts";
 
 test("formatFixed() writes as many decimals as C's printf, halves rounded to even", () => {
   expect(formatFixed(1, 6)).toBe("1.000000");

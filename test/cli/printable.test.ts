@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { LineLogger } from "../../src/base/line-logger.ts";
-import { escapeOutputOf, printable } from "../../src/cli/printable.ts";
+import { escapeOutputOf, printable } from "../../src/cli/terminal.ts";
 
 const hostile = "a\u001b[2Jb\r\nc\u009b1m é\u202e\u2028\u{e0041}%s";
 const escaped = "a\\x1b[2Jb\\x0d\\x0ac\\x9b1m é\\u202e\\u2028\\udb40\\udc41%s";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { didYouMean, nearestWord } from "../../src/config/suggest.ts";
+import { didYouMean, nearestWord } from "../../src/config/load.ts";
 
 test("nearestWord() counts a swap of neighbours as one slip", () => {
   expect(nearestWord("prot", ["root", "port"])).toBe("port");

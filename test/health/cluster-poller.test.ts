@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { headlineOf } from "../../src/health/headline.ts";
+import { headlineOf } from "../../src/health/summaries.ts";
 import { type MadeUpNode, nowMs, seen, seenInTurn, well } from "./made-up-cluster.ts";
 
 async function findings(...nodes: readonly MadeUpNode[]): Promise<string[]> {

@@ -2,9 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { shardLines } from "../../src/cli/shards-table.ts";
+import { headlineOf, shardSummaries } from "../../src/health/summaries.ts";
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
-import { headlineOf } from "../../src/health/headline.ts";
-import { shardSummaries } from "../../src/health/shard-summary.ts";
 import { ShardsPoller, type WholeView } from "../../src/health/shards-poller.ts";
 import { textOf } from "../../src/web/console/page/dom.ts";
 import { shardTable } from "../../src/web/console/page/shard-table.ts";

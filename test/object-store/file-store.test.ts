@@ -3,9 +3,9 @@
 import { expect, test } from "bun:test";
 import { readdirSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { SerialQueue } from "../../src/object-store/file-store.ts";
 import { StoreError } from "../../src/object-store/object-store.ts";
 import { openStore } from "../../src/object-store/open-store.ts";
-import { SerialQueue } from "../../src/object-store/serial-queue.ts";
 import { scenario } from "../support/scenario.ts";
 
 const options = { endpoint: "", env: {} };

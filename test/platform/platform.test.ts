@@ -4,10 +4,10 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { closeSync, fstatSync, mkdtempSync, openSync, rmSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
+import type { FileCalls } from "../../src/platform/calls.ts";
 import { darwin, fullSyncs } from "../../src/platform/darwin.ts";
 import { linux } from "../../src/platform/linux/linux.ts";
 import { wholePagesIn } from "../../src/platform/linux/release-pages.ts";
-import type { FileCalls } from "../../src/platform/platform.ts";
 import { portable } from "../../src/platform/portable.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "vlot-platform-"));

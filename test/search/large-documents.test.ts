@@ -1,13 +1,14 @@
 // A large document is indexed in slices: what holds between them, and when its key or the node changes meanwhile.
 
 import { expect, test } from "bun:test";
+import { utf8Of } from "../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { Config } from "../../src/config/config.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { Indexing } from "../../src/node/search/indexing.ts";
 import { indexesOf } from "../../src/search/indexes.ts";
-import { appendLowerCaseWords, appendWords, bytesIn, lowerCasePieces } from "../../src/search/words.ts";
+import { appendLowerCaseWords, appendWords, lowerCasePieces } from "../../src/search/words.ts";
 import { sized } from "../support/long-tests.ts";
 import { silentLogger } from "../support/silent-logger.ts";
 import { NodeState } from "./node-state.ts";
@@ -181,7 +182,7 @@ test("the index of a new snapshot completes the document that the old one has be
 
 test(`the pieces of a long text have its words (SEED=${seed})`, () => {
   const random = new SeededRandom(seed);
-  const parts = ["A", "b", " ", "\\", "\\", ",", ...["É", "Σ", "İ"].map(bytesIn)];
+  const parts = ["A", "b", " ", "\\", "\\", ",", ...["É", "Σ", "İ"].map(utf8Of)];
   for (const end of ["", "\\", "\xff"]) {
     const text = range(20_000, () => pick(random, parts)).join("") + end;
     const [whole, pieced] = [[], []];

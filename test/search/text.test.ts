@@ -2,10 +2,10 @@
 // combinations, and the options of indexes and queries.
 
 import { expect, test } from "bun:test";
+import { utf8Of } from "../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { splitArguments } from "../../src/base/split-arguments.ts";
 import { keyspaceChunks, snapshotLoader } from "../../src/keyspace/snapshots/snapshot.ts";
-import { bytesIn } from "../../src/search/words.ts";
 import { NodeState, redisDefaults } from "./node-state.ts";
 import { pick, some } from "./random-writes.ts";
 
@@ -13,7 +13,7 @@ import { pick, some } from "./random-writes.ts";
 function after(...lines) {
   const node = new NodeState();
   node.queryDefaults = redisDefaults;
-  const ask = (line) => node.ask(splitArguments(bytesIn(line)));
+  const ask = (line) => node.ask(splitArguments(utf8Of(line)));
   for (const line of lines) expect([line, String(ask(line))]).toEqual([line, expect.stringMatching(/^[^-]/)]);
   return { ask, node, keys: (line) => ask(`FT.SEARCH ${line} NOCONTENT LIMIT 0 1000`).slice(1) };
 }
@@ -126,12 +126,12 @@ test("HIGHLIGHT marks the words by which a document matches, and SUMMARIZE keeps
   );
   const valuesOf = (line) => ask(`FT.SEARCH i ${line}`)[2].filter((_, at) => at % 2 === 1);
   expect(valuesOf("'run écl* -absent' DIALECT 2 HIGHLIGHT RETURN 2 title other")).toEqual([
-    bytesIn("<b>Running</b> <b>ÉCLAIR</b>"),
+    utf8Of("<b>Running</b> <b>ÉCLAIR</b>"),
     "runs",
   ]);
   expect(
     valuesOf("'run (zebra absent)|run' HIGHLIGHT FIELDS 1 body TAGS [ ] SUMMARIZE LEN 4 SEPARATOR /"),
-  ).toEqual([bytesIn("Running ÉCLAIR"), "ten he [runs] far one two/", "runs"]);
+  ).toEqual([utf8Of("Running ÉCLAIR"), "ten he [runs] far one two/", "runs"]);
   expect(valuesOf("'run zebra' RETURN 1 body SUMMARIZE FRAGS 2 LEN 2")).toEqual([
     "he runs far... ten zebra one... ",
   ]);
@@ -154,7 +154,7 @@ test("words are stemmed in the language of their document, whatever the index ha
     [],
   ]);
   expect(ask("FT.SEARCH i 大学学习 LANGUAGE chinese HIGHLIGHT")[2][1]).toBe(
-    bytesIn("我们在<b>大学学习</b>数据库，Redis很快"),
+    utf8Of("我们在<b>大学学习</b>数据库，Redis很快"),
   );
   ask("HSET de in english");
   ask("HDEL en in");
@@ -362,5 +362,5 @@ test("simplified and traditional Chinese match each other", () => {
   for (const query of ["那时", "那時", "马", "馬", "学习数据库", "學習數據庫"])
     expect([query, keys(`i ${query}`).sort()]).toEqual([query, ["s", "t"]]);
   expect([keys(`i '"那時"'`), keys("i 那时 VERBATIM")]).toEqual([["t"], ["s"]]);
-  expect(ask("FT.SEARCH i 学习 HIGHLIGHT INKEYS 1 t")[2][1]).toBe(bytesIn("那時我們<b>學習</b>數據庫，馬"));
+  expect(ask("FT.SEARCH i 学习 HIGHLIGHT INKEYS 1 t")[2][1]).toBe(utf8Of("那時我們<b>學習</b>數據庫，馬"));
 });

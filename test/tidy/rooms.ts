@@ -148,7 +148,6 @@ export const rooms: Readonly<Record<string, Room>> = {
       "sharding/coordination",
       "peer/connection.ts",
       "rdb/rdb-writer.ts",
-      "peer/sockets/keep-alive.ts",
       "peer/sockets/tcp-option.ts",
       "sharding/state/client-address.ts",
       "sharding/state/pins.ts",

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
 import { makeAuthority, makeCertificate } from "../../src/tls/authority.ts";
-import { namesIn } from "../../src/tls/certificate-names.ts";
+import { namesIn } from "../../src/tls/certificate-fields.ts";
 
 const times = { fromMs: 0, untilMs: Date.UTC(2040, 0, 1) };
 const authority = makeAuthority({ name: "authority", ...times });

@@ -2,6 +2,7 @@
 
 import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import { promiseOf } from "../../archive/task-promises.ts";
+import { utf8Of } from "../../base/byte-strings.ts";
 import type { Environment } from "../../base/environment.ts";
 import { allCommands } from "../../commands/all-commands.ts";
 import { damagedExitStatus, usageError } from "../../config/config-error.ts";
@@ -10,7 +11,7 @@ import { systemClock } from "../../platform/system-clock.ts";
 import { bodyOf } from "../../storage/log/record.ts";
 import { withFailuresTold } from "../failures.ts";
 import { printUsage, subcommandFlags } from "../flags.ts";
-import { printable } from "../printable.ts";
+import { printable } from "../terminal.ts";
 import { forEachEntry, type History, isMissing, missingError } from "./history.ts";
 import { archiveFlags, archiveUsage, historiesIn, selectionFlags, settingsOf } from "./history-source.ts";
 import { commandsIn, escapedBytes, isMatch, type LoggedCommand } from "./logged-commands.ts";
@@ -52,7 +53,7 @@ export async function log(args: readonly string[], env: Environment): Promise<nu
     const text = `--since ${timeText(period.sinceMs)} is later than --until ${timeText(period.untilMs)}`;
     throw usageError(text);
   }
-  const keyPattern = flags.has("key") ? Buffer.from(flags.get("key") ?? "").toString("latin1") : null;
+  const keyPattern = flags.has("key") ? utf8Of(flags.get("key") ?? "") : null;
   const names = commandNames(flags.get("command"), commands);
   return withFailuresTold("log", async () => {
     const histories = await historiesIn(settingsOf(source, flags, env), flags, {

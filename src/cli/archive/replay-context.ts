@@ -7,8 +7,8 @@ import { systemClock } from "../../platform/system-clock.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";
 import { YoungGarbage } from "../import/young-garbage.ts";
-import { printable } from "../printable.ts";
 import type { Progress } from "../progress.ts";
+import { printable } from "../terminal.ts";
 import type { ReplayContext } from "./replay.ts";
 
 /** A downloaded object outlives the young collections while it is read, so full ones follow at this distance, for a tenth of the time at most. */

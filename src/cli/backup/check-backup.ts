@@ -2,12 +2,13 @@
 
 import { statSync } from "node:fs";
 import { basename } from "node:path";
-import { damagedExitStatus, foreignExitStatus, startExitStatus } from "../../config/config-error.ts";
+import { damagedExitStatus, foreignExitStatus } from "../../config/config-error.ts";
 import { RdbError } from "../../values/rdb/rdb-error.ts";
 import { Shard } from "../../sharding/state/shard.ts";
 import { formatSlots, rangesOf } from "../../sharding/state/slots.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
 import { isDamage, StorageError } from "../../storage/errors.ts";
+import { statusOfFindings } from "../failures.ts";
 import { sizeOf } from "../founding.ts";
 import { importFile } from "../import/file-import.ts";
 import { backupFormatOf, gzipText } from "./backup-format.ts";
@@ -56,7 +57,7 @@ export async function checkBackup(source: string, options: FetchOptions): Promis
     await withScratchFolder(async (folder) => check.run(await fetchBackup(source, folder, options)));
   });
   const { files, findings } = check;
-  return { status: statusOf(findings), path: source, kind: "backup", files, findings };
+  return { status: statusOfFindings(findings), path: source, kind: "backup", files, findings };
 }
 
 /** The report for people. */
@@ -76,12 +77,6 @@ export function backupReportText({ status, path, files, findings }: BackupReport
     ...findings.map(({ severity, text }) => `${severity}: ${text}`),
     verdicts[status] ?? "UNKNOWN: the backup could not be verified.",
   ].join("\n");
-}
-
-function statusOf(findings: readonly BackupFinding[]): number {
-  if (findings.some(({ severity }) => severity === "damage")) return damagedExitStatus;
-  if (findings.some(({ severity }) => severity === "foreign")) return foreignExitStatus;
-  return findings.length > 0 ? startExitStatus : 0;
 }
 
 class BackupCheck {

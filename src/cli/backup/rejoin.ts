@@ -13,14 +13,12 @@ import { formatSlots, rangesOf } from "../../sharding/state/slots.ts";
 import type { SlotFate } from "../../sharding/state/takeover-plan.ts";
 import type { DataDirectory } from "../../storage/data-directory.ts";
 import { askNodeWithin } from "../ask-node.ts";
-import { isConfirmed } from "../confirmation.ts";
-import { counted } from "../counted.ts";
 import { encryptConnections } from "../encryption.ts";
 import { addressArgument } from "../flags.ts";
 import { founderAddress, founderAt, sizeOf, stateOf } from "../founding.ts";
 import { checkedBootstrapLevel, holdAtLevel } from "../bootstrap-level.ts";
-import { printable } from "../printable.ts";
 import { Progress } from "../progress.ts";
+import { counted, isConfirmed, printable } from "../terminal.ts";
 import { addRepinnedKeys, rejoinData } from "./rejoin-data.ts";
 import {
   type AskNode,
@@ -59,7 +57,7 @@ const timeoutMs = 15_000;
 
 /**
  * Makes the vacant `directory` the first node of the successor, from `source`. Reads the flags `rejoinFlags`, `quiet`
- * and `dry-run`. Returns the exit status; throws ConfigError and StorageError.
+ * and `dry-run`. Returns the exit status; throws ConfigError, RejoinError and StorageError.
  */
 export async function rejoin(
   source: RestoreSource,
@@ -110,10 +108,6 @@ export async function rejoin(
     console.log(`Start it with the same options: vlot --dir ${directory.path} ...`);
     console.log("Join other nodes to it with empty directories.");
     return 0;
-  } catch (error) {
-    if (!(error instanceof RejoinError)) throw error;
-    console.error(`vlot restore: ${error.message}`);
-    return startExitStatus;
   } finally {
     directory.close();
   }

@@ -3,6 +3,7 @@
 // Each batch begins with EXISTS, so that the values of keys that stay as they are never enter the log. RESTORE without REPLACE checks
 // again, so a key that a client creates in between is not overwritten either.
 
+import { utf8Of } from "../../base/byte-strings.ts";
 import { matchesGlob } from "../../base/glob.ts";
 import { startExitStatus } from "../../config/config-error.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
@@ -13,9 +14,8 @@ import { shownKey } from "../../values/rdb/rdb-error.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { NodeTarget } from "../connection-flags.ts";
-import { counted } from "../counted.ts";
-import { printable } from "../printable.ts";
 import type { Progress } from "../progress.ts";
+import { counted, printable } from "../terminal.ts";
 import { backupFormatOf } from "./backup-format.ts";
 import { RelatedRestore } from "./restore-related.ts";
 import { ClusterError, type KeyCommand, RefusalError, RoutedClient } from "./routed-client.ts";
@@ -116,7 +116,7 @@ class KeyRun {
 
   async copy(keys: SnapshotKeys, client: RoutedClient): Promise<void> {
     const { dryRun, keysOnly, replace } = this.#options;
-    const pattern = Buffer.from(this.#options.pattern).toString("latin1");
+    const pattern = utf8Of(this.#options.pattern);
     // As in KEYS, `*` alone also matches the empty name.
     const isWanted = (key: string): boolean => pattern === "*" || matchesGlob(pattern, key);
     for (const limit of ["proto-max-bulk-len", "client-query-buffer-limit"])

@@ -3,6 +3,7 @@
 import type { DiskFile } from "../../storage/disk/disk.ts";
 import { SystemDisk } from "../../storage/disk/system-disk.ts";
 import { StorageError } from "../../storage/errors.ts";
+import { filePieces } from "./shard-bundle.ts";
 import { downloadSnapshot, type LentSnapshot, type SnapshotDownload } from "./snapshot-download.ts";
 import { verifiedSize } from "./snapshot-files.ts";
 
@@ -24,7 +25,10 @@ export async function copySnapshot(source: SnapshotSource, path: string): Promis
       receive: (bytes) => file.write(bytes, file.sizeBytes),
     });
     file.sync();
-    const checksum = source.format === "rdb" ? checksumOf(file) : verifiedSize(path).checksum;
+    const checksum =
+      source.format === "rdb"
+        ? filePieces(path).reduce((crc, piece) => Bun.hash.crc32(piece, crc), 0)
+        : verifiedSize(path).checksum;
     if (checksum !== snapshot.checksum) throw notAsSent(path);
     return snapshot;
   } catch (error) {
@@ -33,14 +37,6 @@ export async function copySnapshot(source: SnapshotSource, path: string): Promis
   } finally {
     file.close();
   }
-}
-
-function checksumOf(file: DiskFile): number {
-  const buffer = new Uint8Array(1024 * 1024);
-  let checksum = 0;
-  for (let offset = 0; offset < file.sizeBytes; offset += buffer.length)
-    checksum = Bun.hash.crc32(buffer.subarray(0, file.read(buffer, offset)), checksum);
-  return checksum;
 }
 
 function notAsSent(path: string): StorageError {

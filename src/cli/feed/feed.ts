@@ -1,13 +1,14 @@
 // `vlot feed`: prints a change feed of all shards as JSON lines.
 
+import { utf8Of } from "../../base/byte-strings.ts";
 import type { Environment } from "../../base/environment.ts";
 import { usageError } from "../../config/config-error.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { ClusterError, RoutedClient } from "../backup/routed-client.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
 import { printUsage, subcommandFlags } from "../flags.ts";
-import { printable } from "../printable.ts";
 import { pause } from "../retries.ts";
+import { printable } from "../terminal.ts";
 import { lineOf, readPosition, savePosition } from "./feed-lines.ts";
 import { FeedMerge, type StreamPosition } from "./feed-merge.ts";
 import { clusterSource, type FeedSource } from "./feed-source.ts";
@@ -42,7 +43,7 @@ export async function feed(args: readonly string[], env: Environment): Promise<n
     throw usageError("vlot feed needs a node and the name of a feed");
   const from = flags.get("from") ?? "start";
   if (from !== "start" && from !== "now") throw usageError("--from takes start or now", "BAD_VALUE");
-  const name = Buffer.from(word).toString("latin1");
+  const name = utf8Of(word);
   const reading = { name, path: flags.get("position"), isFromNow: from === "now", isOnce: flags.has("once") };
   try {
     const client = await RoutedClient.connect(nodeTarget(node, flags, env));

@@ -13,11 +13,10 @@ import { TakenOverError } from "./follow-error.ts";
 import { isComplete } from "./import-position.ts";
 import { Follower } from "./follower.ts";
 import { type ImportSettings, Loader } from "./loader.ts";
-import { missingCommands } from "./missing-commands.ts";
 import { promote } from "./promotion.ts";
 import { redisAddress } from "./redis-address.ts";
 import { RedisSourceError } from "./redis-source-error.ts";
-import { SourceClient } from "./source-client.ts";
+import { missingCommands, SourceClient } from "./source-client.ts";
 import { SourceLayout } from "./source-layout.ts";
 
 /** A promotion may have paused the source, so it does not wait longer for a cluster that is down. */

@@ -3,9 +3,9 @@
 // together: when one needs a full synchronization, the others get one too.
 
 import { systemClock } from "../../platform/system-clock.ts";
-import { counted } from "../counted.ts";
 import { megabytes } from "../progress.ts";
 import { pause } from "../retries.ts";
+import { counted } from "../terminal.ts";
 import { CrossShardError } from "./call-routing.ts";
 import type { FedShards } from "./fed-shards.ts";
 import { StartOverError } from "./follow-error.ts";

@@ -3,8 +3,8 @@
 import { randomHex } from "../../base/random.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { systemRandom } from "../../platform/system-random.ts";
-import { counted } from "../counted.ts";
 import type { Progress } from "../progress.ts";
+import { counted } from "../terminal.ts";
 import { commandsOfMaster } from "./call-routing.ts";
 import type { FedShards } from "./fed-shards.ts";
 import { FollowError } from "./follow-error.ts";

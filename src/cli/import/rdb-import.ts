@@ -9,7 +9,7 @@ import { Keyspace } from "../../keyspace/keyspace.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { type ImportReport, KeyspaceImport } from "../../rdb/keyspace-import.ts";
 import type { ChainPoint } from "../../storage/log/record.ts";
-import { counted } from "../counted.ts";
+import { counted } from "../terminal.ts";
 import { CommandHistory } from "./command-history.ts";
 import { sizeOf } from "../founding.ts";
 import { YoungGarbage } from "./young-garbage.ts";

@@ -1,5 +1,7 @@
 // How a running Redis is named: redis://user:password@host:port/db, or rediss:// when it is reached by TLS.
 
+import { utf8Of } from "../../base/byte-strings.ts";
+import { orNull } from "../../base/or-null.ts";
 import { ConfigError, usageError } from "../../config/config-error.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
@@ -50,10 +52,5 @@ function malformed(what: string): ConfigError {
 
 /** Null when a % does not stand before two hexadecimal digits, or they spell no text. */
 function byteString(encoded: string): string | null {
-  try {
-    return Buffer.from(decodeURIComponent(encoded)).toString("latin1");
-  } catch (error) {
-    if (error instanceof URIError) return null;
-    throw error;
-  }
+  return orNull(() => utf8Of(decodeURIComponent(encoded)), URIError);
 }

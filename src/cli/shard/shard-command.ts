@@ -6,7 +6,7 @@ import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
 import { addressArgument, numberFlag, printUsage, subcommandFlags } from "../flags.ts";
-import { printable } from "../printable.ts";
+import { printable } from "../terminal.ts";
 import { addShard } from "./add-shard.ts";
 import { removeShard } from "./remove-shard.ts";
 import { ShardError, ShardSession } from "./shard-session.ts";

@@ -8,10 +8,9 @@ import { InfoSections } from "../../health/info-fields.ts";
 import { integerOf, itemsOf } from "../../health/reply-values.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { slotCount, slotsOf } from "../../sharding/state/slots.ts";
-import { counted } from "../counted.ts";
-import { printable } from "../printable.ts";
 import { megabytes } from "../progress.ts";
-import { type LedShard, nameOfShard, ShardError, type ShardSession } from "./shard-session.ts";
+import { counted, printable } from "../terminal.ts";
+import { type LedShard, nameOfShard, ShardError, type ShardSession, unlessFailed } from "./shard-session.ts";
 import { bytesIn, type ClusterMemory, isShortage, type Plan, type Transfer } from "./slot-plan.ts";
 
 /** A node visits about a million keys a second while it serves clients. */
@@ -64,7 +63,9 @@ async function sizesOf(session: ShardSession, id: string): Promise<SlotSizes> {
   const shard = (await session.shards()).find((each) => each.id === id);
   if (shard === undefined) throw new ShardError("a shard has left the cluster meanwhile", true);
   const command = [slotSizesCommand.name.toUpperCase()];
-  const sizes = slotSizesIn(await unlessRefused(session.ask(shard.leader, command, undefined, measureMsMax)));
+  const sizes = slotSizesIn(
+    await unlessFailed("permanent", session.ask(shard.leader, command, undefined, measureMsMax)),
+  );
   return sizes ?? estimatedSizesOf(session, shard);
 }
 
@@ -73,7 +74,7 @@ async function estimatedSizesOf(session: ShardSession, { leader, slots }: LedSha
   const info = new InfoSections(await session.text(leader, ["INFO", "memory"]));
   const [limitBytes = 0, usedBytes = 0] = ["maxmemory", "used_memory"].map((name) => Number(info.get(name)));
   const statistics = ["CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", String(slotCount - 1)];
-  const rows = rowsIn(await unlessRefused(session.ask(leader, statistics)));
+  const rows = rowsIn(await unlessFailed("permanent", session.ask(leader, statistics)));
   const counts = new Map(rows.map(([slot, fields]) => [integerOf(slot), integerOf(itemsOf(fields)[1])]));
   if (rows.length === 0) for (const slot of slotsOf(slots)) counts.set(slot, 1);
   const keyCount = [...counts.values()].reduce((sum, count) => sum + count, 0);
@@ -91,7 +92,7 @@ async function estimatedSizesOf(session: ShardSession, { leader, slots }: LedSha
 /** What is pinned to the slot, to follow it in a message; "" for nothing. */
 async function pinsOf(session: ShardSession, node: Address, slot: number): Promise<string> {
   const pinned = async (subcommand: string): Promise<ReplyValue[]> =>
-    rowsIn(await session.retried(() => unlessRefused(session.ask(node, ["CLUSTER", subcommand]))))
+    rowsIn(await session.retried(() => unlessFailed("permanent", session.ask(node, ["CLUSTER", subcommand]))))
       .filter((row) => integerOf(row[1]) === slot)
       .map((row) => row[0]!);
   const names = [
@@ -101,16 +102,6 @@ async function pinsOf(session: ShardSession, node: Address, slot: number): Promi
     ...(await pinned("PINNEDDBS")).map((index) => `database ${integerOf(index)}`),
   ];
   return names.length === 0 ? "" : ` (pinned ${names.join(", ")})`;
-}
-
-/** Null if the node answers with an error that will not pass. */
-async function unlessRefused(asked: Promise<ReplyValue>): Promise<ReplyValue | null> {
-  try {
-    return await asked;
-  } catch (error) {
-    if (error instanceof ShardError && !error.isTransient) return null;
-    throw error;
-  }
 }
 
 function rowsIn(reply: ReplyValue | null): (readonly ReplyValue[])[] {

@@ -76,7 +76,7 @@ export class ShardSession {
 
   /** Null if the node does not answer. */
   async info(address: Address): Promise<InfoSections | null> {
-    const text = await unlessTransient(this.text(address, ["INFO", "raft_general", "cluster"]));
+    const text = await unlessFailed("transient", this.text(address, ["INFO", "raft_general", "cluster"]));
     return text === null ? null : new InfoSections(text);
   }
 
@@ -94,7 +94,7 @@ export class ShardSession {
   /** The shards as any node knows them. */
   async places(): Promise<readonly ShardPlace[]> {
     for (const address of this.#known.slice(0, -1)) {
-      const places = await unlessTransient(this.placesAt(address));
+      const places = await unlessFailed("transient", this.placesAt(address));
       if (places !== null) return places;
     }
     return this.placesAt(this.#known.at(-1)!);
@@ -138,12 +138,15 @@ export function nameOfShard(shards: readonly LedShard[], id: string): string {
   return shard === undefined ? "the new shard" : `the shard of ${formatAddress(shard.leader)}`;
 }
 
-/** Null in place of a transient ShardError. */
-export async function unlessTransient<Result>(step: Promise<Result>): Promise<Result | null> {
+/** Null in place of a ShardError of that kind. */
+export async function unlessFailed<Result>(
+  kind: "transient" | "permanent",
+  step: Promise<Result>,
+): Promise<Result | null> {
   try {
     return await step;
   } catch (error) {
-    if (error instanceof ShardError && error.isTransient) return null;
+    if (error instanceof ShardError && error.isTransient === (kind === "transient")) return null;
     throw error;
   }
 }

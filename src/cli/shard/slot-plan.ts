@@ -4,7 +4,7 @@
 // A plan gives the shards equal numbers of slots in few ranges, because new keys and traffic spread by slot. It departs from that as far as
 // the sizes require: no shard gets more than fits below its maxmemory, and each keeps some of it free if that is possible.
 
-import { rangesIn, type SlotRange, slotsOf } from "../../sharding/state/slots.ts";
+import { rangesIn, countOfSlots, type SlotRange, slotsOf } from "../../sharding/state/slots.ts";
 
 export interface SlotOwner {
   readonly id: string;
@@ -48,11 +48,6 @@ const fills = [0.8, 0.85, 0.9, 0.95, 0.98, 1] as const;
 const large = { share: 0.01, bytesMin: 64 * 1024 } as const;
 /** Bounds the search for places of large slots, which is exponential. */
 const placementsMax = 100_000;
-
-/** How many slots the ranges have. */
-export function sizeOf(slots: readonly SlotRange[]): number {
-  return slots.reduce((sum, { first, last }) => sum + last - first + 1, 0);
-}
 
 /** What the slots take together. */
 export function bytesIn(slots: Iterable<number>, { slotBytes }: ClusterMemory): number {
@@ -168,7 +163,7 @@ function largestFirst(slots: readonly number[], { slotBytes }: ClusterMemory): n
 function targetOf({ id, slots }: SlotOwner, memory: ClusterMemory): Target {
   const { limitBytes, otherBytes } = memory.ofShard(id);
   const usedBytes = otherBytes + bytesIn(slotsOf(slots), memory);
-  return { id, limitBytes, ownCount: sizeOf(slots), usedBytes, given: [] };
+  return { id, limitBytes, ownCount: countOfSlots(slots), usedBytes, given: [] };
 }
 
 /** Empty slots fit also into a shard that is over its limit. */

@@ -1,12 +1,12 @@
 // Carries out a plan of slot migrations, and shows the progress.
 
-import { formatSlots, slotCount, slotsOf } from "../../sharding/state/slots.ts";
-import { counted } from "../counted.ts";
+import { formatSlots, countOfSlots, slotCount, slotsOf } from "../../sharding/state/slots.ts";
 import { megabytes, Progress } from "../progress.ts";
 import { pause } from "../retries.ts";
+import { counted } from "../terminal.ts";
 import { checkedPlan } from "./shard-memory.ts";
 import { type LedShard, nameOfShard, ShardError, type ShardSession } from "./shard-session.ts";
-import { bytesIn, type ClusterMemory, isShortage, type Plan, sizeOf, type Transfer } from "./slot-plan.ts";
+import { bytesIn, type ClusterMemory, isShortage, type Plan, type Transfer } from "./slot-plan.ts";
 
 const pollMs = 100;
 /** The source has yet to hear of the target, or has changed since it was asked. */
@@ -19,7 +19,7 @@ export function describeTransfers(
   memory: ClusterMemory,
 ): string[] {
   return transfers.map(({ from, to, slots }) => {
-    const what = `${counted(sizeOf(slots), "slot", "slots")} (${formatSlots(slots)})`;
+    const what = `${counted(countOfSlots(slots), "slot", "slots")} (${formatSlots(slots)})`;
     const size = megabytes(bytesIn(slotsOf(slots), memory));
     return `Migrate ${what} from ${nameOfShard(shards, from)} to ${nameOfShard(shards, to)}. They take ${size}.`;
   });
@@ -41,7 +41,7 @@ export async function shardsToPlanFor(
 function settledShards(session: ShardSession): Promise<readonly LedShard[]> {
   return session.retried(async () => {
     const shards = await session.shards();
-    const ownedCount = shards.reduce((sum, { slots }) => sum + sizeOf(slots), 0);
+    const ownedCount = shards.reduce((sum, { slots }) => sum + countOfSlots(slots), 0);
     if (ownedCount === slotCount || shards.some(({ isMigrating }) => isMigrating)) return shards;
     throw new ShardError(`the shards own ${ownedCount} slots instead of ${slotCount}: see vlot doctor`, true);
   });
@@ -64,7 +64,7 @@ export async function transferSlots(
       if (isBusy && isShortage(plan)) return plan.slots.length;
       const transfers = await checkedPlan(session, shards, plan, memory);
       if (!isBusy) for (const transfer of transfers) await begin(session, shards, transfer);
-      return isBusy || transfers.length > 0 ? sizeOf(transfers.flatMap(({ slots }) => slots)) : null;
+      return isBusy || transfers.length > 0 ? countOfSlots(transfers.flatMap(({ slots }) => slots)) : null;
     });
     if (leftCount === null) return progress.clear();
     totalCount = Math.max(totalCount, leftCount);

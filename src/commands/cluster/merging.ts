@@ -11,7 +11,7 @@ import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { addressParts, type ShardGossip, type ShardNode } from "../../sharding/state/remote-shard.ts";
-import { slotCount, slotsOf } from "../../sharding/state/slots.ts";
+import { countOfSlots, slotCount, slotsOf } from "../../sharding/state/slots.ts";
 import type { Introduction } from "../raft/introduction.ts";
 import { gossipArgs } from "../../sharding/entries/shard-entries.ts";
 
@@ -58,10 +58,10 @@ export function mergeClusters({ asked, other, askNode }: Merge, done: Merged): v
  * the one that was asked gives up its slots.
  */
 function joinerFirst(asked: Party, other: Party): readonly [Party, Party] {
-  const isWhole = [asked, other].every(({ gossip }) => slotsIn(gossip) === slotCount);
+  const isWhole = [asked, other].every(({ gossip }) => countOfSlots(gossip.slots) === slotCount);
   const order =
     effortOf(asked) - effortOf(other) ||
-    slotsIn(asked.gossip) - slotsIn(other.gossip) ||
+    countOfSlots(asked.gossip.slots) - countOfSlots(other.gossip.slots) ||
     (isWhole || asked.gossip.id > other.gossip.id ? -1 : 1);
   return order < 0 ? [asked, other] : [other, asked];
 }
@@ -78,10 +78,6 @@ function effortOf({ bootstrapNodes, isAlone, isFree }: Party): number {
   if (bootstrapNodes.length === 0) return 0;
   if (isAlone) return isFree ? 1 : 2;
   return isFree ? 3 : 4;
-}
-
-function slotsIn({ slots }: ShardGossip): number {
-  return slots.reduce((sum, { first, last }) => sum + last - first + 1, 0);
 }
 
 function slotOfBoth(one: ShardGossip, other: ShardGossip): number | null {

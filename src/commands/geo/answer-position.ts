@@ -1,6 +1,6 @@
 // A longitude and a latitude as a reply.
 
-import { formatFixed } from "../../base/format-fixed.ts";
+import { formatFixed } from "../../base/numbers/format-double.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Position } from "./geohash.ts";
 

@@ -1,6 +1,6 @@
 // A longitude and a latitude as arguments.
 
-import { formatFixed } from "../../base/format-fixed.ts";
+import { formatFixed } from "../../base/numbers/format-double.ts";
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { latitudeMax, longitudeMax, type Position } from "./geohash.ts";

@@ -1,6 +1,7 @@
 // The arguments of FT.AGGREGATE. They are parsed and planned without an index, so a node that only merges the parts of shards can do it too.
 
-import { type Plan, planAggregation } from "../../search/aggregation/plan.ts";
+import type { Plan } from "../../search/aggregation/plan.ts";
+import { planAggregation } from "../../search/aggregation/planner.ts";
 import { Arguments } from "../../search/arguments.ts";
 import { notSupported, SearchError } from "../../search/limits.ts";
 import type { QueryOptions } from "../../search/query/executor.ts";

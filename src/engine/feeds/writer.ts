@@ -7,6 +7,7 @@ import { rulesAt } from "../../base/level-rules.ts";
 import { droppedEvent, type Feed, joinedEvent, matchesKey, movedEvent } from "../../keyspace/feeds/feed.ts";
 import type { Feeds } from "../../keyspace/feeds/feeds.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import { slotOfKey } from "../../sharding/state/pins.ts";
 import { hasSlot, type SlotRange } from "../../sharding/state/slots.ts";
 import { compareIds, idAfter, idText, type StreamId } from "../../values/stream/stream-id.ts";
 import type { StreamValue } from "../../values/stream/stream-value.ts";
@@ -14,7 +15,6 @@ import type { DataCommand } from "../command.ts";
 import type { Effect, EffectConsumer } from "../effects/effect.ts";
 import type { CommandTable } from "../table.ts";
 import { databaseEntry, effectFields, type FeedEntry, keyEntries, nameChanges } from "./entries.ts";
-import { releaseHeldEvents } from "./held-events.ts";
 import { KeyResults } from "./key-results.ts";
 import { exceedsShare } from "./memory-share.ts";
 import { currentKeyOf, settleStream, streamAt } from "./streams.ts";
@@ -232,5 +232,19 @@ export class FeedWriter implements EffectConsumer {
       if (oldestCount >= stream.size) return;
       this.#run(["XTRIM", key, "MAXLEN", String(stream.size - oldestCount)]);
     }
+  }
+}
+
+/**
+ * The events of keys that expire or are evicted while their slot changes owners are held. This appends them if this shard serves their
+ * slot now, and drops them if another shard has taken it.
+ */
+function releaseHeldEvents({ feeds, pins, shard }: Keyspace): void {
+  for (const [id, held] of feeds.held) {
+    const slot = slotOfKey(pins, held.dbIndex, held.key);
+    const standing = shard?.standingOf(slot) ?? "served";
+    if (standing === "served") feeds.add(held);
+    else if (standing === "fenced" || feeds.isStaging(slot)) continue;
+    feeds.held.delete(id);
   }
 }

@@ -4,13 +4,12 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { ClientLink } from "../../sharding/state/client-address.ts";
 import type { ShardGossip } from "../../sharding/state/remote-shard.ts";
 import type { ClientPort, PeerHello } from "./client-port.ts";
+import type { DiagnosticsPort } from "./diagnosis-ports.ts";
 import type { HaltPort } from "./halt-port.ts";
+import type { LifePort, MembershipPort } from "./membership-port.ts";
 import type { ShardsPort } from "./shards-port.ts";
-import type { LifePort } from "./life-port.ts";
-import type { MembershipPort } from "./membership-port.ts";
 import type { SnapshotsPort } from "./snapshots-port.ts";
 import type { CallsPort } from "./calls-port.ts";
-import type { DiagnosticsPort } from "./diagnostics-port.ts";
 import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
 
 /** The cluster as a command may see and steer it; implemented by the node. Error texts come without a dash. */

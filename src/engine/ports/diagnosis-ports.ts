@@ -1,5 +1,7 @@
 // What the server keeps of its slow moments, as SLOWLOG and LATENCY see it.
 
+import type { Reply } from "../../resp/reply.ts";
+
 /** One command that took long. */
 export interface SlowCall {
   /** Grows by one with each; never used again, not even after a reset. */
@@ -72,4 +74,16 @@ export interface CommandDurations {
   readonly calls: number;
   /** Microseconds, each about twice the one before, and how many calls took no longer. */
   readonly cumulative: readonly (readonly [micros: number, calls: number])[];
+}
+
+/** What an operator can inspect in one node's replica. */
+export interface DiagnosticsPort {
+  /** Runs a data command on this node's own keyspace, past the log; for diagnosis only. */
+  executeLocally(args: readonly string[], reply: Reply): void;
+  /** [index of the last applied entry, digest of the keyspace there]; equal indexes must give equal digests. */
+  digest(): { readonly appliedIndex: number; readonly digest: string };
+  /** Starts to record the times at which each of the last `entries` log entries passed each stage; 0 stops that. */
+  traceWrites(entries: number): void;
+  /** The recorded trace, as readable lines. */
+  writeTrace(): readonly string[];
 }

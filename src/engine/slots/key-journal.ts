@@ -6,8 +6,11 @@ import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { attachValue, freeValue } from "../../values/pages/forkable.ts";
-import { isString } from "../../values/value.ts";
 import { streamSettingValues } from "../../values/stream/stream-settings.ts";
+import { collectionTypeOfGroup } from "../../values/table.ts";
+import { isString, type Value } from "../../values/value.ts";
+import type { DataCommand } from "../command.ts";
+import { keysOf } from "../keys-of.ts";
 
 /** One change. Without arguments it is a change of the key's TTL, or with `isFieldExpiry` the expiry of the earliest hash field. */
 export interface JournalEntry {
@@ -111,4 +114,24 @@ function bytesOfEntry(args: readonly string[]): number {
 /** The replicated state, apart from the key, on which a command's effect depends. */
 function rulesOf({ level, streamSettings }: Keyspace): string {
   return `${level} ${streamSettingValues(streamSettings).join(" ")}`;
+}
+
+/** Whether the command's effect follows from its keys, its arguments, the time and the random numbers. */
+export function isReplayable({ group, flags }: DataCommand): boolean {
+  return collectionTypeOfGroup(group) !== undefined && flags.includes("write");
+}
+
+/**
+ * The call that repeats, on a copy of one collection alone, what a command has done to it. `value` is what `key` holds after the command.
+ * Null when the change depends on other keys.
+ */
+export function replayedCall(
+  command: DataCommand,
+  args: readonly string[],
+  key: string,
+  value: Value,
+): readonly string[] | null {
+  const places = keysOf(command, args);
+  if (places.length > 0 && places.every((at) => args[at] === key)) return args;
+  return command.replayOn?.({ command, args }, key, value) ?? null;
 }

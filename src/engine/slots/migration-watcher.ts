@@ -10,8 +10,7 @@ import type { SlotRange } from "../../sharding/state/slots.ts";
 import type { DataCommand } from "../command.ts";
 import type { Execution } from "../execution.ts";
 import { keysOf } from "../keys-of.ts";
-import { journalBytesMax, KeyJournal } from "./key-journal.ts";
-import { isReplayable, replayedCall } from "./replayed-calls.ts";
+import { isReplayable, journalBytesMax, KeyJournal, replayedCall } from "./key-journal.ts";
 import { SlotWalk, type WalkPlace, walkStart } from "./slot-keys.ts";
 
 /** Runs a command while some migration is watched. */

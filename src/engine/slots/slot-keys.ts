@@ -2,6 +2,7 @@
 // follow the order of creation, which is the same on all replicas. The index of keys by slot has a different order in each
 // process, so its results are sorted first.
 
+import { firstWhere } from "../../base/binary-search.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
@@ -117,14 +118,7 @@ export function namesInSlots(database: Database, slots: readonly SlotRange[]): s
 
 /** The index of the first key that is no newer than `sequence`; `keys` are sorted newest first. */
 function firstAtMost(keys: readonly KeyHandle[], sequence: number): number {
-  let low = 0;
-  let high = keys.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (keys[middle]!.sequence > sequence) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstWhere(0, keys.length, (at) => keys[at]!.sequence <= sequence);
 }
 
 const counts = new Float64Array(slotCount);

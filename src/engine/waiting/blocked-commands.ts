@@ -1,15 +1,20 @@
 // Ends the waiting of blocked commands: runs them again when their keys change, answers them when their time is up, and drops them when
 // their clients have to retry. For logged commands every replica does the same.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { argsForTheRest, countedIdsFrom, type Waiter } from "../../keyspace/waiters.ts";
+import { argsForTheRest, countedIdsFrom, type Wait, type Waiter } from "../../keyspace/waiters.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { compareIds } from "../../values/stream/stream-id.ts";
+import { StreamValue } from "../../values/stream/stream-value.ts";
+import { type Value, valueType } from "../../values/value.ts";
 import type { Call } from "../call.ts";
 import type { ExecutionEvents } from "../execution-events.ts";
+import { type Denial, denialFor } from "../permissions/permission.ts";
+import { defaultUserName } from "../permissions/user.ts";
+import { restrictedUser, usersOf } from "../permissions/users.ts";
 import { lockRefusalOf, slotRefusalOf } from "../slots/refusals.ts";
-import type { CommandTable } from "../table.ts";
-import { denialOfWaiter } from "./denial.ts";
-import { isWokenBy, mayBeServed } from "./wake-conditions.ts";
+import type { CommandTable, FoundCommand } from "../table.ts";
 
 /** Runs a blocked command again, as a logged command if `isShared` and else as a read. True if it still waits. */
 type Rerun = (call: Call, reply: Reply, isShared: boolean) => boolean;
@@ -117,4 +122,43 @@ export class BlockedCommands {
     const nowMs = Math.max(this.#events.wallMs(), this.keyspace.clockMs);
     this.#events.dropped(waiter.id, argsForTheRest(waiter.wait, nowMs));
   }
+}
+
+/** Whether the user of a blocked command has lost permissions while it waited; null if not. Decided from replicated state. */
+function denialOfWaiter(
+  { definitions, level }: Keyspace,
+  commands: CommandTable,
+  { caller, isShared, wait }: Waiter,
+  found: FoundCommand,
+): Denial | null {
+  if (isShared && !rulesAt(level).checksWaiterPermissions) return null;
+  // The log does not name the default user.
+  const user = restrictedUser(caller.user || defaultUserName, usersOf(definitions, commands));
+  return user === null ? null : denialFor(user, found, wait.args);
+}
+
+/**
+ * A quick test of whether a changed key may satisfy a blocked command. Running the command again would tell for certain, but costs
+ * some microseconds, and a new stream entry is for only one of a thousand waiting consumers.
+ * `value` is what one of the keys holds now, undefined when it is gone. O(log groups).
+ */
+function mayBeServed({ wait: { type, group }, claim }: Waiter, value: Value | undefined): boolean {
+  // A consumer is told that its group is gone.
+  if (value === undefined || valueType(value) !== type) return group !== null;
+  if (group === null || !(value instanceof StreamValue)) return true;
+  const found = value.groups.find({ name: group });
+  if (found === undefined || compareIds(found.lastId, value.lastId) < 0) return true;
+  const idlest = found.byDelivery.first;
+  return claim !== null && idlest !== undefined && idlest.deliveredMs + claim.idleMs < claim.atMs;
+}
+
+/**
+ * Whether a signal for one of its keys wakes a blocked command; `createdAs` comes from the signal. Creating a key gives two
+ * signals: the one of any change, and one with the key's type. As in Redis, only the second wakes a client that waits for a list
+ * or a sorted set, so a STORE command that overwrites a value of another type does not. Below feature level 10 every change wakes
+ * it.
+ */
+function isWokenBy({ type }: Wait, createdAs: string | null, level: number): boolean {
+  if (createdAs === "any") return true;
+  return rulesAt(level).wakesByType && type !== "stream" ? createdAs === type : createdAs === null;
 }

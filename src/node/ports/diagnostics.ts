@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { nobody } from "../../engine/call.ts";
-import type { DiagnosticsPort } from "../../engine/ports/diagnostics-port.ts";
+import type { DiagnosticsPort } from "../../engine/ports/diagnosis-ports.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { stateDigest } from "../../keyspace/snapshots/snapshot.ts";
 import { errors } from "../../resp/errors.ts";

@@ -57,11 +57,11 @@ export function encodeChunk({ term, run, id, offset }: SnapshotChunk): HeaderFie
 export function decodeChunk(fields: readonly HeaderField[], bodyBytes: number): SnapshotChunk | string {
   const reader = new FieldReader(fields);
   const chunk: SnapshotChunk = {
-    term: reader.integer("term", 1, Number.MAX_SAFE_INTEGER),
-    run: reader.integer("run", 1, Number.MAX_SAFE_INTEGER),
+    term: reader.count("term", 1),
+    run: reader.count("run", 1),
     id: {
-      index: reader.integer("index", 1, Number.MAX_SAFE_INTEGER),
-      term: reader.integer("term of the snapshot", 1, Number.MAX_SAFE_INTEGER),
+      index: reader.count("index", 1),
+      term: reader.count("term of the snapshot", 1),
       sizeBytes: reader.integer("size", 1, snapshotBytesMax),
       checksum: reader.integer("checksum", 0, 0xffff_ffff),
     },
@@ -84,12 +84,10 @@ export function encodeProgress({ term, run, state, offset }: SnapshotProgress): 
 export function decodeProgress(fields: readonly HeaderField[], bodyBytes: number): SnapshotProgress | string {
   const reader = new FieldReader(fields);
   const progress: SnapshotProgress = {
-    term: reader.integer("term", 1, Number.MAX_SAFE_INTEGER),
-    run: reader.integer("run", 1, Number.MAX_SAFE_INTEGER),
+    term: reader.count("term", 1),
+    run: reader.count("run", 1),
     state: states[reader.integer("state", 0, states.length - 1)]!,
     offset: reader.integer("offset", 0, snapshotBytesMax),
   };
-  reader.end();
-  if (bodyBytes > 0) reader.fail("unexpected frame body");
-  return reader.error ?? progress;
+  return reader.result(progress, bodyBytes);
 }

@@ -7,7 +7,7 @@ import { platform, type TcpOption } from "../../platform/platform.ts";
 export type OpenSocket = Socket<unknown> & { readonly fd?: number };
 
 /** Does nothing where the system does not let us. */
-export function setTcpOption({ fd }: OpenSocket, option: TcpOption, wanted: number): void {
+function setTcpOption({ fd }: OpenSocket, option: TcpOption, wanted: number): void {
   if (fd !== undefined) platform.setTcpOption(fd, option, wanted);
 }
 
@@ -17,4 +17,16 @@ export function setTcpOption({ fd }: OpenSocket, option: TcpOption, wanted: numb
  */
 export function acknowledgeNow(socket: OpenSocket): void {
   setTcpOption(socket, "quickAcknowledgement", 1);
+}
+
+const probes = 3;
+
+/**
+ * Probes the other end of `socket` after `idleSeconds` without traffic, from 1. As in Redis, two more probes follow, a third of that time
+ * apart. Bun alone sends ten probes a second apart, so a client would lose its connection in a longer network outage.
+ */
+export function keepAlive(socket: OpenSocket, idleSeconds: number): void {
+  socket.setKeepAlive(true, idleSeconds * 1000);
+  setTcpOption(socket, "probeInterval", Math.max(1, Math.floor(idleSeconds / probes)));
+  setTcpOption(socket, "probeCount", probes);
 }

@@ -1,10 +1,10 @@
 // Reads that never wait for the disk. They also tell whether a file can be appended to without waiting: the system first reads the page at
 // its end if that has left its memory, as it has when the last line is old; and a log has most to say when the disk is slow.
 
-import { dlopen, ptr } from "bun:ffi";
+import { ptr } from "bun:ffi";
 import { closeSync, fstatSync, openSync } from "node:fs";
 import { lazily } from "../../base/lazily.ts";
-import { errnoOf, fromSystemLibrary } from "../system-library.ts";
+import { systemFunctionsWithErrno } from "../system-library.ts";
 
 /** Linux' RWF_NOWAIT and EAGAIN. */
 const withoutWaiting = 8;
@@ -15,10 +15,7 @@ const lastByte = new Uint8Array(1);
 const vector = new Uint32Array(4);
 
 const openLibrary = lazily(() =>
-  fromSystemLibrary((name) => ({
-    ...dlopen(name, { preadv2: { args: ["i32", "buffer", "i32", "i64", "i32"], returns: "i32" } }).symbols,
-    errno: errnoOf(name),
-  })),
+  systemFunctionsWithErrno({ preadv2: { args: ["i32", "buffer", "i32", "i64", "i32"], returns: "i32" } }),
 );
 
 /** Whether the end of what `fd` is open for has to be read from the disk; the system begins with that then. False where nobody can tell. */

@@ -1,16 +1,13 @@
-// Takes the space of a part of a file and gives it back, with fallocate(2) of Linux; neither Node nor Bun offers it.
+// Allocates and frees parts of a file, on disk with fallocate(2) and in the page cache; neither Node nor Bun offers that.
 
-import { dlopen } from "bun:ffi";
 import { lazily } from "../../base/lazily.ts";
-import { fromSystemLibrary } from "../system-library.ts";
+import { systemFunctions } from "../system-library.ts";
 
 const keepSize = 1;
 const punchHole = 2;
 
 const openLibrary = lazily(() =>
-  fromSystemLibrary(
-    (name) => dlopen(name, { fallocate: { args: ["i32", "i32", "i64", "i64"], returns: "i32" } }).symbols,
-  ),
+  systemFunctions({ fallocate: { args: ["i32", "i32", "i64", "i64"], returns: "i32" } }),
 );
 
 /**
@@ -29,4 +26,21 @@ export function takeBlocks(fd: number, offset: number, sizeBytes: number): boole
 export function freeBlocks(fd: number, offset: number, sizeBytes: number): void {
   const library = openLibrary();
   if (typeof library !== "string") library.fallocate(fd, keepSize | punchHole, offset, sizeBytes);
+}
+
+const dontNeed = 4;
+const openAdvice = lazily(() =>
+  systemFunctions({ posix_fadvise: { args: ["i32", "i64", "i64", "i32"], returns: "i32" } }),
+);
+
+/**
+ * Drops the clean, unmapped pages of a part of the open file `fd` from the page cache, if possible.
+ *
+ * The log drops the zeros of a new segment once they are on disk. They lie in large pages, which slow down each small sync: 153 us
+ * instead of 125 us. An append then fills its last page, because a partial write to a page that is not cached first reads that page,
+ * behind all other work of the disk: 30 to 160 ms beside a large copy.
+ */
+export function dropFromCache(fd: number, offset: number, sizeBytes: number): void {
+  const library = openAdvice();
+  if (typeof library !== "string" && sizeBytes > 0) library.posix_fadvise(fd, offset, sizeBytes, dontNeed);
 }

@@ -1,11 +1,10 @@
 // The system calls of the heartbeat thread (../../heartbeat-worker.ts).
 
-import { dlopen } from "bun:ffi";
 import { openSync, readSync } from "node:fs";
 import { assert } from "../../base/assert.ts";
-import type { HeartbeatCalls } from "../platform.ts";
+import type { HeartbeatCalls } from "../calls.ts";
 import { openClock } from "../posix.ts";
-import { fromSystemLibrary } from "../system-library.ts";
+import { systemFunctions } from "../system-library.ts";
 
 /** Enough of /proc/self/stat for the name of the process and its state. */
 const statusBytes = 64;
@@ -22,13 +21,10 @@ const threadTime = 3;
 
 /** To be called on the heartbeat thread. */
 export function openHeartbeatCalls(): HeartbeatCalls {
-  const library = fromSystemLibrary(
-    (name) =>
-      dlopen(name, {
-        send: { args: ["i32", "buffer", "u64", "i32"], returns: "i32" },
-        shutdown: { args: ["i32", "i32"], returns: "i32" },
-      }).symbols,
-  );
+  const library = systemFunctions({
+    send: { args: ["i32", "buffer", "u64", "i32"], returns: "i32" },
+    shutdown: { args: ["i32", "i32"], returns: "i32" },
+  });
   const processMs = openClock(processTime);
   const threadMs = openClock(threadTime);
   assert(typeof library !== "string", "the library that the main thread has found");

@@ -1,9 +1,9 @@
 // The machine's IP addresses for a process that may not open a netlink socket: IPv4 by ioctl, IPv6 from /proc.
 
-import { dlopen, ptr } from "bun:ffi";
+import { ptr } from "bun:ffi";
 import { closeSync, readFileSync } from "node:fs";
-import type { OwnAddress } from "../platform.ts";
-import { fromSystemLibrary } from "../system-library.ts";
+import type { OwnAddress } from "../calls.ts";
+import { systemFunctions } from "../system-library.ts";
 
 const ipv4Sockets = 2;
 const datagrams = 2;
@@ -20,13 +20,10 @@ export function addressesWithoutNetlink(): OwnAddress[] {
 }
 
 function askedByIoctl(): OwnAddress[] {
-  const library = fromSystemLibrary(
-    (name) =>
-      dlopen(name, {
-        socket: { args: ["i32", "i32", "i32"], returns: "i32" },
-        ioctl: { args: ["i32", "u64", "ptr"], returns: "i32" },
-      }).symbols,
-  );
+  const library = systemFunctions({
+    socket: { args: ["i32", "i32", "i32"], returns: "i32" },
+    ioctl: { args: ["i32", "u64", "ptr"], returns: "i32" },
+  });
   if (typeof library === "string") return [];
   const socket = library.socket(ipv4Sockets, datagrams, 0);
   if (socket < 0) return [];

@@ -48,12 +48,6 @@ export function hugePagesMode(): string {
   return /\[(\w+)\]/.exec(textOf("/sys/kernel/mm/transparent_hugepage/enabled"))?.[1] ?? "";
 }
 
-/** True also if the status cannot be read. */
-export function hasSystemCallFilter(): boolean {
-  const status = textOf("/proc/self/status");
-  return status === "" || /^Seccomp:\s+2$/m.test(status);
-}
-
 /** A process that was started from `runningImage` is called `exe`. */
 export function nameProcess(): void {
   const path = "/proc/self/comm";

@@ -1,23 +1,20 @@
 // Linux: the portable fallback with all that only Linux offers.
 
-import { dlopen } from "bun:ffi";
 import { fdatasync, fdatasyncSync } from "node:fs";
 import { lazily } from "../../base/lazily.ts";
-import type { Platform } from "../platform.ts";
+import type { Platform } from "../calls.ts";
 import { portable } from "../portable.ts";
 import { openClock } from "../posix.ts";
-import { fromSystemLibrary } from "../system-library.ts";
+import { systemFunctions } from "../system-library.ts";
 import { memoryLimitReader } from "./cgroup.ts";
-import { hasHungUp, idleBeforeEnd } from "./end-of-input.ts";
-import { freeBlocks, takeBlocks } from "./file-blocks.ts";
 import { fetchEndOf, readCached } from "./cached-reads.ts";
+import { dropFromCache, freeBlocks, takeBlocks } from "./file-blocks.ts";
 import { openHeartbeatCalls } from "./heartbeat-calls.ts";
 import { addressesWithoutNetlink } from "./interface-addresses.ts";
 import * as kernel from "./kernel-files.ts";
 import { detachFromFile, keepProgramInMemory, releaseMappedFiles } from "./mapped-files.ts";
-import { dropFromCache } from "./page-cache.ts";
 import { preferLargePages, releaseBytes } from "./release-pages.ts";
-import { setTcpOption } from "./tcp-option.ts";
+import { hasHungUp, idleBeforeEnd, setTcpOption } from "./tcp-socket.ts";
 import { isAbandoned, sendDatagram } from "./unix-socket.ts";
 
 /** CLOCK_BOOTTIME. */
@@ -25,11 +22,7 @@ const sinceBoot = 7;
 /** F_DUPFD_CLOEXEC: no child process inherits the new descriptor. */
 const duplicateCommand = 1030;
 
-const openLibrary = lazily(() =>
-  fromSystemLibrary(
-    (name) => dlopen(name, { fcntl: { args: ["i32", "i32", "i32"], returns: "i32" } }).symbols,
-  ),
-);
+const openLibrary = lazily(() => systemFunctions({ fcntl: { args: ["i32", "i32", "i32"], returns: "i32" } }));
 
 export const linux: Platform = {
   ...portable,
@@ -67,7 +60,6 @@ export const linux: Platform = {
   openFilesMax: () => kernel.openFilesIn(kernel.textOf("/proc/self/limits")),
   memoryLimitBytes: memoryLimitReader(kernel.textOf),
   hugePagesMode: kernel.hugePagesMode,
-  hasSystemCallFilter: kernel.hasSystemCallFilter,
   runningImage: kernel.runningImage,
   nameProcess: kernel.nameProcess,
   openHeartbeatCalls,

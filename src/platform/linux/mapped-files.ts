@@ -2,34 +2,28 @@
 // putting itself together and compiling the program; an idle node needs a third of that. The system takes such pages back by
 // itself when it sees fit, and until then they count as the process's. A small node gives them back; a large one keeps those of its program.
 
-import { dlopen, ptr } from "bun:ffi";
+import { ptr } from "bun:ffi";
 import { readFileSync } from "node:fs";
 import { lazily } from "../../base/lazily.ts";
+import { systemFunctions } from "../system-library.ts";
 import { type Mapping, releasePages } from "./release-pages.ts";
-import { fromSystemLibrary } from "../system-library.ts";
 
 const readable = 1;
 /** Linux' MAP_PRIVATE, MAP_FIXED and MAP_ANONYMOUS. */
 const zerosInPlace = 0x2 | 0x10 | 0x20;
 
 const openLibrary = lazily(() =>
-  fromSystemLibrary(
-    (name) =>
-      dlopen(name, { mmap: { args: ["u64", "u64", "i32", "i32", "i32", "i64"], returns: "i64" } }).symbols,
-  ),
+  systemFunctions({ mmap: { args: ["u64", "u64", "i32", "i32", "i32", "i64"], returns: "i64" } }),
 );
 
 /** Linux' MLOCK_ONFAULT: only pages that are used. */
 const whenUsed = 1;
 
 const openLocking = lazily(() =>
-  fromSystemLibrary(
-    (name) =>
-      dlopen(name, {
-        mlock2: { args: ["u64", "u64", "i32"], returns: "i32" },
-        munlockall: { args: [], returns: "i32" },
-      }).symbols,
-  ),
+  systemFunctions({
+    mlock2: { args: ["u64", "u64", "i32"], returns: "i32" },
+    munlockall: { args: [], returns: "i32" },
+  }),
 );
 
 let isProgramKept = false;

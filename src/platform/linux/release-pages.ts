@@ -1,18 +1,16 @@
 // What the system is told of the process's memory: that it needs some no more, which then comes back at once and without losing the addresses;
 // and that some would do better in large pages.
 
-import { dlopen, ptr } from "bun:ffi";
+import { ptr } from "bun:ffi";
 import { lazily } from "../../base/lazily.ts";
 import { pageBytes } from "../posix.ts";
-import { fromSystemLibrary } from "../system-library.ts";
+import { systemFunctions } from "../system-library.ts";
 
 const dontNeed = 4;
 const hugePages = 14;
 
 const openLibrary = lazily(() =>
-  fromSystemLibrary(
-    (name) => dlopen(name, { madvise: { args: ["u64", "u64", "i32"], returns: "i32" } }).symbols,
-  ),
+  systemFunctions({ madvise: { args: ["u64", "u64", "i32"], returns: "i32" } }),
 );
 
 /** A part of the address space. */

@@ -1,10 +1,9 @@
 // Operations on unix sockets that neither Node nor Bun offers: a test for a listener, and datagrams. None of them blocks.
 
-import { dlopen } from "bun:ffi";
 import { closeSync } from "node:fs";
 import { lazily } from "../../base/lazily.ts";
 import { isConnectionRefused, streamSocket, unixFamily } from "../posix.ts";
-import { fromSystemLibrary } from "../system-library.ts";
+import { systemFunctions } from "../system-library.ts";
 
 const datagram = 2;
 const nonBlocking = 0o4000;
@@ -15,13 +14,10 @@ const noSignal = 0x4000;
 const pathBytesMax = 108;
 
 const openLibrary = lazily(() =>
-  fromSystemLibrary(
-    (name) =>
-      dlopen(name, {
-        socket: { args: ["i32", "i32", "i32"], returns: "i32" },
-        sendto: { args: ["i32", "buffer", "u64", "i32", "buffer", "u32"], returns: "i64" },
-      }).symbols,
-  ),
+  systemFunctions({
+    socket: { args: ["i32", "i32", "i32"], returns: "i32" },
+    sendto: { args: ["i32", "buffer", "u64", "i32", "buffer", "u32"], returns: "i64" },
+  }),
 );
 
 /** Whether the socket file at `path` was left behind by a process that is gone. False when the system does not say. */

@@ -2,9 +2,6 @@
 
 import type { Budget } from "../../base/budget.ts";
 import type { Sliced } from "../../base/slices.ts";
-import { formatJson } from "../../values/json/format.ts";
-import { isNumber, type Json, numericOf } from "../../values/json/json.ts";
-import { numberOf } from "../arguments.ts";
 import type { Document } from "../document.ts";
 import type { IndexView } from "../index-view.ts";
 import { SearchError } from "../limits.ts";
@@ -12,7 +9,7 @@ import type { Matches } from "../query/executor.ts";
 import type { StoredDocuments } from "../stored-documents.ts";
 import { type Reader, type Source, unindexed } from "./pipeline.ts";
 import type { Input } from "./plan.ts";
-import { bytesOf, type Cell } from "./values.ts";
+import { bytesOf, type Cell, cellOf } from "./values.ts";
 
 export interface SourceOptions {
   readonly dialect: number;
@@ -124,14 +121,4 @@ function valueReader(identifier: string, isNumeric: boolean): Reader {
 function charged(cell: Cell, budget: Budget): Cell {
   budget.spend(stepsPerField + (bytesOf(cell) >>> 2));
   return cell;
-}
-
-/** An integer that a double cannot hold stays a text. */
-export function cellOf(value: Json | undefined, isNumeric: boolean): Cell {
-  if (value === undefined || value === null) return value;
-  if (typeof value === "string") return isNumeric ? (numberOf(value) ?? value) : value;
-  if (typeof value === "boolean") return Number(value);
-  if (!isNumber(value)) return formatJson(value);
-  const number = numericOf(value);
-  return typeof number === "number" || isNumeric ? Number(number) : String(number);
 }

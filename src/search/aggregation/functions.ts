@@ -2,8 +2,8 @@
 
 import type { Budget } from "../../base/budget.ts";
 import { numberOf, shown } from "../arguments.ts";
-import { metresBetween } from "../fields/geo-index.ts";
 import { SearchError } from "../limits.ts";
+import { metresBetween } from "../shapes/surface.ts";
 import { lowerAscii, upperAscii } from "../words.ts";
 import { builtTextBytesMax } from "./resources.ts";
 import { dateOf, dayOfYear, formatTime, parseTime } from "./time-formats.ts";

@@ -4,9 +4,9 @@
 //   on each shard                                                  on the node that merges
 //   inputs ─► leading APPLY and FILTER ─► first sort or grouping ─► the same step over all parts ─► the other steps ─► outputs
 
-import { nodesIn, type Query } from "../query/syntax.ts";
+import type { Query } from "../query/syntax.ts";
 import type { Expression } from "./expression.ts";
-import { Planner, type Properties } from "./planner.ts";
+import type { Properties } from "./planner.ts";
 import type { Reducer } from "./reducers.ts";
 
 export interface ReduceClause {
@@ -90,21 +90,4 @@ export interface Plan {
   readonly shownColumns: ReadonlyMap<number, number>;
   /** The column of the `content` input, unless a grouping has dropped it. */
   readonly contentColumn: number | null;
-}
-
-/** Throws SearchError. */
-export function planAggregation(aggregation: Aggregation): Plan {
-  const { filter, knn } = aggregation.query;
-  const planner = new Planner(aggregation);
-  const ranges = nodesIn(filter).filter((node) => node.kind === "vector-range");
-  for (const { distanceName } of knn === null ? ranges : [...ranges, knn])
-    if (distanceName !== null) planner.define(distanceName, planner.addInput("loaded", distanceName), true);
-  if (aggregation.addsScores) planner.define("__score", planner.addInput("score", ""), true);
-  planner.load();
-  if (knn !== null) {
-    const keys = [{ name: knn.distanceName!, isDescending: false }];
-    planner.addAll([{ kind: "sort", keys, offset: 0, count: knn.count, isLimited: true }]);
-  }
-  planner.addAll(aggregation.clauses);
-  return { ...planner.finish(), isNearest: knn !== null };
 }

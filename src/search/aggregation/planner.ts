@@ -2,8 +2,19 @@
 
 import { Arguments, shown } from "../arguments.ts";
 import { fieldCountMax, SearchError } from "../limits.ts";
+import { nodesIn } from "../query/syntax.ts";
 import { compileExpression, type Names } from "./expression.ts";
-import type { Clause, GroupStep, Input, Plan, ReduceClause, RowStep, SortStep, Step } from "./plan.ts";
+import type {
+  Aggregation,
+  Clause,
+  GroupStep,
+  Input,
+  Plan,
+  ReduceClause,
+  RowStep,
+  SortStep,
+  Step,
+} from "./plan.ts";
 import { parseReducer, type Reducer } from "./reducers.ts";
 
 export interface Properties extends Pick<Names, "parameters"> {
@@ -178,4 +189,21 @@ export function checkPropertyCount(count: number): void {
 
 function leastOf(column: number): Reducer {
   return parseReducer("FIRST_VALUE", new Arguments(["", "BY", ""]), () => column);
+}
+
+/** Throws SearchError. */
+export function planAggregation(aggregation: Aggregation): Plan {
+  const { filter, knn } = aggregation.query;
+  const planner = new Planner(aggregation);
+  const ranges = nodesIn(filter).filter((node) => node.kind === "vector-range");
+  for (const { distanceName } of knn === null ? ranges : [...ranges, knn])
+    if (distanceName !== null) planner.define(distanceName, planner.addInput("loaded", distanceName), true);
+  if (aggregation.addsScores) planner.define("__score", planner.addInput("score", ""), true);
+  planner.load();
+  if (knn !== null) {
+    const keys = [{ name: knn.distanceName!, isDescending: false }];
+    planner.addAll([{ kind: "sort", keys, offset: 0, count: knn.count, isLimited: true }]);
+  }
+  planner.addAll(aggregation.clauses);
+  return { ...planner.finish(), isNearest: knn !== null };
 }

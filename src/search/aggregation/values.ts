@@ -1,5 +1,7 @@
 // The values in the rows of an aggregation: their conversions, their order, their size, and their encoding between nodes.
 
+import { formatJson } from "../../values/json/format.ts";
+import { isNumber, type Json, numericOf } from "../../values/json/json.ts";
 import { numberOf } from "../arguments.ts";
 
 /** Strings are byte strings. */
@@ -103,4 +105,14 @@ function fromJson(json: unknown): Value {
   if (Array.isArray(json)) return json.map(fromJson);
   if (typeof json === "string" || typeof json === "number" || json === null) return json;
   return Number((json as { n: string }).n);
+}
+
+/** An integer that a double cannot hold stays a text. */
+export function cellOf(value: Json | undefined, isNumeric: boolean): Cell {
+  if (value === undefined || value === null) return value;
+  if (typeof value === "string") return isNumeric ? (numberOf(value) ?? value) : value;
+  if (typeof value === "boolean") return Number(value);
+  if (!isNumber(value)) return formatJson(value);
+  const number = numericOf(value);
+  return typeof number === "number" || isNumeric ? Number(number) : String(number);
 }

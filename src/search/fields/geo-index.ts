@@ -2,25 +2,22 @@
 
 import { assert } from "../../base/assert.ts";
 import type { Budget } from "../../base/budget.ts";
-import { arcsine, cosine, sine } from "../../base/numbers/trigonometry.ts";
 import { type Sliced, unsliced } from "../../base/slices.ts";
 import type { Json } from "../../values/json/json.ts";
 import { numberOf } from "../arguments.ts";
 import { SearchError } from "../limits.ts";
 import type { MatchContext, Matcher } from "../query/matcher.ts";
-import type { Circle, FieldNode } from "../query/syntax.ts";
+import type { FieldNode } from "../query/syntax.ts";
 import type { Field } from "../schema.ts";
+import { earthRadiusMetres, metresBetween, radiansPerDegree } from "../shapes/surface.ts";
 import { FloatColumn } from "../storage/columns.ts";
 import { OrderedNumbers } from "../storage/ordered-numbers.ts";
 import { elementsOf, type FieldIndex, invalidValue } from "./field-index.ts";
 import { rangeMatcher } from "./numeric-index.ts";
 import type { Image } from "../storage/image.ts";
 
-/** Redis' values. */
-const earthRadiusMetres = 6372797.560856;
 const latitudeMax = 85.05112878;
 const positionBytesMax = 128;
-const radiansPerDegree = Math.PI / 180;
 
 /** A position is the text `longitude,latitude`. */
 export class GeoIndex implements FieldIndex {
@@ -93,16 +90,4 @@ export class GeoIndex implements FieldIndex {
     this.#latitudes.transfer(image);
     this.#longitudes.transfer(image);
   }
-}
-
-/** By the haversine formula. */
-export function metresBetween(
-  centre: Pick<Circle, "latitude" | "longitude">,
-  longitude: number,
-  latitude: number,
-): number {
-  const east = sine(((longitude - centre.longitude) * radiansPerDegree) / 2);
-  const north = sine(((latitude - centre.latitude) * radiansPerDegree) / 2);
-  const cosines = cosine(latitude * radiansPerDegree) * cosine(centre.latitude * radiansPerDegree);
-  return 2 * earthRadiusMetres * arcsine(Math.min(1, Math.sqrt(north * north + cosines * east * east)));
 }

@@ -1,6 +1,8 @@
 // Points and edges on a plane or on a sphere. Both have points in space, so that one set of formulas serves: the plane is z = 1, the sphere
 // has radius 1, and an edge is the shortest line between its ends. Whatever is nearer than the tolerance counts as touching.
 
+import { arcsine, cosine, sine } from "../../base/numbers/trigonometry.ts";
+
 export const coordinateSystems = ["FLAT", "SPHERICAL"] as const;
 export type CoordinateSystem = (typeof coordinateSystems)[number];
 
@@ -117,4 +119,21 @@ export function distanceOf(one: Point, other: Point): number {
 /** The inner product. */
 export function dot(one: Point, other: Point): number {
   return one.x * other.x + one.y * other.y + one.z * other.z;
+}
+
+/** Redis' values. */
+export const earthRadiusMetres = 6372797.560856;
+
+export const radiansPerDegree = Math.PI / 180;
+
+/** The distance between two positions on the Earth, by the haversine formula. */
+export function metresBetween(
+  centre: { readonly latitude: number; readonly longitude: number },
+  longitude: number,
+  latitude: number,
+): number {
+  const east = sine(((longitude - centre.longitude) * radiansPerDegree) / 2);
+  const north = sine(((latitude - centre.latitude) * radiansPerDegree) / 2);
+  const cosines = cosine(latitude * radiansPerDegree) * cosine(centre.latitude * radiansPerDegree);
+  return 2 * earthRadiusMetres * arcsine(Math.min(1, Math.sqrt(north * north + cosines * east * east)));
 }

@@ -1,5 +1,6 @@
 // Ids in an order that their owner defines: a list of sorted blocks. Adding and removing take a binary search and a move within one block.
 
+import { firstWhere } from "../../base/binary-search.ts";
 import type { Budget } from "../../base/budget.ts";
 import type { Sliced } from "../../base/slices.ts";
 import type { Image } from "./image.ts";
@@ -75,21 +76,13 @@ export class OrderedIds {
   /** The place of the first id for which `isBefore` is false. */
   find(isBefore: (id: number) => boolean): Place {
     const blocks = this.#blocks;
-    let block = 0;
-    for (let high = blocks.length - 1; block < high;) {
-      const middle = (block + high) >>> 1;
-      const { ids, count } = blocks[middle]!;
-      if (isBefore(ids[count - 1]!)) block = middle + 1;
-      else high = middle;
-    }
+    const block = firstWhere(
+      0,
+      blocks.length - 1,
+      (at) => !isBefore(blocks[at]!.ids[blocks[at]!.count - 1]!),
+    );
     const { ids, count } = blocks[block]!;
-    let offset = 0;
-    for (let high = count; offset < high;) {
-      const middle = (offset + high) >>> 1;
-      if (isBefore(ids[middle]!)) offset = middle + 1;
-      else high = middle;
-    }
-    return { block, offset };
+    return { block, offset: firstWhere(0, count, (at) => !isBefore(ids[at]!)) };
   }
 
   /** How many ids are in `[from, to)`. O(blocks between them). */

@@ -1,11 +1,9 @@
 // The languages of texts, and the forms by which different words match each other: stems and phonetic codes. The libraries are loaded
 // when they are first needed. Words are byte strings in lower case.
 
-import { textOf } from "../../base/byte-strings.ts";
+import { textOf, utf8Of } from "../../base/byte-strings.ts";
 import { lazily } from "../../base/lazily.ts";
 import { isUtf8 } from "../../values/json/utf8.ts";
-import { bytesIn } from "../words.ts";
-import { simplified } from "./simplified-chinese.ts";
 
 /** Redis' languages, except Tagalog, for which Snowball has no stemmer. Indexes store positions in this list, and sets of them in 32 bits. */
 export const languages = [
@@ -60,10 +58,10 @@ export function languageNamed(name: string): Language | null {
 /** In Chinese it is the word in simplified characters, and null for a word that has only ASCII. */
 export function stemOf(word: string, language: Language): string | null {
   if (language === "chinese")
-    return /[\x80-\xff]/.test(word) && isUtf8(word) ? bytesIn(simplified(textOf(word))) : null;
+    return /[\x80-\xff]/.test(word) && isUtf8(word) ? utf8Of(simplified(textOf(word))) : null;
   if (word.length > wordBytesMax) return word;
   if (language === "english") return word.length < 3 ? word : english().stem(word);
-  return isUtf8(word) ? bytesIn(snowball().stemIn(language, textOf(word))) : word;
+  return isUtf8(word) ? utf8Of(snowball().stemIn(language, textOf(word))) : word;
 }
 
 /** The primary code of Double Metaphone; "" for a word that has none, such as a number. */
@@ -71,4 +69,16 @@ export function soundOf(word: string): string {
   if (word.length > wordBytesMax) return "";
   const [primary] = metaphone().doubleMetaphone(textOf(word));
   return primary.slice(0, soundLength);
+}
+
+/** Only the pairs of the Basic Multilingual Plane, so that a text keeps its length. The library separates pairs by `|`. */
+const simplifiedCharacters = lazily((): ReadonlyMap<string, string> => {
+  const table: { readonly default: string } = require("opencc-js/dict/TSCharacters");
+  const pairs = table.default.split("|").filter((pair) => pair.length === 3);
+  return new Map(pairs.map((pair) => [pair[0]!, pair[2]!]));
+});
+
+/** Replaces traditional Chinese characters in a Unicode string by simplified ones, by the table of OpenCC. The length stays the same. */
+export function simplified(text: string): string {
+  return text.replace(/\p{Script=Han}/gu, (character) => simplifiedCharacters().get(character) ?? character);
 }

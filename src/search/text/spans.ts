@@ -1,11 +1,10 @@
 // The words of a text with their places in it. Chinese has no spaces between its words, so the dictionary of ICU finds them.
 
-import { textOf } from "../../base/byte-strings.ts";
+import { textOf, utf8Of } from "../../base/byte-strings.ts";
 import { lazily } from "../../base/lazily.ts";
 import { isUtf8 } from "../../values/json/utf8.ts";
-import { bytesIn, lowerAscii, lowerCase, unescaped, wordEnd } from "../words.ts";
-import type { Language } from "./languages.ts";
-import { simplified } from "./simplified-chinese.ts";
+import { lowerAscii, lowerCase, unescaped, wordEnd } from "../words.ts";
+import { type Language, simplified } from "./languages.ts";
 
 /** `[from, to)` in bytes. */
 export interface Span {
@@ -43,12 +42,12 @@ function* piecesOf(bytes: string): Generator<readonly [piece: string, isWord: bo
   const text = textOf(bytes);
   let end = 0;
   for (const { 0: run, 1: han, index } of text.matchAll(chineseRuns)) {
-    if (index > end) yield [bytesIn(text.slice(end, index)), false];
+    if (index > end) yield [utf8Of(text.slice(end, index)), false];
     end = index + run.length;
-    if (han === undefined) yield [bytesIn(run), true];
+    if (han === undefined) yield [utf8Of(run), true];
     // The simplified text is divided, so that both scripts have the same words.
     else
       for (const { segment, index: from } of segmenter().segment(simplified(han)))
-        yield [bytesIn(han.slice(from, from + segment.length)), true];
+        yield [utf8Of(han.slice(from, from + segment.length)), true];
   }
 }

@@ -3,9 +3,10 @@
 // gets the cluster-wide options, once.
 
 import { inheritArgs } from "../../commands/server/settings.ts";
-import { changesAfter, defineCommand } from "../entries/definition-entries.ts";
 import { isSearchKind } from "../../keyspace/definitions.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
+import { changesAfter, defineCommand, definitionWords } from "../entries/definition-entries.ts";
 import type { ShardId } from "../state/slot-table.ts";
 import { askAs, type LeadingMember, ownClientOf } from "../../node/requests/own-call.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
@@ -38,6 +39,7 @@ const olderRetryMs = 10_000;
 /** A warning is logged when a shard has had outdated users for this long. */
 const warningMs = 10_000;
 
+/** One for each member. */
 export class DefinitionGossip {
   readonly #options: DefinitionGossipOptions;
   readonly #syncs = new Map<ShardId, SyncState>();
@@ -166,4 +168,51 @@ export class DefinitionGossip {
       : "none of its nodes has accepted the update";
     logger.warning(`Shard ${id} still has outdated ACL users and functions: ${reason}`);
   }
+}
+
+interface DefinitionPushOptions extends Pick<ShardEnvironment, "clock" | "config"> {
+  readonly calls: ShardCalls;
+}
+
+const pushRetryMs = 250;
+
+/**
+ * Sends changed users to all other shards before the client that changed them gets its reply. The leader's gossip sends them too; a change
+ * that arrives twice has no effect. `done` is told whether all shards have committed them within `leader-wait-timeout`. False, without a
+ * call, if there is nothing to send.
+ */
+export function pushUsers(
+  { calls, clock, config }: DefinitionPushOptions,
+  keyspace: Keyspace,
+  names: readonly string[],
+  done: (isEverywhere: boolean) => void,
+): boolean {
+  const { shard } = keyspace;
+  const words = names.flatMap((name) => definitionWords(keyspace, "user", name));
+  if (shard === null || shard.remoteShards.size === 0 || words.length === 0) return false;
+  const args = [defineCommand.name, "hear", ...words];
+  const open = new Set(shard.remoteShards.keys());
+  const timer = clock.after(
+    Math.max(config.get("leader-wait-timeout"), config.get("election-timeout")),
+    () => {
+      open.clear();
+      done(false);
+    },
+  );
+  // A node that hangs must not use up the time, so each round begins with another node and does not wait for the round before.
+  const send = (round: number): void => {
+    for (const id of open) {
+      const nodes = shard.remoteShards.get(id)?.nodes ?? [];
+      const first = round % Math.max(1, nodes.length);
+      const call = { shardId: id, nodes: [...nodes.slice(first), ...nodes.slice(0, first)], args };
+      calls.relay(call, (answer) => {
+        if ((answer === null && shard.remoteShards.has(id)) || !open.delete(id) || open.size > 0) return;
+        timer.cancel();
+        done(true);
+      });
+    }
+    if (open.size > 0) clock.after(pushRetryMs, () => send(round + 1));
+  };
+  send(0);
+  return true;
 }

@@ -13,12 +13,22 @@ import type { ShardId } from "../state/slot-table.ts";
 import { Request, type Requester } from "../../node/requests/request.ts";
 import { callerOf } from "../../node/requests/write-admission.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
+import type { RemoteShardProxy } from "./remote-shard-proxy.ts";
 import { isTransient, isUnknownOutcome, type ShardCall, type ShardReply } from "./shard-calls.ts";
 import type { LeadingMember } from "../../node/requests/own-call.ts";
 
+/** The part of `Sharding` that routes and holds requests. */
+export interface ShardRouting {
+  readonly proxy: RemoteShardProxy;
+  readonly holdRefusal: string | null;
+  holds(request: Request): boolean;
+}
+
 export interface ForwardedCallsOptions extends Pick<ShardEnvironment, "clock" | "commands" | "executedFor"> {
   readonly member: LeadingMember &
-    Pick<ShardMember, "followerReads" | "id" | "proxyOrigin" | "replica" | "sharding" | "wake">;
+    Pick<ShardMember, "followerReads" | "id" | "proxyOrigin" | "replica" | "wake"> & {
+      readonly sharding: ShardRouting;
+    };
 }
 
 const noReply = `-${errors.timeoutNoReply}\r\n`;

@@ -18,7 +18,6 @@ import type { UnheardAnswers } from "../../node/requests/unheard-answers.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Member, NodeId } from "../../raft/types.ts";
-import type { Sharding } from "./sharding.ts";
 import type { MigrationLimits } from "./stepwise-copy.ts";
 
 /** The part of a cluster member that sharding uses. */
@@ -32,7 +31,6 @@ export interface ShardMember extends LeadingMember {
   /** The current leader, or the last one known. */
   readonly lastLeaderId: NodeId;
   readonly members: readonly Member[];
-  readonly sharding: Sharding;
   readonly catchUp: CatchUp;
   readonly followerReads: FollowerReads;
   readonly proxyOrigin: ProxyOrigin;

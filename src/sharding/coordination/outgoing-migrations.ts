@@ -11,9 +11,8 @@ import { confirmState } from "../../node/replica/read-barrier.ts";
 import { askAs, type LeadingMember, ownClientOf } from "../../node/requests/own-call.ts";
 import type { Request } from "../../node/requests/request.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
-import { MigrationDriver } from "./migration-driver.ts";
 import { ConnectionPool } from "../../node/requests/connection-pool.ts";
-import { type MigrationWork, pauseMsAfter } from "./migration-pace.ts";
+import { MigrationDriver, type MigrationWork, pauseMsAfter } from "./migration-driver.ts";
 import { defaultMigrationLimits } from "./stepwise-copy.ts";
 import type { ShardCalls } from "./shard-calls.ts";
 

@@ -20,13 +20,13 @@ import {
 import { relayedCommand } from "../entries/spreading.ts";
 import { requeueCommand } from "../../commands/waiting/requeue.ts";
 import type { Requeued } from "../../node/requests/unheard-answers.ts";
+import { DefinitionGossip, pushUsers } from "./definition-gossip.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { TransportOptions } from "../../peer/transport-options.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { Request } from "../../node/requests/request.ts";
 import { AllShards } from "./all-shards.ts";
-import { DefinitionGossip } from "./definition-gossip.ts";
 import { LostShardWatch } from "./lost-shard-watch.ts";
 import { RemoteShardProxy } from "./remote-shard-proxy.ts";
 import { OutgoingMigrations } from "./outgoing-migrations.ts";
@@ -36,7 +36,6 @@ import { AbandonedMigrations } from "./abandoned-migrations.ts";
 import { ShardGossiper } from "./shard-gossip.ts";
 import { newShardCalls, type ShardCalls } from "./shard-calls.ts";
 import { ForwardedCalls } from "./forwarded-calls.ts";
-import { pushUsers } from "./definition-push.ts";
 import { hasRemoteShards } from "../state/sharded-cluster.ts";
 import { isForOwnSlot } from "./slot-admission.ts";
 import { SubscriberGossip } from "./subscriber-gossip.ts";
@@ -44,7 +43,7 @@ import { SubscriberGossip } from "./subscriber-gossip.ts";
 export interface ShardingOptions extends ShardEnvironment {
   /** Held commands may continue. */
   readonly slotsReopened: () => void;
-  readonly member: ShardMember;
+  readonly member: ShardMember & { readonly sharding: Sharding };
   readonly linkOptions: TransportOptions;
   /** The feature level of this build. */
   readonly featureLevel: number;

@@ -10,6 +10,7 @@
 
 import { recordGarbage } from "../../base/command-garbage.ts";
 import type { RandomState } from "../../base/random.ts";
+import { isReplayable } from "../../engine/slots/key-journal.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
@@ -25,7 +26,6 @@ import { nobody } from "../../engine/call.ts";
 import { Execution } from "../../engine/execution.ts";
 import { levelToAccept, readPiece } from "./key-copies.ts";
 import { defaultLimits, type Limits } from "../../keyspace/limits.ts";
-import { isReplayable } from "../../engine/slots/replayed-calls.ts";
 
 export type SectionKind = "keys" | "chunks" | "replay" | "emptied";
 

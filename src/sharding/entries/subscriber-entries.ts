@@ -1,6 +1,7 @@
 // RAFT.LISTENERS: another shard tells how many of its clients subscribe to channels and patterns.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { orNull } from "../../base/or-null.ts";
 import { guaranteesLevel } from "../../base/version.ts";
 import { dataCommand } from "../../engine/command.ts";
 import { type RemoteCount, remoteKinds, type SubscriberUpdate } from "../../keyspace/remote-subscribers.ts";
@@ -37,13 +38,8 @@ export const listenersCommand = dataCommand({
 
 /** Null for what `listenersArgs` has not written. */
 function countsIn(text: string): readonly RemoteCount[] | null {
-  try {
-    const counts: unknown = JSON.parse(text);
-    return Array.isArray(counts) && counts.every(isCount) ? counts : null;
-  } catch (error) {
-    if (error instanceof SyntaxError || error instanceof RangeError) return null;
-    throw error;
-  }
+  const counts: unknown = orNull(() => JSON.parse(text), SyntaxError, RangeError);
+  return Array.isArray(counts) && counts.every(isCount) ? counts : null;
 }
 
 function isCount(value: unknown): value is RemoteCount {

@@ -11,7 +11,6 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { takeoverLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Reply } from "../../resp/reply.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { openTransactionWords } from "../state/in-doubt.ts";
 import type { LostShard } from "../state/lost-shard.ts";
@@ -21,6 +20,7 @@ import type { ShardId } from "../state/slot-table.ts";
 import { type Survey, surveyOf } from "../state/takeover-plan.ts";
 import { declareLost, isNewLoss, isReplaced, replace } from "../state/takeover.ts";
 import { type Command, dataCommand } from "../../engine/command.ts";
+import { answerTexts } from "./cross-shard/parts.ts";
 import { allDefinitionWords } from "./definition-entries.ts";
 import { shardEntryFacts } from "./facts.ts";
 import { gossipArgs, gossipOf, stopReplacedShard } from "./shard-entries.ts";
@@ -41,10 +41,10 @@ export const takeoverCommand = dataCommand({
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
     if (isReplaced(shard)) return word === "bar" ? reply.ok() : reply.error(shardErrors.shardReplaced);
     if (shard.shardedClusterId !== shardedClusterId) return reply.error(shardErrors.otherShardedCluster);
-    if (word === "survey") return replyWith(reply, surveyWords(surveyOf(shard)));
-    if (word === "definitions") return replyWith(reply, allDefinitionWords(keyspace));
+    if (word === "survey") return answerTexts(reply, surveyWords(surveyOf(shard)));
+    if (word === "definitions") return answerTexts(reply, allDefinitionWords(keyspace));
     if (word === "transactions" && keyspace.rules.spansSlots)
-      return replyWith(reply, openTransactionWords(shard.transactions));
+      return answerTexts(reply, openTransactionWords(shard.transactions));
     shard.nowMs = keyspace.clockMs;
     if (word === "replace") {
       const [successor, ...owners] = gossipsOf(rest) ?? [];
@@ -113,11 +113,6 @@ function gossipsOf(words: readonly string[]): readonly ShardGossip[] | null {
     all.push(gossip);
   }
   return all;
-}
-
-function replyWith(reply: Reply, texts: readonly string[]): void {
-  reply.array(texts.length);
-  for (const text of texts) reply.bulk(text);
 }
 
 export const takeoverEntryCommands: readonly Command[] = [takeoverCommand];

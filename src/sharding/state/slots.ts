@@ -68,3 +68,8 @@ export function rangesOf(has: (slot: number) => boolean): readonly SlotRange[] {
 export function overlap(one: readonly SlotRange[], other: readonly SlotRange[]): boolean {
   return one.some((a) => other.some((b) => a.first <= b.last && b.first <= a.last));
 }
+
+/** How many slots the ranges have. */
+export function countOfSlots(slots: readonly SlotRange[]): number {
+  return slots.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+}

@@ -4,8 +4,7 @@
 
 import { closeSync, constants, fstatSync, openSync, readdirSync } from "node:fs";
 import { attempt, type Disk, DiskError, type DiskFile, type DiskLock, unlessMissing } from "./disk.ts";
-import { readFully } from "./read-fully.ts";
-import { lockFileShared } from "./system-lock.ts";
+import { lockFileShared, readFully } from "./system-calls.ts";
 
 /** A pipe under the name of a file would wait for somebody to write into it, but for O_NONBLOCK. */
 const readOnly = constants.O_RDONLY | constants.O_NONBLOCK;

@@ -1,4 +1,4 @@
-// The real disk: Node's file calls, Bun's mmap, and flock (system-lock.ts). What must not be known here: what the files
+// The real disk: Node's file calls, Bun's mmap, and flock (system-calls.ts). What must not be known here: what the files
 // mean. Four facts of Linux this leans on: a shared mapping and pwrite see the same page cache, so a write shows in the
 // mapping at once; a name can be unlinked while mapped, but shortening a mapped file kills the process on the next
 // access; after a failed fdatasync the dirty pages count as clean, so trying again proves nothing; and that failure is
@@ -37,8 +37,7 @@ import {
   type SyncEnded,
   unlessMissing,
 } from "./disk.ts";
-import { readFully } from "./read-fully.ts";
-import { lockFile } from "./system-lock.ts";
+import { lockFile, readFully } from "./system-calls.ts";
 import { zeros } from "./zeros.ts";
 
 /** Files are private to the user who runs the server. */

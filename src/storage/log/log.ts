@@ -26,7 +26,6 @@
 
 import { assert } from "../../base/assert.ts";
 import type { Entry, LogIndex, LogView, MembershipRecord, NodeId, Term } from "../../raft/types.ts";
-import { commandBytes, reservedBytesOf, isControl, sizeWithReserve } from "./reserved-space.ts";
 import { completed, type Sliced } from "../../base/slices.ts";
 import { type Disk, DiskError, failureOf, type SyncEnded } from "../disk/disk.ts";
 import { logMissing } from "../errors.ts";
@@ -35,10 +34,20 @@ import { type ChainPoint, chainStart, recordSizeBytes } from "./record.ts";
 import { paddedBytes, RecordWriter } from "./record-writer.ts";
 import { type RecoveredLog, type RecoveryReport, recoverLog } from "./recovery.ts";
 import { makeSegment } from "./segment-files.ts";
-import { checkedSegmentSize, Segment, segmentHeader, segmentHeaderBytes, segmentName } from "./segment.ts";
 import { SegmentNaming } from "./segment-naming.ts";
 import { SegmentRow } from "./segment-row.ts";
 import { RemovedFiles } from "../disk/removed-files.ts";
+import {
+  checkedSegmentSize,
+  commandBytes,
+  isControl,
+  reservedBytesOf,
+  Segment,
+  segmentHeader,
+  segmentHeaderBytes,
+  segmentName,
+  sizeWithReserve,
+} from "./segment.ts";
 import { SpareSegment } from "./spare-segment.ts";
 import { TruncationIntent } from "./truncation-intent.ts";
 

@@ -42,12 +42,8 @@ export function decodeMembership(body: Uint8Array): Membership | null {
   if (!Array.isArray(value) || value.length < 2 || value.length > 4) return null;
   const [rawMembers, rawIds, level, rawSkip]: unknown[] = value;
   if (!Array.isArray(rawMembers) || !Array.isArray(rawIds) || !rawIds.every(isNodeId)) return null;
-  const members: Member[] = [];
-  for (const raw of rawMembers) {
-    const member = memberOf(raw);
-    if (member === null) return null;
-    members.push(member);
-  }
+  const members = rawMembers.map(memberOf);
+  if (!members.every((member) => member !== null)) return null;
   if (value.length === 2) return { members, usedIds: rawIds };
   if (typeof level !== "number" || level <= 1) return null;
   if (value.length === 3) return { members, usedIds: rawIds, level };

@@ -11,9 +11,8 @@ import {
   recordHeaderBytes,
   sealRecord,
 } from "./record.ts";
-import { isControl, reservedBytesOf } from "./reserved-space.ts";
 import type { SegmentRow } from "./segment-row.ts";
-import type { Segment } from "./segment.ts";
+import { isControl, reservedBytesOf, type Segment } from "./segment.ts";
 
 /** Room to put small records together, for one append at a time. */
 const scratch = new Uint8Array(256 * 1024);

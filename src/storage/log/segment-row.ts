@@ -2,6 +2,7 @@
 // segments), the runs of terms, the memberships. It answers all reads of the log, and knows nothing of writing.
 
 import { assert } from "../../base/assert.ts";
+import { firstWhere } from "../../base/binary-search.ts";
 import type { Entry, LogIndex, Membership, MembershipRecord, Term } from "../../raft/types.ts";
 import { LogDamagedError } from "../errors.ts";
 import {
@@ -17,7 +18,6 @@ import {
   termAt,
 } from "./record.ts";
 import { type Segment, segmentHeaderBytes } from "./segment.ts";
-import { TermRuns } from "./term-runs.ts";
 
 /** The entries of a log; see the file's header. There is always at least one segment, the last one may be empty. */
 export class SegmentRow {
@@ -95,14 +95,7 @@ export class SegmentRow {
   /** The least index from which on the entries up to `to` hold at most `sizeBytesMax` bytes together; at most `to + 1`. */
   firstIndexWithin(to: LogIndex, sizeBytesMax: number): LogIndex {
     const wantedBytes = this.sizeBytesAfter(to) + sizeBytesMax;
-    let low = this.firstIndex - 1;
-    let high = to;
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if (this.sizeBytesAfter(middle) <= wantedBytes) high = middle;
-      else low = middle + 1;
-    }
-    return low + 1;
+    return firstWhere(this.firstIndex - 1, to, (index) => this.sizeBytesAfter(index) <= wantedBytes) + 1;
   }
 
   /** `index` in `[firstIndex - 1, lastIndex]`. O(1) in the newest term. */
@@ -272,5 +265,56 @@ export class SegmentRow {
       else high = middle;
     }
     return low;
+  }
+}
+
+/** The terms of a log's entries, as runs: a term covers thousands of entries, so one pair of numbers a term is enough. */
+class TermRuns {
+  /** First index of each run, ascending; the first one stands for the entry before the log. */
+  readonly #firsts: LogIndex[];
+  readonly #terms: Term[];
+
+  constructor(index: LogIndex, term: Term) {
+    this.#firsts = [index];
+    this.#terms = [term];
+  }
+
+  /** Notes the term of the next entry. */
+  push(index: LogIndex, term: Term): void {
+    const last = this.#terms[this.#terms.length - 1] as Term;
+    if (term === last) return;
+    assert(term > last, "terms that never go back along the log");
+    this.#firsts.push(index);
+    this.#terms.push(term);
+  }
+
+  /** Forgets the entries after `index`. */
+  truncateAfter(index: LogIndex): void {
+    let length = this.#firsts.length;
+    while (length > 1 && (this.#firsts[length - 1] as LogIndex) > index) length--;
+    this.#firsts.length = length;
+    this.#terms.length = length;
+  }
+
+  /** Forgets the entries before `index`, which is covered. */
+  dropBefore(index: LogIndex): void {
+    let count = 0;
+    while (count + 1 < this.#firsts.length && (this.#firsts[count + 1] as LogIndex) <= index) count++;
+    this.#firsts.splice(0, count);
+    this.#terms.splice(0, count);
+  }
+
+  /** O(1) in the newest term, else O(log terms). */
+  termAt(index: LogIndex): Term {
+    let low = 0;
+    let high = this.#firsts.length - 1;
+    if (index >= (this.#firsts[high] as LogIndex)) return this.#terms[high] as Term;
+    // The run is in [low, high).
+    while (low + 1 < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#firsts[middle] as LogIndex) <= index) low = middle;
+      else high = middle;
+    }
+    return this.#terms[low] as Term;
   }
 }

@@ -20,8 +20,9 @@
 // end of the log is where the zeros begin, and a record's padding need not be written.
 
 import { assert } from "../../base/assert.ts";
+import { firstWhere } from "../../base/binary-search.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
-import type { LogIndex } from "../../raft/types.ts";
+import type { Entry, LogIndex } from "../../raft/types.ts";
 import type { DiskFile } from "../disk/disk.ts";
 import { newerFormat, rejoinAdvice, StorageError } from "../errors.ts";
 import { checkOwner, type Owner, readOwner, writeOwner } from "../owner.ts";
@@ -201,14 +202,7 @@ export class Segment {
 
   /** The greatest index whose record ends at or before `offset`; `firstIndex - 1` when none does. O(log entries). */
   lastIndexEndingBy(offset: number): LogIndex {
-    let low = this.firstIndex - 1;
-    let high = this.lastIndex;
-    while (low < high) {
-      const middle = Math.ceil((low + high) / 2);
-      if (this.endOf(middle) <= offset) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return firstWhere(this.firstIndex, this.lastIndex + 1, (index) => this.endOf(index) > offset) - 1;
   }
 
   /** Takes the next record in, which has been written at the end and takes `sizeBytes`. */
@@ -286,4 +280,31 @@ function wrongSize(path: string, finding: string): StorageError {
     `${path} ${finding}: the file was truncated or extended, and entries may be lost. If there is an intact copy, ` +
       `put it back. ${rejoinAdvice}`,
   );
+}
+
+// The room at the end of each segment that commands may not use: it is kept for control entries, so that a node whose disk is
+// full can still be elected, and members can come and go.
+
+/** Or an eighth of a small segment: more than a thousand elections, or as many changes of membership as a cluster sees in years. */
+const reservedBytesMax = 64 * 1024;
+
+/** Whether `entry` is no command of clients and may use the room kept for such. */
+export function isControl({ kind }: Entry): boolean {
+  return kind === "empty" || kind === "membership";
+}
+
+/** Bytes at the end of a segment of `sizeBytes` that commands may not use. */
+export function reservedBytesOf(sizeBytes: number): number {
+  return Math.min(reservedBytesMax, Math.floor(sizeBytes / 64) * 8);
+}
+
+/** Bytes free for records of commands. */
+export function commandBytes(segment: Segment): number {
+  return segment.roomBytes - reservedBytesOf(segment.sizeBytes);
+}
+
+/** The least size of a segment that commands may fill up to `filledBytes`. */
+export function sizeWithReserve(filledBytes: number): number {
+  // For each 56 bytes 8 more: what commands leave free is an eighth of it all.
+  return filledBytes + Math.min(reservedBytesMax, Math.ceil(filledBytes / 56) * 8);
 }

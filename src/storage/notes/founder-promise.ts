@@ -13,11 +13,9 @@ const fileName = "promise";
 /** The founder's address, `host:port`; "" when nothing was promised. Throws StorageError when the file is damaged or newer. */
 export function readFounderPromise(disk: Disk, directory: string): string {
   const path = founderPromisePath(directory);
-  const fields = readNote(disk, path, damaged(path));
-  if (fields === null) return "";
-  const { founder } = fields;
-  if (typeof founder !== "string") throw damaged(path);
-  return founder;
+  return (
+    readNote(disk, path, damaged(path), ({ founder }) => (typeof founder === "string" ? founder : null)) ?? ""
+  );
 }
 
 /** Writes or replaces the promise, durably on return. */

@@ -40,17 +40,13 @@ export function writeIdentity(disk: Disk, directory: string, identity: Identity)
 /** Throws StorageError when the file is missing, damaged or newer. */
 export function readIdentity(disk: Disk, directory: string): Identity {
   const path = identityPath(directory);
-  const fields = readNote(disk, path, damaged(path));
-  if (fields === null) {
-    throw new StorageError(
-      "IDENTITY_MISSING",
-      path,
-      `${path} is missing, so the node that owns the log in ${directory} is unknown. ${rejoinAdvice}`,
-    );
-  }
-  const identity = identityOf(fields);
-  if (identity === null) throw damaged(path);
-  return identity;
+  const identity = readNote(disk, path, damaged(path), identityOf);
+  if (identity !== null) return identity;
+  throw new StorageError(
+    "IDENTITY_MISSING",
+    path,
+    `${path} is missing, so the node that owns the log in ${directory} is unknown. ${rejoinAdvice}`,
+  );
 }
 
 /** Where the identity is kept in a node's folder. */

@@ -6,6 +6,7 @@
 //
 // A change replaces the file: written under another name, synced, renamed, directory synced.
 
+import { orNull } from "../../base/or-null.ts";
 import type { Disk } from "../disk/disk.ts";
 import { newerFormat, type StorageError } from "../errors.ts";
 
@@ -26,31 +27,29 @@ export function writeNote(disk: Disk, directory: string, name: string, fields: o
   disk.syncDirectory(directory);
 }
 
-/** The fields of the note at `path`, null when there is none. Throws `damaged`, or StorageError when it is newer. */
-export function readNote(disk: Disk, path: string, damaged: StorageError): Record<string, unknown> | null {
+/** What `decode` makes of the note at `path`; null when there is none. Throws `damaged` if `decode` gives null, or StorageError when it is newer. */
+export function readNote<Note>(
+  disk: Disk,
+  path: string,
+  damaged: StorageError,
+  decode: (fields: Record<string, unknown>) => Note | null,
+): Note | null {
   const bytes = disk.read(path);
   if (bytes === null) return null;
   const [line, checksum, ...rest] = new TextDecoder().decode(bytes).split("\n");
   if (line === undefined || checksum !== checksumLine(line) || rest.join("") !== "") throw damaged;
-  const fields = parseObject(line);
+  const fields = fieldsOf(orNull(() => JSON.parse(line), SyntaxError));
   if (fields === null) throw damaged;
   const format = fields["format"];
   if (typeof format === "number" && format > formatVersion) throw newerFormat(path, 0, format);
-  return fields;
+  const note = decode(fields);
+  if (note === null) throw damaged;
+  return note;
 }
 
 /** The fields of `value` if it is an object and no array, else null. */
 export function fieldsOf(value: unknown): Record<string, unknown> | null {
   return typeof value === "object" && value !== null && !Array.isArray(value) ? { ...value } : null;
-}
-
-function parseObject(text: string): Record<string, unknown> | null {
-  try {
-    return fieldsOf(JSON.parse(text));
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
 }
 
 function checksumLine(line: string): string {

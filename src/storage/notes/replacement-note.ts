@@ -31,11 +31,7 @@ export interface ReplacementNote {
 /** Null when there is none. Throws StorageError when it is damaged or newer. */
 export function readReplacementNote(disk: Disk, directory: string): ReplacementNote | null {
   const path = replacementNotePath(directory);
-  const fields = readNote(disk, path, damaged(path));
-  if (fields === null) return null;
-  const note = noteOf(fields);
-  if (note === null) throw damaged(path);
-  return note;
+  return readNote(disk, path, damaged(path), noteOf);
 }
 
 /** Writes or replaces the note, durably on return. */
@@ -72,11 +68,8 @@ function noteOf(fields: Record<string, unknown>): ReplacementNote | null {
   const address = addressOf(fields["address"]);
   if (typeof clusterId !== "string" || typeof finding !== "string" || address === null) return null;
   if (!isNodeId(oldId) || !isNodeId(newId) || !Array.isArray(fields["others"])) return null;
-  const others: Address[] = [];
-  for (const item of fields["others"]) {
-    const other = addressOf(item);
-    if (other === null) return null;
-    others.push(other);
-  }
-  return { clusterId, oldId, newId, address, others, finding };
+  const others = fields["others"].map(addressOf);
+  return others.every((other) => other !== null)
+    ? { clusterId, oldId, newId, address, others, finding }
+    : null;
 }

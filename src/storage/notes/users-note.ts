@@ -44,11 +44,10 @@ export class UsersFile {
 /** Without users when there is none. Throws StorageError when it is damaged or newer. */
 export function readUsersNote(disk: Disk, directory: string): UsersNote {
   const path = usersNotePath(directory);
-  const fields = readNote(disk, path, damaged(path));
-  if (fields === null) return { index: 0, users: [] };
-  const { index, users } = fields;
-  if (typeof index !== "number" || !Array.isArray(users) || !users.every(isNotedUser)) throw damaged(path);
-  return { index, users };
+  const note = readNote(disk, path, damaged(path), ({ index, users }) =>
+    typeof index === "number" && Array.isArray(users) && users.every(isNotedUser) ? { index, users } : null,
+  );
+  return note ?? { index: 0, users: [] };
 }
 
 /** Where the note is kept in a node's folder. */

@@ -7,9 +7,7 @@
 // It has all pages that were in use when it was written, also those that no key of the checkpoint needs.
 
 import type { Place, Places } from "./places.ts";
-import type { Segment } from "./segments.ts";
-
-export type NamedSegment = Pick<Segment, "address" | "number" | "sizeBytes">;
+import type { NamedSegment } from "./segments.ts";
 
 const countBytes = 4;
 const segmentBytes = 24;

@@ -2,8 +2,9 @@
 // gathered in a block, and are read from there until the block is written. A segment is synced, and complete, before a checkpoint names it.
 
 import { type DiskError, type DiskFile, failureOf } from "../disk/disk.ts";
-import type { NamedSegment } from "./manifest.ts";
 import type { TierDirectory } from "./tier-directory.ts";
+
+export type NamedSegment = Pick<Segment, "address" | "number" | "sizeBytes">;
 
 interface Block {
   readonly segment: Segment;

@@ -4,13 +4,12 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress, parseAddress } from "../../config/parse-value.ts";
+import { headlineOf, shardSummaries } from "../../health/summaries.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { archiveLines, archiveSummary } from "../../health/archive-view.ts";
 import { question } from "../../health/cluster-poller.ts";
-import { headlineOf } from "../../health/headline.ts";
 import { type Moment, momentsIn } from "../../health/history.ts";
 import { InfoSections } from "../../health/info-fields.ts";
-import { shardSummaries } from "../../health/shard-summary.ts";
 import { ShardsPoller, type WholeView } from "../../health/shards-poller.ts";
 import type { ConsoleView, Rights, SlowCommand } from "./console-view.ts";
 import type { NodeCalls, Unreachable } from "./node-calls.ts";

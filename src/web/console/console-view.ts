@@ -2,9 +2,8 @@
 
 import type { Election } from "../../health/cluster-poller.ts";
 import type { Finding } from "../../health/finding.ts";
-import type { Headline } from "../../health/headline.ts";
 import type { NodeView } from "../../health/node-view.ts";
-import type { ShardSummary } from "../../health/shard-summary.ts";
+import type { Headline, ShardSummary } from "../../health/summaries.ts";
 
 export interface ConsoleView {
   /** By the clock of the node that was asked. */

@@ -1,8 +1,8 @@
 // Which cluster and shard a node belongs to, and CLUSTER INFO under the names that redis_exporter gives it.
 
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import { clusterFields } from "../../sharding/state/views/shard-views.ts";
 import type { MetricText } from "./metric-text.ts";
-import { clusterFields } from "../../sharding/state/views/cluster-info.ts";
 
 const helpByField: ReadonlyMap<string, string> = new Map([
   ["cluster_state", "1 while every slot has an owner and the node knows its leader."],

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { bytesIn, isShortage, planDrain, planGrowth, sizeOf } from "../../../src/cli/shard/slot-plan.ts";
-import { rangesOf, slotCount, slotsOf } from "../../../src/sharding/state/slots.ts";
+import { bytesIn, isShortage, planDrain, planGrowth } from "../../../src/cli/shard/slot-plan.ts";
+import { rangesOf, countOfSlots, slotCount, slotsOf } from "../../../src/sharding/state/slots.ts";
 
 /** `owners` has the shard of each slot. */
 const shardsOf = (owners, ids) => ids.map((id) => ({ id, slots: rangesOf((slot) => owners[slot] === id) }));
@@ -44,7 +44,7 @@ test("plans keep the shards equal, also when a run is interrupted, and are then 
     carryOut(owners, plan(shardsOf(owners, ids), id, memoryOf(Infinity)));
     expect(plan(shardsOf(owners, ids), id, memoryOf(Infinity))).toEqual([]);
     const sizes = shardsOf(owners, ids)
-      .map(({ slots }) => sizeOf(slots))
+      .map(({ slots }) => countOfSlots(slots))
       .filter(Boolean);
     expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
     return sizes.length;

@@ -1,11 +1,11 @@
 // Indexes one growing document, for each type of field with each of its options: it is added, written again, replaced and deleted. The whole
 // work must be linear in the document, and only a few steps for each byte may fall between two pauses.
 
+import { utf8Of } from "../../../src/base/byte-strings.ts";
 import { stoppedClock } from "../../../src/base/slices.ts";
 import { DocumentSource } from "../../../src/search/document-source.ts";
 import { IndexContents } from "../../../src/search/index-contents.ts";
 import { type Field, fieldFlags, schemaOf } from "../../../src/search/schema.ts";
-import { bytesIn } from "../../../src/search/words.ts";
 import { NodeState } from "../../search/node-state.ts";
 import { range } from "./stored.ts";
 
@@ -17,13 +17,13 @@ const sliceStepsPerByte = { deletion: 0.1, tags: 0.5, usual: 2, path: 5, atOnce:
 const growthMax = 14;
 
 const word = (at) => `w${(at * 7919).toString(36)}ing`;
-const han = (at) => bytesIn(String.fromCharCode(0x4e00 + ((at * 7919) % 6000)));
+const han = (at) => utf8Of(String.fromCharCode(0x4e00 + ((at * 7919) % 6000)));
 const joined = (separator, make) => (n, from) => range(n, (at) => make(from + at)).join(separator);
 const list = (make) => (n, from) => range(n, (at) => make(from + at));
 const oneValue = {
   "one word": (n, from) => `${from}${"Ab".repeat(4 * n)}`,
   "one word of escapes": (n, from) => `${from}${"\\-".repeat(4 * n)}`,
-  "one word beyond ASCII": (n, from) => `${from}${bytesIn("ßΣ").repeat(2 * n)}`,
+  "one word beyond ASCII": (n, from) => `${from}${utf8Of("ßΣ").repeat(2 * n)}`,
   "one word that is not UTF-8": (n, from) => `${from}\xff${"Ab".repeat(4 * n)}`,
 };
 const vectorOptions = "6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2";

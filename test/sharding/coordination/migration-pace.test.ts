@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { pauseMsAfter } from "../../../src/sharding/coordination/migration-pace.ts";
+import { pauseMsAfter } from "../../../src/sharding/coordination/migration-driver.ts";
 
 function shareOfCopying(tookMs: number, hasClients: boolean): number {
   return tookMs / (tookMs + pauseMsAfter("copying", tookMs, hasClients));

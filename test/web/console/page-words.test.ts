@@ -1,7 +1,7 @@
 // What somebody reads on the page who knows nothing but that writes fail.
 
 import { expect, test } from "bun:test";
-import { headlineOf } from "../../../src/health/headline.ts";
+import { headlineOf } from "../../../src/health/summaries.ts";
 import { textOf } from "../../../src/web/console/page/dom.ts";
 import { findingsView, headlineView } from "../../../src/web/console/page/overview.ts";
 import { type MadeUpNode, nowMs, seen, well } from "../../health/made-up-cluster.ts";

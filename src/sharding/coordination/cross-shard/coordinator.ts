@@ -30,8 +30,10 @@ import { hasRemoteShards } from "../../state/sharded-cluster.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import type { Request, Requester } from "../../../node/requests/request.ts";
 import type { ShardEnvironment, ShardMember } from "../member.ts";
+import type { RemoteShardProxy } from "../remote-shard-proxy.ts";
 import { allKeysReaders } from "./all-keys.ts";
 import { ConflictQueue } from "./conflict-queue.ts";
+import { awaitShardLevels, awaitSlotOwners } from "./gossip-waits.ts";
 import { MessageWaits } from "./message-waits.ts";
 import { PipelineBatches } from "./pipeline-batches.ts";
 import { runScript } from "./script-runs.ts";
@@ -41,8 +43,6 @@ import type { Blocking } from "./blocked-places.ts";
 import { runBlocking } from "./blocking.ts";
 import { timeoutAtOf, type Session, type SessionClient } from "./session.ts";
 import type { ShardCalls } from "../shard-calls.ts";
-import { awaitShardLevels } from "./shard-levels.ts";
-import { awaitSlotOwners } from "./slot-owners.ts";
 import { runSort } from "./sorting.ts";
 import type { CrossShardCounts } from "./status.ts";
 import { runTransaction } from "./transaction.ts";
@@ -51,7 +51,9 @@ export interface CoordinatorOptions extends Pick<
   ShardEnvironment,
   "clock" | "commands" | "config" | "random"
 > {
-  readonly member: Pick<ShardMember, "catchUp" | "replica" | "sharding" | "unheard">;
+  readonly member: Pick<ShardMember, "catchUp" | "replica" | "unheard"> & {
+    readonly sharding: { readonly proxy: RemoteShardProxy };
+  };
   readonly calls: ShardCalls;
 }
 

@@ -45,7 +45,7 @@ export interface Session extends Pick<ShardEnvironment, "clock" | "commands" | "
   readonly conflicts: ConflictQueue;
   /** The shards that have not answered a transaction of this node in time, nor any since. */
   readonly silentShards: Set<ShardId>;
-  /** The shards for whose feature level this node has waited (shard-levels.ts). */
+  /** The shards for whose feature level this node has waited (gossip-waits.ts). */
   readonly awaitedShards: Set<ShardId>;
   /** All participants have finished a transaction. */
   finished(home: ShardId, id: string, clockMs: number): void;

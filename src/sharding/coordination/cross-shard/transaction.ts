@@ -25,11 +25,11 @@ import { LockSet } from "../../state/lock-set.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult } from "./attempt.ts";
 import type { Queued } from "./conflict-queue.ts";
+import { awaitSlotOwners } from "./gossip-waits.ts";
 import { Rounds, roundsMax } from "./rounds.ts";
 import { provideScripts } from "./scripts.ts";
 import { ask, timeoutAtOf, pause, rulesOfAllShards, type Session } from "./session.ts";
 import { isTransient, isUnknownOutcome } from "../shard-calls.ts";
-import { awaitSlotOwners } from "./slot-owners.ts";
 import { batchMemberOf, runBatch } from "./transaction-batches.ts";
 import { Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
@@ -229,8 +229,8 @@ class TransactionRun {
 }
 
 /** As `runTransaction` for one command; returns its reply. */
-export function* runCommand(session: Session, call: FoundCall, checked: FoundCall = call): Task<string> {
-  return onlyReplyIn(yield* runTransaction(session, { watched: [], calls: [call] }, [checked]));
+export function* runCommand(session: Session, call: FoundCall): Task<string> {
+  return onlyReplyIn(yield* runTransaction(session, { watched: [], calls: [call] }, [call]));
 }
 
 /** The reply of a command, given that of a transaction which has no other. */

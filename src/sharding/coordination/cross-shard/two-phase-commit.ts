@@ -1,6 +1,7 @@
 // The coordinator's side of one attempt to commit a transaction. It keeps no essential state: if this node dies at any point, the
 // participants ask the home (resolver.ts).
 
+import type { Timer } from "../../../base/clock.ts";
 import { literalPrefixOf } from "../../../base/glob.ts";
 import { randomHex } from "../../../base/random.ts";
 import { callback, startTask, type Task } from "../../../base/task.ts";
@@ -29,12 +30,11 @@ import { needsMemory } from "../../../engine/limits/memory-guard.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errors } from "../../../resp/errors.ts";
 import type { ShardId } from "../../state/slot-table.ts";
+import { isTransient, isUnknownOutcome, type ShardCall, type ShardReply } from "../shard-calls.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf, stepsOf } from "./attempt.ts";
 import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
-import { mayPrepareInParallel, prepareInParallel } from "./parallel-prepare.ts";
 import { idDigits, type Rounds } from "./rounds.ts";
-import { abortOn, ask, askAll, decoded, send, timeoutAtOf } from "./session.ts";
-import { isTransient, isUnknownOutcome, type ShardCall, type ShardReply } from "../shard-calls.ts";
+import { abortOn, ask, askAll, decoded, send, type Session, timeoutAtOf } from "./session.ts";
 
 /** What the attempts of one transaction have found out for the next. */
 export class Findings {
@@ -428,4 +428,45 @@ function knownReplies(
     [home, replies],
     ...byShard.map(([id, own]) => [id, own.map(({ knownReply }) => knownReply!)] as const),
   ]);
+}
+
+// Sends the PREPAREs of a transaction to all its shards at once. That saves a commit's latency for each shard after the first, but takes
+// locks in any order and so can deadlock. A transaction that has some locks and waits too long for the rest therefore gives up, and its
+// node locks shards one after another for a while.
+
+/** The other shards get this long after the first reply, plus twice the time that the first reply took. */
+const graceMs = 10;
+const orderedForMs = 10_000;
+
+/** False for a while after a transaction of this node has given up. */
+function mayPrepareInParallel({ clock, locking }: Session): boolean {
+  return clock.monotonicMs() >= locking.orderedUntilMs;
+}
+
+/** The replies in the order of the calls; null if the transaction has to be aborted on all shards. */
+function prepareInParallel(session: Session, all: readonly ShardCall[]): Task<readonly ShardReply[] | null> {
+  const { clock, locking } = session;
+  const startMs = clock.monotonicMs();
+  return callback((done) => {
+    const replies: ShardReply[] = [];
+    let openCount = all.length;
+    let timer: Timer | null = null;
+    const giveUp = (): void => {
+      if (openCount === 0) return;
+      for (const cancel of cancels) cancel();
+      locking.orderedUntilMs = clock.monotonicMs() + orderedForMs;
+      done(null);
+    };
+    const cancels = all.map((call, at) =>
+      send(session, call, (reply) => {
+        replies[at] = reply;
+        if (--openCount > 0) {
+          timer ??= clock.after(graceMs + 2 * (clock.monotonicMs() - startMs), giveUp);
+          return;
+        }
+        timer?.cancel();
+        done(replies);
+      }),
+    );
+  });
 }

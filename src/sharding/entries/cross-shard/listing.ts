@@ -2,6 +2,7 @@
 
 import { BudgetError } from "../../../base/budget.ts";
 import { matchesGlob } from "../../../base/glob.ts";
+import { orNull } from "../../../base/or-null.ts";
 import type { DataContext } from "../../../engine/context.ts";
 import type { KeysOfShards } from "../../../engine/slots/all-shards-view.ts";
 import { countInSlots } from "../../../engine/slots/slot-keys.ts";
@@ -21,13 +22,11 @@ export function fitsListing(names: readonly NamedKey[]): boolean {
 export function listKeys(context: DataContext, listings: readonly NamedKey[]): KeysOfShards | null {
   const { databases, shard } = context.keyspace;
   const isServed = (slot: number): boolean => shard!.standingOf(slot) === "served";
-  try {
+  const list = (): KeysOfShards | null => {
     const names = [...matchingKeys(context, listings, isServed).take(listingLimits.names + 1)];
     return fitsListing(names) ? { names, counts: databases.map((db) => countInSlots(db, isServed)) } : null;
-  } catch (error) {
-    if (!(error instanceof BudgetError)) throw error;
-    return null;
-  }
+  };
+  return orNull(list, BudgetError);
 }
 
 function* matchingKeys(

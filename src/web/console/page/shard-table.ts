@@ -1,6 +1,6 @@
 // The shards of a cluster that has several, a row each.
 
-import type { ShardSummary } from "../../../health/shard-summary.ts";
+import type { ShardSummary } from "../../../health/summaries.ts";
 import type { ConsoleView } from "../console-view.ts";
 import { h, type Piece } from "./dom.ts";
 import { countText, sizeText } from "./words.ts";

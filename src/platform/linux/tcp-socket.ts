@@ -1,9 +1,9 @@
-// Whether the other end of a connection has closed it, asked of the system: word of that comes with the other events of a turn, and on
-// a busy node that is too late for what is about to be answered. Only Linux tells; elsewhere word has to do.
+// Options and state of a TCP socket that the runtime does not offer. The runtime reports a closed connection only with the other events
+// of a turn, which on a busy node is too late for a reply that is about to be sent. Linux can be asked at any time.
 
-import { dlopen } from "bun:ffi";
 import { lazily } from "../../base/lazily.ts";
-import { fromSystemLibrary } from "../system-library.ts";
+import type { TcpOption } from "../calls.ts";
+import { systemFunctions } from "../system-library.ts";
 
 const tcpProtocol = 6;
 const tcpInfo = 11;
@@ -15,10 +15,7 @@ const anythingReceivedAt = 56;
 const infoBytes = 60;
 
 const openLibrary = lazily(() =>
-  fromSystemLibrary(
-    (name) =>
-      dlopen(name, { getsockopt: { args: ["i32", "i32", "i32", "ptr", "ptr"], returns: "i32" } }).symbols,
-  ),
+  systemFunctions({ getsockopt: { args: ["i32", "i32", "i32", "ptr", "ptr"], returns: "i32" } }),
 );
 
 const info = Buffer.alloc(infoBytes);
@@ -45,4 +42,21 @@ function ask(fileDescriptor: number): boolean {
   if (typeof library === "string") return false;
   infoLength[0] = infoBytes;
   return library.getsockopt(fileDescriptor, tcpProtocol, tcpInfo, info, infoLength) === 0;
+}
+
+/** The numbers of the options on Linux. */
+const options = { probeInterval: 5, probeCount: 6, quickAcknowledgement: 12 } as const;
+
+const openSetter = lazily(() =>
+  systemFunctions({ setsockopt: { args: ["i32", "i32", "i32", "ptr", "u32"], returns: "i32" } }),
+);
+
+const value = new Int32Array(1);
+
+/** Does nothing where the system does not let us. */
+export function setTcpOption(fd: number, option: TcpOption, wanted: number): void {
+  const library = openSetter();
+  if (typeof library === "string") return;
+  value[0] = wanted;
+  library.setsockopt(fd, tcpProtocol, options[option], value, value.byteLength);
 }

@@ -1,8 +1,7 @@
-// The exclusive lock of a data directory: flock(2) on a file, held as long as the file stays open. The system drops it
-// when the process dies, however it dies, so a stale lock cannot exist; the process id inside is for people only. Neither
-// Node nor Bun offers flock, so it is called in the C library.
+// System calls that both real disks need: reading, and the lock of a data directory. The lock is flock(2) on a file, held as long as the
+// file stays open. The system drops it when the process dies, so a stale lock cannot exist; the process id inside is for people only.
 
-import { closeSync, constants, ftruncateSync, openSync, writeSync } from "node:fs";
+import { closeSync, constants, ftruncateSync, openSync, readSync, writeSync } from "node:fs";
 import { platform } from "../../platform/platform.ts";
 import { attempt, codeOf, DiskError, type DiskLock } from "./disk.ts";
 
@@ -41,4 +40,17 @@ function takeLock(fd: number, path: string, kind: "shared" | "exclusive"): boole
   } finally {
     if (!isTaken) closeSync(fd);
   }
+}
+
+/** Fills `into` from `offset` of the open file `fd`; returns how many bytes there were. Throws DiskError. */
+export function readFully(fd: number, path: string, into: Uint8Array, offset: number): number {
+  let filled = 0;
+  while (filled < into.length) {
+    const count = attempt("read", path, () =>
+      readSync(fd, into, filled, into.length - filled, offset + filled),
+    );
+    if (count === 0) break;
+    filled += count;
+  }
+  return filled;
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { PromotedGarbage } from "../../src/server/metrics/promoted-garbage.ts";
+import { PromotedGarbage } from "../../src/server/metrics/old-garbage.ts";
 
 /** After which young collections there is a full one, when each leaves so many megabytes of objects. */
 function turnsOf(megabytes) {

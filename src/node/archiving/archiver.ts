@@ -1,5 +1,5 @@
-// A member's part in the continuous archive. The leader uploads (log-uploader.ts, archive-upkeep.ts). A follower only reads
-// (standby.ts). No write ever waits for any of this.
+// A member's part in the continuous archive. The leader uploads (log-uploader.ts, archive-upkeep.ts). A follower only reads.
+// No write ever waits for any of this.
 
 import { folderName } from "../../archive/object-names.ts";
 import { ShardArchive } from "../../archive/shard-archive.ts";
@@ -9,9 +9,16 @@ import { isPledged, noShardedCluster } from "../../sharding/state/sharded-cluste
 import { LogDamagedError } from "../../storage/errors.ts";
 import { ArchiveProgress, type ArchiveStatus } from "./archive-progress.ts";
 import { ArchiveUpkeep } from "./archive-upkeep.ts";
-import { Alarm, type ArchiverOptions } from "./archiving-context.ts";
+import {
+  Alarm,
+  type ArchiverOptions,
+  type ArchivingContext,
+  minuteMsOf,
+  retried,
+} from "./archiving-context.ts";
 import { LogUploader } from "./log-uploader.ts";
-import { standBy } from "./standby.ts";
+import { ArchiveError } from "../../archive/archive-error.ts";
+import { checkAccess } from "./read-back.ts";
 
 /** One for each member with `archive-url`. */
 export class Archiver {
@@ -143,5 +150,36 @@ export class Archiver {
       if (!(error instanceof LogDamagedError)) throw error;
       this.#options.failed(error);
     }
+  }
+}
+
+// A follower's part in the archive. It lists the archive now and then, so that it keeps the entries that it would have to upload after a
+// failover, and so that a wrong key or directory on this node is reported before it becomes leader.
+
+/** An archive that is behind and has not grown for this long, plus two intervals, is not being written. */
+const stallAllowanceMs = 60_000;
+
+/** Never ends. `listNow` ends the pause between two listings. */
+function* standBy(context: ArchivingContext, listNow: Alarm): Task<void> {
+  const { clock, config, member, progress, shard } = context;
+  let behind: { readonly lastIndex: LogIndex; readonly sinceMs: number } | null = null;
+  function* check(): Task<void> {
+    const catalog = yield* shard.catalogOfEnd();
+    const { lastIndex } = catalog;
+    progress.listed(catalog);
+    yield* checkAccess(shard, catalog);
+    const nowMs = clock.monotonicMs();
+    if (member.replica.stateMachine.appliedIndex <= lastIndex) behind = null;
+    else if (behind?.lastIndex !== lastIndex) behind = { lastIndex, sinceMs: nowMs };
+    else if (nowMs - behind.sinceMs >= stallAllowanceMs + 2 * config.get("archive-interval"))
+      throw new ArchiveError(
+        "NOT_ARCHIVED",
+        `${shard.urlOf("")} still lacks the entries after ${lastIndex}: the leader uploads nothing, or to another place. ` +
+          "With file://, all nodes must share one directory",
+      );
+  }
+  for (;;) {
+    yield* retried(context, "upkeep", check);
+    yield* listNow.wait(minuteMsOf(config));
   }
 }

@@ -15,8 +15,11 @@ import {
   retried,
   snapshotCovering,
   SnapshotUnavailable,
+  type ArchiverOptions,
 } from "./archiving-context.ts";
-import { decodingProblemOf } from "./snapshot-decoding.ts";
+import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
+import { StorageError } from "../../storage/errors.ts";
+import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 
 const uploadIdDigits = 12;
 
@@ -89,4 +92,33 @@ function* upload(
   }
   yield* store(snapshotName(snapshot), bytesOf(String(checksum)));
   return snapshot;
+}
+
+// Decodes a snapshot before it is archived: its checksums do not show a value that no version can load.
+
+/** Decoding so many bytes takes 1 to 10 ms. */
+const bytesPerTurn = 256 * 1024;
+
+/** Why the snapshot at `path` cannot be loaded; null if it can. Keeps one value in memory at a time. Throws DiskError. */
+function* decodingProblemOf({ disk }: Pick<ArchiverOptions, "disk">, path: string): Task<string | null> {
+  const loader = keyLoader(() => undefined, stateParts);
+  let reader: SnapshotReader | null = null;
+  try {
+    const opened = (reader = new SnapshotReader(disk, path));
+    for (let untilOffset = 0; ;) {
+      if (opened.offset >= untilOffset) {
+        yield* callback<void>((done) => opened.readAhead(bytesPerTurn, done));
+        untilOffset = opened.offset + bytesPerTurn;
+      }
+      const chunk = opened.next();
+      if (chunk === null) return null;
+      loader.load(chunk);
+    }
+  } catch (error) {
+    if (error instanceof SnapshotFormatError) return error.message;
+    if (error instanceof StorageError) return error.finding;
+    throw error;
+  } finally {
+    reader?.close();
+  }
 }

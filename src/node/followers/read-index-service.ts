@@ -1,5 +1,5 @@
 // The leader's side of reads on followers (follower-reads.ts): it tells a follower from which state on that may answer. As
-// for its own reads (reads.ts) it must know what is committed, and make sure that it still leads (read-proof.ts). When it cannot tell it says so, and the follower passes its reads on.
+// for its own reads (reads.ts) it must know what is committed, and make sure that it still leads. When it cannot tell it says so, and the follower passes its reads on.
 
 import type { Clock } from "../../base/clock.ts";
 import type { ProxySession } from "../../peer/incoming-link.ts";

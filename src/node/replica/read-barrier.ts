@@ -3,38 +3,9 @@
 
 import { assert } from "../../base/assert.ts";
 import type { CommandTable } from "../../engine/table.ts";
-import { noReply } from "../../resp/no-reply.ts";
-import type { Reply } from "../../resp/reply.ts";
 import type { Replica } from "./replica.ts";
-import { Request, type Requester } from "../requests/request.ts";
-
-class Confirmation implements Requester {
-  readonly reply: Reply = noReply;
-  readonly user = "";
-  readonly noTouch = true;
-  readonly isClosed = false;
-  pendingReads = 0;
-  pendingWrites = 0;
-  batchNumber = 0;
-  pendingProxied = 0;
-  readonly #done: (isConfirmed: boolean) => void;
-
-  constructor(done: (isConfirmed: boolean) => void) {
-    this.#done = done;
-  }
-
-  answered(): void {
-    this.#done(true);
-  }
-
-  takeBack(): void {
-    this.#done(false);
-  }
-
-  answeredByLeader(): void {
-    assert(false, "a read that is answered here");
-  }
-}
+import { OwnCall } from "../requests/own-call.ts";
+import { Request } from "../requests/request.ts";
 
 /**
  * On a leader that can serve: tells `done` once that the state here covers everything acknowledged before this call; false
@@ -48,5 +19,6 @@ export function confirmState(
   // It concerns all keys, so it also waits until those are gone whose deadline has passed.
   const found = commands.lookup(["dbsize"]);
   assert(found.kind === "command" && found.command.scope === "data", "a read of all keys");
-  replica.submitRead(new Request(new Confirmation(done), found.command, ["dbsize"], 0, false));
+  const call = new OwnCall((answer) => done(answer !== null));
+  replica.submitRead(new Request(call, found.command, ["dbsize"], 0, false));
 }

@@ -11,20 +11,22 @@ import type { UsedKeys } from "../../engine/shard-facts.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { lookAheadMax } from "../../keyspace/table/key-table.ts";
 import type { Raft } from "../../raft/raft.ts";
-import type { LogIndex } from "../../raft/types.ts";
+import { type LogIndex, levelOf } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import type { Intake } from "../requests/intake.ts";
 import { ReadBatch, ReadQueue } from "../requests/read-queue.ts";
 import type { RoundWatch } from "../requests/round-watch.ts";
 import type { Request, Requester } from "../requests/request.ts";
-import { type ReadProof, type ReadProofOptions, readProofOf, requestRead } from "./read-proof.ts";
 import { prefetch } from "./key-prefetch.ts";
 import type { StateMachine } from "./state-machine.ts";
 import { readBegan, readEnded } from "../requests/pending-work.ts";
 import { isExpiryPaused } from "../../keyspace/expiry-pause.ts";
 import { OpenQueries, type OpenQueriesOptions } from "./open-queries.ts";
 import { ReadPrefetch, type ReadPrefetchOptions } from "./read-prefetch.ts";
+import { rulesAt } from "../../base/level-rules.ts";
+import type { Logger } from "../../base/logger.ts";
+import type { Config } from "../../config/config.ts";
 
 /** The longest time for answering reads before other work gets its turn, unless a single read takes longer. */
 const answerSliceMs = 10;
@@ -332,4 +334,44 @@ function takeBack(reads: readonly Request[]): void {
 
 function hasExpiredKey(keyspace: Keyspace, { keys }: UsedKeys, nowMs: number): boolean {
   return keys.some(({ dbIndex, key }) => keyspace.isExpiredAt(dbIndex, key, nowMs));
+}
+
+// How a leader proves that it still leads when it answers reads: by the option `quorum-reads`, as far as the cluster and the machine allow
+// that.
+
+/** A confirmation by a majority; the lease grants of a majority; or no proof. */
+export type ReadProof = "majority" | "lease" | "none";
+
+export interface ReadProofOptions {
+  readonly config: Config;
+  readonly raft: Pick<Raft, "membership">;
+  readonly clock: Pick<Clock, "mayStandStill">;
+  readonly logger: Logger;
+}
+
+/**
+ * The proof in effect. `lease` falls back to a majority until all members support leases, and where the monotonic clock can stop while time
+ * passes.
+ */
+export function readProofOf({ config, raft, clock, logger }: ReadProofOptions): () => ReadProof {
+  const wanted = config.watch("quorum-reads");
+  let isTold = false;
+  return () => {
+    const word = wanted();
+    if (word === "no") return "none";
+    if (word === "yes" || !rulesAt(levelOf(raft.membership)).grantsLeases) return "majority";
+    if (clock.mayStandStill !== true) return "lease";
+    if (!isTold)
+      logger.warning(
+        "Using quorum reads despite quorum-reads lease: this machine's clock does not advance while its host suspends it",
+      );
+    isTold = true;
+    return "majority";
+  };
+}
+
+/** Joins a read round of the core, or none: see `Raft.requestRead`. */
+function requestRead(raft: Raft, proof: ReadProof, nowMs: number): number | null {
+  if (proof === "lease") return raft.requestLeasedRead(nowMs);
+  return proof === "majority" ? raft.requestRead(nowMs) : raft.requestTrustedRead(nowMs);
 }

@@ -15,15 +15,14 @@ import { type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
-import { type Disk, DiskError } from "../../storage/disk/disk.ts";
+import { type Disk, DiskError, type DiskFile } from "../../storage/disk/disk.ts";
 import type { SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
 import { confirmState } from "../replica/read-barrier.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Tiering } from "../tier/tiering.ts";
 import type { Compactor } from "./compactor.ts";
 import { type ExportedFile, exportNewest } from "./snapshot-export.ts";
-import { LiveSnapshot } from "./live-snapshot.ts";
-import { RdbFile } from "./rdb-file.ts";
+import { LiveSnapshot, type ChunkFile } from "./live-snapshot.ts";
 import { writeRdb } from "../../rdb/rdb-writer.ts";
 import type { ExportedSnapshot } from "../../engine/ports/snapshots-port.ts";
 
@@ -260,5 +259,46 @@ function openUnnamed(disk: Disk, path: string): ExportedFile {
     return disk.open(path);
   } finally {
     disk.remove(path);
+  }
+}
+
+// A file that Redis loads, for a client that has asked for one.
+
+/** More unsynced bytes would delay the syncs of the log. */
+const syncBytes = 1024 * 1024;
+
+/** Any method may throw DiskError. */
+class RdbFile implements ChunkFile {
+  readonly #file: DiskFile;
+  #sizeBytes = 0;
+  #syncedBytes = 0;
+  #checksum = 0;
+
+  constructor(disk: Disk, path: string) {
+    this.#file = disk.create(path, 0);
+  }
+
+  get isSyncDue(): boolean {
+    return this.#sizeBytes - this.#syncedBytes >= syncBytes;
+  }
+
+  add(chunk: Uint8Array): void {
+    if (chunk.length === 0) return;
+    this.#file.write(chunk, this.#sizeBytes);
+    this.#sizeBytes += chunk.length;
+    this.#checksum = Bun.hash.crc32(chunk, this.#checksum);
+  }
+
+  syncInBackground(done: (error: DiskError | null) => void): void {
+    this.#syncedBytes = this.#sizeBytes;
+    this.#file.syncInBackground(done);
+  }
+
+  end(): SnapshotSize {
+    return { sizeBytes: this.#sizeBytes, checksum: this.#checksum };
+  }
+
+  close(): void {
+    this.#file.close();
   }
 }

@@ -3,8 +3,7 @@
 import { fullGC, gcAndSweep } from "bun:jsc";
 import { bytesLeftBehind } from "../../keyspace/left-behind.ts";
 import { platform } from "../../platform/platform.ts";
-import { OldGarbage } from "./old-garbage.ts";
-import { PromotedGarbage } from "./promoted-garbage.ts";
+import { OldGarbage, PromotedGarbage } from "./old-garbage.ts";
 import { collectYoungGarbage } from "./young-garbage.ts";
 
 /** Bytes. */

@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { ruleLevels } from "../../../src/base/level-rules.ts";
 import { Config } from "../../../src/config/config.ts";
 import { featureLevel } from "../../../src/base/version.ts";
-import { readProofOf } from "../../../src/node/replica/read-proof.ts";
+import { readProofOf } from "../../../src/node/replica/reads.ts";
 import { emptyMembership } from "../../../src/raft/types.ts";
 import { RecordingLogger } from "../../peer/recording-logger.ts";
 

@@ -45,7 +45,7 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "node/replica/read-proof.ts",
+        file: "node/replica/reads.ts",
         find: 'return proof === "majority" ?',
         replace: 'return proof === "majority" && raft.role !== "leader" ?',
       },

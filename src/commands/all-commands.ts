@@ -9,7 +9,9 @@ import { bitCombinationCommands } from "./bitmaps/combining.ts";
 import { bitFieldCommands } from "./bitmaps/fields.ts";
 import { bitSearchCommands } from "./bitmaps/searching.ts";
 import { singleBitCommands } from "./bitmaps/single-bits.ts";
-import { bloomCommands } from "./bloom/commands.ts";
+import { bloomAddingCommands } from "./bloom/adding.ts";
+import { bloomReadingCommands } from "./bloom/reading.ts";
+import { bloomTransferCommands } from "./bloom/transfer.ts";
 import { clientCommands } from "./client/container.ts";
 import { clusterCommands } from "./cluster/container.ts";
 import { clusterScanCommands } from "./cluster/scan.ts";
@@ -18,7 +20,6 @@ import { commandLogCommands } from "./diagnosis/commandlog.ts";
 import { latencyCommands } from "./diagnosis/latency.ts";
 import { slowLogCommands } from "./diagnosis/slowlog.ts";
 import { geoMemberCommands } from "./geo/members.ts";
-import { geoRadiusCommands } from "./geo/radius.ts";
 import { geoSearchCommands } from "./geo/searches.ts";
 import { hashCounterCommands } from "./hashes/counters.ts";
 import { fieldAccessCommands } from "./hashes/field-access.ts";
@@ -160,7 +161,9 @@ export const allCommands: readonly Command[] = [
   ...jsonScalarCommands,
   ...jsonArrayCommands,
   ...jsonInspectionCommands,
-  ...bloomCommands,
+  ...bloomAddingCommands,
+  ...bloomReadingCommands,
+  ...bloomTransferCommands,
   ...suggestionCommands,
   ...searchDefinitionCommands,
   ftSearchCommand,
@@ -201,7 +204,6 @@ export const allCommands: readonly Command[] = [
   ...listMoveCommands,
   ...geoMemberCommands,
   ...geoSearchCommands,
-  ...geoRadiusCommands,
   ...streamEntryCommands,
   ...streamRangeCommands,
   ...streamReadingCommands,

@@ -9,6 +9,7 @@ import { type Command, localCommand } from "../engine/command.ts";
 import type { LocalContext } from "../engine/context.ts";
 import { readDatabaseIndex } from "./database-index.ts";
 import { writeModules } from "./server/built-in-modules.ts";
+import { writePairs } from "./pairs.ts";
 
 /** Redis' rule for names of clients and libraries: printable ASCII without the space. */
 export function isPrintableName(name: string): boolean {
@@ -19,14 +20,18 @@ export function isPrintableName(name: string): boolean {
   return true;
 }
 
+const sessionFacts = {
+  group: "connection",
+  flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+  needsConnection: "for-state",
+} as const;
+
 const hello = localCommand({
+  ...sessionFacts,
   name: "hello",
   summary: "Chooses RESP2 or RESP3, optionally logs in, and describes the server.",
   since: "6.0.0",
   history: [["6.2.0", "Without a version tells about the connection and keeps its protocol."]],
-  group: "connection",
-  flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
-  needsConnection: "for-state",
   syntax: "arguments=[protover:int [AUTH <username password>] [SETNAME clientname]]",
   readsReplicated: (_context, args) => args.some((arg) => arg.toLowerCase() === "auth"),
   isSecret: (args, at) => args.slice(Math.max(2, at - 2), at).some((arg) => arg.toLowerCase() === "auth"),
@@ -74,31 +79,25 @@ function writeHello(context: LocalContext): void {
   const { reply, client } = context;
   const isStandalone = client.followerMode === "standalone";
   reply.map(7);
-  reply.bulk("server");
-  reply.bulk("redis");
-  reply.bulk("version");
-  reply.bulk(redisVersion);
-  reply.bulk("proto");
-  reply.integer(client.protocol);
-  reply.bulk("id");
-  reply.integer(client.id);
-  reply.bulk("mode");
-  reply.bulk(context.config.get("cluster-enabled") && !isStandalone ? "cluster" : "standalone");
-  reply.bulk("role");
-  reply.bulk(context.cluster.leading || isStandalone ? "master" : "replica");
+  writePairs(reply, {
+    server: "redis",
+    version: redisVersion,
+    proto: client.protocol,
+    id: client.id,
+    mode: context.config.get("cluster-enabled") && !isStandalone ? "cluster" : "standalone",
+    role: context.cluster.leading || isStandalone ? "master" : "replica",
+  });
   reply.bulk("modules");
   writeModules(reply);
 }
 
 const auth = localCommand({
+  ...sessionFacts,
   name: "auth",
   summary: "Logs in as a user, by default as the user named default.",
   since: "1.0.0",
   history: [["6.0.0", "Takes a user's name before the password."]],
-  group: "connection",
   complexity: "O(L+P) to hash a password of L bytes and compare it with the user's P hashes",
-  flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
-  needsConnection: "for-state",
   syntax: "[username]@6.0.0 password",
   // The links between nodes must not depend on a leader.
   readsReplicated: ({ server }, args) =>
@@ -157,14 +156,12 @@ const echo = localCommand({
 });
 
 const quit = localCommand({
+  ...sessionFacts,
   name: "quit",
   summary: "Replies OK and disconnects.",
   arity: -1,
   since: "1.0.0",
   deprecated: { since: "7.2.0", replacedBy: "closing the connection" },
-  group: "connection",
-  flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
-  needsConnection: "for-state",
   isAllowedForSubscribers: true,
   controlsTransaction: true,
   run({ reply, client }) {
@@ -174,12 +171,10 @@ const quit = localCommand({
 });
 
 const reset = localCommand({
+  ...sessionFacts,
   name: "reset",
   summary: "Puts the connection back into the state of a new one.",
   since: "6.2.0",
-  group: "connection",
-  flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
-  needsConnection: "for-state",
   isAllowedForSubscribers: true,
   controlsTransaction: true,
   run({ client }) {

@@ -1,5 +1,5 @@
-// Commands that Redis has since 8 and Valkey since 9, in words that a cluster below feature level 10 knows too: they stand in append-only files, and in what
-// replicas are sent. A server logs a command when it has changed something, so its conditions were met and are not looked at again.
+// Translates commands of Redis 8 and Valkey 9 into commands that a cluster below feature level 10 knows too. They occur in append-only files and
+// replication streams. A server logs a command only if it has changed something, so its conditions were met and are not checked again.
 
 import { bytesOf } from "../base/byte-strings.ts";
 import { rulesAt } from "../base/level-rules.ts";
@@ -32,17 +32,17 @@ const translations: ReadonlyMap<string, Translation> = new Map<string, Translati
   ],
 ]);
 
-/** Whether the data decide what the command is in other words, so that only those who have them can say. */
+/** Whether the translation depends on the stored data, so that only a node that has the data can do it. */
 export function dependsOnData(args: Args): boolean {
   return /^(hsetex|xdelex|xackdel)$/i.test(args[0] ?? "");
 }
 
-/** What to run for `args`, which are not empty; themselves for what vlot knows. `database` is the one in which they ran. */
+/** The commands to run for `args`, which is not empty; `args` itself if it needs no translation. `database` is the one that it runs in. */
 export function knownCommands(args: Args, database: Database, level: number = featureLevel): readonly Args[] {
   return translations.get(args[0]!.toLowerCase())?.(args, database, level) ?? [args];
 }
 
-/** For a command that is translated when its entry is applied: stored entries must do what they did. */
+/** For a command that is translated when its entry is applied: stored entries must keep their results. */
 function belowLevel10(translation: Translation): Translation {
   return (args, database, level) =>
     rulesAt(level).hasRedis8Commands ? [args] : translation(args, database, level);
@@ -93,7 +93,7 @@ function setFields(args: Args, database: Database): readonly Args[] {
   return commands;
 }
 
-/** RESTORE key ttl payload …: of a later version it is put into the words of ours. */
+/** RESTORE key ttl payload …: a payload of a later RDB version is encoded again in vlot's version. */
 function withOlderPayload(args: Args): Args {
   const value = laterValue(bytesOf(args[3] ?? ""));
   const payload = value === null ? null : dumpOf(value);

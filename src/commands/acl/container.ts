@@ -8,6 +8,7 @@ import { helpSubcommand } from "../help.ts";
 import { userDefinitionCommands } from "./definition.ts";
 import { aclAdminFacts, aclFacts } from "./facts.ts";
 import { userInspectionCommands } from "./inspection.ts";
+import { writePairs } from "../pairs.ts";
 
 const generatedBitsMax = 4096;
 
@@ -54,26 +55,21 @@ function runLog({ reply, server }: LocalContext, args: readonly string[]): void 
   reply.array(shown.length);
   for (const entry of shown) {
     reply.map(10);
-    reply.bulk("count");
-    reply.integer(entry.count);
-    reply.bulk("reason");
-    reply.bulk(entry.kind);
-    reply.bulk("context");
-    reply.bulk(entry.context);
-    reply.bulk("object");
-    reply.bulk(entry.object);
-    reply.bulk("username");
-    reply.bulk(entry.user);
+    writePairs(reply, {
+      count: entry.count,
+      reason: entry.kind,
+      context: entry.context,
+      object: entry.object,
+      username: entry.user,
+    });
     reply.bulk("age-seconds");
     reply.double((nowMs - entry.updatedAtMs) / 1000);
-    reply.bulk("client-info");
-    reply.bulk(entry.client);
-    reply.bulk("entry-id");
-    reply.integer(entry.id);
-    reply.bulk("timestamp-created");
-    reply.integer(entry.createdAtMs);
-    reply.bulk("timestamp-last-updated");
-    reply.integer(entry.updatedAtMs);
+    writePairs(reply, {
+      "client-info": entry.client,
+      "entry-id": entry.id,
+      "timestamp-created": entry.createdAtMs,
+      "timestamp-last-updated": entry.updatedAtMs,
+    });
   }
 }
 

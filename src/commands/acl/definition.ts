@@ -18,21 +18,25 @@ import { passwordHash } from "../../engine/permissions/password.ts";
 import { defaultUserName, userNameProblem } from "../../engine/permissions/user.ts";
 import { usersOf } from "../../engine/permissions/users.ts";
 
-const setUser = dataCommand({
+const changeFacts = {
   ...aclAdminFacts,
+  since: "6.0.0",
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  effects: "none",
+  isAwaitedHere: true,
+  changesDefinitions: true,
+} as const;
+
+const setUser = dataCommand({
+  ...changeFacts,
   name: "acl|setuser",
   summary: "Applies rules to a user, which is created if it does not exist.",
-  since: "6.0.0",
   history: [
     ["6.2.0", "Takes patterns of channels."],
     ["7.0.0", "Takes selectors, and patterns of keys that may only be read or only be written."],
   ],
   complexity: "O(N) with N rules, counting those that the user already has",
-  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   syntax: "username [rule...]",
-  effects: "none",
-  isAwaitedHere: true,
-  changesDefinitions: true,
   beforeLogging: withHashedPasswords,
   finishedByClientNode: (args) => answeredWhenPushed(args, args.slice(2, 3)),
   run(context, args) {
@@ -87,16 +91,11 @@ function withHashedPasswords(args: readonly string[]): readonly string[] {
 }
 
 const delUser = dataCommand({
-  ...aclAdminFacts,
+  ...changeFacts,
   name: "acl|deluser",
   summary: "Removes users on all nodes, and disconnects their clients.",
-  since: "6.0.0",
   complexity: "O(N) with N names; each node then checks its connections",
-  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   syntax: "username...",
-  effects: "none",
-  isAwaitedHere: true,
-  changesDefinitions: true,
   finishedByClientNode: (args) => answeredWhenPushed(args, args.slice(2)),
   run({ reply, keyspace }, args) {
     const names = args.slice(2);

@@ -1,8 +1,8 @@
 // The initial users of a cluster, from its bootstrap node's configuration (config/user-lines.ts). The rules were written for
-// Redis, Valkey or KeyDB, which have commands that vlot lacks (other-servers.ts): a rule about such a command is ignored with a
-// warning. Any other invalid rule is an error, because ignoring it could give a user too many permissions.
+// Redis, Valkey or KeyDB, which have commands that vlot lacks: a rule about such a command is ignored with a warning.
+// Any other invalid rule is an error, because ignoring it could give a user too many permissions.
 //
-// `rename-command` takes a command from all clients of those servers. Here each user gets a rule that does the same.
+// On those servers `rename-command` disables a command for all clients. Here each user gets a rule that denies it.
 
 import { textOf } from "../../base/byte-strings.ts";
 import type {
@@ -15,11 +15,10 @@ import type {
 import { allCommands } from "../all-commands.ts";
 import { CommandTable } from "../../engine/table.ts";
 import { CommandSet } from "../../engine/permissions/command-set.ts";
-import { isOfOtherServers } from "./other-servers.ts";
 import { passwordHash } from "../../engine/permissions/password.ts";
 import { defaultUserName, User, userNameProblem } from "../../engine/permissions/user.ts";
 
-/** Builds the users, or says all that is wrong with them. */
+/** Builds the users, or returns all errors in their definitions. */
 export function firstUsers(access: DeclaredAccess): FirstUsers | UserProblems {
   const table = new CommandTable(allCommands);
   const users = new Map<string, User>();
@@ -53,13 +52,13 @@ export function firstUsers(access: DeclaredAccess): FirstUsers | UserProblems {
   return { definitions, notes: notes.map(textOf), guardsDefault: isGuarded };
 }
 
-/** What vlot can read of the rules, and those about commands and categories that it does not have. */
+/** Separates the rules that vlot knows from those about commands and categories that only other servers have. */
 function knownRules({ rules }: DeclaredUser, table: CommandTable): { rules: string[]; others: string[] } {
   const others: string[] = [];
   const known = rules.map((rule) => {
-    // A selector may be in several pieces.
+    // A selector may be split over several words, so its parentheses are kept.
     const [, open = "", word = "", close = ""] = /^(\(?)([^]*?)(\)?)$/.exec(rule) ?? [];
-    // Valkey's word for all databases, which is how it is here.
+    // Valkey's rule for access to all databases, which every vlot user has.
     if (word.toLowerCase() === "alldbs") return open + close;
     const isOfOthers = /^[+-]/.test(word) && isOfOtherServers(word.slice(1).toLowerCase());
     if (!isOfOthers || new CommandSet().apply(word, table) !== "unknownCommand") return rule;
@@ -98,4 +97,24 @@ function closeCommands(renamed: readonly RenamedCommand[], { users, notes, table
   notes.push(
     `rename-command: no user may use ${closed.map(({ name }) => name).join(", ")}. Users created later also need these ACL SETUSER rules: ${rules.join(" ")}${other}`,
   );
+}
+
+/** The commands and categories of other servers that vlot lacks. Any other unknown name is an error: ignoring `-flushal` would allow FLUSHALL. */
+const foreignNames: readonly string[] = [
+  // Redis 6.2 and KeyDB.
+  "expdel expiremember expirememberat host: lfence pexpirememberat post rreplay stralgo",
+  // Redis 8.
+  "ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring arscan arseek arset arcount hotkeys trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim cluster|syncslots",
+  // Valkey.
+  "client|import-source cluster|flushslot",
+  // Categories.
+  "@array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk",
+];
+
+const known: ReadonlySet<string> = new Set(foreignNames.flatMap((words) => words.split(" ")));
+
+/** Whether another server has a command, subcommand (`cluster|flushslot`) or category (`@json`) of this name, in lower case. */
+function isOfOtherServers(name: string): boolean {
+  // Commands of modules are named like `json.get`.
+  return /^[a-z]+\.[a-z_.]+$/.test(name) || known.has(name) || known.has(name.split("|", 1)[0] ?? "");
 }

@@ -3,14 +3,17 @@
 
 import type { Reply } from "../../resp/reply.ts";
 import { errorFor } from "../../resp/errors.ts";
-import { type Command, type LocalCommand, localCommand } from "../../engine/command.ts";
-import type { LocalContext } from "../../engine/context.ts";
+import { type LocalCommand, localCommand } from "../../engine/command.ts";
+import type { DataContext, LocalContext } from "../../engine/context.ts";
 import { categoriesOf, categoryNames } from "../../engine/permissions/categories.ts";
-import { fullName } from "../introspection/describe.ts";
+import { everyCommand, fullName } from "../introspection/describe.ts";
 import { aclAdminFacts, aclFacts } from "./facts.ts";
-import { indirectDenialOf } from "./indirect-keys.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
 import type { Selector } from "../../engine/permissions/selector.ts";
+import { isFeedChangeDenied } from "../feeds/definition.ts";
+import { deniedIndexOf } from "../search/permissions.ts";
+import type { FoundCommand } from "../../engine/table.ts";
+import { writePairs } from "../pairs.ts";
 
 const userFacts = { ...aclAdminFacts, readsReplicated: (): boolean => true } as const;
 
@@ -48,12 +51,11 @@ const getUser = localCommand({
 
 /** Three names with their texts. */
 function writeSelector(reply: Reply, selector: Selector): void {
-  reply.bulk("commands");
-  reply.bulk(selector.commands.text);
-  reply.bulk("keys");
-  reply.bulk(selector.keysText);
-  reply.bulk("channels");
-  reply.bulk(selector.channelsText);
+  writePairs(reply, {
+    commands: selector.commands.text,
+    keys: selector.keysText,
+    channels: selector.channelsText,
+  });
 }
 
 const list = localCommand({
@@ -113,16 +115,10 @@ const cat = localCommand({
 });
 
 /** Full names. */
-function commandsIn({ commands }: LocalContext, category: string): readonly string[] {
-  const names: string[] = [];
-  const add = (command: Command, parent?: string): void => {
-    if (categoriesOf(command).includes(category)) names.push(fullName(command, parent));
-  };
-  for (const command of commands.commands) {
-    add(command);
-    if (command.scope === "container") for (const inner of command.subcommands) add(inner, command.name);
-  }
-  return names;
+function commandsIn(context: LocalContext, category: string): readonly string[] {
+  return everyCommand(context)
+    .filter((command) => categoriesOf(command).includes(category))
+    .map(fullName);
 }
 
 const dryRun = localCommand({
@@ -159,3 +155,19 @@ function runDryRun({ reply, server, cluster, commands }: LocalContext, args: rea
 }
 
 export const userInspectionCommands: readonly LocalCommand[] = [cat, dryRun, getUser, list, users, whoAmI];
+
+/**
+ * For DRYRUN of a command that reaches keys through an index or a change feed, and checks their permissions itself when it runs: what
+ * the user may not do, such as `access the keys of the 'books' index`. Null if the command is allowed.
+ */
+function indirectDenialOf(
+  asker: Pick<DataContext, "commands" | "keyspace" | "user">,
+  { command }: FoundCommand,
+  args: readonly string[],
+): string | null {
+  if (command.scope !== "data") return null;
+  const isLogged = command.flags.includes("write");
+  const index = command.group === "search" ? deniedIndexOf({ ...asker, isLogged }, command, args) : undefined;
+  if (index !== undefined) return `access the keys of the '${index}' index`;
+  return isFeedChangeDenied(asker, command, args) ? `access the keys of the '${args[2]}' change feed` : null;
+}

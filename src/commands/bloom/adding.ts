@@ -60,7 +60,7 @@ const insert = bloomCommand({
   ...adding(readInsertion, true),
 });
 
-export const addingCommands: readonly DataCommand[] = [reserve, add, addMany, insert];
+export const bloomAddingCommands: readonly DataCommand[] = [reserve, add, addMany, insert];
 
 function withDefaults(args: readonly string[]): Insertion {
   return { creation: defaults, items: args.slice(2) };

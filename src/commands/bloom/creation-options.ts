@@ -20,7 +20,7 @@ export interface Insertion {
   readonly items: readonly string[];
 }
 
-/** Those of RedisBloom's options bf-error-rate, bf-initial-size and bf-expansion-factor. */
+/** The defaults of RedisBloom's options bf-error-rate, bf-initial-size and bf-expansion-factor. */
 export const defaults: Readonly<Creation> = { errorRate: 0.01, capacity: 100, expansion: 2, isScaling: true };
 
 /** A higher rate is lowered to this. */
@@ -36,7 +36,7 @@ export function headerOf({ capacity, errorRate, expansion, isScaling }: Readonly
   return shape === null ? null : { ...settings, subFilters: [{ shape, count: 0 }] };
 }
 
-/** Of BF.RESERVE; or the error reply. RedisBloom looks for the two options in all arguments, and so must a server that it replicates. */
+/** Parses BF.RESERVE, or returns the error reply. RedisBloom looks for the two options in all arguments; vlot does too, so that both create the same filter. */
 export function readReservation(args: readonly string[]): Creation | string {
   if (args.length > 7) return errorFor.wrongArity("bf.reserve");
   const errorRate = parseDouble(args[2]!);
@@ -56,7 +56,7 @@ export function readReservation(args: readonly string[]): Creation | string {
   return { errorRate, capacity, expansion, isScaling };
 }
 
-/** Of BF.INSERT; or the error reply. Only the first letters of an option count. */
+/** Parses BF.INSERT, or returns the error reply. Only the first letters of an option are compared. */
 export function readInsertion(args: readonly string[]): Insertion | string {
   const creation = { ...defaults };
   let mayCreate = true;
@@ -82,7 +82,7 @@ export function readInsertion(args: readonly string[]): Insertion | string {
   return errorFor.wrongArity("bf.insert");
 }
 
-/** NaN for what is no 64-bit integer. */
+/** NaN if the text is not a 64-bit integer. */
 export function integerOf(text: string): number {
   return Number(parseInteger(text) ?? NaN);
 }

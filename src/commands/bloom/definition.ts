@@ -12,7 +12,7 @@ import { bitBytesOf, filterBytesMax, type Header } from "../../values/bloom/sizi
 import { readCollection } from "../typed-entry.ts";
 import { bloomErrors } from "./errors.ts";
 
-/** What is not the same for all of them. */
+/** The facts that each Bloom filter command declares for itself. */
 type BloomCommand = Pick<Declaration<DataCommand>, "name" | "run" | "summary"> &
   Partial<Declaration<DataCommand>>;
 
@@ -31,7 +31,7 @@ const work: Work = plainWith({
   after: (call) => call.context.budget.spentSteps + Math.max(0, call.db.dataBytes - call.saved) * copiedByte,
 });
 
-/** The whole definition. A write that has changed its key does the same on a Redis replica, because vlot's own limits refuse it as a whole. */
+/** Declares a Bloom filter command. Writes are replicated as called: one that exceeds vlot's own limits is refused before it changes anything. */
 export function bloomCommand(facts: BloomCommand): DataCommand {
   const isWrite = facts.flags?.includes("write");
   return dataCommand({
@@ -45,7 +45,7 @@ export function bloomCommand(facts: BloomCommand): DataCommand {
   });
 }
 
-/** For a command that only reads; null after an error reply, also without the key. */
+/** The filter, for a read. Replies with an error and returns null if the key is missing or has another type. */
 export function existingFilter(context: DataContext, name: string): BloomFilter | null {
   const entry = readCollection(context, name, BloomFilter);
   if (entry === undefined) context.reply.error(bloomErrors.notFound);

@@ -123,7 +123,7 @@ const debug = bloomCommand({
   },
 });
 
-export const readingCommands: readonly DataCommand[] = [exists, existMany, card, info, debug];
+export const bloomReadingCommands: readonly DataCommand[] = [exists, existMany, card, info, debug];
 
 /** As in RedisBloom, a key of another type has no items. */
 function lookUp({ budget, db }: DataContext, args: readonly string[]): readonly boolean[] {

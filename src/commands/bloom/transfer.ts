@@ -67,7 +67,7 @@ const loadChunk = bloomCommand({
   },
 });
 
-export const transferCommands: readonly DataCommand[] = [scanDump, loadChunk];
+export const bloomTransferCommands: readonly DataCommand[] = [scanDump, loadChunk];
 
 function loadHeader(context: DataContext, name: string, chunk: string): void {
   const header = decodeHeader(chunk);

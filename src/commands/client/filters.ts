@@ -28,7 +28,7 @@ const typeWords: ReadonlyMap<string, ClientType> = new Map([
   ["pubsub", "pubsub"],
 ]);
 
-/** All that Valkey knows; no client of vlot has some of them. */
+/** All that Valkey knows, including some that never apply to a client of vlot. */
 const flagLetters = /^[ABEIMNOPRSTUbcdeirtux]*$/;
 
 const negatableReaders: ReadonlyMap<string, FilterReader> = new Map<string, FilterReader>([
@@ -181,12 +181,3 @@ function shownField(client: ClientPort, field: "age" | "idle" | "flags"): string
     .find((part) => part.startsWith(`${field}=`));
   return shown?.slice(field.length + 1) ?? "";
 }
-
-/** The filters that Valkey 9 adds to both commands, for COMMAND DOCS. */
-export const valkeyFilterArguments = `[NAME name]@9.0.0 [IDLE idle:int]@9.0.0 [FLAGS flags]@9.0.0
-    [LIB-NAME lib-name]@9.0.0 [LIB-VER lib-ver]@9.0.0 [DB db:int]@9.0.0 [CAPA capa]@9.0.0 [IP ip]@9.0.0
-    [NOT-TYPE not-client-type=<NORMAL | MASTER | REPLICA | PUBSUB>]@9.0.0
-    [NOT-ID not-client-id:int...]@9.0.0 [NOT-USER not-username]@9.0.0 [NOT-ADDR not-addr]@9.0.0
-    [NOT-LADDR not-laddr]@9.0.0 [NOT-NAME not-name]@9.0.0 [NOT-FLAGS not-flags]@9.0.0
-    [NOT-LIB-NAME not-lib-name]@9.0.0 [NOT-LIB-VER not-lib-ver]@9.0.0 [NOT-DB not-db:int]@9.0.0
-    [NOT-CAPA not-capa]@9.0.0 [NOT-IP not-ip]@9.0.0`;

@@ -5,23 +5,23 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import { isPrintableName } from "../connection.ts";
 
+const facts = { group: "connection", flags: ["noscript", "loading", "stale"] } as const;
+
 const id = localCommand({
+  ...facts,
   name: "client|id",
   summary: "Returns the number by which this node identifies the connection.",
   since: "5.0.0",
-  group: "connection",
-  flags: ["noscript", "loading", "stale"],
   run({ reply, client }) {
     reply.integer(client.id);
   },
 });
 
 const info = localCommand({
+  ...facts,
   name: "client|info",
   summary: "Returns this connection's line of CLIENT LIST.",
   since: "6.2.0",
-  group: "connection",
-  flags: ["noscript", "loading", "stale"],
   tips: ["nondeterministic_output"],
   run({ reply, client }) {
     reply.verbatim("txt", `${client.describe()}\n`);
@@ -29,11 +29,10 @@ const info = localCommand({
 });
 
 const getName = localCommand({
+  ...facts,
   name: "client|getname",
   summary: "Returns the name that this connection was given, or nil.",
   since: "2.6.9",
-  group: "connection",
-  flags: ["noscript", "loading", "stale"],
   run({ reply, client }) {
     if (client.name === "") reply.nil();
     else reply.bulk(client.name);
@@ -41,11 +40,10 @@ const getName = localCommand({
 });
 
 const setName = localCommand({
+  ...facts,
   name: "client|setname",
   summary: "Gives this connection a name, which CLIENT LIST shows.",
   since: "2.6.9",
-  group: "connection",
-  flags: ["noscript", "loading", "stale"],
   syntax: "connection-name",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run({ reply, client }, args) {
@@ -57,11 +55,10 @@ const setName = localCommand({
 });
 
 const setInfo = localCommand({
+  ...facts,
   name: "client|setinfo",
   summary: "Records the name or the version of the client's library.",
   since: "7.2.0",
-  group: "connection",
-  flags: ["noscript", "loading", "stale"],
   syntax: "attr=<LIB-NAME libname | LIB-VER libver>",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run({ reply, client }, args) {

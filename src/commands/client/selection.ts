@@ -5,7 +5,16 @@ import type { ClientPort } from "../../engine/ports/client-port.ts";
 import { errors } from "../../resp/errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { filteredClients, isFilterName, valkeyFilterArguments } from "./filters.ts";
+import { filteredClients, isFilterName } from "./filters.ts";
+
+/** The filters that Valkey 9 adds to both commands. */
+const valkeyFilters = [
+  ...["NAME name", "IDLE idle:int", "FLAGS flags", "LIB-NAME lib-name", "LIB-VER lib-ver", "DB db:int"],
+  ...["CAPA capa", "IP ip", "NOT-TYPE not-client-type=<NORMAL | MASTER | REPLICA | PUBSUB>"],
+  ...["NOT-ID not-client-id:int...", "NOT-USER not-username", "NOT-ADDR not-addr", "NOT-LADDR not-laddr"],
+  ...["NOT-NAME not-name", "NOT-FLAGS not-flags", "NOT-LIB-NAME not-lib-name", "NOT-LIB-VER not-lib-ver"],
+  ...["NOT-DB not-db:int", "NOT-CAPA not-capa", "NOT-IP not-ip"],
+].map((filter) => `[${filter}]@9.0.0`);
 
 const list = localCommand({
   name: "client|list",
@@ -28,7 +37,7 @@ const list = localCommand({
   flags: ["admin", "noscript", "loading", "stale"],
   syntax: `[TYPE client-type=<NORMAL | MASTER | REPLICA | PUBSUB>]@5.0.0 [ID client-id:int...]@6.2.0
     [USER username]@8.1.0 [ADDR addr]@8.1.0 [LADDR laddr]@8.1.0 [SKIPME <YES | NO>]@8.1.0
-    [MAXAGE maxage:int]@8.1.0 ${valkeyFilterArguments}`,
+    [MAXAGE maxage:int]@8.1.0 ${valkeyFilters.join(" ")}`,
   tips: ["nondeterministic_output"],
   run: runList,
 });
@@ -71,14 +80,7 @@ const kill = localCommand({
   arity: -3,
   syntax: `filter=<old-format | new-format=<[ID client-id:int]@2.8.12 |
     [TYPE client-type=<NORMAL | MASTER | REPLICA | PUBSUB>]@2.8.12 | [USER username] | [ADDR addr] |
-    [LADDR laddr]@6.2.0 | [SKIPME <YES | NO>] | [MAXAGE maxage:int]@7.4.0 | [NAME name]@9.0.0 |
-    [IDLE idle:int]@9.0.0 | [FLAGS flags]@9.0.0 | [LIB-NAME lib-name]@9.0.0 | [LIB-VER lib-ver]@9.0.0 |
-    [DB db:int]@9.0.0 | [CAPA capa]@9.0.0 | [IP ip]@9.0.0 |
-    [NOT-TYPE not-client-type=<NORMAL | MASTER | REPLICA | PUBSUB>]@9.0.0 |
-    [NOT-ID not-client-id:int...]@9.0.0 | [NOT-USER not-username]@9.0.0 | [NOT-ADDR not-addr]@9.0.0 |
-    [NOT-LADDR not-laddr]@9.0.0 | [NOT-NAME not-name]@9.0.0 | [NOT-FLAGS not-flags]@9.0.0 |
-    [NOT-LIB-NAME not-lib-name]@9.0.0 | [NOT-LIB-VER not-lib-ver]@9.0.0 | [NOT-DB not-db:int]@9.0.0 |
-    [NOT-CAPA not-capa]@9.0.0 | [NOT-IP not-ip]@9.0.0>...>`,
+    [LADDR laddr]@6.2.0 | [SKIPME <YES | NO>] | [MAXAGE maxage:int]@7.4.0 | ${valkeyFilters.join(" | ")}>...>`,
   run(context, args) {
     const oldForm = args.length === 3;
     const matching = filteredClients(context, oldForm ? args.toSpliced(2, 0, "ADDR") : args, !oldForm);

@@ -7,13 +7,14 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 
+const facts = { group: "connection", flags: ["noscript", "loading", "stale"] } as const;
+
 const tracking = localCommand({
+  ...facts,
   name: "client|tracking",
   summary: "Enables or disables invalidation messages for client-side caching.",
   since: "6.0.0",
-  group: "connection",
   complexity: "O(1); with `BCAST`, O(P log P) to check P prefixes for overlaps",
-  flags: ["noscript", "loading", "stale"],
   needsConnection: "for-state",
   syntax: "status=<ON | OFF> [REDIRECT client-id:int] [PREFIX prefix]... [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
   // BCAST is about keys that the client has not read.
@@ -36,11 +37,10 @@ const tracking = localCommand({
 });
 
 const caching = localCommand({
+  ...facts,
   name: "client|caching",
   summary: "Says whether the answer of the next command will be cached.",
   since: "6.0.0",
-  group: "connection",
-  flags: ["noscript", "loading", "stale"],
   needsConnection: "for-state",
   syntax: "mode=<YES | NO>",
   run({ client, reply }, args) {
@@ -56,23 +56,21 @@ const caching = localCommand({
 });
 
 const getRedir = localCommand({
+  ...facts,
   name: "client|getredir",
   summary:
     "Returns the ID of the client that receives this connection's invalidations: 0 for none, -1 without tracking.",
   since: "6.0.0",
-  group: "connection",
-  flags: ["noscript", "loading", "stale"],
   run({ client, reply }) {
     reply.integer(client.inbox.tracking?.redirectId ?? -1);
   },
 });
 
 const trackingInfo = localCommand({
+  ...facts,
   name: "client|trackinginfo",
   summary: "Tells how tracking is set up for this connection.",
   since: "6.2.0",
-  group: "connection",
-  flags: ["noscript", "loading", "stale"],
   run({ client, reply }) {
     const flags = flagsOf(client.inbox.tracking);
     const prefixes = client.inbox.tracking?.prefixes ?? [];

@@ -11,7 +11,7 @@ export interface SlotSize {
   readonly bytes: number;
 }
 
-/** An error names no more. Changing it needs a feature level. */
+/** The maximum number of slots in an error reply. Changing it needs a feature level. */
 const slotsMax = 64;
 
 /** The slots with the most bytes of the keys, the largest first. */

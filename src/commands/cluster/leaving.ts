@@ -27,7 +27,7 @@ interface RemoteNode {
   readonly nodeId: number | undefined;
 }
 
-/** Null for a name that has nothing to do with another shard. */
+/** Null if the name is not that of a node of another shard. */
 function remoteNodeNamed({ keyspace }: ClusterPort, name: string): RemoteNode | null {
   const shard = keyspace?.shard ?? null;
   const wanted = name.toLowerCase();
@@ -49,7 +49,7 @@ const forget = localCommand({
   run(context, args) {
     const { reply, client, cluster } = context;
     const name = args[2] as string;
-    // redis-cli asks every node in turn, and the first has done it for all.
+    // redis-cli sends FORGET to every node in turn, and the first one has already removed the node for all.
     if (isGone(context, name)) return reply.ok();
     const remote = remoteNodeNamed(cluster, name);
     if (remote !== null) return forgetRemoteNode(cluster, remote, outcomeLater(client));
@@ -84,7 +84,7 @@ function isMember(cluster: ClusterPort, name: string): boolean {
   return cluster.slots().some(({ id }) => nodeName(cluster, id).toLowerCase() === name.toLowerCase());
 }
 
-/** A replica leaves its shard; with the master the whole shard leaves the others, if it owns nothing. */
+/** Forgetting a replica removes it from its shard. Forgetting a master removes its whole shard, if that owns no slots. */
 function forgetRemoteNode(cluster: ClusterPort, { shardId, shard, nodeId }: RemoteNode, done: Done): void {
   const [master] = shard?.nodes ?? [];
   if (master === undefined || nodeId === undefined) return done(null);
@@ -92,7 +92,7 @@ function forgetRemoteNode(cluster: ClusterPort, { shardId, shard, nodeId }: Remo
   if (nodeId !== master.id)
     return cluster.calls.askOther(address, ["RAFT.NODE", "REMOVE", String(nodeId)], (answer) => {
       if (answer === null) done(errors.timeoutNoReply);
-      // It may have left a moment ago.
+      // An unknown id is no error: the node may have left a moment ago.
       else done(answer.kind === "error" && answer.text !== errors.nodeIdUnknown ? answer.text : null);
     });
   cluster.calls.askOther(

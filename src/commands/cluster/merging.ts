@@ -22,7 +22,7 @@ type Answered = (answer: ReplyValue | null) => void;
 
 /** One of the two clusters. */
 export interface Party extends Introduction {
-  /** Has the cluster write the entry for a subcommand of RAFT.INTRODUCE; `done` gets null without an answer. */
+  /** Makes the cluster log the entry for a subcommand of RAFT.INTRODUCE. `done` gets null if the cluster does not reply. */
   readonly write: (call: readonly string[], done: Answered) => void;
 }
 

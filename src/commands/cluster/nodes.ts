@@ -7,6 +7,7 @@ import type { LocalContext } from "../../engine/context.ts";
 import { clusterFacts, memberNamed, membersOf, shardsOf } from "./members.ts";
 import type { ShardView } from "../../sharding/state/views/shard-views.ts";
 import { type ClusterNodeView, nameIn, nodeName } from "../../sharding/state/views/node-view.ts";
+import { writeMap } from "../pairs.ts";
 
 const nodes = localCommand({
   ...clusterFacts,
@@ -117,19 +118,14 @@ const links = localCommand({
     if (linked.length === 0 && cluster.clusterId === "") return;
     reply.array(linked.length);
     for (const { id, connectedForMs, queuedBytes } of linked) {
-      reply.map(6);
-      reply.bulk("direction");
-      reply.bulk("to");
-      reply.bulk("node");
-      reply.bulk(nodeName(cluster, id));
-      reply.bulk("create-time");
-      reply.integer(Math.round(server.wallMs() - connectedForMs));
-      reply.bulk("events");
-      reply.bulk(queuedBytes > 0 ? "rw" : "r");
-      reply.bulk("send-buffer-allocated");
-      reply.integer(queuedBytes);
-      reply.bulk("send-buffer-used");
-      reply.integer(queuedBytes);
+      writeMap(reply, {
+        direction: "to",
+        node: nodeName(cluster, id),
+        "create-time": Math.round(server.wallMs() - connectedForMs),
+        events: queuedBytes > 0 ? "rw" : "r",
+        "send-buffer-allocated": queuedBytes,
+        "send-buffer-used": queuedBytes,
+      });
     }
   },
 });

@@ -41,10 +41,10 @@ import { refusalBySlots } from "./pinning.ts";
 
 // Every lookup of a key compares it with each prefix. Changing the count needs a feature level.
 const prefixCountMax = 64;
-/** What one change sends to all shards together. */
+/** The limit on the data that one change moves, summed over all shards. */
 const movedMegabytesMax = 64;
 const movedBytesMax = movedMegabytesMax * 1024 * 1024;
-/** Migrations that an error proposes leave this share of the limit, so the keys can grow meanwhile. */
+/** The migrations that an error reply proposes reduce the data to this fraction of the limit, which allows for growth meanwhile. */
 const plannedShare = 0.75;
 const noSlot = 0xffff;
 
@@ -103,7 +103,7 @@ export const prefixPinningCommands: readonly (DataCommand | LocalCommand)[] = [p
 interface Offer {
   /** One of its slots for the prefix. */
   readonly slot: number;
-  /** Of the keys that it gives up, unless the prefix is pinned to that slot. */
+  /** The size of the keys that it gives up, unless the prefix is pinned to that slot. */
   readonly sizeBytes: number;
   /** Those keys; none if they are above the limit. */
   readonly pieces: Pieces;
@@ -180,7 +180,7 @@ function movingKeys({ command, args }: FoundCall, { owners }: Layout): Condition
   return { probes: onAll(check), steps: onAll(args.slice(0, 3)), decide };
 }
 
-/** Among shards with as much data, the prefix gets the slot that a key of that name has. */
+/** If shards have equally much data, the slot to which the prefix itself hashes is preferred. */
 function isBetter(one: Offer, other: Offer, prefix: string): boolean {
   return (
     one.sizeBytes > other.sizeBytes || (one.sizeBytes === other.sizeBytes && one.slot === keySlot(prefix))

@@ -21,12 +21,12 @@ export interface ClusterCursor {
   readonly position: number;
 }
 
-/** The walk of a run passes all keys of the shard, so shorter runs go slot by slot: no scan passes a key more than 64 times. */
+/** Scanning a run of slots visits all keys of the shard. Shorter runs are scanned slot by slot, so no key is visited more than 64 times. */
 const runLengthMin = slotCount / 64;
 
 const tagLetters = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-/** By slot. Three letters reach all slots. */
+/** A hash tag for each slot. Three characters are enough for all slots. */
 const tags = lazily((): readonly string[] => {
   const found = Array.from({ length: slotCount }, () => "");
   let level = [""];
@@ -37,13 +37,13 @@ const tags = lazily((): readonly string[] => {
   return found;
 });
 
-/** Null when `text` is no slot. */
+/** Null if `text` is not a slot number. */
 export function parseSlot(text: string): number | null {
   const slot = parseInteger(text);
   return slot === null || slot < 0 || slot >= slotCount ? null : Number(slot);
 }
 
-/** Null when `text` is none, as the `0` that begins a scan. */
+/** Null if `text` is not such a cursor, like the `0` that begins a scan. */
 export function parseClusterCursor(text: string): ClusterCursor | null {
   const [fingerprint = "", tag, positionText, ...rest] = text.split("-", 4);
   const position = positionText === undefined || rest.length > 0 ? null : parseCursor(positionText);
@@ -60,7 +60,7 @@ export function versionOf({ epoch, prefixes }: Pins): string {
   return prefixes.length === 0 ? "" : `.${epoch}`;
 }
 
-/** What `versionOf` has given when the cursor was made. */
+/** The result of `versionOf` at the time when the cursor was made. */
 export function versionIn({ fingerprint }: ClusterCursor): string {
   return /\.\d+$/.exec(fingerprint)?.[0] ?? "";
 }

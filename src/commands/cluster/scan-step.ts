@@ -22,7 +22,7 @@ import {
 } from "./scan-cursor.ts";
 
 const typeNames: ReadonlySet<string> = new Set(valueTypeNames);
-/** A slot with less than one in so many keys of its database is listed directly, in so many steps at most. */
+/** A slot with less than 1/64 of its database's keys is listed directly, in at most 64 steps. */
 const listedShare = 64;
 
 interface ClusterScanOptions extends ScanOptions {

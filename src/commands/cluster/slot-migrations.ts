@@ -55,7 +55,7 @@ const migrateSlots = localCommand({
   },
 });
 
-/** Writes the beginning of all jobs into the log of this shard; errors are answered at once. */
+/** Logs the start of all jobs in this shard; errors are replied at once. */
 function begin(
   { reply, client, cluster, server }: LocalContext,
   jobs: readonly Job[],

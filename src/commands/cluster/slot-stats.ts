@@ -64,7 +64,7 @@ interface Query {
   readonly ranking: Ranking | null;
 }
 
-/** Those that are switched on. */
+/** The metrics that are enabled. */
 function metricsOf({ config, server }: LocalContext, keyCounts: Float64Array): Metrics {
   const metrics = new Map([["key-count", keyCounts]]);
   const enabled = config.get("cluster-slot-stats-enabled");
@@ -109,7 +109,7 @@ function readRanking(args: readonly string[], metrics: Metrics): Ranking | strin
   return { values, limit: limit ?? slotCount, isAscending: order === "asc" };
 }
 
-/** Of slots with equal values the lower comes first. */
+/** Among slots with equal values, the lower slot comes first. */
 function ranked(slots: readonly number[], { values, limit, isAscending }: Ranking): readonly number[] {
   const sign = isAscending ? 1 : -1;
   return slots.toSorted((a, b) => sign * (Math.floor(values[a]!) - Math.floor(values[b]!))).slice(0, limit);

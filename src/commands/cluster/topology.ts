@@ -6,6 +6,7 @@ import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { clusterFacts, shardsOf } from "./members.ts";
 import { type ClusterNodeView, nameIn } from "../../sharding/state/views/node-view.ts";
+import { writePairs } from "../pairs.ts";
 
 const slots = localCommand({
   ...clusterFacts,
@@ -104,12 +105,11 @@ function writeShardNode(
   reply.bulk(member.host);
   reply.bulk("endpoint");
   writeEndpoint(context, member);
-  reply.bulk("role");
-  reply.bulk(isMaster ? "master" : "replica");
-  reply.bulk("replication-offset");
-  reply.integer(member.matchIndex);
-  reply.bulk("health");
-  reply.bulk(healthOf(cluster, member));
+  writePairs(reply, {
+    role: isMaster ? "master" : "replica",
+    "replication-offset": member.matchIndex,
+    health: healthOf(cluster, member),
+  });
 }
 
 /** The host that clients are to use; nil for the one that they know already. */

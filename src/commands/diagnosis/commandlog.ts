@@ -73,7 +73,7 @@ export const commandLogCommands: readonly Command[] = [
   }),
 ];
 
-/** Null after an error was answered. */
+/** Null after an error reply. */
 function logOf({ reply, server }: LocalContext, word: string): SlowLogPort | null {
   switch (word.toLowerCase()) {
     case "slow":

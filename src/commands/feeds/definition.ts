@@ -53,7 +53,7 @@ const create = dataCommand({
     const refusal = refusalOfRun(context, args);
     if (refusal !== null) return reply.error(refusal);
     const text = definitionText(definition);
-    // Gossip may have brought it before this part ran.
+    // Gossip may have delivered the definition before this part ran.
     if (keyspace.definitions.get("feed", definition.name) !== text)
       keyspace.definitions.set("feed", definition.name, text);
     feedWriter.createStream(keyspace.feeds.get(definition.name)!);

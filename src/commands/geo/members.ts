@@ -8,10 +8,9 @@ import type { DataContext } from "../../engine/context.ts";
 import { applyScores, plainRules } from "../sorted-sets/score-changes.ts";
 import { readCollection } from "../typed-entry.ts";
 import { findsPositions, setsPositions } from "../costs/elements.ts";
-import { answerPosition } from "./answer-position.ts";
 import { distance } from "./distance.ts";
 import { geohashOf, positionOf, scoreAt } from "./geohash.ts";
-import { readPosition } from "./position-arguments.ts";
+import { answerPosition, readPosition } from "./position-text.ts";
 import { formatLength, metresPer } from "./units.ts";
 
 const geoadd = dataCommand({
@@ -30,14 +29,18 @@ const geoadd = dataCommand({
   run: addMembers,
 });
 
-const geodist = dataCommand({
-  name: "geodist",
-  summary: "Returns how far two members are apart, nil if one of them is not there.",
+const readFacts = {
   since: "3.2.0",
   group: "geo",
   flags: ["readonly"],
   work: findsPositions,
   keys: ["RO access"],
+} as const;
+
+const geodist = dataCommand({
+  ...readFacts,
+  name: "geodist",
+  summary: "Returns how far two members are apart, nil if one of them is not there.",
   syntax: "key member1 member2 unit=[M | KM | FT | MI]",
   run(context, args) {
     const { reply } = context;
@@ -54,14 +57,10 @@ const geodist = dataCommand({
 });
 
 const geohash = dataCommand({
+  ...readFacts,
   name: "geohash",
   summary: "Returns the positions of members as geohashes of 11 characters.",
-  since: "3.2.0",
-  group: "geo",
   complexity: "O(N) with N members to look up",
-  flags: ["readonly"],
-  work: findsPositions,
-  keys: ["RO access"],
   syntax: "key [member...]",
   run(context, args) {
     const { reply } = context;
@@ -77,14 +76,10 @@ const geohash = dataCommand({
 });
 
 const geopos = dataCommand({
+  ...readFacts,
   name: "geopos",
   summary: "Returns the longitudes and latitudes of members, nil for those that are not there.",
-  since: "3.2.0",
-  group: "geo",
   complexity: "O(N) with N members to look up",
-  flags: ["readonly"],
-  work: findsPositions,
-  keys: ["RO access"],
   syntax: "key [member...]",
   run(context, args) {
     const { reply } = context;

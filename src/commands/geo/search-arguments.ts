@@ -8,7 +8,7 @@ import { valueErrors } from "../../resp/value-errors.ts";
 import type { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type Position, positionOf } from "./geohash.ts";
-import { readPosition } from "./position-arguments.ts";
+import { readPosition } from "./position-text.ts";
 import { polygonOf } from "./polygon.ts";
 import type { CentredArea, SearchArea } from "./search-area.ts";
 import { metresPer } from "./units.ts";

@@ -3,7 +3,7 @@
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { readCollection } from "../typed-entry.ts";
-import { answerPosition } from "./answer-position.ts";
+import { answerPosition } from "./position-text.ts";
 import { type Position, positionOf } from "./geohash.ts";
 import { distanceInside, rangesOf } from "./search-area.ts";
 import { type SearchForm, type SearchOptions, SearchReader, type SearchRequest } from "./search-arguments.ts";

@@ -7,7 +7,7 @@ import { type Command, containerCommand, fitsArity, localCommand } from "../../e
 import type { LocalContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
 import { categoriesOf } from "../../engine/permissions/categories.ts";
-import { describeCommand, fullName } from "./describe.ts";
+import { describeCommand, everyCommand, fullName } from "./describe.ts";
 import { documentCommand } from "./docs.ts";
 import { type KeyAccess, keyAccesses } from "../../engine/key-access.ts";
 import { answerWithinBudget } from "../../engine/limits/command-budget.ts";
@@ -45,10 +45,10 @@ const docs = localCommand({
     const { reply } = context;
     const found =
       args.length === 2
-        ? context.commands.commands.map((command): Named => ({ command }))
-        : args.slice(2).flatMap((name) => findCommand(context, name) ?? []);
+        ? context.commands.commands
+        : args.slice(2).flatMap((name) => context.commands.find(name) ?? []);
     reply.map(found.length);
-    for (const { command, parent } of found) documentCommand(reply, command, parent);
+    for (const command of found) documentCommand(reply, command);
   },
 });
 
@@ -65,9 +65,9 @@ const info = localCommand({
     if (args.length === 2) return describeAll(context);
     context.reply.array(args.length - 2);
     for (let at = 2; at < args.length; at++) {
-      const found = findCommand(context, args[at] as string);
+      const found = context.commands.find(args[at] as string);
       if (found === undefined) context.reply.nil();
-      else describeCommand(context.reply, found.command, found.parent);
+      else describeCommand(context.reply, found);
     }
   },
 });
@@ -90,20 +90,20 @@ function runList(context: LocalContext, args: readonly string[], budget: Budget)
     const isFilter = args.length === 5 && (args[2] as string).toLowerCase() === "filterby";
     const select = isFilter ? filters.get((args[3] as string).toLowerCase()) : undefined;
     if (select === undefined) return reply.error(errors.syntax);
-    found = found.filter((entry) => select(entry, args[4] as string, budget));
+    found = found.filter((command) => select(command, args[4] as string, budget));
   }
   reply.array(found.length);
-  for (const { command, parent } of found) reply.bulk(fullName(command, parent));
+  for (const command of found) reply.bulk(fullName(command));
 }
 
-const filters: ReadonlyMap<string, (entry: Named, wanted: string, budget: Budget) => boolean> = new Map([
+const filters: ReadonlyMap<string, (command: Command, wanted: string, budget: Budget) => boolean> = new Map([
   // vlot has no modules.
   ["module", () => false],
-  ["aclcat", ({ command }: Named, wanted: string) => categoriesOf(command).includes(wanted.toLowerCase())],
+  ["aclcat", (command: Command, wanted: string) => categoriesOf(command).includes(wanted.toLowerCase())],
   [
     "pattern",
-    ({ command, parent }: Named, wanted: string, budget: Budget) =>
-      matchesGlob(wanted, fullName(command, parent), true, budget),
+    (command: Command, wanted: string, budget: Budget) =>
+      matchesGlob(wanted, fullName(command), true, budget),
   ],
 ]);
 
@@ -169,29 +169,6 @@ function commandNamedBy(context: LocalContext, full: readonly string[]): Command
   if (command?.scope !== "container" || full.length === 1) return command;
   const word = full[1]?.toLowerCase();
   return command.subcommands.find((subcommand) => subcommand.name === word);
-}
-
-/** A command with the name of its container, if it is in one. */
-interface Named {
-  readonly command: Command;
-  readonly parent?: string;
-}
-
-/** The command called `name`, which is `get` or `client|list`, in any case. */
-function findCommand(context: LocalContext, name: string): Named | undefined {
-  const command = context.commands.find(name);
-  if (command === undefined) return undefined;
-  const bar = name.indexOf("|");
-  return bar < 0 ? { command } : { command, parent: name.slice(0, bar).toLowerCase() };
-}
-
-/** All commands, each container followed by what it holds. */
-function everyCommand(context: LocalContext): Named[] {
-  return context.commands.commands.flatMap((command): Named[] =>
-    command.scope === "container"
-      ? [{ command }, ...command.subcommands.map((inner) => ({ command: inner, parent: command.name }))]
-      : [{ command }],
-  );
 }
 
 function describeAll(context: LocalContext): void {

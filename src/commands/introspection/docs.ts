@@ -3,10 +3,11 @@
 import type { Reply } from "../../resp/reply.ts";
 import type { Command } from "../../engine/command.ts";
 import type { ArgumentSpec } from "../../engine/syntax-line.ts";
-import { fullName, writePairs } from "./describe.ts";
+import { writePairs } from "../pairs.ts";
+import { fullName } from "./describe.ts";
 
 /** Writes a command's name and the map that documents it: one pair of the answer's map. */
-export function documentCommand(reply: Reply, command: Command, parent?: string): void {
+export function documentCommand(reply: Reply, command: Command): void {
   const subcommands = command.scope === "container" ? command.subcommands : [];
   const hasArguments = command.arguments.length > 0;
   const hasSubcommands = subcommands.length > 0;
@@ -15,23 +16,17 @@ export function documentCommand(reply: Reply, command: Command, parent?: string)
   if (deprecated !== undefined) flags.push("deprecated");
   if (command.internal) flags.push("syscmd");
   const optional = [flags.length > 0, history !== undefined, hasArguments, hasSubcommands];
-  reply.bulk(fullName(command, parent));
+  reply.bulk(fullName(command));
   reply.map(4 + optional.filter(Boolean).length + (deprecated === undefined ? 0 : 2));
-  reply.bulk("summary");
-  reply.bulk(command.summary);
-  reply.bulk("since");
-  reply.bulk(command.since);
-  reply.bulk("group");
-  reply.bulk(command.group);
-  reply.bulk("complexity");
-  reply.bulk(command.complexity);
+  writePairs(reply, {
+    summary: command.summary,
+    since: command.since,
+    group: command.group,
+    complexity: command.complexity,
+  });
   if (flags.length > 0) writeFlags(reply, "doc_flags", flags);
-  if (deprecated !== undefined) {
-    reply.bulk("deprecated_since");
-    reply.bulk(deprecated.since);
-    reply.bulk("replaced_by");
-    reply.bulk(deprecated.replacedBy);
-  }
+  if (deprecated !== undefined)
+    writePairs(reply, { deprecated_since: deprecated.since, replaced_by: deprecated.replacedBy });
   if (history !== undefined) writeHistory(reply, history);
   if (hasArguments) {
     reply.bulk("arguments");
@@ -40,7 +35,7 @@ export function documentCommand(reply: Reply, command: Command, parent?: string)
   if (hasSubcommands) {
     reply.bulk("subcommands");
     reply.map(subcommands.length);
-    for (const subcommand of subcommands) documentCommand(reply, subcommand, command.name);
+    for (const subcommand of subcommands) documentCommand(reply, subcommand);
   }
 }
 
@@ -71,15 +66,12 @@ function writeArgument(reply: Reply, argument: ArgumentSpec): void {
   if (argument.multiple) flags.push("multiple");
   if (argument.multipleToken) flags.push("multiple_token");
   const inner = argument.type === "oneof" || argument.type === "block" ? (argument.arguments ?? []) : null;
-  const pairs: (readonly [string, string | number])[] = [
-    ["name", argument.name],
-    ["type", argument.type],
-  ];
-  if (inner === null) pairs.push(["display_text", argument.name]);
-  if (argument.keySpecIndex !== undefined) pairs.push(["key_spec_index", argument.keySpecIndex]);
-  if (argument.token !== undefined) pairs.push(["token", argument.token]);
-  if (argument.since !== undefined) pairs.push(["since", argument.since]);
-  reply.map(pairs.length + Number(flags.length > 0) + Number(inner !== null));
+  const pairs: Record<string, string | number> = { name: argument.name, type: argument.type };
+  if (inner === null) pairs["display_text"] = argument.name;
+  if (argument.keySpecIndex !== undefined) pairs["key_spec_index"] = argument.keySpecIndex;
+  if (argument.token !== undefined) pairs["token"] = argument.token;
+  if (argument.since !== undefined) pairs["since"] = argument.since;
+  reply.map(Object.keys(pairs).length + Number(flags.length > 0) + Number(inner !== null));
   writePairs(reply, pairs);
   if (flags.length > 0) writeFlags(reply, "flags", flags);
   if (inner !== null) {

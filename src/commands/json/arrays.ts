@@ -83,7 +83,7 @@ const pop = jsonCommand({
     if (rest.length > 0) throw new JsonError(errorFor.wrongArity("json.arrpop"));
     if (format !== "text" && parseCommandPath(pathText).isLegacy)
       throw new JsonError(jsonErrors.legacyFormat);
-    // Redis takes an index that is no integer for -1.
+    // Redis treats an index that is not an integer as -1.
     const wanted = keyspace.rules.followsRedisJson
       ? Number(parseInteger(indexText) ?? -1)
       : indexArgument(indexText);

@@ -1,4 +1,4 @@
-// What all JSON commands have in common: their facts, their charge in scripts, the way to a document, and errors.
+// What all JSON commands have in common: their facts, their charge in scripts, the lookup of a document, and errors.
 
 import { documentsLevel } from "../../base/version.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
@@ -14,22 +14,22 @@ import { plainWith, type Work } from "../../engine/limits/work.ts";
 import { holds, type TypedEntry } from "../typed-entry.ts";
 import { copiedByte, scannedByte } from "../../base/step-costs.ts";
 
-/** The path of a command that is given none. */
+/** The default path. */
 export const legacyRoot = ".";
 
 /** For parsing or formatting, by the length of the text. */
 const stepsPerTextByte = 2;
-/** The largest document stays below the limit of a command. */
+/** Low enough that the largest document stays below the work limit of a command. */
 const stepsPerDocumentByte = 1.5;
 
-/** What is not the same for all JSON commands. */
+/** The facts that each JSON command declares for itself. */
 export type JsonCommand = Pick<Declaration<DataCommand>, "name" | "run" | "since" | "summary"> &
   Partial<Declaration<DataCommand>> & {
     /** It may visit all of a large document even when its path is simple and its reply short. */
     readonly walksDocument?: true;
   };
 
-/** The whole definition. `run` may throw JsonError or BudgetError until it has changed something or begun its reply. */
+/** Declares a JSON command. `run` may throw JsonError or BudgetError until it has changed something or begun its reply. */
 export function jsonCommand({ run, walksDocument, ...facts }: JsonCommand): DataCommand {
   const isWrite = facts.flags?.includes("write");
   return dataCommand({
@@ -73,7 +73,7 @@ export function workOf(walksDocument: boolean, keyStep: number = Infinity): Work
   });
 }
 
-/** For a command that changes the key; undefined without it. Throws JsonError for another type. */
+/** The key's entry, for a write; undefined if the key does not exist. Throws JsonError for another type. */
 export function findDocument({ db }: DataContext, name: string): TypedEntry<JsonValue> | undefined {
   return typed(db.find(name));
 }

@@ -160,7 +160,7 @@ const getMany = jsonCommand({
   },
 });
 
-/** The data bound the text of different documents, but not that of one which is named again. */
+/** The size of the data bounds the reply only if each document is named once, so a repeated one is charged to the budget. */
 function chargeRepeated(budget: Budget, { length }: string): void {
   budget.reserve(2 * length);
   budget.spend(4 * length);

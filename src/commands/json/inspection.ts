@@ -1,4 +1,4 @@
-// Commands that tell facts about values inside documents: types, lengths, member names, positions and sizes.
+// Commands that describe values inside documents: types, lengths, member names, positions and sizes.
 
 import { documentsLevel } from "../../base/version.ts";
 import { errorFor } from "../../resp/errors.ts";
@@ -24,7 +24,7 @@ interface Selected {
   readonly values: readonly Json[] | undefined;
 }
 
-/** Of the values that are walked here, for each step that a script is charged. */
+/** A script is charged one step for this many bytes of visited values. */
 const bytesPerStep = 64;
 
 const ofPath = { since: "1.0.0", flags: ["readonly"], syntax: "key [path]" } as const;

@@ -1,5 +1,5 @@
-// The course of the commands that work on values of one type: select, leave out the other types, and give one result for each match,
-// or for a legacy path one in all.
+// The common steps of the commands that work on values of one type: select, skip the other types, and give one result for each match,
+// or a single result for a legacy path.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";

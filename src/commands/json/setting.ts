@@ -4,7 +4,7 @@ import { Budget } from "../../base/budget.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { jsonErrors } from "../../resp/json-errors.ts";
 import { Edit, innermostFirst, outermost } from "../../values/json/editing.ts";
-import { type FloatType, roundArrays } from "../../values/json/float-types.ts";
+import { type FloatType, floatTypes, roundArrays } from "../../values/json/float-types.ts";
 import { formatJson } from "../../values/json/format.ts";
 import { JsonObject } from "../../values/json/json-object.ts";
 import { JsonValue } from "../../values/json/json-value.ts";
@@ -34,7 +34,6 @@ import {
   legacyRoot,
   workOf,
 } from "./definition.ts";
-import { type Condition, optionsIn } from "./set-options.ts";
 
 /** One value for one path of one key. */
 interface Assignment extends Parsed {
@@ -297,3 +296,34 @@ export const jsonSettingCommands: readonly DataCommand[] = [
   jsonCommand({ ...remove, name: "json.forget" }),
   clear,
 ];
+
+type Condition = "nx" | "xx" | null;
+
+interface SetOptions {
+  condition: Condition;
+  /** Of FPHA. */
+  floatType: FloatType | null;
+}
+
+/** The options of JSON.SET, which follow its value. Throws JsonError. */
+function optionsIn({ keyspace }: DataContext, args: readonly string[]): SetOptions {
+  const options: SetOptions = { condition: null, floatType: null };
+  for (let at = 4; at < args.length; at++) {
+    const word = args[at]!.toLowerCase();
+    if ((word === "nx" || word === "xx") && options.condition === null) options.condition = word;
+    else if (word === "format" && args[at + 1] === "JSON") at++;
+    else if (word === "fpha" && keyspace.rules.followsRedisJson)
+      options.floatType = floatTypeOf(args[0]!, args[++at]);
+    else if (word === "format" || word === "fpha")
+      throw new JsonError(jsonErrors.optionNotSupported(word.toUpperCase()));
+    else throw new JsonError(errors.syntax);
+  }
+  return options;
+}
+
+function floatTypeOf(command: string, word: string | undefined): FloatType {
+  if (word === undefined) throw new JsonError(errorFor.wrongArity(command.toLowerCase()));
+  const type = floatTypes.find(({ name }) => name.toLowerCase() === word.toLowerCase());
+  if (type === undefined) throw new JsonError(jsonErrors.badFloatType);
+  return type;
+}

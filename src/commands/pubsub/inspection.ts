@@ -21,31 +21,32 @@ import { helpSubcommand } from "../help.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { answerWithinBudget } from "../../engine/limits/command-budget.ts";
 
+const facts = {
+  group: "pubsub",
+  flags: ["pubsub", "loading", "stale"],
+  coversOneShard: unlessSpanning,
+  readsReplicated: seesAllNodes,
+} as const;
+
 const channels = localCommand({
+  ...facts,
   name: "pubsub|channels",
   summary: "Lists the channels that someone is subscribed to.",
   since: "2.8.0",
-  group: "pubsub",
   complexity: "O(N) with N channels in use, each matched against the pattern",
-  flags: ["pubsub", "loading", "stale"],
   syntax: "[pattern]",
-  coversOneShard: unlessSpanning,
-  readsReplicated: seesAllNodes,
   run(context, args) {
     listNames(context, args, "channel");
   },
 });
 
 const numsub = localCommand({
+  ...facts,
   name: "pubsub|numsub",
   summary: "Counts the subscribers of channels; those of patterns do not count.",
   since: "2.8.0",
-  group: "pubsub",
   complexity: "O(1) per channel named",
-  flags: ["pubsub", "loading", "stale"],
   syntax: "[channel...]",
-  coversOneShard: unlessSpanning,
-  readsReplicated: seesAllNodes,
   runInScript: fromCounts((reply, counts, args) => countListeners(reply, counts, args, "channel")),
   run(context, args) {
     answerSeen(context, "channel", args.slice(2), (reply, seen) =>
@@ -55,13 +56,10 @@ const numsub = localCommand({
 });
 
 const numpat = localCommand({
+  ...facts,
   name: "pubsub|numpat",
   summary: "Counts the patterns that someone is subscribed to, each once.",
   since: "2.8.0",
-  group: "pubsub",
-  flags: ["pubsub", "loading", "stale"],
-  coversOneShard: unlessSpanning,
-  readsReplicated: seesAllNodes,
   runInScript: fromCounts((reply, counts) => reply.integer(counts.count("pattern"))),
   run(context) {
     answerSeen(context, "pattern", [], (reply, seen) => reply.integer(seen.count("pattern")));
@@ -69,30 +67,24 @@ const numpat = localCommand({
 });
 
 const shardchannels = localCommand({
+  ...facts,
   name: "pubsub|shardchannels",
   summary: "Lists the shard channels that someone is subscribed to.",
   since: "7.0.0",
-  group: "pubsub",
   complexity: "O(N) with N shard channels in use, each matched against the pattern",
-  flags: ["pubsub", "loading", "stale"],
   syntax: "[pattern]",
-  coversOneShard: unlessSpanning,
-  readsReplicated: seesAllNodes,
   run(context, args) {
     listNames(context, args, "shard");
   },
 });
 
 const shardnumsub = localCommand({
+  ...facts,
   name: "pubsub|shardnumsub",
   summary: "Counts the subscribers of shard channels.",
   since: "7.0.0",
-  group: "pubsub",
   complexity: "O(1) per shard channel named",
-  flags: ["pubsub", "loading", "stale"],
   syntax: "[shardchannel...]",
-  coversOneShard: unlessSpanning,
-  readsReplicated: seesAllNodes,
   runInScript: fromCounts((reply, counts, args) => countListeners(reply, counts, args, "shard")),
   run(context, args) {
     answerSeen(context, "shard", args.slice(2), (reply, seen) => countListeners(reply, seen, args, "shard"));

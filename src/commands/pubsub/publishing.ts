@@ -7,38 +7,36 @@ import { keyRange } from "../../engine/key-specs.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { publishesMessage } from "../costs/values.ts";
 
-export const publishCommand = dataCommand({
-  name: "publish",
-  effects: "from-handler",
-  isForAnyNode: true,
-  summary: "Sends a message to all who listen to a channel, on every node.",
-  since: "2.0.0",
+const facts = {
   group: "pubsub",
-  complexity: "O(P+R) on each node, with P subscribed patterns and R receivers on that node",
   flags: ["pubsub", "loading", "stale", "fast"],
+  effects: "from-handler",
   work: publishesMessage,
-  syntax: "channel message",
+  isForAnyNode: true,
   mayReplicate: true,
   channels: "first",
+} as const;
+
+export const publishCommand = dataCommand({
+  ...facts,
+  name: "publish",
+  summary: "Sends a message to all who listen to a channel, on every node.",
+  since: "2.0.0",
+  complexity: "O(P+R) on each node, with P subscribed patterns and R receivers on that node",
+  syntax: "channel message",
   run(context, args) {
     send(context, args, false);
   },
 });
 
 const spublish = dataCommand({
+  ...facts,
   name: "spublish",
-  effects: "from-handler",
-  isForAnyNode: true,
   summary: "Sends a message to all who listen to a shard channel, on every node.",
   since: "7.0.0",
-  group: "pubsub",
   complexity: "O(R) on each node of the shard, with R receivers on that node",
-  flags: ["pubsub", "loading", "stale", "fast"],
-  work: publishesMessage,
   keys: [{ ...keyRange(1, 0), flags: "not_key" }],
   syntax: "shardchannel message",
-  mayReplicate: true,
-  channels: "first",
   run(context, args) {
     send(context, args, true);
   },

@@ -15,50 +15,50 @@ import { refusalOfSlot } from "../../engine/slots/ownership.ts";
 /** Shard channels count as keys, so that clients of a Redis cluster find the node that has them. */
 const shardChannels: KeyDeclaration = { ...keyRange(1, -1), flags: "not_key" };
 
+const facts = {
+  group: "pubsub",
+  flags: ["pubsub", "noscript", "loading", "stale"],
+  changesSubscriptions: true,
+} as const;
+
 const subscribe = localCommand({
+  ...facts,
   name: "subscribe",
   summary: "Has the messages of channels sent to this connection.",
   since: "2.0.0",
-  group: "pubsub",
   complexity: "O(1) per channel named",
-  flags: ["pubsub", "noscript", "loading", "stale"],
   needsConnection: "for-messages",
   syntax: "channel...",
   channels: "all",
-  changesSubscriptions: true,
   run(context, args) {
     listen(context, args, "channel");
   },
 });
 
 const psubscribe = localCommand({
+  ...facts,
   name: "psubscribe",
   summary: "Has the messages of all channels whose names match patterns sent to this connection.",
   since: "2.0.0",
-  group: "pubsub",
   complexity: "O(1) per pattern named; every later PUBLISH is matched against it",
-  flags: ["pubsub", "noscript", "loading", "stale"],
   needsConnection: "for-messages",
   syntax: "pattern...",
   channels: "patterns",
-  changesSubscriptions: true,
   run(context, args) {
     listen(context, args, "pattern");
   },
 });
 
 const ssubscribe = localCommand({
+  ...facts,
   name: "ssubscribe",
   summary: "Has the messages of shard channels sent to this connection.",
   since: "7.0.0",
-  group: "pubsub",
   complexity: "O(1) per shard channel named",
-  flags: ["pubsub", "noscript", "loading", "stale"],
   needsConnection: "for-messages",
   keys: [shardChannels],
   syntax: "shardchannel...",
   channels: "all",
-  changesSubscriptions: true,
   run(context, args) {
     // Its answers could not be told from those of a transaction. That SUBSCRIBE may do it is older than this rule.
     if (!context.client.mayWait) return context.reply.error(errors.shardSubscribeInTransaction);
@@ -69,46 +69,40 @@ const ssubscribe = localCommand({
 });
 
 const unsubscribe = localCommand({
+  ...facts,
   name: "unsubscribe",
   summary: "Ends the subscription to channels, or to all of them.",
   since: "2.0.0",
-  group: "pubsub",
   complexity: "O(1) per channel named, or per subscription if none is named",
-  flags: ["pubsub", "noscript", "loading", "stale"],
   needsConnection: "for-state",
   syntax: "[channel...]",
-  changesSubscriptions: true,
   run(context, args) {
     stopListening(context, args, "channel");
   },
 });
 
 const punsubscribe = localCommand({
+  ...facts,
   name: "punsubscribe",
   summary: "Ends the subscription to patterns, or to all of them.",
   since: "2.0.0",
-  group: "pubsub",
   complexity: "O(1) per pattern named, or per subscription if none is named",
-  flags: ["pubsub", "noscript", "loading", "stale"],
   needsConnection: "for-state",
   syntax: "[pattern...]",
-  changesSubscriptions: true,
   run(context, args) {
     stopListening(context, args, "pattern");
   },
 });
 
 const sunsubscribe = localCommand({
+  ...facts,
   name: "sunsubscribe",
   summary: "Ends the subscription to shard channels, or to all of them.",
   since: "7.0.0",
-  group: "pubsub",
   complexity: "O(1) per shard channel named, or per subscription if none is named",
-  flags: ["pubsub", "noscript", "loading", "stale"],
   needsConnection: "for-state",
   keys: [shardChannels],
   syntax: "[shardchannel...]",
-  changesSubscriptions: true,
   run(context, args) {
     stopListening(context, args, "shard");
   },

@@ -1,4 +1,4 @@
-// RAFT.CHANGES: how a node of another shard hears what happens to this shard's keys, for its own clients. It is a long poll that any node
+// RAFT.CHANGES: a node of another shard fetches the changes of this shard's keys, for its own clients. It is a long poll that any node
 // answers from what it has applied, so it writes no log entry (server/messaging/change-buffer.ts).
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";

@@ -1,4 +1,4 @@
-// RAFT.INTRODUCE: how two clusters that are to become one get to know each other, before either is one of several shards.
+// RAFT.INTRODUCE: two clusters exchange their state before they merge into one sharded cluster.
 
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import {
@@ -22,22 +22,22 @@ import { mayBeNode } from "./known-nodes.ts";
 import { mayJoin, gossipArgs, gossipOf, shardCommand } from "../../sharding/entries/shard-entries.ts";
 import { shardedClusterCommand } from "../../sharding/entries/sharded-cluster-entries.ts";
 
-/** What a cluster says of itself to another one. */
+/** The state that a cluster reports to another one. */
 export interface Introduction {
-  /** Of the shards that it belongs to; "" while it is alone. */
+  /** The id of its sharded cluster; "" if it belongs to none. */
   readonly shardedClusterId: string;
   /** It has no keys and would give up its slots, if it owns any. */
   readonly isFree: boolean;
   /** As `Shard.isNewcomer`. */
   readonly isNewcomer: boolean;
   readonly gossip: ShardGossip;
-  /** No other shard depends on it: it would become part of another sharded cluster with its slots. Not said by builds of level 7. */
+  /** No other shard depends on it: it would become part of another sharded cluster with its slots. Builds of level 7 do not send it. */
   readonly isAlone: boolean;
   /** The nodes of the bootstrap shard of its sharded cluster; none while it is about to enter one. */
   readonly bootstrapNodes: readonly ShardNode[];
 }
 
-/** Words that one cluster may ask of another, each with the command of the entry that it becomes there. */
+/** The subcommands that one cluster may send to another, each with the command that the receiver logs for it. */
 const entryOf: Readonly<Record<string, string>> = {
   found: shardCommand.name,
   join: shardCommand.name,
@@ -48,8 +48,8 @@ const entryOf: Readonly<Record<string, string>> = {
 };
 
 /**
- * The entry for the log of shard `shardId` that a call stands for; null when it stands for none, or is meant for another one that was at the
- * same address: those of RAFT.UNION name the shard that they are for.
+ * The entry that shard `shardId` logs for a call. Null if the call needs no entry, or is meant for another shard that was at the
+ * same address: RAFT.UNION entries name their shard.
  */
 export function introductionEntry(
   shardId: string,
@@ -61,8 +61,8 @@ export function introductionEntry(
 }
 
 /**
- * `RAFT.INTRODUCE`, answered with an introduction; `RAFT.INTRODUCE word argument …` has it act on one. `RAFT.INTRODUCE begin` has a
- * node without cluster found one that has no slots.
+ * `RAFT.INTRODUCE` replies with an introduction, and `RAFT.INTRODUCE word argument …` runs a step of a merge. `RAFT.INTRODUCE begin` makes a
+ * node without a cluster bootstrap one that has no slots.
  */
 const introduce = localCommand({
   ...raftFacts,
@@ -129,7 +129,7 @@ export function introductionOf({ keyspace, isLoading, shardGossip }: ClusterPort
   };
 }
 
-/** The introduction that another cluster has answered with; null for anything else. */
+/** Decodes another cluster's reply; null if it is not an introduction. */
 export function introductionIn(answer: ReplyValue | null): Introduction | null {
   if (answer?.kind !== "array") return null;
   const [shardedClusterId = "", isFree, ...rest] = answer.items.map((item) =>

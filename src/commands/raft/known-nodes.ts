@@ -3,7 +3,7 @@
 import { type Config, linkEncryptionOf } from "../../config/config.ts";
 import type { ClientPort } from "../../engine/ports/client-port.ts";
 
-/** Whether a node may come on the client's connection. */
+/** Whether the client's connection is secure enough to be that of a node. */
 export function mayBeNode({ encryption }: ClientPort, config: Config): boolean {
   return encryption?.isCertified === true || linkEncryptionOf(config) !== "yes";
 }

@@ -86,7 +86,7 @@ function begin(context: DataContext, name: string): void {
     return reply.error(crossShardErrors.importIntoPins);
   if (keyspace.following === null && keyspace.databases.some(({ size }) => size > 0))
     return reply.error(errors.importNeedsEmptyCluster);
-  // They would take what the other server has given to its own clients.
+  // Blocked clients would pop elements that the source server delivers to its own clients.
   for (const { id } of [...keyspace.waiters.shared()])
     context.end(id, (waiting) => waiting.error(errors.following));
   const position = keyspace.following?.position ?? "";

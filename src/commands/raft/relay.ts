@@ -1,4 +1,4 @@
-// RAFT.RELAY: how another shard has an entry written into the log of this one. Any node of the shard takes it, its leader writes it.
+// RAFT.RELAY: another shard asks this one to log an entry. Any node of the shard accepts the request, and the leader appends the entry.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
@@ -36,7 +36,7 @@ const relay = localCommand({
     const shard = keyspace?.shard ?? null;
     if (keyspace === null || shard === null || shard.id !== id) return null;
     if (!mayBeNode(client, config) || !isForOthers(call)) return null;
-    // What is known would only fill the log.
+    // Changes that this shard already has are not logged again.
     if (call[0] === shardedClusterCommand.name && call[1] === "part" && shard.departed.has(call[3] ?? ""))
       return null;
     if (call[0] === defineCommand.name && !hasNewDefinitions(keyspace, call)) return null;
@@ -72,7 +72,7 @@ function callIn(words: readonly string[]): {
     : { call: words, dbIndex: 0 };
 }
 
-/** Whether another shard may ask for that. */
+/** Whether another shard may relay this command. */
 function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
   if (name === settingsCommand.name && word === "INHERIT")
     return rest.every((text, at) => at % 2 === 1 || sharedOption(text) !== undefined);
@@ -84,7 +84,7 @@ function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
   if (name === migrationEntryCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);
   if (name === takeoverCommand.name || name === messagesCommand.name || name === listenersCommand.name)
     return true;
-  // What was taken here before the slot went.
+  // Published messages, and elements that were popped on the other shard before their slot migrated.
   if (name === spreadCommand.name || name === requeueCommand.name) return true;
   if (name === shardedClusterCommand.name) return word === "part" || word === "leave";
   return (name === shardCommand.name || name === defineCommand.name) && word === "hear";
@@ -95,7 +95,7 @@ function isSet(settings: ReadonlyMap<string, string>, pairs: readonly string[]):
   return pairs.every((name, at) => at % 2 === 1 || settings.get(name) === pairs[at + 1]);
 }
 
-/** Where gossip has its sender's sharded cluster, after all other arguments; builds of level 7 do not say it. */
+/** The position of the sender's sharded cluster id in a gossip entry. It is the last argument, and builds of level 7 do not send it. */
 const shardedClusterIdAt = 6;
 
 /** Whether the gossip comes from the sharded cluster to which this shard belongs for certain. */

@@ -1,5 +1,5 @@
-// RAFT.SHARDGROUP as RedisRaft has it, as far as it tells and joins: which slots this shard owns, and how two clusters become one. Slots are
-// not dealt out from outside here (RedisRaft's ADD and REPLACE): the logs of the shards say whose they are.
+// RedisRaft's RAFT.SHARDGROUP. GET returns the slots that this shard owns, and LINK merges two clusters. RedisRaft's ADD and REPLACE,
+// which assign slots from outside, are not supported: the logs of the shards decide who owns a slot.
 
 import { errorFor } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
@@ -13,7 +13,7 @@ import { isWord, parseAddress } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
 import { nameIn } from "../../sharding/state/views/node-view.ts";
 
-/** RedisRaft's numbers for how a range stands. */
+/** RedisRaft's codes for the state of a slot range. */
 const stable = 1;
 const importing = 2;
 const migrating = 3;

@@ -1,4 +1,4 @@
-// RAFT.SLOTSIZES: how much of this node's `used_memory` each slot takes, for those who plan migrations. Nothing counts that while commands
+// RAFT.SLOTSIZES: how much of this node's `used_memory` each slot takes, for planning migrations. That is not tracked while commands
 // run, so it visits all keys, in slices between other work. A key that changes meanwhile counts with either size.
 
 import { Budget } from "../../base/budget.ts";

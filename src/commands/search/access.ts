@@ -1,4 +1,4 @@
-// What all search commands have in common: their facts, their errors, and the way to an index.
+// What all search commands have in common: their facts, their errors, and the lookup of an index.
 
 import { documentsLevel } from "../../base/version.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
@@ -13,7 +13,7 @@ import { plainWith } from "../../engine/limits/work.ts";
 import { checkQuery } from "./permissions.ts";
 import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 
-/** What is not the same for all search commands. */
+/** The facts that each search command declares for itself. */
 export type SearchCommand = Pick<Declaration<DataCommand>, "name" | "run" | "since" | "summary"> &
   Partial<Declaration<DataCommand>>;
 
@@ -34,7 +34,7 @@ const timedWork = plainWith({
   after: (call) => (scriptedMs - call.saved) * scriptStepsPerMs,
 });
 
-/** The whole definition. `run` may throw SearchError or JsonError until it has changed something or begun its reply. */
+/** Declares a search command. `run` may throw SearchError or JsonError until it has changed something or begun its reply. */
 export function searchCommand({ run, ...facts }: SearchCommand): DataCommand {
   const answer = answeringErrors(run);
   return dataCommand({
@@ -82,7 +82,7 @@ export function findIndex(context: DataContext, call: readonly string[], unknown
   const index = indexes.find(call[1]!);
   if (index === undefined) throw new SearchError(unknown);
   checkQuery(context, call, index.schema);
-  // A follower may run the script, and the leader would take the index for unused.
+  // A follower may run the script. The leader would not see that use, and would drop the index as idle.
   if (context.isForScript && index.schema.idleSecondsMax !== null)
     throw notSupported("a TEMPORARY index in a script");
   if (call[0]!.toLowerCase() !== "ft.info") index.activity++;

@@ -73,7 +73,7 @@ function takeOption(args: Arguments, options: Options): void {
   else if (unsupportedOptions.has(keyword)) throw notSupported(`the option ${keyword}`);
   else if (searchOptions.has(keyword))
     throw new SearchError(`SEARCH_PARSE_ARGS ${keyword} is not supported on FT.AGGREGATE`);
-  // The total is always exact, which both allow.
+  // The total is always exact, which satisfies both options.
   else if (!args.take("WITHCOUNT") && !args.take("WITHOUTCOUNT")) throw args.unknown();
 }
 

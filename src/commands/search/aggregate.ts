@@ -31,7 +31,7 @@ export const ftAggregateCommand: DataCommand = queryCommand({
 });
 
 /** How the request is answered. */
-export function aggregateQueryOf(request: AggregateRequest): IndexQuery {
+function aggregateQueryOf(request: AggregateRequest): IndexQuery {
   const { cursor, plan, timeoutMs } = request;
   function* write(
     result: PendingResult,

@@ -38,7 +38,7 @@ export function* passToCursor(found: CursorResult, context: ReplyContext): Slice
   yield* writeTexts([String(total)].concat(yield* encodeRows(rows, context.budget)), context);
 }
 
-/** `reply` is no error. */
+/** `reply` must not be an error. */
 export function cursorRowsOf(reply: string, remainder: Remainder | null): CursorRows {
   return remainder instanceof PendingRows ? remainder : new EncodedRows(reply);
 }

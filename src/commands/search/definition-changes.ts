@@ -39,7 +39,7 @@ type DefinitionCommand = Omit<SearchCommand, "run"> & { readonly changeOf: Chang
 /** By the command's name. */
 const changesOf = new Map<string, ChangeOf>();
 
-/** The whole definition of a command that applies what `changeOf` returns. */
+/** Declares a command that applies what `changeOf` returns. */
 export function definitionCommand({ changeOf, ...facts }: DefinitionCommand): DataCommand {
   changesOf.set(facts.name, changeOf);
   return searchCommand({

@@ -9,12 +9,12 @@ import type { Term } from "../../search/scoring/term.ts";
 import { Excerpt, type ExcerptOptions, type Summary, type Tags } from "../../search/text/excerpts.ts";
 import { spansOf } from "../../search/text/spans.ts";
 
-/** A value of a row, and the field of the schema that it is of. */
+/** A value of a row, and the schema field that it belongs to. */
 export interface ExcerptSource {
   readonly document: number;
   readonly name: string;
   readonly text: string;
-  /** By which the document matches. */
+  /** The terms that the document matches. */
   readonly terms: readonly Term[];
 }
 

@@ -56,7 +56,7 @@ const catchUpMs = 3;
 /** By the command's name. */
 export const queryParsers = new Map<string, QueryParser>();
 
-/** The whole definition of a command whose first argument is the index. */
+/** Declares a command whose first argument is the index. */
 export function queryCommand({ parse, ...facts }: QueryCommand): DataCommand {
   queryParsers.set(facts.name, parse);
   return searchCommand({

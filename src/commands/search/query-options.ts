@@ -20,7 +20,7 @@ export class CommonQueryOptions {
   timeoutMs: number;
   readonly parameters = new Map<string, string>();
   #hasDialect = false;
-  /** A name after SCORER that is none. */
+  /** The name after SCORER, if there is no such scorer. */
   #unknownScorer: string | null = null;
 
   constructor({

@@ -1,4 +1,4 @@
-// The names and values that a row of FT.SEARCH has of its document.
+// The field names and values that a row of FT.SEARCH returns from its document.
 
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
@@ -11,7 +11,7 @@ import { formatJson } from "../../values/json/format.ts";
 import { valueDialectOf } from "./expanded-values.ts";
 import type { ReturnedField, SearchRequest } from "./search-request.ts";
 
-/** `source` is the field of the schema that it is of, if there is one. */
+/** `source` is the schema field that the value belongs to, if there is one. */
 type Item = readonly [name: string, text: string, source: string];
 
 /** For one query. */
@@ -122,6 +122,6 @@ export class RowContent {
 }
 
 /** With Redis' 12 significant digits. */
-export function formatDistance(distance: number): string {
+function formatDistance(distance: number): string {
   return String(Number(distance.toPrecision(12)));
 }

@@ -28,7 +28,7 @@ export const ftSearchCommand: DataCommand = queryCommand({
 });
 
 /** How the request is answered. */
-export function searchQueryOf(request: SearchRequest): IndexQuery {
+function searchQueryOf(request: SearchRequest): IndexQuery {
   const query: IndexQuery = {
     timeoutMs: request.timeoutMs,
     answer: (view, context) => writeSearchReply(request, findRows(view, request), context),

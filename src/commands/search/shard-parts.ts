@@ -40,7 +40,7 @@ export interface SearchPart {
 
 const defaultsAt = 3;
 
-/** The request for a shard that stands for a client's command `args` on the `wanted` slots. */
+/** The RAFT.SEARCH that runs a client's command `args` on a shard's `wanted` slots. */
 export function searchPartArgs(
   wanted: WantedSlots,
   args: readonly string[],
@@ -54,7 +54,7 @@ export function searchPartArgs(
   ];
 }
 
-/** Decodes a shard's reply, which is no error. */
+/** Decodes a shard's reply, which must not be an error. */
 export function searchPartOf(reply: string): SearchPart {
   const texts = eachTextIn(reply);
   return { slots: parseSlots(texts.next().value!) ?? [], version: texts.next().value!, records: texts };

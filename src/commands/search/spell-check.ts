@@ -45,7 +45,7 @@ export const ftSpellCheckCommand: DataCommand = queryCommand({
       } else if (!keywords.includes(args.keyword) || !common.take(args)) throw args.unknown();
     }
     const { dialect, timeoutMs } = common;
-    // A word with two readings would get suggestions for both.
+    // Strict parsing: a word that can be parsed in two ways would get suggestions for both.
     const query = parseQuery(list[2]!, { dialect, isStrict: true, parameters: common.parameters });
     return sharedQuery(timeoutMs, {
       *part(view) {
@@ -65,7 +65,7 @@ function parseDistance(args: Arguments): number {
   throw new SearchError(`bad distance given, distance must be a natural number between 1 to ${distanceMax}`);
 }
 
-/** A word is wrong if it is wrong on all shards. */
+/** A word is misspelled only if all shards report it. */
 function* writeSpellings(parts: readonly Records[], { budget, reply }: ReplyContext): Sliced {
   const total = Math.max(
     1,

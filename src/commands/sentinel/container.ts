@@ -1,8 +1,8 @@
-// SENTINEL: what clients ask a Sentinel before they connect, answered by every node, so that an application whose settings name
-// Sentinels finds the leader when they name nodes instead. When another node leads, server/messaging/sentinel-events.ts tells it.
+// SENTINEL: every node answers the queries that clients send to a Sentinel before they connect. An application that is configured for
+// Sentinels finds the leader if it is given nodes instead. server/messaging/sentinel-events.ts announces a change of leader.
 //
-// A Sentinel keeps its answers for administrators. Here they are for everybody, as those of CLUSTER are: who asks is the user of
-// the application, and learns nothing that MOVED would not tell.
+// In a Sentinel these are admin commands. Here any user may run them, like CLUSTER SLOTS: the caller is the application's
+// user, and learns nothing that a MOVED redirect would not show.
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import {

@@ -1,5 +1,5 @@
-// Master, replicas and Sentinels with the fields that a Sentinel shows of each, in its order. Those are left out that tell when
-// it last sent or heard what: nodes do not ping each other, and no client goes by it.
+// Master, replicas and Sentinels with the fields that a Sentinel shows of each, in its order. The fields with the times of
+// pings and replies are left out: nodes do not ping each other, and no client uses those fields.
 
 import { formatAddress } from "../../config/parse-value.ts";
 import type { LocalContext } from "../../engine/context.ts";
@@ -8,7 +8,7 @@ import { type ClusterNodeView, nodeName } from "../../sharding/state/views/node-
 
 type Field = readonly [name: string, value: string | number];
 
-/** `name` is the one by which the client knows it. */
+/** `name` is the master name that the client uses. */
 export function writeMaster(context: LocalContext, name: string, watched: WatchedMaster): void {
   const { master, isLost, replicas, sentinels } = watched;
   writeFields(context, [
@@ -33,20 +33,20 @@ export function writeReplica(
     ["master-link-status", isLost || isDown(replica) ? "err" : "ok"],
     ["master-host", master.host],
     ["master-port", master.port],
-    // By 0 Redis says that a replica must not become master.
+    // In Redis, priority 0 means that a replica is never promoted.
     ["slave-priority", replica.voting ? 100 : 0],
     ["slave-repl-offset", replica.matchIndex],
     ["replica-announced", 1],
   ]);
 }
 
-/** Another node as the Sentinel that it is as well. */
+/** Describes another node in its role as a Sentinel. */
 export function writeSentinel(context: LocalContext, node: ClusterNodeView): void {
   const name = nodeName(context.cluster, node.id);
   writeFields(context, commonFields(context, node, name, flagsOf(node, "sentinel")));
 }
 
-/** How many of the nodes that vote are a majority. */
+/** The size of a majority of the voting nodes. */
 export function majorityOf(nodes: readonly ClusterNodeView[]): number {
   return Math.floor(nodes.filter(({ voting }) => voting).length / 2) + 1;
 }
@@ -69,14 +69,14 @@ function commonFields(
   ];
 }
 
-/** Clients leave alone what is `s_down` (not heard of by this node), `o_down` (nor by others) or `disconnected`. */
+/** Clients avoid an instance that is `s_down` (unreachable from this node), `o_down` (from the others too) or `disconnected`. */
 function flagsOf(node: ClusterNodeView, role: "master" | "slave" | "sentinel", isLost = false): string {
   const isAway = isDown(node);
   const flags = [...(isAway || isLost ? ["s_down"] : []), ...(isLost ? ["o_down"] : []), role];
   return (isAway ? [...flags, "disconnected"] : flags).join(",");
 }
 
-/** All values are texts, numbers too. */
+/** All values are written as strings, including numbers. */
 function writeFields({ reply }: LocalContext, fields: readonly Field[]): void {
   reply.map(fields.length);
   for (const [name, value] of fields) {

@@ -1,4 +1,4 @@
-// The cluster in the eyes of a Sentinel: one master, its replicas, and a Sentinel at each node's own address. Which node is the
+// The cluster as a Sentinel shows it: one master, its replicas, and a Sentinel at each node's own address. Which node is the
 // master is the cluster's decision and not a Sentinel's, so every node can tell.
 
 import type { Config } from "../../config/config.ts";
@@ -6,12 +6,12 @@ import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { ClientLink } from "../../sharding/state/client-address.ts";
 import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
 
-/** What most configurations of Sentinel call their only master, as the example that comes with Redis does. */
+/** The master name in Redis' example configuration, which most deployments keep. */
 const usualName = "mymaster";
 
 export interface WatchedMaster {
   readonly master: ClusterNodeView;
-  /** This node knows no leader: the master is the one that it knew last, as a Sentinel shows one until there is another. */
+  /** This node knows no leader. It shows the last known one as master, as a Sentinel does until a failover ends. */
   readonly isLost: boolean;
   /** All members but the master. */
   readonly replicas: readonly ClusterNodeView[];
@@ -37,17 +37,17 @@ export function watchedMaster(cluster: ClusterPort, link?: ClientLink): WatchedM
   };
 }
 
-/** Whether this node can say nothing good of another. */
+/** Whether this node has no connection to the other node. */
 export function isDown({ connected, myself }: ClusterNodeView): boolean {
   return !connected && !myself;
 }
 
-/** By which name the master is listed and spoken of, where nobody has asked by another. */
+/** The master's name in listings and events, unless a client has used another name. */
 export function masterName(config: Config): string {
   return config.get("cluster-name") || usualName;
 }
 
-/** A cluster without a name answers to every name: applications bring the one of the Sentinel that they had. */
+/** A cluster without a name accepts every master name, so that applications can keep the one from their Sentinel configuration. */
 export function isNameOfMaster(config: Config, name: string): boolean {
   const own = config.get("cluster-name");
   return own === "" || own === name;

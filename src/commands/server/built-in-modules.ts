@@ -2,6 +2,7 @@
 // the versions that belong to the Redis release that it reports.
 
 import type { Reply } from "../../resp/reply.ts";
+import { writePairs } from "../pairs.ts";
 
 export const builtInModules = [
   { name: "search", version: 21_000 },
@@ -14,12 +15,7 @@ export function writeModules(reply: Reply): void {
   reply.array(builtInModules.length);
   for (const { name, version } of builtInModules) {
     reply.map(4);
-    reply.bulk("name");
-    reply.bulk(name);
-    reply.bulk("ver");
-    reply.integer(version);
-    reply.bulk("path");
-    reply.bulk("");
+    writePairs(reply, { name, ver: version, path: "" });
     reply.bulk("args");
     reply.array(0);
   }

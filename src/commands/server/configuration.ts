@@ -1,5 +1,5 @@
-// CONFIG: looking at options and changing them. Which options there are, what they accept, whose they are and every error text
-// about them is the business of the option table.
+// CONFIG: reading and changing options. The option table defines which options exist, their values, their scope
+// and their error texts.
 
 import { type Command, containerCommand, localCommand } from "../../engine/command.ts";
 import { shardsFor } from "./other-shards.ts";
@@ -7,14 +7,15 @@ import { helpSubcommand } from "../help.ts";
 import { forwardedSet, matchesShared, runSet, sharedOption } from "./settings.ts";
 import { isSecretOptionValue } from "./secret-options.ts";
 
+const facts = { group: "server", flags: ["admin", "noscript", "loading", "stale"] } as const;
+
 const get = localCommand({
+  ...facts,
   name: "config|get",
   summary: "Returns the options whose names match, with their current values.",
   since: "2.0.0",
   history: [["7.0.0", "Takes several patterns."]],
-  group: "server",
   complexity: "O(1) per exact name, and a pass over all options per pattern",
-  flags: ["admin", "noscript", "loading", "stale"],
   syntax: "parameter...",
   readsReplicated: (context, args) => matchesShared(context, args.slice(2)),
   run({ reply, config }, args) {
@@ -28,28 +29,26 @@ const get = localCommand({
 });
 
 const set = localCommand({
+  ...facts,
   name: "config|set",
   summary: "Changes options while the node runs.",
   since: "2.0.0",
   history: [["7.0.0", "Takes several parameters with their values."]],
-  group: "server",
   complexity: "O(N) with N options to change; cluster-wide ones go through the log",
-  flags: ["admin", "noscript", "loading", "stale"],
   syntax: "data=<parameter value>...",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   forward: (context, args) => (shardsFor(context) === null ? forwardedSet(context, args.slice(2)) : null),
-  // Each shard has the cluster-wide options for itself.
+  // Each shard stores its own copy of the cluster-wide options.
   coversOneShard: (args, { spansShards }) =>
     !spansShards && args.some((name, at) => at >= 2 && at % 2 === 0 && sharedOption(name) !== undefined),
   run: (context, args) => runSet(context, args.slice(2), { shards: shardsFor(context) }),
 });
 
 const rewrite = localCommand({
+  ...facts,
   name: "config|rewrite",
   summary: "Writes the current options to this node's configuration file.",
   since: "2.8.0",
-  group: "server",
-  flags: ["admin", "noscript", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   readsReplicated: () => true,
   run({ reply, server }) {
@@ -60,11 +59,10 @@ const rewrite = localCommand({
 });
 
 const resetStat = localCommand({
+  ...facts,
   name: "config|resetstat",
   summary: "Sets this node's counters in INFO back to zero.",
   since: "2.0.0",
-  group: "server",
-  flags: ["admin", "noscript", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run({ reply, server }) {
     server.resetStatistics();

@@ -1,5 +1,5 @@
-// MEMORY: what a key takes, and what the process does. The runtime collects its garbage itself and has no allocator that could be
-// asked, so what Redis tells of its own has no counterpart here and is left out.
+// MEMORY: the memory use of a key and of the process. The runtime is garbage-collected and exposes no allocator statistics,
+// so Redis' figures about its allocator are left out.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { MemoryFigures } from "../../engine/ports/server-port.ts";
@@ -9,17 +9,18 @@ import { type Command, containerCommand, dataCommand, localCommand } from "../..
 import { helpSubcommand } from "../help.ts";
 import { plain } from "../../engine/limits/work.ts";
 
-/** From here on DOCTOR looks closer, and complains. */
+/** DOCTOR reports problems only above this much used memory. */
 const diagnosableBytes = 5 * 1024 * 1024;
 const peakRatioMax = 1.5;
 const residentRatioMax = 2;
 const bytesPerClientMax = 200_000;
 
+const facts = { since: "4.0.0", group: "server" } as const;
+
 const usage = dataCommand({
+  ...facts,
   name: "memory|usage",
   summary: "Estimates how many bytes of memory a key and its value take.",
-  since: "4.0.0",
-  group: "server",
   flags: ["readonly"],
   work: plain,
   ignoresValues: true,
@@ -41,10 +42,9 @@ const usage = dataCommand({
 });
 
 const stats = localCommand({
+  ...facts,
   name: "memory|stats",
   summary: "Returns the memory figures of this node's process and data, by name.",
-  since: "4.0.0",
-  group: "server",
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ cluster, reply, server }) {
     if (cluster.isLoading) return reply.error(errors.loading);
@@ -80,10 +80,9 @@ const stats = localCommand({
 });
 
 const doctor = localCommand({
+  ...facts,
   name: "memory|doctor",
   summary: "Explains in text what is unusual about this node's memory use.",
-  since: "4.0.0",
-  group: "server",
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ cluster, reply, server }) {
     if (cluster.isLoading) return reply.error(errors.loading);
@@ -92,22 +91,20 @@ const doctor = localCommand({
 });
 
 const mallocStats = localCommand({
+  ...facts,
   name: "memory|malloc-stats",
   summary: "Returns a note that the allocator keeps no statistics.",
-  since: "4.0.0",
-  group: "server",
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ reply }) {
-    // Redis' answer where it was built without jemalloc.
+    // The reply of a Redis that was built without jemalloc.
     reply.bulk("Stats not supported for the current allocator");
   },
 });
 
 const purge = localCommand({
+  ...facts,
   name: "memory|purge",
   summary: "Runs garbage collection and returns free memory to the operating system.",
-  since: "4.0.0",
-  group: "server",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   run({ reply, server }) {
     server.purgeMemory();
@@ -118,10 +115,9 @@ const purge = localCommand({
 const help = helpSubcommand({ container: "memory", group: "server", since: "4.0.0" });
 
 const container = containerCommand({
+  ...facts,
   name: "memory",
   summary: "Reports how much memory keys and the process use.",
-  since: "4.0.0",
-  group: "server",
   subcommands: [usage, stats, doctor, mallocStats, purge, help],
 });
 

@@ -1,4 +1,4 @@
-// What a Redis replica, or a tool that acts as one, says to its master. What it is sent afterwards is in server/replicas.
+// The commands that a Redis replica, or a tool that acts as one, sends to its master. server/replicas sends it the data afterwards.
 //
 //   a replica            REPLCONF listening-port …, REPLCONF capa …, PSYNC, then REPLCONF ACK each second
 //   redis-cli --replica  REPLCONF capa eof, REPLCONF rdb-filter-only "" (from 7.0 on), SYNC
@@ -33,7 +33,7 @@ const replicationConfiguration = localCommand({
     if (args.length % 2 === 0) return reply.error(errors.syntax);
     for (let at = 1; at < args.length; at += 2) {
       const option = (args[at] as string).toLowerCase();
-      // Both are never answered.
+      // ACK and GETACK get no reply.
       if (option === "ack") return client.replica?.acknowledge(parseSafeInteger(args[at + 1] as string) ?? 0);
       if (option === "getack") return;
       const error = applyHandshakeOption(client.handshake, option, args[at + 1] as string);
@@ -52,7 +52,7 @@ function applyHandshakeOption(handshake: ReplicaHandshake, option: string, value
     case "rdb-no-checksum":
       return null;
     case "ip-address":
-      // It is shown in a line of INFO.
+      // The address is shown in INFO, so it must not contain separators.
       if (!/^[\w.:%-]{0,255}$/.test(value)) return replicationErrors.invalidAddress;
       handshake.host = value;
       return null;
@@ -143,7 +143,7 @@ ${file}`),
   );
 }
 
-/** A Redis replica follows one shard, and all shards have the same functions. A tool that copies the data would take a part for the whole. */
+/** A Redis replica follows one shard, and all shards have the same functions. A tool that copies the data would mistake one shard's keys for all keys. */
 function acceptsOneShard({ filter, listeningPort, wantsDataOnce }: ReplicaHandshake): boolean {
   return filter === "functions" || (!wantsDataOnce && (listeningPort !== 0 || filter === "nothing"));
 }

@@ -30,7 +30,7 @@ const info = localCommand({
   },
 });
 
-/** Whether the sections include the keyspace. Who names a `raft` section knows of shards, and gets this shard's keys. */
+/** Whether the sections include the keyspace. A client that names a `raft` section is aware of shards, and gets only this shard's counts. */
 function countsAllShards(sections: readonly string[]): boolean {
   if (sections.some((name) => /^raft/i.test(name))) return false;
   return sections.length === 0 || sections.some((name) => /^(keyspace|default|all|everything)$/i.test(name));
@@ -68,8 +68,8 @@ const shutdown = localCommand({
   run: runShutdown,
 });
 
-// SAVE, NOSAVE and FORCE are understood and change nothing: what was acknowledged is in the log, on disk, already, so
-// there is no save that could fail. Neither does Valkey's FAILOVER: a leader always hands over before it exits.
+// SAVE, NOSAVE and FORCE are accepted and have no effect: every acknowledged write is already on disk, so
+// there is no save that could fail. Valkey's FAILOVER has none either: a leader always transfers leadership before it exits.
 function runShutdown(context: LocalContext, args: readonly string[]): void {
   const { reply, server } = context;
   const given = new Set<string>();
@@ -85,7 +85,7 @@ function runShutdown(context: LocalContext, args: readonly string[]): void {
     else reply.error(errors.shutdownNone);
     return;
   }
-  // Answered only if it is taken back: then Redis' error, else the connection just closes.
+  // There is a reply, Redis' error, only if the shutdown is aborted. Otherwise the connection just closes.
   const later = context.client.answerLater();
   server.shutdown({
     now: given.has("now"),

@@ -68,7 +68,7 @@ export function forwardedSet(context: LocalContext, given: readonly string[]): F
 interface SetOptions {
   /** With several shards that the client's commands cover: cluster-wide options are set on each of them. */
   readonly shards: ShardsPort | null;
-  /** Makes the error reply of what is wrong with an option. */
+  /** Turns the problem with an option into the error reply. */
   readonly inWords?: (error: string) => string;
 }
 
@@ -127,7 +127,7 @@ export function forwardedReset(name: string): Forwarded | null {
   return { args: resetArgs(row), answer: ({ client }, encoded) => client.pass(encoded) };
 }
 
-/** The same where it is not forwarded. */
+/** Runs a RAFT.CONFIG RESET that is not forwarded. */
 export function runReset({ reply, client, cluster }: LocalContext, name: string): void {
   const row = sharedOption(name);
   if (row !== undefined) return cluster.calls.write(resetArgs(row), outcomeLater(client));
@@ -147,7 +147,7 @@ export function sharedOption(name: string): NamedRow | undefined {
   return row?.scope === "cluster" ? row : undefined;
 }
 
-/** The write that tells the cluster `settings`, names and texts in turn. */
+/** The write that sets the cluster-wide `settings`, which are alternating names and values. */
 export function settingsArgs(settings: readonly string[]): readonly string[] {
   return [settingsCommand.name, "SET", ...settings];
 }

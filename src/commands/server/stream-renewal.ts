@@ -7,7 +7,7 @@ import { ReplicationStream } from "../../keyspace/replication/replication-stream
 import { errors } from "../../resp/errors.ts";
 import { dataCommand } from "../../engine/command.ts";
 
-/** Entries of one node come a little more or less than a period apart. */
+/** A node's entries are only roughly one period apart, so a PING is due after this fraction of the period. */
 const pingTolerance = 0.9;
 
 export const streamRenewalCommand = dataCommand({

@@ -1,5 +1,5 @@
-// Commands of Redis that can do nothing here. They are known all the same, so that whoever sends one is told why, and what does
-// its work instead.
+// MODULE. vlot loads no modules, but lists its built-in ones. The subcommands that load or unload a module exist so that their error
+// can say why they fail.
 
 import { errors } from "../../resp/errors.ts";
 import {

@@ -30,7 +30,7 @@ const sugAdd = dataCommand({
     if (given === null) return reply.error(suggestionErrors.badScore);
     const dictionary = entry?.value ?? new SuggestionDictionary();
     const text = storedText(args[2]!);
-    // As in RediSearch, neither is an error.
+    // As in RediSearch, an unusable string or a score of 0 is ignored without an error.
     if (text === null || Math.fround(given) === 0) return reply.integer(dictionary.size);
     const score = Math.fround(given) + (options.isIncrement ? (dictionary.get(text)?.score ?? 0) : 0);
     if (Number.isNaN(score)) return reply.error(suggestionErrors.badScore);
@@ -74,7 +74,7 @@ const sugLen = dataCommand({
 
 export const suggestionCommands: readonly Command[] = [sugAdd, sugGet, sugDel, sugLen];
 
-/** Of FT.SUGADD; or the error reply. */
+/** Parses the options of FT.SUGADD, or returns the error reply. */
 function readOptions(args: readonly string[]): { isIncrement: boolean; payload: string } | string {
   if (args.length > 7) return errorFor.wrongArity("ft.sugadd");
   const options = { isIncrement: false, payload: "" };

@@ -69,7 +69,7 @@ function trimmed(completions: readonly Completion[]): readonly Completion[] {
   return best > 0 ? completions.filter(({ rank }) => rank >= best / trimFactor) : completions;
 }
 
-/** Or the error reply. */
+/** Parses the options, or returns the error reply. */
 function readOptions(args: readonly string[]): Options | string {
   const flags = new Set<string>();
   let count = countDefault;

@@ -42,7 +42,7 @@ export function readAwaited(reader: TextReader): Awaited | null {
   return isValid ? { keys, type, group, ids } : null;
 }
 
-/** Whether the blocked command would find something in the key at that place, if only an error. */
+/** Whether the blocked command could finish with the key at index `at`, even if with an error. */
 export function isReady({ db }: DataContext, { keys, type, group, ids }: Awaited, at: number): boolean {
   const entry = db.peek(keys[at]!.key, true);
   if (entry?.type !== "stream" || type !== "stream") return entry !== undefined || group !== null;

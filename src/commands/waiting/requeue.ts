@@ -1,13 +1,13 @@
-// How elements come back that were taken for a client which had gone: it waited, but the entry that says otherwise was behind the
-// one that brought them. The node that was to answer the client gives this command, with what the answer would have been. In
-// between others may have done anything with the key: what does not fit there any more is dropped.
+// Requeues elements that were popped for a blocked client after it disconnected. That happens if the entry that unblocks the client comes
+// after the push in the log. The client's node sends this command with the undelivered reply. Other clients may have changed the key
+// meanwhile; elements that it can no longer hold are dropped.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { sharedSettingsLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import { type Command, dataCommand } from "../../engine/command.ts";
 
-/** `RAFT.GIVEBACK count text … command argument …`: so many texts of the answer, then the command that they were for. */
+/** `RAFT.GIVEBACK count text … command argument …`: `count` strings of the undelivered reply, then the command that popped them. */
 export const requeueCommand = dataCommand({
   name: "raft.giveback",
   summary: "Internal: requeues elements that were popped for a client that had disconnected.",

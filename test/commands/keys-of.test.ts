@@ -1,8 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../src/base/assert.ts";
 import type { CommandFacts } from "../../src/engine/command.ts";
-import type { KeySpec } from "../../src/engine/key-specs.ts";
-import { oneKey, keyRange, keyRangeWithStep } from "../../src/engine/key-specs.ts";
+import { keyRange, type KeySpec } from "../../src/engine/key-specs.ts";
 import { hasHiddenKeys, keysOf } from "../../src/engine/keys-of.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
@@ -21,6 +20,10 @@ function positions(line: string, ...keySpecs: KeySpec[]): readonly number[] {
   };
   return keysOf(facts, line.split(" "));
 }
+
+const oneKey = (index: number, flag: string): KeySpec => keyRange(index, 0, flag);
+
+const pairs: KeySpec = { ...oneKey(1, "OW"), findKeys: { kind: "range", lastKey: -1, step: 2, limit: 0 } };
 
 const counted = (index: number): KeySpec => ({
   flags: ["RO"],
@@ -67,9 +70,7 @@ describe("keysOf()", () => {
     expect(positions("LCS a b LEN", keyRange(1, 1, "RO"))).toEqual([1, 2]);
     expect(positions("MGET a b c", keyRange(1, -1, "RO"))).toEqual([1, 2, 3]);
     expect(positions("BLPOP a b 0", keyRange(1, -2, "RW"))).toEqual([1, 2]);
-    expect(positions("MSET a 1 b 2", keyRangeWithStep({ index: 1, lastKey: -1, step: 2 }, "OW"))).toEqual([
-      1, 3,
-    ]);
+    expect(positions("MSET a 1 b 2", pairs)).toEqual([1, 3]);
   });
 
   test("joins several specifications in their order", () => {

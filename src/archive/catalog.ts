@@ -79,7 +79,7 @@ export class Catalog {
     return Math.max(...ends, ...this.starts, ...this.gaps.map(({ last }) => last));
   }
 
-  /** Those of the highest index. There are several after a change of key, or if one was unreadable. */
+  /** The snapshots with the highest index. There are several after a change of key, or if one was unreadable. */
   get newestSnapshots(): readonly SnapshotObject[] {
     return this.snapshots.filter(({ last }) => last === this.snapshots.at(-1)?.last);
   }

@@ -31,7 +31,7 @@ export class ArgumentViews {
   /** Once commands of different lengths have been begun: `#ranges` for each count. Changing the length of one array would reallocate it. */
   #byCount: (ByteRange[] | undefined)[] | null = null;
   #strings: string[] | null = null;
-  /** For views from `take`: who has yet to call `release`, and the large buffers that the ranges refer to. */
+  /** For views from `take`: how many users have yet to call `release`, and the large buffers that the ranges refer to. */
   #userCount = 0;
   #buffers: SharedBytes[] | null = null;
 
@@ -185,7 +185,7 @@ export function stringsOf(args: GivenArguments): readonly string[] {
   return args instanceof ArgumentViews ? args.strings : args;
 }
 
-/** For whoever has taken or held `args`, if they are views. */
+/** Releases `args` if they are views that were taken or held. */
 export function releaseArguments(args: GivenArguments): void {
   if (args instanceof ArgumentViews) args.release();
 }

@@ -1,6 +1,6 @@
 // A map of any size. The runtime's own throws at 50 million entries, and at 17 million when others have come and gone.
 
-/** The runtime makes room for the next that many entries without trouble, whatever has gone. */
+/** A Map of the runtime can always grow to this size, even after many deletions. */
 const partSizeMax = 2 ** 24;
 
 /** For a map that grows in slices: a part of this size grows in a few milliseconds, and one of a million entries in 60. */

@@ -12,7 +12,7 @@ export function isInBackground(): boolean {
   return process.connected === true;
 }
 
-/** Tells the process that has started this one that it may end. */
+/** Tells the parent process that it may exit. */
 export function releaseStarter(): void {
   process.send?.("listening");
   process.disconnect?.();

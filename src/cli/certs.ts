@@ -1,5 +1,5 @@
-// `vlot certs`: certificates for those who have none. The first call makes an authority in the directory, which signs one certificate for
-// each host that is named, and one for clients. Later calls use the same authority, and replace only the certificates that they name.
+// `vlot certs`: creates TLS certificates. The first call creates a CA in the directory, which signs one certificate for each named host, and
+// one for clients. Later calls use the same CA, and replace only the certificates that they name.
 
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -171,7 +171,7 @@ function verify({ certificate }: IssuedCertificate, { bundle }: SigningAuthority
 function write(directory: string, name: string, { certificate, key }: IssuedCertificate): void {
   const keyPath = join(directory, `${name}.key`);
   writeFileSync(keyPath, key, { mode: forOwner });
-  // One that was there keeps its mode.
+  // A file that existed would keep its old mode.
   chmodSync(keyPath, forOwner);
   writeFileSync(join(directory, `${name}.crt`), certificate);
 }

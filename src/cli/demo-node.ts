@@ -62,7 +62,7 @@ export function startNode(plan: DemoPlan, { shard, position }: DemoPlace): DemoN
     `${dir}.log`,
     ...start,
   ];
-  // The first shard looks after the others.
+  // The first shard connects the others, and gives them their slots.
   const words = shardCount === 1 ? [] : hostedWords(shard === 0 ? shardCount - 1 : 0);
   try {
     const child = Bun.spawn({
@@ -85,7 +85,7 @@ export function folderOf({ shard, position }: DemoPlace): string {
   return `${shard === 0 ? "" : `s${shard + 1}`}n${position + 1}`;
 }
 
-/** Lets the nodes of the first shard know that the others run: they share the slots from then on. */
+/** Tells the nodes of the first shard that the other shards run, so that they connect them and share the slots. */
 export function introduceShards(nodes: readonly DemoNode[], { shardCount, nodeCount }: DemoPlan): void {
   const distances = Array.from({ length: shardCount - 1 }, (_, at) => (at + 1) * nodeCount);
   for (const node of nodes.slice(0, nodeCount)) tellNode(node.process, runningMessage(distances));
@@ -128,7 +128,7 @@ export function knowsLeader(fields: Fields): boolean {
   return isVoting(fields) && Number(fields.get("raft_leader_id")) > 0;
 }
 
-/** Waits until a node says of itself what `holds` wants; throws ConfigError when it does not in time. */
+/** Waits until `holds` accepts the node's INFO. Throws ConfigError after a timeout, or if the node exits. */
 export async function until(node: DemoNode, holds: (fields: Fields) => boolean): Promise<void> {
   for (const retries = new Retries(startTimeoutMs, pollMs); ;) {
     const { fields } = await reportOf({ host: "127.0.0.1", port: node.port }, null);

@@ -1,5 +1,5 @@
-// How subcommands connect to nodes, and to other servers whose data they take: by TLS when their flags say so, which are those of redis-cli. A
-// process runs one subcommand, so all its connections share what the flags say.
+// How subcommands connect to nodes, and to the source of an import. The TLS flags are those of redis-cli. A process runs one subcommand, so
+// all its connections share these settings.
 
 import type { Environment } from "../base/environment.ts";
 import { ConfigError, startExitStatus, usageError } from "../config/config-error.ts";
@@ -36,8 +36,8 @@ export function isEncrypting(): boolean {
 }
 
 /**
- * Has connections to nodes made as the flags say, and those to the server whose data are taken by TLS if that `isSourceEncrypted`. Files that
- * the flags do not name are those of a node in the environment, VLOT_TLS_CERT_FILE and its kin. Throws ConfigError.
+ * Sets up TLS for connections to nodes as the flags say, and for the source of an import if `isSourceEncrypted`. A file that no flag names is
+ * taken from a node's environment variables, such as VLOT_TLS_CERT_FILE. Throws ConfigError.
  */
 export function encryptConnections(
   flags: ReadonlyMap<string, string>,

@@ -1,4 +1,4 @@
-// How subcommands look at a running cluster: from which node on, as whom, and by TLS if their flags say so.
+// The common arguments of the subcommands that poll a running cluster: the first node, the login, and TLS.
 
 import type { Environment } from "../base/environment.ts";
 import { systemClock } from "../platform/system-clock.ts";

@@ -18,7 +18,7 @@ const clearBelow = "\u001b[J";
 const hideCursor = "\u001b[?25l";
 const showCursor = "\u001b[?25h";
 
-/** Shows it until Ctrl-C, or so many times; without a terminal it prints one picture after the other. */
+/** Updates the screen until Ctrl-C, or --count times. Without a terminal it prints one screen after the other. */
 export async function top(args: readonly string[], env: Environment): Promise<number> {
   const own = { interval: "--interval 1", count: "--count n" };
   const about =

@@ -1,4 +1,4 @@
-// What configurations say that has no place here, by the reason. `inapplicable.ts` says what the kinds mean.
+// The settings of other servers that have no effect in vlot, grouped by the reason. `inapplicable.ts` explains the kinds.
 
 const inapplicableSearchGroups: readonly InapplicableGroup[] = [
   {

@@ -28,7 +28,7 @@ export interface DeclaredAccess {
   readonly renamed: readonly RenamedCommand[];
   /** Where `acl-pubsub-default allchannels` counts, which is what rules begin with. */
   readonly allChannels: boolean;
-  /** The password of `default` until its own rules say something about that; "" for none. */
+  /** The password of `default`, unless its own rules set one; "" for none. */
   readonly nodePassword: string;
 }
 
@@ -36,7 +36,7 @@ export interface DeclaredAccess {
 export interface FirstUsers {
   /** Names, and rules in the form in which replicas keep them. */
   readonly definitions: readonly (readonly [name: string, rules: string])[];
-  /** What to tell when they are put into force. */
+  /** Messages to log when the users take effect. */
   readonly notes: readonly string[];
   /** Whether nobody gets in without a password, as far as rules about `default` decide that. */
   readonly guardsDefault: boolean;
@@ -62,7 +62,7 @@ interface Said {
   readonly args: readonly string[];
 }
 
-/** Collects what is said, in the order in which it counts. */
+/** Collects the directives about users, in the order in which they apply. */
 export class UserLines {
   readonly problems: string[] = [];
   readonly #users: DeclaredUser[] = [];

@@ -1,4 +1,4 @@
-// Why a tool could not look at a cluster at all. That says nothing about whether the cluster works.
+// Why a tool could not query a cluster at all. That says nothing about whether the cluster works.
 
 import type { Finding } from "./finding.ts";
 import type { NodeView } from "./node-view.ts";

@@ -72,7 +72,7 @@ export class ClusterPoller {
     const first = await this.#answerOf(members[0] ?? this.#options.start);
     const named = this.#membersIn(first);
     const others = new Map<string, Address>();
-    // Who does not answer may be the one to begin with.
+    // If the first node does not answer, the addresses of the last poll are used.
     for (const address of [
       ...named.map((member) => member.address),
       ...(first.problem === null ? [] : known),
@@ -107,7 +107,7 @@ export class ClusterPoller {
       if (answer.problem === null) return view;
       const member = members.find(({ address }) => formatAddress(address) === name);
       const id = member?.id ?? null;
-      // The others know what it does not say.
+      // The node refuses INFO, but the other nodes report whether it leads.
       const leads = answer.isRefusal && answers.some(({ info }) => info.get("raft_leader_id") === String(id));
       return {
         ...view,
@@ -184,7 +184,7 @@ function problemOf(reply: Awaited<ReturnType<Ask>>, info: InfoSections): string 
 
 export interface Election {
   readonly term: number;
-  /** The address of who was elected; `node 7` when that is no member any more. */
+  /** The address of the elected node; `node 7` if that is no longer a member. */
   readonly leader: string;
   /** Since 1970, by the clock of a node that has seen it. */
   readonly atSeconds: number;

@@ -7,7 +7,7 @@ export interface Finding {
   readonly severity: Severity;
   /** One sentence. */
   readonly text: string;
-  /** What to do, for people. */
+  /** What the operator should do. */
   readonly advice: string;
   /** The command that does it; "" when no single one does. */
   readonly command: string;

@@ -111,7 +111,7 @@ function electionPending(members: readonly NodeView[]): Finding {
   };
 }
 
-/** It runs, and lets nobody in, or not who asks here. */
+/** Nodes that run, but refuse all clients or this login. */
 function nodesRefusing(nodes: readonly NodeView[]): readonly Finding[] {
   return nodes.flatMap((node): readonly Finding[] => {
     const { address, problem, isAway } = node;
@@ -169,7 +169,7 @@ function clocksApart(nodes: readonly NodeView[]): readonly Finding[] {
   });
 }
 
-/** So many entries a follower lacks now and then under load. */
+/** Under load, a healthy follower can be this many entries behind. */
 const lagMax = 20_000;
 
 function followersBehind(nodes: readonly NodeView[]): readonly Finding[] {
@@ -195,7 +195,7 @@ function isBehind({ lag }: NodeView): boolean {
   return lag !== null && lag > lagMax;
 }
 
-/** Space on the leader alone does not do. A full leader is told of by a rule about nodes. */
+/** Writes need free space on a majority, not only on the leader. node-rules.ts reports a leader with a full disk. */
 function majorityFull(nodes: readonly NodeView[]): readonly Finding[] {
   const leader = nodes.find(({ role }) => role === "leader");
   const full = nodes.filter(({ isDiskFull, isNonVoting }) => isDiskFull && !isNonVoting);
@@ -234,7 +234,7 @@ function writesWaiting(nodes: readonly NodeView[]): readonly Finding[] {
   ];
 }
 
-/** For what took most of the time. */
+/** The advice for the cause that took most of the time. */
 function remedyFor(
   { diskMs, networkMs, processorMs }: LongWaitView,
   culprit: NodeView,

@@ -18,7 +18,7 @@ interface Subject {
 
 type NodeRule = (subject: Subject) => Finding | null;
 
-/** What each of them gives cause to. `answers` are those from which `nodes` were made. */
+/** The findings about each node. `answers` are those from which `nodes` were made. */
 export function nodeRules(nodes: readonly NodeView[], answers: readonly NodeAnswer[]): readonly Finding[] {
   return answers.flatMap(({ address, info, problem, settings }) => {
     const node = nodes.find((each) => each.address === formatAddress(address));

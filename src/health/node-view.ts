@@ -1,4 +1,4 @@
-// One node as it is at a moment, from its INFO; and what it did since the moment before.
+// One node's state from its INFO, and its rates since the previous poll.
 
 import { bytesOf } from "../base/byte-strings.ts";
 import { isObserving } from "../base/observing-commands.ts";
@@ -13,12 +13,12 @@ import { tierIn, type TierView } from "./tier-view.ts";
 /** What a node has answered, or why it has not. */
 export interface NodeAnswer {
   readonly address: Address;
-  /** Null when it has told how it is. */
+  /** Null if the node has reported its state. */
   readonly problem: string | null;
-  /** There is an answer, but an error: it runs, and does not tell how it is. */
+  /** The node runs, but has answered with an error. */
   readonly isRefusal: boolean;
   readonly info: InfoSections;
-  /** What CONFIG GET tells; null when it was not asked, or does not tell. */
+  /** The options from CONFIG GET; null if they were not requested, or the node has refused. */
   readonly settings: ReadonlyMap<string, string> | null;
   /** On the asking side: when the question left and when the answer was there, the monotonic clock and the time of day. */
   readonly askedAtMs: number;
@@ -43,19 +43,19 @@ export interface SlowSyncsView {
   readonly count: number;
 }
 
-/** Numbers are null where the node does not tell them. */
+/** Numbers are null if the node does not report them. */
 export interface NodeView {
   readonly address: string;
   readonly problem: string | null;
-  /** Its problem is that it gives no answer. */
+  /** The node does not answer at all. */
   readonly isAway: boolean;
-  /** Of one that gives no answer as the others know it. */
+  /** For a node that does not answer, as the other nodes report it. */
   readonly id: number | null;
   /** `leader`, `follower`, `candidate`, `pre-candidate`, `learner`, `non-voting`, a state such as `loading`, or `unreachable`. */
   readonly role: string;
-  /** Of one that gives no answer, as the others know it. */
+  /** For a node that does not answer, as the other nodes report it. */
   readonly isVoter: boolean;
-  /** It is a non-voting replica; of one that gives no answer, as the others know it. */
+  /** A non-voting replica. For a node that does not answer, as the other nodes report it. */
   readonly isNonVoting: boolean;
   /** Its `leader-priority`. */
   readonly priority: number;
@@ -92,7 +92,7 @@ export interface NodeView {
   /** Its time of day less ours, as far as the way there leaves it certain: 0 when both may be the same. */
   readonly clockOffMs: number | null;
   readonly uptimeSeconds: number | null;
-  /** Where operators can look at it; null without such a port, or when its options are not known. */
+  /** The port of the web console; null without one, or when the node's options are not known. */
   readonly consolePort: number | null;
   /** Null without `archive-url`. */
   readonly archive: ArchiveView | null;
@@ -208,7 +208,7 @@ function keysIn(info: InfoSections): number {
   return keys;
 }
 
-/** Over the time between two answers; the rate that the node tells itself when there is only one. */
+/** The rates between two answers. With only one answer, the rate that the node reports itself. */
 function workSince(
   answer: NodeAnswer,
   before: NodeAnswer | undefined,
@@ -224,7 +224,7 @@ function workSince(
   };
 }
 
-/** So few since the start say nothing: the first ones meet a machine that is busy with the start. */
+/** Fewer syncs are not representative: the first ones compete with the node's startup. */
 const syncsMin = 20;
 
 function syncMsOf(info: InfoSections, before: InfoSections | undefined): number | null {
@@ -312,14 +312,14 @@ export const sharedOptionNames: readonly string[] = options
   .filter(({ name, scope }) => scope === "cluster" || name === "follower-mode")
   .map(({ name }) => name);
 
-/** Those among a node's options. */
+/** Selects the shared options from a node's options. */
 function sharedOptionsIn(settings: ReadonlyMap<string, string>): OptionValues {
   return Object.fromEntries([...settings].filter(([name]) => sharedOptionNames.includes(name)));
 }
 
 interface Workload {
   readonly calls: number;
-  /** Spent in executing them; waiting for disks and other nodes is not in it. */
+  /** The time spent executing them, without waits for disks and other nodes. */
   readonly micros: number;
 }
 

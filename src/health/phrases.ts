@@ -13,7 +13,7 @@ export function addressesOf(nodes: readonly { readonly address: string }[]): str
   return nodes.map(({ address }) => address).join(", ");
 }
 
-/** `3.5 GB`, for people. */
+/** Such as `3.5 GB`. */
 export function bytesText(bytes: number): string {
   return humanBytes(bytes)
     .replace(/([KMGTP])$/, " $1B")

@@ -23,7 +23,7 @@ interface ReportingNode {
 const countMin = 100;
 const secondsAgoMax = 600;
 
-/** Those of one node. */
+/** The prefixes that one node reports. */
 export function prefixesIn(info: InfoSections): readonly PrefixView[] {
   return [...info.section("Cluster")]
     .filter(([name]) => name.startsWith("cluster_unpinned_prefix"))

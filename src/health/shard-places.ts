@@ -18,12 +18,12 @@ export interface KnownMigration {
   readonly slots: readonly SlotRange[];
   readonly state: string;
   readonly begunSeconds: number;
-  /** In so many parts do the slots leave, and so many have got there. */
+  /** The number of parts in which the slots migrate, and how many of them are done. */
   readonly parts: number;
   readonly partsDone: number;
 }
 
-/** Digits of a node's name that are its own; those before them name the shard. */
+/** The last digits of a node's name identify the node; the digits before them identify its shard. */
 const nodeDigits = 8;
 
 const ends: ReadonlySet<string> = new Set(["success", "cancelled", "failed"]);
@@ -61,7 +61,7 @@ export function outgoingMigrationsIn(
     if (textOf(fields.get("operation")) !== "EXPORT") return [];
     const ranges = textOf(fields.get("slot_ranges")).split(" ");
     const state = textOf(fields.get("state"));
-    // Builds of level 7 tell of each part by itself.
+    // Builds of feature level 7 report each part as a migration of its own.
     const isOfJob = fields.has("moves");
     return [
       {

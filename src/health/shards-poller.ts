@@ -1,5 +1,4 @@
-// Looks at a cluster of several shards: at each as at a cluster by itself, and at the slots that move between them. One shard alone looks as
-// it always has.
+// Polls a cluster of one or more shards: each shard as a cluster by itself, and the slot migrations between them.
 
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
@@ -44,7 +43,7 @@ export interface ShardView extends ClusterView {
 export interface MigrationView {
   readonly from: string;
   readonly to: string;
-  /** Those that have yet to get there. */
+  /** The slots that have not arrived yet. */
   readonly slots: string;
   readonly partsDone: number;
   readonly parts: number;
@@ -72,7 +71,7 @@ export class ShardsPoller {
     this.#alone = new ClusterPoller(options);
   }
 
-  /** As `ClusterPoller.look`. */
+  /** As `ClusterPoller.poll`, for all shards. */
   async poll(): Promise<WholeView> {
     const several = await this.pollIfSeveral();
     if (several !== null) return several;
@@ -87,7 +86,7 @@ export class ShardsPoller {
     return { cluster: view, shards: [{ ...view, id: "", slots: formatSlots(allSlots) }], moves: [] };
   }
 
-  /** Null where there is one shard, or nobody says that there are more. */
+  /** Null for a cluster of one shard, or if no node lists the shards. */
   async pollIfSeveral(): Promise<WholeView | null> {
     const places = await this.#places();
     if (places.length < 2) return null;
@@ -118,7 +117,7 @@ export class ShardsPoller {
     return { cluster, shards, moves: migrations.flat() };
   }
 
-  /** By the first node that tells. */
+  /** The list of shards from the first node that gives one. */
   async #places(): Promise<readonly ShardPlace[]> {
     const { ask, isEncrypted, start } = this.#options;
     for (const address of [start, ...this.#known]) {
@@ -145,7 +144,7 @@ export class ShardsPoller {
     return found.filter(({ text }) => before.has(text));
   }
 
-  /** None if the node does not tell. */
+  /** The slots that the node claims for its shard; none if it does not answer. */
   async #claimOf(node: Address): Promise<readonly SlotClaim[]> {
     const { ask, isEncrypted } = this.#options;
     const address = formatAddress(node);
@@ -183,7 +182,7 @@ function compareAddresses(a: Address, b: Address): number {
   return a.port - b.port || (a.host < b.host ? -1 : 1);
 }
 
-/** What is under way to one shard, together with what has got there of the same jobs. */
+/** The progress of the migrations to one shard, including the finished parts of the same jobs. */
 function migrationView(
   way: Pick<MigrationView, "from" | "to">,
   migrations: readonly KnownMigration[],

@@ -58,7 +58,7 @@ export function contestedSlots(
   );
 }
 
-/** Of the nodes of a shard that owns no slots and is not about to get any. */
+/** The finding for a shard that owns no slots and is not about to get any. */
 export function shardWithoutSlots(nodes: readonly NodeView[]): Finding {
   const addresses = nodes.map(({ address }) => address);
   return {

@@ -20,7 +20,7 @@ export interface ShardSummary {
   readonly others: readonly NodeView[];
 }
 
-/** Of all shards of a cluster. */
+/** One for each shard of a cluster. */
 export function shardSummaries(
   shards: readonly { readonly slots: string; readonly nodes: readonly NodeView[] }[],
 ): readonly ShardSummary[] {
@@ -42,14 +42,14 @@ export function shardSummaries(
 }
 
 export interface Headline {
-  /** Of the worst finding that matters now. */
+  /** The severity of the worst finding, not counting hints. */
   readonly state: "well" | Exclude<Severity, "hint">;
   readonly text: string;
   /** A sentence below it. */
   readonly detail: string;
 }
 
-/** Sums up what was found at these nodes, of so many shards. */
+/** Sums up the findings about all nodes. */
 export function headlineOf(
   nodes: readonly NodeView[],
   findings: readonly Finding[],

@@ -11,17 +11,17 @@ import type { SlotRange } from "../sharding/state/slots.ts";
 const hostedCommand = "run-node";
 const runningWord = "RUNNING=";
 
-/** The words before the options of a hosted node, whose shard looks after so many others. */
+/** The arguments before the options of a hosted node. `siblingCount` is the number of other shards that its shard has to connect. */
 export function hostedWords(siblingCount: number): readonly string[] {
   return [hostedCommand, String(siblingCount)];
 }
 
-/** What tells it which nodes of these run, by the distances of their ports. */
+/** The message that lists the running nodes of the other shards, by the offsets of their ports. */
 export function runningMessage(distances: readonly number[]): string {
   return runningWord + distances.join();
 }
 
-/** Says something to a hosted node; false when that is about to end, or has ended. */
+/** Sends a message to a hosted node; false if that is exiting or has exited. */
 export function tellNode(node: Pick<Bun.Subprocess, "send">, message: string): boolean {
   try {
     node.send(message);
@@ -33,9 +33,12 @@ export function tellNode(node: Pick<Bun.Subprocess, "send">, message: string): b
 
 /** The host, as its node sees it. */
 export interface HostLink {
-  /** Undefined for a node whose shard looks after no others. */
+  /** Undefined except in the first shard, which connects the others. */
   readonly siblings: Siblings | undefined;
-  /** None for those that get theirs from the first shard: nobody is to write to them before. Undefined for all. */
+  /**
+   * The slots with which the node bootstraps; undefined for all. Shards other than the first begin with none, so that no client writes to them
+   * before they are connected.
+   */
   readonly firstSlots: readonly SlotRange[] | undefined;
   /** False when it is gone. */
   readonly notify: (text: string) => boolean;

@@ -19,14 +19,14 @@ export interface HostOptions extends Pick<HostedNodeOptions, "command" | "input"
   readonly notify: (text: string) => boolean;
   /** Stops this process until upstart continues it. */
   readonly pause: () => void;
-  /** Told once all nodes listen; null when nobody waits for that. */
+  /** Called once all nodes listen; null if no process waits for that. */
   readonly listening: (() => void) | null;
   /** All nodes have exited and will not be restarted. */
   readonly ended: (status: number, lastWords: string) => void;
 }
 
 const retryMs = 100;
-/** For so long systemd is asked to wait for the next word, and how often. */
+/** How long systemd is asked to wait for the next notification, and how often it is asked. */
 const timeoutMs = 60_000;
 
 export class Host {
@@ -85,17 +85,17 @@ export class Host {
     if (this.#failure !== null) this.signal("SIGTERM");
   }
 
-  /** Tells the first node who runs beside it. */
+  /** Tells the first node which other nodes run on this machine. */
   #tellRunning(): void {
     const [first] = this.#nodes;
     const message = runningMessage(this.#nodes.flatMap(({ isListening }, at) => (isListening ? at : [])));
     if (message === this.#toldRunning) return;
-    // A node that is started again knows of nobody.
+    // A restarted node has to be told again which nodes run.
     this.#toldRunning = first?.isListening === true ? message : "";
     first?.tell(message);
   }
 
-  /** Tells the service manager what is new, again until it has taken that. */
+  /** Sends the current state to the service manager, and retries until that has accepted it. */
   #tell(): void {
     const { clock, logger, notify, pause, supervisor } = this.#options;
     if (supervisor === null) return;

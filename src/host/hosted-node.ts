@@ -1,4 +1,4 @@
-// One of the nodes that a host runs: its process, started again when it dies, after a pause that grows as long as it does not get to serve.
+// One of the nodes that a host runs. Its process is restarted when it dies, after a pause that grows while it keeps dying before it serves.
 
 import type { Clock, Timer } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
@@ -18,11 +18,11 @@ export interface HostedNodeOptions {
   readonly logger: Logger;
   /** What `Bun.spawn` takes to run this program with `args`. */
   readonly command: (args: readonly string[]) => { cmd: string[]; argv0: string };
-  /** What a configuration from standard input says; null for none. */
+  /** The configuration that was read from standard input; null for none. */
   readonly input: string | null;
   /** Gets each line of its output, without the line end. */
   readonly print: (line: string) => void;
-  /** It has said how it is, or has ended. */
+  /** Called when the node has reported its state, or has exited. */
   readonly changed: () => void;
 }
 
@@ -39,13 +39,13 @@ export class HostedNode {
   #isStopping = false;
   /** The final exit status; null while the node runs or will be restarted. */
   endStatus: number | null = null;
-  /** With which it has ended last, whatever came then. */
+  /** The status of its last exit, even if it was restarted since. */
   lastStatus = 0;
   /** It has its ports. */
   isListening = false;
   /** It has served once. */
   isReady = false;
-  /** How it is, in a few words; "" before it listens. */
+  /** The state that it has reported last; "" before it listens. */
   state = "";
   lastLine = "";
 
@@ -77,7 +77,7 @@ export class HostedNode {
     }
   }
 
-  /** Passes a signal on. One that ends processes keeps it from being started again. */
+  /** Forwards a signal. After one that stops the node, it is not restarted. */
   signal(name: "SIGHUP" | "SIGINT" | "SIGTERM"): void {
     if (name !== "SIGHUP") this.#isStopping = true;
     this.#child?.kill(name);
@@ -111,7 +111,7 @@ export class HostedNode {
     this.#options.print(line);
   }
 
-  /** Says something to the node, if it runs. */
+  /** Sends a message to the node, if it runs. */
   tell(text: string): void {
     if (this.isListening && this.#child !== null) tellNode(this.#child, text);
   }

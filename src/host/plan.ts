@@ -1,5 +1,5 @@
-// What `processes` makes of one line for a machine: one line for each of its nodes. They differ in ports and directories, and leave to the
-// host what there is once: log file, process id, unix socket.
+// Derives the command line of each node from the command line with `processes`. The nodes differ in their ports and directories. The log file,
+// the pidfile and the unix socket exist only once on a machine.
 
 import { join, resolve } from "node:path";
 import { ConfigError, foreignExitStatus, usageError } from "../config/config-error.ts";
@@ -67,7 +67,7 @@ export function planNodes(argv: readonly string[], config: Config, disk: Disk): 
       port: (config.get("port") || config.get("tls-port")) + at,
       directory: path,
       args: [
-        // The first shard looks after the others.
+        // The first shard connects the others, and gives them their slots.
         ...hostedWords(at === 0 ? count - 1 : 0),
         ...words,
         ...shared.flatMap(wordsOf),
@@ -77,12 +77,12 @@ export function planNodes(argv: readonly string[], config: Config, disk: Disk): 
   });
 }
 
-/** A flag as it was given; with one value in the form that leaves no doubt what that is. */
+/** A flag as it was given. A single value is written as `--name=value`, which is unambiguous. */
 function wordsOf({ name, values }: Flag): readonly string[] {
   return values.length === 1 ? [`--${name}=${values[0]}`] : [`--${name}`].concat(values);
 }
 
-/** Those in which the node at place `at`, from 0 on, differs from what was given. */
+/** The options in which the node with index `at`, from 0, differs from the command line. */
 function ownOptions(config: Config, at: number): Map<string, string> {
   const own = new Map<string, string>();
   for (const name of portOptions) if (config.get(name) !== 0) own.set(name, String(config.get(name) + at));
@@ -117,9 +117,7 @@ interface NodeDirectory {
   readonly isBesideData: boolean;
 }
 
-/**
- * A folder for each node below `dir`. Where a single node has had that for itself, it stays there as the first of several, with its data.
- */
+/** A folder for each node below `dir`. If `dir` itself holds a node from a start without `processes`, that stays there as the first node. */
 function nodeDirectories(config: Config, count: number, disk: Disk): readonly NodeDirectory[] {
   const root = resolve(config.get("dir"));
   const folders = shardFoldersIn(disk, root, count);
@@ -148,7 +146,7 @@ function shardFoldersIn(disk: Disk, root: string, count: number): readonly strin
   return folders;
 }
 
-/** Of the file beside a shard's folder that member-marks.ts keeps. */
+/** The name of the file beside a shard's folder that member-marks.ts keeps. */
 export function markName(number: number): string {
   return `shard-${number}.member`;
 }

@@ -1,4 +1,4 @@
-// Puts the host of several nodes together with what it needs of the machine: log, signals, the file with its process id.
+// Sets up the host process of several nodes: its log, its signals and its pidfile.
 
 import { resolve } from "node:path";
 import { messageOf } from "../base/message-of.ts";

@@ -31,7 +31,7 @@ export class SerialQueue {
    * started by then never runs, and one that has started still delays the later ones.
    */
   run<Result>(job: () => Promise<Result>): Promise<Result> {
-    return new Promise((resolve, reject) => {
+    return new Promise((fulfil, reject) => {
       const timer = systemClock.after(this.#timeoutMs, () => {
         this.#waiting.delete(start);
         reject(new Error(`the file system did not respond within ${this.#timeoutMs / 1000} s`));
@@ -39,7 +39,7 @@ export class SerialQueue {
       const start = (): void => {
         void Promise.resolve()
           .then(job)
-          .then(resolve, reject)
+          .then(fulfil, reject)
           .finally(() => {
             timer.cancel();
             this.#startNext();

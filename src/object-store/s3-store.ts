@@ -51,7 +51,7 @@ export class S3Store implements BulkStore {
   readonly url: string;
   readonly #client: S3Client;
   readonly #prefix: string;
-  /** Those that the store has not rejected. */
+  /** The forms of a write that the store has not rejected. */
   #writeForms = writeForms;
   #readsCrc = true;
 

@@ -15,7 +15,7 @@ export class PeerTrace {
   readonly #peer: NodeId;
   /** Of the last AppendEntries. */
   #requestTerm: Term = 0;
-  /** What the answers to it have said so far. */
+  /** What the responses to that request have reported so far. */
   #answerTerm: Term = 0;
   #matchIndex: LogIndex = 0;
   #isFull = false;

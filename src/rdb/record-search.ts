@@ -42,7 +42,7 @@ export function findRecord(file: ReadableFile, corrupt: ResumePoint, likely: num
   return offset === null ? null : { ...corrupt, offset };
 }
 
-/** A quick look that spares most offsets the trial: a form or an opcode, and behind a form the length of a name. */
+/** A quick test that rules out most offsets: a record begins with an opcode, or with a value format followed by the length of a key. */
 function mayBegin(window: Uint8Array, place: number): boolean {
   const first = window[place]!;
   if (first >= opcodesFrom) return true;

@@ -11,13 +11,13 @@ import type { ValueFormats } from "../values/rdb/value-format.ts";
 /** What RESTORE takes below feature level 10. */
 export const valueFormats: ValueFormats = formatsIn({ kind: "old-payload", writer: "redis" });
 
-/** What RESTORE takes, by who wrote it. */
+/** The formats that RESTORE accepts, by the server that wrote the payload. */
 export const payloadFormats: Readonly<Record<Writer, ValueFormats>> = {
   redis: formatsIn({ kind: "payload", writer: "redis" }),
   valkey: formatsIn({ kind: "payload", writer: "valkey" }),
 };
 
-/** What files may hold, by who wrote them. */
+/** The formats in files, by the server that wrote the file. */
 export const fileFormats: Readonly<Record<Writer, ValueFormats>> = {
   redis: { ...formatsIn({ kind: "file", writer: "redis" }), ...redisArrayFormats },
   valkey: formatsIn({ kind: "file", writer: "valkey" }),

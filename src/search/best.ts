@@ -7,7 +7,7 @@ export interface BestOptions<Item> {
   /** Infinity for all. */
   readonly count: number;
   readonly compare: (one: Item, other: Item) => number;
-  /** Hears of each item that is kept, and of each that is dropped later. Both may throw. */
+  /** Called for each item that is kept, and for each that is dropped later. Both may throw. */
   readonly kept?: (item: Item, keptCount: number) => void;
   readonly dropped?: (item: Item) => void;
 }

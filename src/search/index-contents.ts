@@ -70,7 +70,7 @@ export class IndexContents {
   readonly lengths = new IntColumn();
   totalLength = 0;
   failures = noFailures;
-  /** Those that a field has caused, by its name. */
+  /** The indexing failures that a field has caused, by its name. */
   fieldFailures = new Map<string, Failures>();
   /** Of the last keys that failed, by key. A build and a write can both bring the same version. */
   #failedVersions = new Map<string, number>();

@@ -32,9 +32,9 @@ export class IndexView {
   readonly isVisible: ((document: number) => boolean) | null;
   /** Every document, visible or not. */
   readonly all: Matcher;
-  /** Of the queries that have run on it. */
+  /** The plans of the queries that have run on this view. */
   readonly plans: Scored[] = [];
-  /** Those of the index, for FT.INFO. */
+  /** The dialects that were used on the index, for FT.INFO. */
   readonly usedDialects: Set<number>;
   readonly #releaseContents: () => void;
 

@@ -30,7 +30,7 @@ export function resolveName(definitions: Definitions, name: string): string | un
 export class Indexes implements ChangeSubscriber {
   /** Replaced when a definition changes. */
   all: readonly SearchIndex[] = [];
-  /** At least those that have keys to index or changes for a graph. Whoever does that work takes them out. */
+  /** Includes all indexes that have keys to index or pending changes of a graph. The code that does that work removes them. */
   readonly working = new Set<SearchIndex>();
   /** Of `bytes`, as the node has last checked it. */
   limitBytes = Infinity;
@@ -121,7 +121,7 @@ export class Indexes implements ChangeSubscriber {
     }
   }
 
-  /** Those that are suspended are built again. */
+  /** Builds the suspended indexes again. */
   resume(): void {
     for (const index of this.all) {
       if (index.suspension === null) continue;

@@ -15,10 +15,10 @@ export const fieldCountMax = 1024;
 export const prefixCountMax = 256;
 export const nameBytesMax = 1024;
 export const definitionBytesMax = 256 * 1024;
-/** Of one word. */
+/** The most synonym groups that one word may be in. */
 export const synonymGroupsMax = 4096;
 export const dictionaryCountMax = 256;
-/** Of a dictionary, and of the synonyms of an index. Each change encodes the whole list again. */
+/** The size of a dictionary, and of the synonyms of an index. Each change encodes the whole list again. */
 export const wordListBytesMax = 1024 * 1024;
 export const vectorDimensionsMax = 32_768;
 /** They bound the time of one change to an HNSW graph. */
@@ -42,7 +42,7 @@ export const queryDepthMax = 128;
 export const queryClausesMax = 10_000;
 /** Of an intersection with SLOP or INORDER. One document takes time by their square. */
 export const nearClausesMax = 128;
-/** Of a word of a query, which is divided at once. */
+/** The size of a Chinese word in a query, which is segmented without a pause. */
 export const chineseBytesMax = 16 * 1024;
 /** Words and tags that all prefix, wildcard and fuzzy terms of one query stand for. */
 export const expansionsMax = 250_000;

@@ -88,7 +88,7 @@ const firstOptions = new Set("ON PREFIX LANGUAGE SCORE SCORE_FIELD STOPWORDS NOH
 
 type ArgumentLists = readonly (readonly string[])[];
 
-/** Hears of each option that needs the rule `extendsIndexes`, and may refuse it by throwing SearchError. */
+/** Is called with each option that needs the rule `extendsIndexes`, and may refuse it by throwing SearchError. */
 export type ExtensionListener = (option: string) => void;
 
 /** The replicated text for FT.CREATE's arguments, or for the fields that FT.ALTER adds to `extended`. Throws SearchError. */

@@ -17,7 +17,7 @@ import type { KeyEntry } from "../keyspace/key-entry.ts";
 const changedKeysMax = 1_000_000;
 /** A build passes so many keys that need no work in about the time that one document takes. */
 const scannedAtOnce = 16;
-/** Of a document, about half a millisecond. */
+/** The work on one document between two pauses: about half a millisecond. */
 const stepsPerSlice = 100_000;
 /** The keys that change while one document takes longer are treated like those that change during a build. */
 const longUpdateMs = 100;
@@ -125,7 +125,7 @@ export class SearchIndex {
     return this.isBuilding || this.unfinishedMs > longUpdateMs;
   }
 
-  /** Of the scan, from 0 to 1. */
+  /** The progress of the scan, from 0 to 1. */
   get progress(): number {
     if (this.suspension !== null) return 0;
     return this.isBuilding ? Math.min(0.99, this.#scannedCount / Math.max(1, this.#database.size)) : 1;

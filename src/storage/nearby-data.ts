@@ -29,7 +29,7 @@ export function nearbyData(disk: Disk, path: string): StorageError | null {
   return new StorageError("DATA_NEARBY", here, `${finding}. ${advice}`);
 }
 
-/** The data directory in which `here` is the folder of a node, also of one that was put aside, or a folder in that. */
+/** The enclosing data directory, if `here` is a node's folder (also an archived one) or its log or snapshots folder; otherwise null. */
 function directoryAround(disk: Disk, here: string): string | null {
   if (hasIdentity(disk, here)) return dirname(here);
   const isPartOfNode = ["log", "snapshots"].includes(basename(here)) && hasIdentity(disk, dirname(here));

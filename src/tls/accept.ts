@@ -1,13 +1,12 @@
-// An accepted connection becomes an encrypted one. The runtime does that for its own `node:tls`; its published types lack what a server
-// has to say for it.
+// Upgrades an accepted connection to TLS. The runtime does that for its own `node:tls`, but its published types lack the options for a server.
 
 import type { Socket, SocketHandler } from "bun";
 import { messageOf } from "../base/message-of.ts";
 import type { Upgrade } from "./secure-context.ts";
 
 /**
- * Answers the handshake that the other end of `socket` begins, with `received` if something of it has come already. What happens on the
- * encrypted connection is told to `handlers`; nothing may be done with `socket` itself any more, whose own handlers hear of every packet.
+ * Runs the server's side of the handshake on `socket`; `received` has the bytes that were read already. `handlers` get the events of the
+ * encrypted connection. `socket` itself must not be used any more, although its own handlers are still called for every packet.
  */
 export function acceptHandshake<Data>(
   socket: Socket<Data>,
@@ -53,7 +52,7 @@ export function isTlsFault(error: Error): boolean {
   return "code" in error && /^(EPROTO|ERR_SSL_)/.test(String(error.code));
 }
 
-/** Why a handshake came to nothing, as a clause about the other end. */
+/** Why a handshake has failed, as a clause about the peer. */
 export function handshakeFault(error: unknown): string {
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   const text = `${code} ${messageOf(error)}`;

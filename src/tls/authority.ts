@@ -1,5 +1,5 @@
-// An authority of one's own, and the certificates that it signs: for clusters whose operators have no authority yet. Keys are of the
-// curve P-256, which every client knows.
+// Creates a CA and the certificates that it signs, for clusters whose operators have no CA yet. Keys use the curve P-256, which every client
+// supports.
 
 import type { KeyObject } from "node:crypto";
 import { extensionIds as extensions, extensionOf, purposeIds, subjectOf } from "./certificate-fields.ts";

@@ -59,7 +59,7 @@ export function isObjectId(value: DerValue | undefined, dotted: string): boolean
   return value?.tag === objectIdTag && value.content.equals(objectId(dotted).subarray(2));
 }
 
-/** The values in DER that stand one after the other in `bytes`; none when they do not fill them. */
+/** The consecutive DER values in `bytes`; none unless they fill `bytes` exactly. */
 export function valuesIn(bytes: Buffer = Buffer.alloc(0)): DerValue[] {
   const values: DerValue[] = [];
   for (let at = 0; at < bytes.length;) {
@@ -83,10 +83,8 @@ const textTags: ReadonlySet<number> = new Set([0x0c, 0x13, 0x16]);
 const commonName = "2.5.4.3";
 
 /**
- * Whom a certificate names, read from its own bytes: what libraries make of a name for people may end at a zero byte, or hold two names where
- * there is one.
- * * The common name of a certificate in DER, or its URIs, as byte strings. One with a zero byte in it names nobody, and neither do several
- * common names.
+ * The common name of a certificate in DER, or its URIs, as byte strings. They are read from the certificate's bytes, because a library's
+ * formatted name may end at a zero byte, or show one name as two. A name with a zero byte is left out, and so are several common names.
  */
 export function namesIn(certificate: Uint8Array, kind: "CN" | "URI"): readonly string[] {
   const found = kind === "CN" ? commonNamesIn(certificate) : urisIn(certificate);

@@ -1,5 +1,5 @@
-// A certificate, its key, and the authorities whose certificates count, as they lie in files. Everything that can be wrong with them is
-// found here, with a sentence that says which file it is: what is read through can be used.
+// Reads a certificate, its key and the trusted CAs from files. Every fault is detected here, with a message that names the file, so whatever
+// is returned can be used.
 
 import type { KeyObject, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
@@ -8,7 +8,7 @@ import { messageOf } from "../base/message-of.ts";
 import { isObjectId, purposeIds, type Role, valuesIn } from "./certificate-fields.ts";
 import { sequence } from "./der.ts";
 
-/** What the files say cannot be used. */
+/** The certificate files cannot be used. */
 export class CertificateError extends Error {
   override readonly name = "CertificateError";
 }
@@ -51,7 +51,7 @@ interface Entry {
 
 const certificateForm =
   /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----([^-]+)-----END (?:X509 |TRUSTED )?CERTIFICATE-----/g;
-/** That of UTF-8, read as Latin-1. Files that were concatenated have one at the start of a later line. */
+/** The byte order mark of UTF-8, read as Latin-1. Concatenated files have one at the start of a later line. */
 const byteOrderMarks = /^\u00EF\u00BB\u00BF/gm;
 const anyPurpose = "2.5.29.37.0";
 /** The lists of purposes in trust settings. */
@@ -126,7 +126,7 @@ function isTrustedFor({ trust }: Entry, role: Role): boolean {
   return isListed(rejectedTag) !== true && isListed(trustedTag) !== false;
 }
 
-/** Something that changes whenever one of the files does. */
+/** A text that changes whenever one of the files does. */
 export function stateOfFiles(paths: readonly string[]): string {
   return paths
     .map((path) => {

@@ -15,7 +15,7 @@ const tag = {
   set: 0x31,
 } as const;
 
-/** Years that the short form of a time can say end here; later ones have to have the long one. */
+/** UTCTime has two digits for the year, and ends here. Later years need GeneralizedTime. */
 const shortYearsEnd = 2050;
 
 function value(tagByte: number, content: Uint8Array): Buffer {
@@ -26,7 +26,7 @@ function value(tagByte: number, content: Uint8Array): Buffer {
   return Buffer.concat([Buffer.from([tagByte, ...head]), content]);
 }
 
-/** Values in an order that says what each is. */
+/** An ASN.1 SEQUENCE. */
 export function sequence(...items: readonly Uint8Array[]): Buffer {
   return value(tag.sequence, Buffer.concat(items));
 }
@@ -42,7 +42,7 @@ export function integer(digits: Uint8Array): Buffer {
   return value(tag.integer, isNegative ? Buffer.concat([Buffer.of(0), digits]) : digits);
 }
 
-/** True; false is said by leaving it out. */
+/** The BOOLEAN true. DER leaves out a false that is the default. */
 export function yes(): Buffer {
   return value(tag.boolean, Buffer.of(0xff));
 }
@@ -81,7 +81,7 @@ export function time(wallMs: number): Buffer {
   return value(isShort ? tag.shortTime : tag.time, Buffer.from(isShort ? digits.slice(2) : digits));
 }
 
-/** Values under a number that the surrounding sequence gives them a meaning by. */
+/** Values under the context-specific tag `[number]`. */
 export function tagged(number: number, ...items: readonly Uint8Array[]): Buffer {
   return value(0xa0 + number, Buffer.concat(items));
 }

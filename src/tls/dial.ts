@@ -12,7 +12,7 @@ const wrongName = "ERR_TLS_CERT_ALTNAME_INVALID";
 /** How connections that are opened from here are encrypted. */
 export interface Exit {
   readonly upgrade: Upgrade;
-  /** The name that the other side is asked for and has to prove, when that is not the one that is dialled. */
+  /** The name that is sent by SNI and verified in the peer's certificate, if it is not the host that is dialled. */
   readonly serverName?: string;
   /** Set if the connection may fall back to plaintext; called with the host and the reason when it does. */
   readonly fellBack?: (host: string, reason: string) => void;
@@ -25,8 +25,8 @@ export interface HandshakeOutcome {
 }
 
 /**
- * Begins the handshake on `socket`, which has just been opened to `host`. What happens on the encrypted connection after it is told to
- * `handlers`; nothing may be done with `socket` itself any more.
+ * Begins the client's side of the handshake on `socket`, which has just been opened to `host`. `handlers` get the events of the encrypted
+ * connection. `socket` itself must not be used any more.
  */
 export function beginHandshake(
   socket: Socket<unknown>,
@@ -75,7 +75,7 @@ function faultOf(
   { upgrade, name }: { readonly upgrade: Upgrade; readonly name: string },
 ): string | null {
   if (!upgrade.rejectUnauthorized) return null;
-  // The runtime looks at the name, too, but last, and says less.
+  // The runtime also checks the name, but later and with a less precise message.
   const certificate = socket.getPeerX509Certificate();
   const proven = isIpAddress(name) ? certificate.checkIP(name) : certificate.checkHost(name);
   if (isAboutName(error) || (socket.authorized && proven === undefined))

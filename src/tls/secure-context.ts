@@ -1,25 +1,24 @@
-// What the runtime needs to know of a side of encrypted connections, made once for many of them: certificate, key, authorities, and which
-// protocols and ciphers are good enough.
+// The TLS context for one side of connections, built once and reused: certificate, key, trusted CAs, and the allowed protocols and ciphers.
 
 import type { SecureContextOptions } from "node:tls";
 import { messageOf } from "../base/message-of.ts";
 import { type TlsVersion, tlsVersions } from "../config/tls-options.ts";
 import { CertificateError, type KeyPair } from "./certificate-files.ts";
 
-/** What counts when nobody says anything: the older ones are broken. */
+/** The default; the older versions are insecure. */
 const versionsDefault: readonly TlsVersion[] = ["TLSv1.2", "TLSv1.3"];
 
 /** Bits of OpenSSL: the server's order of ciphers counts, and clients get no tickets by which they could resume a session. */
 const serverPreference = 0x0040_0000;
 const noTickets = 0x0000_4000;
 
-/** What is asked of the other side: nothing, a certificate if it has one, or one that is in order. */
+/** What is required of the other side: nothing, a certificate if it has one, or a valid certificate. */
 export type Demand = "nothing" | "certificate" | "valid certificate";
 
 export interface ContextOptions {
   /** Null for a client that shows none. */
   readonly keyPair: KeyPair | null;
-  /** PEM. Without any, those that the runtime brings count. */
+  /** The trusted CAs as PEM. Without any, the runtime's built-in CAs are used. */
   readonly authorities: readonly string[];
   /** As in tls-protocols; "" for the default. */
   readonly protocols: string;

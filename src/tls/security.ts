@@ -35,9 +35,9 @@ export interface SecurityOptions {
   readonly renewed?: () => void;
 }
 
-/** What was read and made of the files. */
+/** The contents of the certificate files, and the TLS contexts made from them. */
 interface Materials {
-  /** Of the files before they were read. */
+  /** The state of the files before they were read. */
   readonly filesState: string;
   /** One for everybody, or a second one for nodes that are connected to. */
   readonly keyPairs: readonly KeyPair[];
@@ -45,7 +45,7 @@ interface Materials {
   /** For connections that others open. */
   readonly entrance: Upgrade;
   readonly https: HttpsOptions;
-  /** For connections that are opened from here, and what it was made of. */
+  /** The TLS context for outgoing connections, and the settings that it was built from. */
   readonly exit: Upgrade;
   readonly exitRequest: ContextOptions;
 }
@@ -88,11 +88,11 @@ export class Security {
   #approved: Materials | null = null;
   #hasBegun = false;
   #polledAtMs = 0;
-  /** What was wrong with them, to be told once. */
+  /** The last problem with the files, so that it is logged only once. */
   #problem = "";
   /** The same for hosts that were connected to without encryption. */
   readonly #unencrypted = new Map<string, string>();
-  /** Told when connections are encrypted in another way from now on. */
+  /** Called when the certificates or TLS settings have changed. */
   onChange: (() => void) | null = null;
   /** Where other nodes reach this one; null until it is a member of a cluster. */
   ownHost: string | null = null;
@@ -107,7 +107,7 @@ export class Security {
     for (const name of names) config.onChange(name, () => this.#use(this.#approved));
   }
 
-  /** From now on the log hears which certificate is in use, and when it ends. */
+  /** Starts to log which certificate is in use, and when it expires. */
   begin(): void {
     this.#hasBegun = true;
     this.#describe();
@@ -134,25 +134,25 @@ export class Security {
     return this.#materials?.https ?? null;
   }
 
-  /** How connections that come in are encrypted. */
+  /** The TLS context for incoming connections. */
   get entrance(): Upgrade | null {
     this.#poll();
     return this.#materials?.entrance ?? null;
   }
 
-  /** Whether a client that has shown no good certificate, or none at all, may come in. */
+  /** Whether a client with an invalid certificate, or with none, may connect. */
   isWelcome(hasShownOne: boolean, isCertified: boolean): boolean {
     const wanted = this.#options.config.get("tls-auth-clients");
     return isCertified || wanted === "no" || (wanted === "optional" && !hasShownOne);
   }
 
-  /** Names of users whom a client's good certificate names, as tls-auth-clients-user has it. */
+  /** The user names in a client's valid certificate, according to tls-auth-clients-user. */
   usersNamedBy({ raw }: X509Certificate): readonly string[] {
     const kind = this.#options.config.get("tls-auth-clients-user");
     return kind === "off" ? [] : namesIn(raw, kind);
   }
 
-  /** Whether the port for everybody takes encrypted connections too: nodes come there. */
+  /** Whether the plain `port` also accepts TLS, because other nodes connect there. */
   get isForEveryPort(): boolean {
     return linkEncryptionOf(this.#options.config) !== "no";
   }
@@ -180,7 +180,10 @@ export class Security {
     this.#options.logger.notice(`Connections to ${host} are not encrypted: ${reason}`);
   };
 
-  /** What is wrong with options as `read` gives them; null when nothing is, and what follows from them is kept for when they are set. */
+  /**
+   * What is wrong with the options that `read` gives; null if nothing is. In that case the resulting contexts are kept until the options are
+   * set.
+   */
   #faultOf(read: OptionReader): string | null {
     try {
       this.#approved = this.#replacement(read);
@@ -230,7 +233,7 @@ export class Security {
     if (nowMs - this.#polledAtMs < pollIntervalMs) return;
     this.#polledAtMs = nowMs;
     const { config } = this.#options;
-    // Those that cannot be used are tried again: they may be half written.
+    // Unusable files are tried again, because they may have been half written.
     if (this.#materials?.filesState !== filesStateOf((name) => config.get(name))) this.reload();
   }
 
@@ -255,7 +258,7 @@ export class Security {
     this.#warnOfExpiry();
   }
 
-  /** Looks every day, for the files too: nobody may come by TLS for long. */
+  /** Checks the expiry daily, and also whether the files have changed, because there may be no TLS connection for a long time. */
   #watchExpiry(): void {
     this.#options.clock.after(dayMs, () => {
       this.#poll();
@@ -317,7 +320,7 @@ function materialsOf(read: OptionReader): Materials | null {
     prefersOwnCiphers: read("tls-prefer-server-ciphers"),
     sessionSeconds: read("tls-session-caching") ? read("tls-session-cache-timeout") : 0,
   };
-  // Nodes come where clients do, and have one to show.
+  // Nodes connect to the same port as clients, and must be asked for their certificates.
   const asked = areLinksEncrypted && demand === "nothing" ? "certificate" : demand;
   const shownToNodes = clientKeyPair(read) ?? keyPair;
   const ofServers = areLinksEncrypted ? readAuthorities(place, ["server"]) : authorities;
@@ -345,7 +348,10 @@ function materialsOf(read: OptionReader): Materials | null {
   };
 }
 
-/** Without them no link comes up. Refusing to start stops a rolling restart at its first node, while the majority still runs. */
+/**
+ * Without these usages no link between nodes can be opened. Refusing to start stops a rolling restart at its first node, while the majority
+ * still runs.
+ */
 function demandUsages(uses: readonly Use[]): void {
   for (const { keyPair, role } of uses) {
     const fault = usageFault(keyPair.certificates[0], role);
@@ -367,7 +373,7 @@ function filesStateOf(read: OptionReader): string {
   return stateOfFiles(fileOptions.map((name) => read(name)));
 }
 
-/** What is shown to others that are connected to, if it is something else. */
+/** The certificate and key for outgoing connections, if they differ from the server's. */
 function clientKeyPair(read: OptionReader): KeyPair | null {
   const certFile = read("tls-client-cert-file");
   const keyFile = read("tls-client-key-file");

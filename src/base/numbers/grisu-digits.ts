@@ -5,7 +5,7 @@
 // A number is fraction * 2^exponent here, the fraction with all of its 64 bits. One half of the way to the neighbours of a double is the
 // interval in which its digits may end. All of it is brought near 1 by a power of ten, so that digits come out at the front.
 
-/** `digits` with so many zeros, or with the point so many places further to the left. */
+/** The number is `digits` times a power of ten. */
 interface DecimalDigits {
   readonly digits: string;
   readonly exponent: number;
@@ -19,7 +19,7 @@ interface Float {
 const fractionBits = 64;
 const doubleBits = 52;
 const exponentBias = 1075;
-/** Of a number that has been brought near 1. */
+/** The lowest binary exponent of a number that has been scaled to near 1. */
 const exponentMin = -60;
 const exponentMax = -32;
 /** There is a power of ten for every eighth exponent. */

@@ -1,4 +1,4 @@
-// Amounts of memory for people to read.
+// Formats amounts of memory with a unit.
 
 const units = ["B", "K", "M", "G", "T", "P"];
 

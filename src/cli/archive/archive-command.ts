@@ -131,7 +131,7 @@ function storedBytesOf({ objects }: Pick<ArchivedHistory, "objects">): number {
   return objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
-/** So many problems of one shard are printed. */
+/** At most this many problems of one shard are printed. */
 const shownProblemsMax = 20;
 
 function verifyAll(

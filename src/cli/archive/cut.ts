@@ -39,7 +39,7 @@ export interface Cut {
   readonly lostParts: readonly LostPart[];
 }
 
-/** So many inconsistencies are printed. */
+/** At most this many inconsistencies are printed. */
 const shownFaultsMax = 10;
 
 /**

@@ -17,7 +17,7 @@ export const newestState: Target = { atMs: Infinity, toIndex: Infinity };
 export interface RestorePlan {
   /** The snapshots from which the target can be reached, the best first. */
   readonly starts: readonly [SnapshotObject, ...SnapshotObject[]];
-  /** What is read after the best. */
+  /** The log objects to read after the best snapshot. */
   readonly logs: readonly LogObject[];
   /** The end of the chain, if the target is not before it. */
   readonly end: Position | null;

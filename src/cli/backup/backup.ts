@@ -64,7 +64,7 @@ export async function backup(args: readonly string[], env: Environment): Promise
   });
 }
 
-/** Writes a snapshot of each shard into a folder of that name, or else one file; returns what to say of it. */
+/** Writes one file, or for several shards a folder with a snapshot of each. Returns a description of the backup. */
 async function writeBackup(
   source: Omit<SnapshotSource, "progress">,
   file: string,

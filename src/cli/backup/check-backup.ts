@@ -60,7 +60,7 @@ export async function checkBackup(source: string, options: FetchOptions): Promis
   return { status: statusOfFindings(findings), path: source, kind: "backup", files, findings };
 }
 
-/** The report for people. */
+/** The report as text. */
 export function backupReportText({ status, path, files, findings }: BackupReport): string {
   const verdicts: Readonly<Record<number, string>> = {
     0: "SOUND.",

@@ -19,7 +19,7 @@ import { shardOfFile } from "./snapshot-files.ts";
 
 /** A slot is handed over in milliseconds. */
 const attemptsMax = 5;
-/** For so long cross-shard writes wait while the snapshots begin; twice as long in each further attempt. */
+/** Cross-shard writes wait this long while the snapshots begin, and twice as long in each further attempt. */
 const firstPauseMs = 250;
 const fileEnd = ".vlot";
 
@@ -29,13 +29,13 @@ export function shardFiles(folder: string): readonly string[] {
   return names.map((name) => join(folder, name));
 }
 
-/** A node of each shard, the leader where one is known; none for a cluster that is not of several. */
+/** One node of each shard, the leader if it is known; none for an unsharded cluster. */
 export async function shardNodes(address: Address, login: Credentials | null): Promise<readonly Address[]> {
   const shards = itemsOf(await askNode(address, login, ["CLUSTER", "SHARDS"]));
   return shards.length < 2 ? [] : shards.flatMap((shard) => leaderOf(shard) ?? []);
 }
 
-/** Of a shard in the reply to CLUSTER SHARDS. */
+/** The leader's address, from one shard's entry in the reply to CLUSTER SHARDS. */
 export function leaderOf(shard: ReplyValue): Address | null {
   const facts = fieldsOf(itemsOf(fieldsOf(shard).get("nodes"))[0]);
   const host = facts.get("ip");

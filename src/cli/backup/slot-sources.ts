@@ -1,10 +1,10 @@
-// Which of several snapshots has the keys of a slot. Each is of another shard, and all were begun at one moment, but not at the same instant:
-// a slot that was handed over just then may be in two of them, of which the new owner's counts, or in none, and then they are of no use together.
+// Which of the shards' snapshots has the keys of each slot. The snapshots begin at nearly the same time. A slot that migrated just then may be
+// in two of them, and then the new owner's is used; or in none, and then the snapshots cannot be restored together.
 
 import type { Shard } from "../../sharding/state/shard.ts";
 import { formatSlots, rangesOf, slotCount } from "../../sharding/state/slots.ts";
 
-/** For each slot the place of its snapshot among these; -1 for a slot that nobody owned. A text names slots that are in none. */
+/** For each slot the index of its snapshot, or -1 if no shard owned it. If some slots are in no snapshot, a text that names them instead. */
 export function slotSources(shards: readonly Shard[]): Int16Array | string {
   const sources = new Int16Array(slotCount).fill(-1);
   const missing = new Set<number>();

@@ -14,7 +14,7 @@ import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import type { Progress } from "../progress.ts";
 
-/** Of a cluster that is not of several shards: one that owns all slots. Throws StorageError. */
+/** The shard's state in the file. For an unsharded cluster, a shard that owns all slots. Throws StorageError. */
 export function shardOfFile(path: string): Shard {
   return readFile(path, shardIn) ?? Shard.first(path);
 }

@@ -63,8 +63,8 @@ function crossShard(name: string, key: string, other: string): CrossShardError {
 }
 
 /**
- * The commands to run for one of a master of a Redis Cluster, whose keys `isOwn` tells. The streams of the masters have no common order,
- * so whatever reaches beyond a master's own slots throws StartOverError.
+ * The commands to run for a command from one master of a Redis Cluster; `isOwn` accepts that master's keys. The streams of the masters have no
+ * common order, so a command that reaches beyond the master's own slots throws StartOverError.
  */
 export function commandsOfMaster(args: Args, isOwn: (key: string) => boolean): readonly Args[] {
   const name = args[0]!.toLowerCase();

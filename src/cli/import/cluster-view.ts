@@ -1,5 +1,5 @@
-// Which master of a Redis Cluster has which slots. Each node has its own idea of that, and for a moment they differ when slots move; an
-// import that went by one of them could miss keys, or take old ones. So all masters are asked, and have to agree.
+// Which master of a Redis Cluster has which slots. Each node has its own view, and the views differ for a moment when slots move; an import
+// that relied on one could miss keys, or copy old ones. So all masters are asked, and have to agree.
 
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
@@ -28,7 +28,10 @@ export interface ClusterView {
   readonly text: string;
 }
 
-/** Whether others than the server at `address` have keys that belong to its own; null when it does not tell this user. */
+/**
+ * Whether the server at `address` is a node of a Redis Cluster; null if this user may not ask. Throws RedisSourceError for a sharded vlot
+ * cluster.
+ */
 export async function isOneOfMany(address: Address, login: Credentials | null): Promise<boolean | null> {
   const info = await askNode(address, login, ["INFO", "cluster"], sourceNetwork);
   if (info.kind !== "bulk") return null;
@@ -66,7 +69,7 @@ function unsettled(finding: string): RedisSourceError {
   );
 }
 
-/** What the node at `address` alone says. Throws RedisSourceError. */
+/** The cluster as the node at `address` sees it. Throws RedisSourceError. */
 export async function viewFrom(address: Address, login: Credentials | null): Promise<ClusterView> {
   const reply = await ask(address, login, ["CLUSTER", "SLOTS"]);
   const masters = new Map<string, ClusterMaster>();
@@ -94,7 +97,7 @@ export async function viewFrom(address: Address, login: Credentials | null): Pro
   };
 }
 
-/** Of a node in the reply to CLUSTER SLOTS. One whose host is not known is on that of `asked`. */
+/** The address of a node in the reply to CLUSTER SLOTS. A node without a known host has the host of `asked`. */
 function addressOf(node: ReplyValue | undefined, asked: Address): Address | null {
   const [host, port] = itemsOf(node);
   if (port?.kind !== "integer") return null;
@@ -102,7 +105,7 @@ function addressOf(node: ReplyValue | undefined, asked: Address): Address | null
   return { host: isKnown ? host.text : asked.host, port: Number(port.value) };
 }
 
-/** In the line about itself a node tells of slots that it is giving away, or getting: `[7->-…]`, `[7-<-…]`. */
+/** A node's own line in CLUSTER NODES lists the slots that it is exporting or importing: `[7->-…]`, `[7-<-…]`. */
 async function isMovingSlots(address: Address, login: Credentials | null): Promise<boolean> {
   const reply = await ask(address, login, ["CLUSTER", "NODES"]);
   const lines = textOf(reply).split("\n");

@@ -29,7 +29,7 @@ export class CommandHistory {
   readonly #nowMs: number;
   /** The one selected, which vlot may not have. */
   #dbIndex = 0;
-  /** What stands behind a MULTI whose EXEC has not come yet. */
+  /** The commands after a MULTI whose EXEC has not arrived yet. */
   #queue: LoggedCommand[] | null = null;
   #openedAt = 0;
   #error: string | null = null;
@@ -39,7 +39,7 @@ export class CommandHistory {
     },
   });
 
-  /** `nowMs` is the time from which those count that say no other. */
+  /** `nowMs` is the time of the commands that have no timestamp. */
   constructor(keyspace: Keyspace, nowMs: number) {
     this.#keyspace = keyspace;
     this.#nowMs = nowMs;
@@ -99,7 +99,7 @@ export class CommandHistory {
   }
 }
 
-/** For people. */
+/** An error text, shortened for a message. */
 function shortened(error: string): string {
   return error.slice(0, errorCharsMax).replace(/[^\x20-\x7e]/g, "?");
 }

@@ -24,7 +24,7 @@ const silentOutageMs = 3000;
 const underWayMax = 256;
 const underWayBytesMax = 4 * 1024 * 1024;
 
-/** What goes away by itself: an election, a node that starts or ends, an answer that got lost. */
+/** Temporary errors: an election, a node that starts or stops, a lost reply. */
 const passing = /^(CLUSTERDOWN|LOADING|MOVED|NOCLUSTER|READONLY|TIMEOUT|TRYAGAIN)\b/;
 
 interface Run {
@@ -37,7 +37,7 @@ interface Run {
 
 /** What to do while a cluster that has answered before does not. */
 export interface OutagePolicy {
-  /** After so long the import fails. */
+  /** The import fails when an outage has lasted this long. */
   readonly outageMsMax: number;
   /** Gets a line when an outage has lasted some seconds, and one when it is over. */
   readonly say: (line: string) => void;
@@ -78,7 +78,7 @@ export class FedCluster {
     return this.#underWay.length === 0;
   }
 
-  /** Where an import stands that is under way, or was interrupted; null without one. Throws FollowError. */
+  /** The position of a running or interrupted import; null without one. Throws FollowError. */
   async position(): Promise<string | null> {
     await this.#meet();
     const position = textOf(await this.#ask(["RAFT.FOLLOW", "POSITION"]));
@@ -140,7 +140,7 @@ export class FedCluster {
     return connection;
   }
 
-  /** Learns who else belongs to the cluster. */
+  /** Learns the addresses of the other members. */
   async #meet(): Promise<void> {
     if (this.#hasAnswered) return;
     const report = await reportOf(this.address, this.#login);
@@ -155,7 +155,7 @@ export class FedCluster {
       for (const run of this.#underWay) run.answer = this.#connection.ask(run.args, answerMsMax);
       return;
     }
-    // Asked again, it may hear of a later position, if only the answers were lost.
+    // The reply to a retry may have a later position, if the writes were executed and only their replies were lost.
     const reached = textOf(answer);
     if (!this.#underWay.some(({ position }) => position === reached))
       throw this.#failure(`the import position is '${reached}', expected '${first.position}'`);
@@ -171,7 +171,7 @@ export class FedCluster {
     }
   }
 
-  /** False for a good answer. For one that tells of passing trouble there is another connection afterwards; throws for any other. */
+  /** False for a successful reply. After a temporary failure it connects to the next member and returns true; any other failure throws. */
   async #mayAskAgain(answer: ReplyValue | Lost): Promise<boolean> {
     const problem = problemIn(answer);
     if (problem === null) {

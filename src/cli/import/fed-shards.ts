@@ -65,7 +65,7 @@ export class FedShards {
     return callsByShard(calls, this.shards.length, (key) => this.shardOf(key));
   }
 
-  /** Of each shard; null for one that does not follow. Throws FollowError, as all below. */
+  /** The import position of each shard; null for one without a live import. Throws FollowError, as do all methods below. */
   positions(): Promise<readonly (string | null)[]> {
     return Promise.all(this.shards.map((shard) => shard.position()));
   }

@@ -1,4 +1,4 @@
-// What a server sends its replicas, in commands that a cluster runs: first all keys, out of an RDB file, then what its clients do.
+// Converts a server's replication stream into commands for the cluster: first the keys of the RDB file, then the writes of its clients.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { featureLevel } from "../../base/version.ts";
@@ -25,9 +25,9 @@ export const clearingCalls: readonly InnerCall[] = [
   { dbIndex: 0, args: ["FUNCTION", "FLUSH"] },
 ];
 
-/** An RDB file, or the records of a scan. What has expired stays, as commands may follow that prolong its life. */
+/** An RDB file, or the records of a scan. Expired keys are kept, because later commands may extend their TTL. */
 export class ImportedFile {
-  /** Where the keys of one chunk are until they have become commands. */
+  /** Holds the keys of one chunk until they are converted to commands. */
   readonly #keyspace = new Keyspace(databaseCount);
   readonly #import = new KeyspaceImport(this.#keyspace, { nowMs: 0 });
   #librariesSeen = 0;
@@ -52,7 +52,7 @@ export class ImportedFile {
     return leftOut(this.#import.report, this.#librariesRefused, new Map());
   }
 
-  /** What the next bytes of the file bring. Throws RdbError, or FollowError for a value that no cluster can take. */
+  /** The commands for the next bytes of the file. Throws RdbError, or FollowError for a value that vlot cannot store. */
   take(chunk: Uint8Array): readonly InnerCall[] {
     this.#import.push(chunk);
     return this.#newCalls();
@@ -99,18 +99,18 @@ function creationOf({ key, value, expireAtMs }: KeyEntry): readonly string[] {
 /** Commands up to a position from which an import can continue. */
 export interface ImportedBatch {
   readonly calls: readonly InnerCall[];
-  /** Of the bytes behind them. */
+  /** The offset of the first byte after them. */
   readonly offset: number;
   /** The database that is selected there. */
   readonly dbIndex: number;
-  /** The server wants to know at once how far they have come. */
+  /** The server has asked for an immediate acknowledgement of the offset. */
   readonly isAsked: boolean;
 }
 
 /** The commands to run in the place of one. */
 export type Rewrite = (args: readonly string[]) => readonly (readonly string[])[];
 
-/** The commands that a server sends as they come: transactions whole, and only what changes something. */
+/** Parses the commands that a server replicates. It yields only whole transactions, and only commands that change data. */
 export class ImportedCommands {
   /** Commands that were left out, and how often. */
   readonly missing = new Map<string, number>();
@@ -122,7 +122,7 @@ export class ImportedCommands {
   /** For commands whose other words depend on no data. */
   readonly #noData = new Keyspace(1).db(0);
   #calls: InnerCall[] = [];
-  /** What stands behind a MULTI whose EXEC has not come yet. */
+  /** The commands after a MULTI whose EXEC has not arrived yet. */
   #queue: InnerCall[] | null = null;
   #dbIndex: number;
   /** Behind the last command that stood in no transaction, or ended one. */
@@ -146,8 +146,8 @@ export class ImportedCommands {
   }
 
   /**
-   * Takes the next bytes and gives all that is whole by now; null when that is nothing new. Throws RdbError for what is no command, and
-   * FollowError for a command that has no place in vlot.
+   * Takes the next bytes, and returns the commands that are complete now; null if there are none. Throws RdbError for malformed input, and
+   * FollowError for a command that vlot does not support.
    */
   take(chunk: Uint8Array): ImportedBatch | null {
     const before = this.#offset;

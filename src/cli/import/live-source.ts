@@ -20,7 +20,7 @@ const markPeriodMs = 100;
 export interface Transfer {
   /** Which history of the server the offsets count; it gives it another name when another server takes its place. */
   id: string;
-  /** Of the first byte of `commands`. */
+  /** The stream offset of the first byte of `commands`. */
   readonly startOffset: number;
   /** The database that is selected there. */
   readonly dbIndex: number;
@@ -63,7 +63,7 @@ export class LiveSource {
     this.#connect();
   }
 
-  /** Of all that was received. */
+  /** The stream offset after the last received byte. */
   get receivedOffset(): number {
     return this.transfer === null ? 0 : this.transfer.startOffset + this.transfer.commands.appendedBytes;
   }

@@ -1,6 +1,6 @@
-// The end of following: when all has arrived that the source has run, and a comparison finds no difference, the cluster takes writes.
-// Either the clients of the source have stopped before, or it is paused. Progress is read from the cluster's positions, so it makes no
-// difference whether another process feeds the cluster, or this one because no other does.
+// Promotion, the end of a live import: when all writes of the source have arrived, and a comparison finds no difference, the cluster accepts
+// writes. Either the source's clients have stopped before, or the source is paused. Progress is read from the cluster's positions, so the
+// import may run in another process; if none does, this process runs it.
 
 import { systemClock } from "../../platform/system-clock.ts";
 import { pause } from "../retries.ts";
@@ -19,10 +19,10 @@ import { masterOf, noOffset, placeOf } from "./source-masters.ts";
 import { refuseSentinel, SourcePause } from "./source-pause.ts";
 import { unknownStreamId } from "./stream-start.ts";
 
-/** So little is on its way when it is time to hold back writes. */
+/** The source is paused when the cluster lacks at most this much of its stream. */
 const nearBytes = 256 * 1024;
 const pollMs = 20;
-/** An import that has not got on for so long does not run. */
+/** An import that has made no progress for this long is taken to have stopped. */
 const stallMsMax = 3000;
 /** For the last `nearBytes`, while the source may be paused. */
 const catchUpMsMax = 20_000;
@@ -67,7 +67,7 @@ class Promotion {
   #hasMoved = false;
   #movedMs = 0;
   #checkedMs = systemClock.monotonicMs();
-  /** Of each master, what the cluster is known to have. */
+  /** For each master, the place in its stream that the cluster is known to have reached. */
   #reached: readonly StreamPlace[] = [];
   readonly #warned = new Set<string>();
   #writesBefore: string | null = null;
@@ -141,7 +141,7 @@ class Promotion {
     this.#refuse(missing === null ? findings : [...findings, missing], "");
   }
 
-  /** Whether the rest would arrive at once. An import that is behind has to show first that it runs. */
+  /** Whether the cluster has nearly caught up. If it lags at all, the import must first be seen to make progress. */
   async #isNear(): Promise<boolean> {
     const positions = await this.#poll();
     if (this.#isScanned) return true;

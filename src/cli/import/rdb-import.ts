@@ -18,7 +18,7 @@ export interface Imported {
   readonly keyspace: Keyspace;
   /** Where a log begins that has nothing before these data. */
   readonly point: ChainPoint;
-  /** Where the data came from, how many there are, and whatever else is to be said of them; a line each. */
+  /** Lines for the report: the source of the data, their amount, and warnings. */
   readonly findings: readonly string[];
   /** What has no place in vlot, in words; "" when there is nothing. */
   readonly leftOut: string;
@@ -86,7 +86,7 @@ export class DataImport {
     };
   }
 
-  /** Those of an RDB file have to be there when its commands change them. */
+  /** The libraries of an RDB file must be defined before the commands that follow it can change them. */
   #defineLibraries(): void {
     const { libraries } = this.running.report;
     for (; this.#librariesSeen < libraries.length; this.#librariesSeen++) {

@@ -30,7 +30,7 @@ export interface CommandReader {
    * After SYNC `place` is null, because only the file has the position.
    */
   begin(place: StreamPlace | null, isWhole: boolean): void;
-  /** From now on there are commands, or there will be when the server was told what has arrived. */
+  /** The commands follow now, or as soon as the server gets an acknowledgement. */
   ready(): void;
   /** The next bytes of the commands, valid during the call. */
   take(chunk: Uint8Array): void;
@@ -67,7 +67,7 @@ export class ReplicaConversation {
       ["REPLCONF", "listening-port", "0"],
       ["REPLCONF", "capa", "eof", "capa", "psync2"],
       ...(reader === null ? [["REPLCONF", "rdb-only", "1"]] : []),
-      // Valkey writes a format that this version knows, without it that of Redis 7.2, which has no deadlines of fields.
+      // With this, Valkey writes its own RDB format. Without it, that of Redis 7.2, which has no TTLs of hash fields.
       ["REPLCONF", "version", "9.1.0"],
       from === null ? ["PSYNC", "?", "-1"] : ["PSYNC", from.id, String(from.offset + 1)],
     ];

@@ -59,7 +59,7 @@ export async function placeOf(server: SourceClient): Promise<StreamPlace> {
   throw noOffset(server.source);
 }
 
-/** The error for a server of which nobody can tell whether all its writes have arrived. */
+/** The error for a server without a replication offset, for which it is unknown whether all its writes have arrived. */
 export function noOffset(source: RedisAddress): FollowError {
   return new FollowError(
     `${shownAddress(source)} does not report its replication offset. Stop its clients, wait until the import shows no lag, and use --promote --as-is`,

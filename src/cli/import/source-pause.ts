@@ -11,7 +11,7 @@ import type { SourceClient } from "./source-client.ts";
 /** If this process dies, the source continues by itself. */
 const pauseMs = 10_000;
 const renewalMs = 2000;
-/** Afterwards, so that no late client writes where nobody looks any more. */
+/** The pause after the promotion, so that no late client writes to the abandoned source. */
 const lastPauseMs = 24 * 3_600_000;
 
 /**
@@ -65,7 +65,7 @@ export class SourcePause {
     if (this.#hasLapsed) throw new FollowError("the pause of the source was interrupted: try again");
   }
 
-  /** Pauses for a day; what is to be said of that. */
+  /** Pauses writes for a day. Returns the message for the operator. */
   async keep(): Promise<string> {
     this.#renewal?.cancel();
     const shown = this.#masters.map(({ source }) => shownAddress(source)).join(", ");

@@ -1,5 +1,5 @@
-// Applies the replication streams of all servers to all shards. Every write carries the shard's position behind it. After an interruption
-// the shards stand at different offsets of a stream: it is read from the lowest, and a shard gets only what lies beyond its own.
+// Applies the replication streams of all servers to all shards. Every write carries the position that the shard has after it. After an
+// interruption the shards are at different offsets of a stream: it is read from the lowest, and each shard gets only what lies beyond its own.
 
 import { commandsOfMaster } from "./call-routing.ts";
 import type { FedShards } from "./fed-shards.ts";
@@ -13,7 +13,7 @@ import type { SourceLayout } from "./source-layout.ts";
 export interface FeedOptions {
   readonly target: FedShards;
   readonly layout: SourceLayout;
-  /** Of each server of the layout. */
+  /** One for each server of the layout. */
   readonly sources: readonly LiveSource[];
   readonly transfers: readonly Transfer[];
   /** Where each shard stands in each stream. */

@@ -7,7 +7,7 @@
 import { edenGC, fullGC, heapSize } from "bun:jsc";
 
 const betweenBytes = 2 * 1024 * 1024;
-/** So much of what is written may outlive the collections of the young. */
+/** A full collection follows when this much garbage has survived the young collections. */
 const leftOverBytesMax = 48 * 1024 * 1024;
 
 export class YoungGarbage {
@@ -15,7 +15,7 @@ export class YoungGarbage {
   /** The heap's size after the last full collection. */
   #liveBytes = 0;
 
-  /** To be told of all bytes that pass, as they are in memory; collects now and then. Returns whether it has. */
+  /** To be called with the in-memory size of all data that are processed. Collects garbage periodically, and returns whether it has. */
   passed(bytes: number): boolean {
     this.#leftBytes -= bytes;
     if (this.#leftBytes > 0) return false;
@@ -25,7 +25,7 @@ export class YoungGarbage {
     return true;
   }
 
-  /** The same chunks, while whose making nothing else comes to stay: what does all the same is garbage that has grown old. */
+  /** Passes the chunks through, and collects garbage meanwhile. Producing them keeps nothing, so any growth of the heap is old garbage. */
   *withChunks(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, void> {
     const keptBytes = heapSize();
     for (const chunk of chunks) {

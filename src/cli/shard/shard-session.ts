@@ -17,7 +17,7 @@ import { askNodeWithin } from "../ask-node.ts";
 import { isEncrypting } from "../encryption.ts";
 import { Retries } from "../retries.ts";
 
-/** Why the subcommand cannot go on. With `isTransient`, the step is repeated for a while. */
+/** Why the subcommand cannot continue. With `isTransient`, the step is retried until the timeout. */
 export class ShardError extends Error {
   readonly isTransient: boolean;
 

@@ -9,7 +9,7 @@ import { type LedShard, nameOfShard, ShardError, type ShardSession } from "./sha
 import { bytesIn, type ClusterMemory, isShortage, type Plan, type Transfer } from "./slot-plan.ts";
 
 const pollMs = 100;
-/** The source has yet to hear of the target, or has changed since it was asked. */
+/** The source shard does not know the target yet, or its slots have changed since it was asked. */
 const outdatedView = /Unknown node name|Slots are not served|already migrating/;
 
 /** One line for each transfer. */

@@ -14,8 +14,8 @@ export interface CallsPort {
   /** Runs the query on this node's own index. `done` gets the encoded reply, or null if this node is behind. */
   answerQuery(query: DelegatedQuery, done: (encoded: string | null) => void): void;
   /**
-   * Gives the write `args` as this node, through the leader if that is another, for a command that cannot be forwarded. `done` gets
-   * the error reply, or null when it has answered otherwise; without a leader at once.
+   * Runs the write `args` as this node, through the leader if that is another node, for a command that cannot be forwarded. `done` gets the
+   * error reply, or null for any other reply. Without a leader it is called at once.
    */
   write(args: readonly string[], done: (error: string | null) => void): void;
   /** Has a data command run where the data are, as this node. `done` gets its answer, an error where it could not run. */
@@ -44,8 +44,8 @@ export interface CallsPort {
 
 /** What became of commands for another server. */
 export interface SentElsewhere {
-  /** As far as they came. */
+  /** The replies that have arrived. */
   readonly answers: readonly ReplyValue[];
-  /** At what it has failed; null when all answers are there. Only time makes `connecting` fail: who is refused cannot write. */
+  /** The stage that has failed; null if all replies have arrived. `connecting` means a timeout; a refused connection counts as `writing`. */
   readonly problem: "connecting" | "writing" | "reading" | null;
 }

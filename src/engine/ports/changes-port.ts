@@ -3,13 +3,13 @@
 /** `keys`: names of changed keys, for client tracking. `events`: channels and messages of keyspace notifications, in turn. */
 export type ChangeKind = "keys" | "events";
 
-/** How far a reader has come. */
+/** A reader's position. */
 export interface ChangeCursor {
   /** Names one node's unbroken record; "" for a reader that begins now. */
   readonly bufferId: string;
   /** Counts the changes in that record. */
   readonly count: number;
-  /** Of the keyspace, which is the same on all nodes of the shard. */
+  /** The revision of the keyspace, which is the same on all nodes of the shard. */
   readonly revision: number;
 }
 

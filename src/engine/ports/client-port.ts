@@ -17,8 +17,8 @@ export interface LaterReply {
 export type ClientType = "normal" | "master" | "replica" | "pubsub";
 
 /**
- * Which replies a client wants (CLIENT REPLY): `skip-next` drops those of the next command, `skip` those of the one
- * that runs now. `off-after-skip` is `off` in a transaction that has said SKIP before, which an ON in it does not take back.
+ * Which replies a client wants (CLIENT REPLY): `skip-next` drops the reply to the next command, `skip` that to the current one.
+ * `off-after-skip` is `off` in a transaction that has run SKIP before; an ON in that transaction does not undo the SKIP.
  */
 export type ReplyMode = "on" | "off" | "off-after-skip" | "skip-next" | "skip";
 
@@ -31,39 +31,39 @@ export interface SubscriberPort {
   /** In the order of subscription. */
   names(kind: SubscriptionKind): readonly string[];
   count(kind: SubscriptionKind): number;
-  /** No effect when it listens to that already, or does not listen to what is removed. */
+  /** Subscribing twice, or removing a subscription that does not exist, has no effect. */
   add(kind: SubscriptionKind, name: string): void;
   remove(kind: SubscriptionKind, name: string): void;
 }
 
-/** How a client that caches what it reads wants to hear of changes (CLIENT TRACKING). */
+/** The options of CLIENT TRACKING, by which a caching client is notified of changes. */
 export interface TrackingOptions {
-  /** The client that hears in its place; 0 for itself. */
+  /** The client that gets the invalidations instead (REDIRECT); 0 for none. */
   readonly redirectId: number;
-  /** It hears of all keys with its prefixes, read or not. */
+  /** The client is notified of all keys with its prefixes, whether it has read them or not. */
   readonly isBroadcast: boolean;
-  /** It keeps only what CLIENT CACHING announces, or all but that. */
+  /** OPTIN and OPTOUT: only the reads after CLIENT CACHING are tracked, or all but those. */
   readonly optIn: boolean;
   readonly optOut: boolean;
-  /** It does not hear of its own changes. */
+  /** The client is not notified of its own changes. */
   readonly noLoop: boolean;
   readonly prefixes: readonly string[];
 }
 
 export interface TrackingPort extends TrackingOptions {
   readonly isRedirectBroken: boolean;
-  /** CLIENT CACHING was the last command: it speaks of the next one. */
+  /** The last command was CLIENT CACHING, which applies to the next one. */
   isCachingGiven: boolean;
 }
 
-/** What one client gets without asking for it at that moment. */
+/** What a client receives besides replies: messages, invalidations and the like. */
 export interface InboxPort {
   /** Where messages go, also while `ClientPort.replyMode` drops replies. */
   readonly messages: Reply;
   readonly subscriber: SubscriberPort;
   /** Null while it is off. */
   readonly tracking: TrackingPort | null;
-  /** Turns tracking on with these options, or off for null. Prefixes add to those that it has. */
+  /** Turns tracking on with these options, or off for null. Prefixes are added to the client's earlier ones. */
   track(options: TrackingOptions | null): void;
   /** Shows the client all that the clients of this node send from now on. */
   monitor(): void;
@@ -77,7 +77,7 @@ export type FollowerMode = OptionValue<"follower-mode">;
 export interface ClientPort {
   readonly id: number;
   readonly type: ClientType;
-  /** Where its answers go now; drops them while `replyMode` says so. */
+  /** Where the client's replies go now; drops them while `replyMode` says so. */
   readonly reply: Reply;
   readonly inbox: InboxPort;
   /** `ip:port`, IPv6 in brackets, as Redis prints it. */
@@ -101,14 +101,14 @@ export interface ClientPort {
   noTouch: boolean;
   /** READONLY was sent: the client accepts reads from a replica. */
   readOnly: boolean;
-  /** That of the node, unless the kind of its connection has its own. */
+  /** The node's mode, unless this kind of connection has a fixed one. */
   readonly followerMode: FollowerMode;
   /** It has sent a command that only cluster clients send. */
   readonly followsRedirects: boolean;
   readonly handshake: ReplicaHandshake;
   /** Null unless it reads the replication stream. */
   readonly replica: RedisReplicaPort | null;
-  /** What it has begun with MULTI or WATCH. */
+  /** The state of MULTI and WATCH. */
   readonly transaction: Transaction;
   protocol: 2 | 3;
   replyMode: ReplyMode;
@@ -118,7 +118,7 @@ export interface ClientPort {
   reset(): void;
   /** Closes the connection once all replies have been written; what the client sent after this command is dropped. */
   closeAfterReplies(): void;
-  /** False for a command of a transaction, whose others are not to be held up. */
+  /** False inside a transaction, where a command must not block. */
   readonly mayWait: boolean;
   /** Answers with a reply that is already encoded in the client's protocol; the bytes are valid only during the call. */
   pass(encoded: Uint8Array): void;
@@ -142,9 +142,9 @@ export interface ClientPort {
 
 /** What is known of the other end of an encrypted connection. */
 export interface Encryption {
-  /** It has shown a certificate of an authority that counts here. */
+  /** The peer has presented a certificate from a trusted CA. */
   readonly isCertified: boolean;
-  /** Users whom that names; the first that there is comes without a password. */
+  /** The user names in the client's certificate. The first one that exists is logged in without a password. */
   readonly userNames: readonly string[];
 }
 
@@ -173,7 +173,7 @@ export interface Login {
   readonly command: string;
 }
 
-/** Who a connection is. */
+/** The user of a connection. */
 export interface ClientAccessPort {
   /** Or need not log in. */
   readonly isLoggedIn: boolean;

@@ -27,7 +27,7 @@ export interface ClusterPort {
   readonly leading: boolean;
   /** The leader of now, or the last one known to this process; 0 for none. */
   readonly lastLeaderId: number;
-  /** This node has yet to get its data from its disk or from the others: it can say nothing of them. */
+  /** This node is still loading its data, from its disk or from other nodes. */
   readonly isLoading: boolean;
   /** This node has applied what its leader has committed, except for the newest entries. */
   readonly hasCaughtUp: boolean;
@@ -40,8 +40,8 @@ export interface ClusterPort {
   /** Null before INIT and JOIN. */
   readonly halts: HaltPort | null;
   /**
-   * Tells `done` on how many other nodes' disks everything is that is committed now, when there are `wanted`, and after
-   * `timeoutMs` (0: never) at the latest. `who` waits once at a time.
+   * Calls `done` with the number of other nodes that have all committed entries on disk, as soon as there are `wanted`, and after `timeoutMs`
+   * (0: never) at the latest. A client has one such wait at a time.
    */
   waitForCopies(who: ClientPort, wanted: number, timeoutMs: number, done: (count: number) => void): void;
   /** Why this connection must not become a peer link (wrong cluster, wrong node, version), or null to let it in. */
@@ -58,13 +58,13 @@ export interface ClusterPort {
    * the one that this node has applied last. The result is as for `catchUp`.
    */
   afterRelay(shardId: string, index: number | null, done: () => void): boolean;
-  /** Options of the cluster are told to all nodes: this one is a member, and all members understand it. See settings.ts. */
+  /** Whether cluster-wide options are replicated: this node is a member, and all members support that. See settings.ts. */
   readonly sharesSettings: boolean;
   /** Null while the cluster is the only shard, or below the feature level of cross-shard commands. */
   readonly shards: ShardsPort | null;
-  /** What this cluster would tell others of itself, as one of several shards or to become one; null before INIT and JOIN. */
+  /** This shard's gossip about itself, also while it is the only shard; null before INIT and JOIN. */
   readonly shardGossip: ShardGossip | null;
-  /** What this node has applied, to look at for diagnosis; null before INIT and JOIN. */
+  /** The state that this node has applied, for diagnosis only; null before INIT and JOIN. */
   readonly keyspace: Keyspace | null;
   /**
    * All members. The leader comes first; while none is known, the one that led last if it is there, or else this node: a

@@ -10,7 +10,7 @@ export interface ApplyState {
   /** The command at which it has halted; both 0 when it has not. */
   readonly haltIndex: number;
   readonly haltPosition: number;
-  /** Of its keyspace; -1 while it loads its own files, and 0 from a version that does not tell. */
+  /** The revision of its keyspace; -1 while it loads its own files, and 0 from a version that does not report it. */
   readonly revision: number;
 }
 

@@ -9,18 +9,15 @@ export interface MembershipPort {
   /** Only on a member of a cluster. */
   readonly administration: AdministrationPort;
   /**
-   * Has this node leave its cluster, which loses its data if there is no other node; `done` is told when it is one without cluster again,
-   * or why it stays.
+   * Makes this node leave its cluster, whose data are lost if there is no other node. `done` gets null once the node has no cluster, or the
+   * reason why it stays.
    */
   leave(done: (error: string | null) => void): void;
   /** Why a node whose build has feature level `level` cannot become a member; null when it can. */
   levelError(level: number): string | null;
   /** `id` 0 picks a random one. To be asked of any node; the error of one that does not lead says why. */
   addNode(newcomer: NewNode, done: (result: AddResult) => void): void;
-  /**
-   * Lists member `id` at the address where it is reached now. To be asked of any node: one that does not lead answers with
-   * an error, but tries to reach `id` there from now on.
-   */
+  /** Records a new address of member `id`. A node that does not lead answers with an error, but uses the new address from now on. */
   moveNode(
     id: number,
     address: { readonly host: string; readonly port: number },
@@ -33,7 +30,7 @@ export interface AdministrationPort {
   /** Makes a member a non-voting replica, or lets it vote as soon as it has caught up. */
   setVoting(id: number, mayVote: boolean, done: (error: string | null) => void): void;
   removeNode(id: number, done: (error: string | null) => void): void;
-  /** Node `id` goes and node `by` comes in its place, as a learner; `by` 0 picks a random id. */
+  /** Replaces member `id` by the node `by`, which begins as a learner. Its id 0 picks a random one. */
   replaceNode(id: number, by: NewNode, done: (result: AddResult) => void): void;
   /** `target` 0 picks the most caught-up voter. */
   transferLeadership(target: number, done: (error: string | null) => void): void;
@@ -67,7 +64,7 @@ export interface LifePort {
     replacedId: number,
     done: (error: string | null) => void,
   ): void;
-  /** What this node is, for nodes that look for a cluster or want to found one (RAFT.BOOTSTRAP STATE). */
+  /** This node's state, for nodes that search for a cluster or want to bootstrap one (RAFT.BOOTSTRAP STATE). */
   bootstrapFields(): readonly string[];
   /**
    * Asks for this node's bootstrap vote: whether it will join the cluster that the node at `address` bootstraps, and no other.

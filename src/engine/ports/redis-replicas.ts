@@ -1,6 +1,6 @@
 // What commands know of the Redis replicas of this node. The server implements it (server/replicas).
 
-/** What a client has said with REPLCONF. */
+/** What a Redis replica has announced with REPLCONF. */
 export interface ReplicaHandshake {
   /** 0 when it has named none, as tools do. */
   listeningPort: number;
@@ -12,7 +12,7 @@ export interface ReplicaHandshake {
   filter: "all" | "functions" | "nothing";
 }
 
-/** That of a client which has said nothing. */
+/** The handshake of a client that has sent no REPLCONF. */
 export function newHandshake(): ReplicaHandshake {
   return { listeningPort: 0, host: "", wantsDataOnce: false, filter: "all" };
 }

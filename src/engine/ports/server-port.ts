@@ -23,9 +23,9 @@ export interface ServerPort {
   masterAskedFor(name: string): void;
   /** Closes the connection at once, dropping what was not sent yet. */
   killClient(client: ClientPort): void;
-  /** Ends the waiting of a client's command; `done` is told whether it has waited. */
+  /** Unblocks a client's command; `done` is told whether it was blocked. */
   unblockClient(client: ClientPort, how: "timeout" | "error", done: (hasWaited: boolean) => void): void;
-  /** Holds the commands of all clients of this node for so long: those that write, or all. */
+  /** Pauses the writes, or all commands, of all clients of this node. */
   pauseClients(milliseconds: number, which: "write" | "all"): void;
   resumeClients(): void;
   /** CLIENT PAUSE is in force on this node. */
@@ -41,7 +41,7 @@ export interface ServerPort {
   readonly slowLog: SlowLogPort;
   readonly traffic: TrafficPort;
   readonly latency: LatencyPort;
-  /** Of the commands that were called while latency-tracking was on. */
+  /** The latencies of the commands that were called while latency-tracking was on. */
   commandDurations(): readonly CommandDurations[];
   /** For local commands that take long. */
   readonly slices: SliceScheduler;
@@ -61,7 +61,7 @@ export interface ServerPort {
   abortShutdown(): boolean;
 }
 
-/** Who may do what on this node. Its users are those of the state that is applied here, with what the node adds of its own. */
+/** The ACL users and permissions on this node: those of the applied state, plus the node's own passwords. */
 export interface AccessPort {
   /** Undefined when there is none; not to be changed. */
   user(name: string): User | undefined;
@@ -72,7 +72,7 @@ export interface AccessPort {
   isDefined(name: string): boolean;
   /** Whether these are cluster-user and cluster-password. */
   isClusterLogin(user: string, password: string): boolean;
-  /** So many hexadecimal digits that nobody can guess. */
+  /** `count` cryptographically random hexadecimal digits. */
   randomDigits(count: number): string;
 }
 
@@ -82,7 +82,7 @@ export interface MemoryFigures {
   readonly dataBytes: number;
   /** Data, buffers, the script engine and garbage. */
   readonly usedBytes: number;
-  /** The most there ever was of the same. */
+  /** The highest `dataBytes` so far. */
   readonly peakBytes: number;
   /** The same before there were any data. */
   readonly startBytes: number;

@@ -1,7 +1,7 @@
 // Snapshots of this node, as local commands request and export them.
 
 export interface SnapshotsPort {
-  /** Has a snapshot made of all that is applied here; `done` is told when it is in force. */
+  /** Takes a snapshot of the applied state; `done` is called when it is durable and has replaced the previous one. */
   save(done: (error: string | null) => void): void;
   /** A snapshot is being made. */
   readonly isSaving: boolean;

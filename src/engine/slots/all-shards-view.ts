@@ -6,7 +6,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
 import type { NamedKey } from "./text-lists.ts";
 
-/** What the shards have told. */
+/** The key names and counts that the other shards have reported. */
 export interface KeysOfShards {
   /** Of existing keys that have not travelled. */
   readonly names: readonly NamedKey[];

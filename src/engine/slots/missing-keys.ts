@@ -32,7 +32,7 @@ export function refuseForKey(
     : crossShardErrors.keyNotDeclared(key, prefix);
 }
 
-/** The reply of a script that has changed nothing and ends at this key; null if it goes on. */
+/** The reply of a script that has changed nothing and ends at this key; null if the script continues. */
 export function errorOfUnexecutedScript(
   keyspace: Keyspace,
   { dbIndex, key, reason }: MissingKey,

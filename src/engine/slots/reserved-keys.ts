@@ -1,4 +1,4 @@
-// Which commands give way to a reservation (commands/waiting/reservations.ts): those that may remove or replace its element.
+// Which commands must wait for a reservation (commands/waiting/reservations.ts): those that may remove or replace its element.
 
 import type { Footprint } from "../../sharding/state/lock-set.ts";
 import { goesThroughLog, type RunnableCommand } from "../command.ts";

@@ -268,8 +268,8 @@ class OpeningSocket {
   #isGivenUp = false;
 
   /**
-   * `address` is one of IPv4 or IPv6. One of `handler.open` and `failed` is called, after this returns; what happens on the open socket
-   * is told to `handler`, too.
+   * `address` is an IPv4 or IPv6 address. Either `handler.open` or `failed` is called, after this returns. `handler` also gets the events of
+   * the open socket.
    */
   constructor(
     address: string,
@@ -296,7 +296,7 @@ class OpeningSocket {
     }
   }
 
-  /** To be called before it is open: closes it, and nothing is called any more. */
+  /** Cancels the attempt before the socket is open. No callback is called afterwards. */
   giveUp(): void {
     this.#isGivenUp = true;
     this.#socket.destroy();

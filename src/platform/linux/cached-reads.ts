@@ -1,5 +1,5 @@
-// Reads that never wait for the disk. They also tell whether a file can be appended to without waiting: the system first reads the page at
-// its end if that has left its memory, as it has when the last line is old; and a log has most to say when the disk is slow.
+// Reads that never wait for the disk. They also show whether an append would wait: the kernel first reads the file's last page if that has
+// left the page cache, as it has when the last line of a log file is old. That matters because most lines are logged when the disk is slow.
 
 import { ptr } from "bun:ffi";
 import { closeSync, fstatSync, openSync } from "node:fs";
@@ -18,7 +18,7 @@ const openLibrary = lazily(() =>
   systemFunctionsWithErrno({ preadv2: { args: ["i32", "buffer", "i32", "i64", "i32"], returns: "i32" } }),
 );
 
-/** Whether the end of what `fd` is open for has to be read from the disk; the system begins with that then. False where nobody can tell. */
+/** Whether an append to `fd` would first have to read the file's end from disk; if so, that read is started. False if unknown. */
 export function fetchEndOf(fd: number): boolean {
   try {
     const status = fstatSync(fd);

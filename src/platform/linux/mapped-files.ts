@@ -1,6 +1,6 @@
-// What this process has in memory of files: of the executable, libraries and the log. A start touches 50 MB of them, the engine
-// putting itself together and compiling the program; an idle node needs a third of that. The system takes such pages back by
-// itself when it sees fit, and until then they count as the process's. A small node gives them back; a large one keeps those of its program.
+// The pages of files that this process has in memory: of the executable, libraries and the log. Startup touches 50 MB of them, to initialize
+// the engine and compile the program; an idle node needs a third of that. They count as resident memory until the kernel reclaims them. A
+// small node releases them; a large one locks those of its program.
 
 import { ptr } from "bun:ffi";
 import { readFileSync } from "node:fs";
@@ -29,8 +29,8 @@ const openLocking = lazily(() =>
 let isProgramKept = false;
 
 /**
- * Has `view`, a whole mapping of a file, show zeros that belong to no file: the runtime ends a mapping only when nobody refers to it any more,
- * and until then the file may not be shortened. False when that cannot be.
+ * Replaces `view`, a whole mapping of a file, by anonymous zeros. The runtime unmaps a file only when the view is collected, and until then
+ * the file may not be truncated. False if that fails.
  */
 export function detachFromFile(view: Uint8Array): boolean {
   const library = openLibrary();
@@ -76,8 +76,8 @@ function ownMappings(file: "maps" | "smaps"): string {
 }
 
 /**
- * Those mappings in the text of /proc/<pid>/smaps of which every page is as in its file, and will be: what a process has changed in a
- * private mapping would be lost. In a shared one changes are the file's.
+ * The mappings in the text of /proc/<pid>/smaps that can be released without loss: those whose pages equal the file's and cannot change, and
+ * shared ones. Changes in a private mapping would be lost.
  */
 export function unchangedIn(smaps: string): Mapping[] {
   const found: Mapping[] = [];

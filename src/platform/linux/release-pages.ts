@@ -1,5 +1,4 @@
-// What the system is told of the process's memory: that it needs some no more, which then comes back at once and without losing the addresses;
-// and that some would do better in large pages.
+// Advice to the kernel about this process's memory (madvise): to release pages at once while keeping their addresses, and to use large pages.
 
 import { ptr } from "bun:ffi";
 import { lazily } from "../../base/lazily.ts";
@@ -19,7 +18,7 @@ export interface Mapping {
   readonly sizeBytes: number;
 }
 
-/** Pages of files are read again when they are needed; all others are zeros from now on. False when that cannot be. */
+/** Releases the pages. Those of files are read again when they are needed; all others read as zeros from now on. False if that fails. */
 export function releasePages({ start, sizeBytes }: Mapping): boolean {
   const library = openLibrary();
   return typeof library !== "string" && library.madvise(start, sizeBytes, dontNeed) === 0;

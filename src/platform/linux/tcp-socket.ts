@@ -8,7 +8,10 @@ import { systemFunctions } from "../system-library.ts";
 const tcpProtocol = 6;
 const tcpInfo = 11;
 const established = 1;
-/** Places in `struct tcp_info`, whose first byte is the state. Milliseconds since data went, data came, and anything came. */
+/**
+ * Offsets in `struct tcp_info`, whose first byte is the state: milliseconds since data were sent, data were received, and any packet was
+ * received.
+ */
 const dataSentAt = 44;
 const dataReceivedAt = 52;
 const anythingReceivedAt = 56;

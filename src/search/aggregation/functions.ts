@@ -53,7 +53,7 @@ export const functions: ReadonlyMap<string, ExpressionFunction> = new Map<string
   ["geodistance", { arity: [2, 4], run: geoDistance }],
 ]);
 
-/** Throws SearchError for what is no number and no text of one. */
+/** The value as a number. Throws SearchError unless it is a number or the text of one. */
 export function numberFor(value: Value): number {
   const number = toNumber(value);
   if (number !== null) return number;
@@ -141,7 +141,7 @@ function format(args: readonly Value[], budget: Budget): string {
   });
 }
 
-/** At any byte of the second argument. Bytes of the third are trimmed from the parts, and empty parts are left out. */
+/** Splits the first argument at any byte of the second. Bytes of the third are trimmed from the parts, and empty parts are left out. */
 function split(args: readonly Value[]): readonly Value[] {
   const text = textAt(args, 0, "split");
   const separators = tableOf(args.length > 1 ? textAt(args, 1, "split") : ",");
@@ -157,7 +157,7 @@ function split(args: readonly Value[]): readonly Value[] {
   return parts;
 }
 
-/** By byte: 1 for those of the text. */
+/** A table by byte value, with 1 for the bytes that occur in the text. */
 function tableOf(text: string): Uint8Array {
   const table = new Uint8Array(256);
   for (let at = 0; at < text.length; at++) table[text.charCodeAt(at)] = 1;

@@ -112,7 +112,7 @@ function* runStep(step: Step, rows: Row[], resources: Resources): Sliced<Row[]> 
   return yield* groups.results();
 }
 
-/** Those that the step keeps, in its order. */
+/** The rows that the sort step keeps, in its order. */
 export function* firstRows(step: SortStep, rows: Iterable<Row>, resources: Resources): Sliced<Row[]> {
   const best = bestOf(step, resources);
   yield* forEachInSlices(rows, resources.budget, (row) => best.add(row));

@@ -24,7 +24,7 @@ export function isList(cell: Cell): cell is readonly Value[] {
   return Array.isArray(cell);
 }
 
-/** Null for what is no number and no text of one. */
+/** The cell as a number; null unless it is a number or the text of one. */
 export function toNumber(cell: Cell): number | null {
   if (typeof cell === "number") return cell;
   return typeof cell === "string" ? numberOf(cell) : null;

@@ -57,7 +57,7 @@ export class TagIndex implements FieldIndex {
     return this.postings.set(document, new IdList(budget), budget);
   }
 
-  /** Those that fit the pattern. Throws SearchError. */
+  /** The tags that match the pattern. Throws SearchError. */
   *tagsOf(pattern: Pattern, context: MatchContext): Sliced<ReadonlySet<number>> {
     const tags = new Set<number>();
     if (pattern.text === "") checkIndexesEmpty(this.#field);

@@ -62,7 +62,7 @@ export class TextIndex implements FieldIndex {
     return this.#forms.dictionary;
   }
 
-  /** Those that its documents may have. */
+  /** The languages that the field's documents may have. */
   get languages(): readonly Language[] {
     return languages.filter(
       (each, at) => each === this.#schema.defaultLanguage || (this.#otherLanguages & (1 << at)) !== 0,

@@ -34,7 +34,7 @@ export interface QueryOptions extends PlanOptions, Partial<ScorerOptions> {
 export interface Matches extends Pick<Matcher, "forEach">, Pick<MatchContext, "distances"> {
   scoreOf(document: number): number;
   explainScore(document: number): Explanation;
-  /** Those by which it matches. */
+  /** The terms by which the document matches. */
   termsOf(document: number): readonly Term[];
 }
 

@@ -33,7 +33,7 @@ export class Scanner {
   readonly #parameters: ReadonlyMap<string, string>;
   /** May be set back to an earlier value. */
   offset = 0;
-  /** Of the text, and of a parameter each time that it is used. */
+  /** The size of the query text, plus that of a parameter each time that it is used. */
   #bytes = 0;
   readonly #lastApostrophe: number;
   /** As in Redis, an error at punctuation names it. */

@@ -72,7 +72,7 @@ export interface WordOptions {
 export type TextNode =
   { readonly kind: "word"; readonly pattern: Pattern } | { readonly kind: "phrase"; readonly text: string };
 
-/** Of a document's shape to that of a query. FT.EXPLAIN numbers them from 1 in this order. */
+/** The relations of a document's shape to the shape in a query. FT.EXPLAIN numbers them from 1 in this order. */
 export const shapeRelations = ["CONTAINS", "WITHIN", "DISJOINT", "INTERSECTS"] as const;
 
 /** A condition on one field. */

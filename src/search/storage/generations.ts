@@ -1,4 +1,5 @@
-// The forks of one index (image.ts) are numbered, and only the newest is changed. This tells the parts that they share which ones are read.
+// The forks of one index (image.ts) are numbered, and only the newest is changed. From this, the parts that the forks share know which forks
+// are still read.
 
 import type { Image } from "./image.ts";
 

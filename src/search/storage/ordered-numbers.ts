@@ -10,7 +10,7 @@ import type { Image } from "./image.ts";
 /** For adding an entry to the order, or removing it. */
 const stepsPerEntry = 200;
 
-/** Of one field. */
+/** The numbers of one field. */
 export class OrderedNumbers {
   /** By entry. */
   readonly values = new FloatColumn();

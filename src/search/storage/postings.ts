@@ -25,7 +25,7 @@ export interface TermListener {
   removed(term: number): void;
 }
 
-/** Of one field. */
+/** The postings of one field. */
 export class Postings {
   readonly dictionary = new Dictionary();
   /** The terms in the order of their bytes. */

@@ -67,7 +67,7 @@ export function* spellingsOf(view: IndexView, clause: Clause, options: SpellingO
   return spellings;
 }
 
-/** Of the matcher's documents. */
+/** How many of the matcher's documents are visible. */
 export function* visibleCount({ isVisible }: IndexView, matcher: Matcher): Sliced<number> {
   let count = 0;
   yield* (isVisible === null ? matcher : filtered(matcher, isVisible)).forEach(() => count++);

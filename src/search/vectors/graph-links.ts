@@ -100,7 +100,7 @@ export class GraphLinks {
     return (level === 0 ? this.#basePages : this.#upperPages)[this.#listOf(slot, level) >>> pageBits]!;
   }
 
-  /** Of the list in its page. */
+  /** The offset of the list in its page. */
   offsetOf(slot: number, level: number): number {
     return (this.#listOf(slot, level) & pageMask) * (1 + this.countMaxOn(level));
   }

@@ -24,7 +24,7 @@ const tuningNames = {
   HNSW: ["INITIAL_CAP", "BLOCK_SIZE", "M", "EF_CONSTRUCTION", "EF_RUNTIME", "EPSILON"],
 };
 
-/** After VECTOR. `uses` hears of each option that the first feature level with indexes lacks. Throws SearchError. */
+/** Parses the arguments after VECTOR. `uses` is called with each option that the first feature level with indexes lacks. Throws SearchError. */
 export function parseVector(outer: Arguments, base: FieldBase, uses: (option: string) => void): VectorField {
   if (outer.keyword === "SVS-VAMANA") throw notSupported("the vector algorithm SVS-VAMANA");
   const algorithm = oneOf(outer, "vector similarity algorithm", ["FLAT", "HNSW"]);

@@ -11,7 +11,7 @@ const reservedPlaces = 2;
 const cacheLineBytes = 64;
 const touchedBytesMax = 1024;
 
-/** Whoever pauses must set the query again afterwards. */
+/** Has one current query vector, so a search that pauses must set its query again afterwards. */
 export class VectorStore {
   /** What a budget is charged for one distance or estimate. */
   readonly stepsPerDistance: number;

@@ -13,7 +13,7 @@ import type { Config } from "../../config/config.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import type { ClientLink } from "../state/client-address.ts";
 
-/** Of the node. */
+/** What slot admission needs of the node. */
 export interface SlotAdmissionOptions {
   readonly commands: CommandTable;
   readonly config: Config;

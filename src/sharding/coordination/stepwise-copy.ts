@@ -42,7 +42,7 @@ const copiesMax = 3;
  */
 const stalledPeriodsMax = 2;
 const piecesPerPeriod = 25;
-/** The target takes about so many times longer for a byte of a chunk than for one of a journal. */
+/** The target takes about this many times longer for a byte of a chunk than for a byte of a journal. */
 const chunkCost = 4;
 
 /** Whether the migration is to be stepwise. Reads at most `keysMax` keys. */
@@ -94,7 +94,7 @@ export class StepwiseCopy {
   /** The bytes that were left to send when the current period began, and its pieces so far. */
   #period = { bytes: Infinity, pieceCount: 0 };
   #stalledPeriods = 0;
-  /** Of the piece that is being made. */
+  /** The texts of the piece that is being built. */
   #texts: string[] = [];
   #bytes = 0;
 

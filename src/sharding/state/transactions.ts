@@ -34,7 +34,7 @@ export class Transactions {
   readonly locks = new LockSet();
   /** The keys of all reservations (commands/waiting/reservations.ts). */
   readonly reserved = new LockSet();
-  /** Those of `locks` that this node, as the leader, has found not to be renewed any more. Not replicated. */
+  /** The locks whose coordinator no longer renews them, as this node has found while it leads. Not replicated. */
   readonly abandonedLocks = new LockSet();
   readonly #abandonedIds = new Set<string>();
   /** The prepared parts that were renewed since this node last asked. Not replicated. */

@@ -16,7 +16,7 @@ const nothing = "/dev/null";
 export class DescriptorReserve {
   readonly #held: number[] = [];
 
-  /** What `open` gives, which opens a file; tried again with descriptors of the reserve while it throws for want of one. */
+  /** Calls `open`, which opens a file. While that fails for lack of file descriptors, releases one of the reserve and retries. */
   use<Result>(open: () => Result): Result {
     for (;;) {
       try {
@@ -47,7 +47,7 @@ export class DescriptorReserve {
   }
 }
 
-/** The process, or all of the system, has as many files open as it may. */
+/** Whether the process or the system has reached its limit of open files. */
 function isExhausted(error: unknown): boolean {
   const code = codeOf(error);
   return code === "EMFILE" || code === "ENFILE";

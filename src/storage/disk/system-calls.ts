@@ -5,7 +5,7 @@ import { closeSync, constants, ftruncateSync, openSync, readSync, writeSync } fr
 import { platform } from "../../platform/platform.ts";
 import { attempt, codeOf, DiskError, type DiskLock } from "./disk.ts";
 
-/** What flock answers when somebody else holds the lock: EWOULDBLOCK on Linux and on macOS. */
+/** The error of flock when another process holds the lock: EWOULDBLOCK on Linux and on macOS. */
 const wouldBlock: readonly number[] = [11, 35];
 
 /** Locks `path`, creating it if need be. Null when another open file holds the lock; DiskError when locking fails. */

@@ -1,4 +1,4 @@
-// The records of one append on their way into segments: sealed first, then written in as few calls as may be.
+// Writes the records of one append into segments: they are sealed first, then written in as few system calls as possible.
 
 import { assert } from "../../base/assert.ts";
 import type { Entry, LogIndex } from "../../raft/types.ts";
@@ -14,7 +14,7 @@ import {
 import type { SegmentRow } from "./segment-row.ts";
 import { isControl, reservedBytesOf, type Segment } from "./segment.ts";
 
-/** Room to put small records together, for one append at a time. */
+/** A buffer in which small records are joined, for one append at a time. */
 const scratch = new Uint8Array(256 * 1024);
 
 /** Serves one append after the other. */
@@ -95,7 +95,7 @@ export class RecordWriter {
   }
 }
 
-/** What a record takes of a segment. */
+/** The bytes that a record takes in a segment. */
 export function paddedBytes(record: Uint8Array): number {
   return (record.length + 7) & ~7;
 }

@@ -16,7 +16,7 @@ export interface SegmentNamingOptions {
   readonly full: Segment;
   /** Its file is the spare's, opened once more. */
   readonly next: Segment;
-  /** Is closed in the end. Syncs go by it, as it hears of all that has failed since the file was made. */
+  /** Is closed at the end. Syncs use it, because it reports every write error since the file was created. */
   readonly spare: SpareFile;
 }
 

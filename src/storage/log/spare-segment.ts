@@ -1,7 +1,7 @@
-// The next segment, made ahead of need: writing 64 MiB of zeros takes about 0.1 s, too long for a write that waits. It is
-// filled in slices while the node has nothing better to do; if it is needed earlier, the rest is written at once, or only
-// taken when that is much: for an entry of 512 MB a node would stand still for seconds. Until it has the name of a segment
-// (segment-naming.ts) it holds nothing that counts as durable, so one found at a start is thrown away.
+// The next segment, prepared in advance: writing 64 MiB of zeros takes about 0.1 s, too long for a waiting write. It is filled in slices while
+// the node is idle. If it is needed earlier, the rest is written at once, or only allocated if it is large: for an entry of 512 MB the node
+// would stall for seconds. Until it has the name of a segment (segment-naming.ts) it holds nothing durable, so a spare that is found at
+// startup is deleted.
 
 import type { Disk, DiskError, DiskFile, SyncEnded } from "../disk/disk.ts";
 import { zeros } from "../disk/zeros.ts";
@@ -21,9 +21,9 @@ const largeRecordBytes = 256 * 1024;
 /** The file of a spare. */
 export class SpareFile {
   readonly file: DiskFile;
-  /** Who waits for the sync under way to end; null while there is none. */
+  /** The callbacks that wait for the running sync; null while none runs. */
   #waiting: SyncEnded[] | null = null;
-  /** The system tells of a failure once; every later sync fails with it here. */
+  /** The kernel reports a failed sync only once. Here every later sync fails with the same error. */
   #failure: DiskError | null = null;
   #isClosed = false;
 
@@ -35,7 +35,7 @@ export class SpareFile {
     return this.#waiting !== null;
   }
 
-  /** As the file's own, but after the one that is under way. Should the file be closed by then, `done` hears only of that one. */
+  /** Syncs the file after the running sync has ended. If the file is closed by then, `done` gets the result of that earlier sync. */
   syncInBackground(done: SyncEnded): void {
     if (this.#waiting !== null) {
       this.#waiting.push((error) =>
@@ -66,7 +66,7 @@ export class SpareSegment {
   #spare: SpareFile | null = null;
   #filledBytes = 0;
 
-  /** `failed` hears of a background sync that failed: then nothing on this disk can be trusted any more. */
+  /** `failed` is called if a background sync fails: then nothing on this disk can be trusted any more. */
   constructor(disk: Disk, directory: string, failed: (error: DiskError) => void) {
     this.#disk = disk;
     this.#path = `${directory}/${spareName}`;

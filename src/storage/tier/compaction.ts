@@ -8,7 +8,7 @@ import type { Segment, Segments } from "./segments.ts";
 /** Moves the frame at `address` elsewhere if it is live. */
 export type MoveFrame = (address: number, frame: Buffer) => void;
 
-/** Dead bytes for each live one: from which on compaction runs in the background, and from which on whoever appends has to help. */
+/** Dead bytes for each live byte: the ratio from which compaction runs in the background, and the ratio from which each append also compacts. */
 const dueShare = 0.7;
 const overdueShare = 0.9;
 /** In blocks: fewer dead bytes are not worth the work. */

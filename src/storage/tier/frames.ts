@@ -25,7 +25,7 @@ export function forEachFrame(
   }
 }
 
-/** Of the page in a frame. */
+/** The number of the page in a frame. */
 export function numberIn(frame: Buffer): number {
   return frame.readUInt32LE(0);
 }

@@ -19,7 +19,7 @@ export interface Place {
 
 /** Numbers start at 1, and those of freed places are used again. */
 export class Places {
-  /** Of the places in use. */
+  /** The number of places in use. */
   count = 0;
   /** In a free place, the number of the next free one. */
   #addresses: Float64Array[] = [];

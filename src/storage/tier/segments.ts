@@ -13,13 +13,13 @@ interface Block {
   length: number;
 }
 
-/** With more background writes under way, a block is written at once, which slows down whoever appends. */
+/** With more background writes under way, a block is written synchronously, which slows down the writer. */
 const backgroundWritesMax = 8;
 const blocksPerSegmentMin = 4;
 const segmentBytesMax = 1024 * 1024 * 1024;
 /** A new segment takes this share of the live bytes, so that the number of open files grows slowly. */
 const segmentShare = 1 / 16;
-/** A sync begins when so much has been written. One of a whole segment would hold up the log's. */
+/** A sync begins when this much has been written. Syncing a whole segment at once would delay the syncs of the log. */
 const unsyncedBytesMax = 8 * 1024 * 1024;
 
 /** With these, a sync has not begun: descriptors are lacking, or the file has been deleted. */
@@ -32,7 +32,7 @@ export class Segment {
   readonly path: string;
   readonly address: number;
   sizeBytes = 0;
-  /** Of the pages that have a user. */
+  /** The size of the pages that are in use. */
   liveBytes = 0;
   /** Compaction has begun. */
   isLeaving = false;

@@ -29,7 +29,7 @@ interface KnownFile {
   /** Null while it is not open, or does not exist. */
   file: DiskFile | null;
   userCount: number;
-  /** Somebody else has deleted it. It can still be read if it is open. */
+  /** The file was deleted from outside. It can still be read if it is open. */
   isMissing?: true;
 }
 

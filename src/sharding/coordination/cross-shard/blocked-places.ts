@@ -1,5 +1,5 @@
 // The places of one blocked command among the blocked clients of its keys, one on each shard. A place lasts until its shard signals, so a
-// command keeps it while it takes a look at the other shards. Commands that take nothing, and all below feature level 16, only ask for a signal.
+// command keeps it while it checks the other shards. Commands that take nothing, and all below feature level 16, only ask for a signal.
 
 import type { Timer } from "../../../base/clock.ts";
 import { randomHex } from "../../../base/random.ts";
@@ -50,7 +50,7 @@ export class BlockedPlaces {
     return this.#places.get(this.#session.layout().shardOf(key))?.id ?? "";
   }
 
-  /** What the command's transactions watch, so that they do not give way to its own reservations. `key` is one of theirs. */
+  /** What the command's transactions watch, so that they do not wait for the command's own reservations. `key` is one of their keys. */
   guardFor(key: NamedKey): readonly WatchedKey[] {
     return this.#places.values().some(({ id }) => id !== null) ? [blockedGuard(key)] : [];
   }

@@ -21,7 +21,7 @@ export class RenewalPace {
 }
 
 interface Participant {
-  /** Of the PREPARE, or of the COMMIT once that is sent. */
+  /** The arguments of the PREPARE, or of the COMMIT once that is sent. */
   args: readonly string[];
   /** It has been sent the COMMIT. Only the reply to that shows that its log works. */
   isCommitting: boolean;

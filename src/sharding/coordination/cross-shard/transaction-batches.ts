@@ -18,7 +18,7 @@ export interface BatchMember {
   readonly session: Session;
   readonly transaction: CrossShardTransaction;
   readonly checked: readonly InnerCall[];
-  /** Those of one kind can be in one batch. */
+  /** Only transactions of the same kind can be in one batch. */
   readonly kind: string;
   /** Its share of the most that a batch holds. */
   readonly load: number;

@@ -36,7 +36,7 @@ import { validatedRead } from "./validated-read.ts";
 
 /** After so many reads whose keys changed in between, the keys are locked. */
 const validatedReadsMax = 3;
-/** So many attempts follow each other without a pause. */
+/** This many attempts follow each other without a pause. */
 const quickAttemptsMax = 6;
 const pauseMsMax = 20;
 const reservedPauseMs = 5;
@@ -233,7 +233,7 @@ export function* runCommand(session: Session, call: FoundCall): Task<string> {
   return onlyReplyIn(yield* runTransaction(session, { watched: [], calls: [call] }, [call]));
 }
 
-/** The reply of a command, given that of a transaction which has no other. */
+/** The reply of a command, from the reply of a transaction that has only this command. */
 export function onlyReplyIn(reply: string): string {
   if (reply.startsWith(discarded)) return `-${reply.slice(discarded.length)}`;
   return isErrorReply(reply) ? reply : elementsIn(reply)[0]!;

@@ -17,7 +17,7 @@ import { type PartResult, scopeOf, type StoredPart } from "./stored-parts.ts";
 import { prefixOfCalls, tooLargeError } from "./travelling-values.ts";
 
 export interface GatheredResult extends PartResult {
-  /** Of the other shards' keys. */
+  /** The changes to the other shards' keys. */
   readonly changes: ReadonlyMap<ShardId, Changes>;
 }
 

@@ -11,7 +11,7 @@ import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { forkOf } from "../../../values/value.ts";
 import type { Needs } from "./messages.ts";
 
-/** A round that will be rolled back ends when it has found so many keys and patterns, or has made so many calls without finding one. */
+/** A round that will be rolled back ends when it has found this many keys and patterns, or has made this many calls without finding one. */
 const foundMax = 16_384;
 const idleCallsMax = 10_000;
 /** A larger value is not copied. */

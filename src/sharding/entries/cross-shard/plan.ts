@@ -74,7 +74,7 @@ export interface Plan extends Conditional {
 export interface GatheringPlan {
   /** No other shard can be the home. */
   readonly isHomeFixed: boolean;
-  /** Keys whose old values no command looks at, by `idOfKey`. */
+  /** Keys whose old values no command reads, by `idOfKey`. */
   readonly overwritten: ReadonlySet<string>;
   /** As in `Prepare`. */
   readonly listings: readonly NamedKey[] | null;

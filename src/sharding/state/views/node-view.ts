@@ -7,7 +7,7 @@ import type { Shard } from "../shard.ts";
 export interface ClusterNodeView {
   readonly id: number;
   readonly host: string;
-  /** For clients that come as the one who asks: by TLS or without. */
+  /** The TLS port if the asking client uses TLS, and otherwise the plain port. */
   readonly port: number;
   /** 0 when there is none, or none is known. */
   readonly tlsPort: number;

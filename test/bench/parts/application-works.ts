@@ -41,8 +41,14 @@ export const applicationWorks = [
   },
 ];
 
-/** These have clients of our own. */
+export const restrictedWork = {
+  name: "SET by a user with -@dangerous, pipeline 16",
+  load: { ...busy, test: "set", user: "app" },
+};
+
+/** They are not in the geometric mean. */
 export const otherWorks = [
+  restrictedWork,
   { name: "MULTI of three commands, pipeline 16", load: { ...busy, test: "multi" } },
   { name: "BullMQ, jobs added", load: { ...busy, pipeline: 1, test: "bullmq-add", db: 6 } },
   { name: "BullMQ, jobs processed", load: { ...busy, pipeline: 1, test: "bullmq-process", db: 6 } },

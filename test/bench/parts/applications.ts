@@ -1,7 +1,7 @@
 // The loads that applications bring, beside the newest Redis and Valkey with `appendfsync always`: one node, and three on the same cores.
 
 import { realServers } from "../../differential/targets/real-servers.ts";
-import { applicationWorks, limiterScript, otherWorks } from "./application-works.ts";
+import { applicationWorks, limiterScript, otherWorks, restrictedWork } from "./application-works.ts";
 import { gridTables } from "./grid.ts";
 import { measure, trial, warmUp } from "./measurement.ts";
 import { ratioPicture } from "./ratio-picture.ts";
@@ -57,6 +57,7 @@ async function prepare(server, isCompiled) {
   console.error(`warming up ${server.name}`);
   const [{ port }] = await server.processes();
   await ask(port, "SCRIPT", "LOAD", limiterScript);
+  await ask(port, "ACL", "SETUSER", "app", "on", ">app", "~*", "+@all", "-@dangerous");
   await warmUp(
     server,
     works.map(({ load }) => load).filter(({ test }) => test === "set"),
@@ -83,6 +84,12 @@ function targetsOf(comparison, name) {
       what: `${name}: geometric mean of the first ${alone.length} loads`,
       value: geometricMean(alone),
       least: 1,
+    },
+    {
+      what: `${name}: pipelined SET by a restricted user beside an unrestricted one`,
+      value:
+        comparison.median(restrictedWork, name, perSecond) / comparison.median(applicationWorks[0], name, perSecond),
+      least: 0.95,
     },
     { what: `${name}: the lowest of them`, value: Math.min(...alone), least: 0.8 },
     { what: `${name}: BullMQ, the lower`, value: Math.min(...jobs), least: 0.8 },

@@ -14,6 +14,8 @@ export interface Load {
   readonly isRouted?: boolean;
   /** The keys of SET and GET share it, and so a slot. */
   readonly tag?: string;
+  /** Clients log in as this user, whose password is its name. */
+  readonly user?: string;
   /** Sent in the place of the command of `test`. */
   readonly command?: readonly string[];
 }
@@ -32,13 +34,14 @@ export class LoadFailed extends Error {
 
 /** Puts `requests` on the server at `port`. Throws `LoadFailed`. */
 export async function runLoad(port: number, load: Load, requests: number): Promise<LoadReport> {
-  const { test, clients, pipeline, valueBytes, keys, db = 0, isRouted = false, tag } = load;
+  const { test, clients, pipeline, valueBytes, keys, db = 0, isRouted = false, tag, user } = load;
   const numbers = { p: port, c: clients, P: pipeline, d: valueBytes, r: keys, n: requests };
   const flags = Object.entries(numbers).flatMap(([flag, value]) => [`-${flag}`, String(value)]);
   const place = isRouted ? ["--cluster"] : ["--dbnum", String(db)];
   const command = tag === undefined ? (load.command ?? []) : commandOn(`{${tag}}:__rand_int__`, load);
+  const login = user === undefined ? [] : ["--user", user, "-a", user];
   const tests = command.length === 0 ? ["-t", test] : [];
-  const child = Bun.spawn(["redis-benchmark", ...tests, ...place, ...flags, ...command], {
+  const child = Bun.spawn(["redis-benchmark", ...tests, ...place, ...login, ...flags, ...command], {
     stdin: "ignore",
     stdout: "pipe",
     stderr: "pipe",

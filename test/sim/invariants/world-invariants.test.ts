@@ -4,7 +4,6 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../../src/base/assert.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { requestsOf } from "../../../src/node/requests/run.ts";
 import type { Message } from "../../../src/raft/types.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 import { bodyBytesAt, recordSizeBytes } from "../../../src/storage/log/record.ts";
@@ -116,11 +115,9 @@ describe("the invariants of a world notice", () => {
   test("7: a write that is acknowledged and in no entry", () => {
     const { world } = formed();
     const { replica } = memberOn(world, "n1");
-    replica.submitWrite = (submission) => {
-      for (const request of requestsOf([submission])) {
-        request.requester.reply.simple("OK");
-        request.requester.answered(request);
-      }
+    replica.submitWrite = (request) => {
+      request.requester.reply.simple("OK");
+      request.requester.answered(request);
       return true;
     };
     expect(brokenByWrite(world)).toBe(7);

@@ -1,10 +1,10 @@
-// A transaction that arrives in one chunk stays bytes. Nobody can tell it from one that is queued command by command.
+// Pipelined commands and transactions stay bytes of their chunk. Nobody can tell them from inline commands, which are strings.
 
+import { listOf } from "../../peer/frame-items.ts";
 import { connectDirectly } from "../world/direct-connection.ts";
-import { afterEach, expect, spyOn, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { forEachCommand } from "../../../src/node/requests/batch-reader.ts";
-import { RunAdmission } from "../../../src/node/run-admission.ts";
 import { ReplyParser } from "../../../src/resp/reply-parser.ts";
 import { encodeRequests } from "../../../src/resp/request-encoder.ts";
 import { sized } from "../../support/long-tests.ts";
@@ -12,12 +12,7 @@ import { testHistories } from "../histories.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 
-let submitted = null;
-afterEach(() => submitted?.mockRestore());
-
 function clusterOf(seed) {
-  submitted?.mockRestore();
-  submitted = spyOn(RunAdmission.prototype, "submitTransaction");
   const world = new VirtualWorld({ seed, machines: 3, settings: { "follower-mode": "proxy" } });
   world.formCluster();
   return world;
@@ -33,7 +28,8 @@ function connect({ process }) {
   });
   const send = (lines) =>
     sendChunk(Buffer.from(new Uint8Array(encodeRequests(lines.map((line) => line.split(" ")))).buffer));
-  return { replies, send };
+  const sendInline = (line) => (line.length < 60_000 ? sendChunk(Buffer.from(`${line}\r\n`)) : send([line]));
+  return { replies, send, sendInline };
 }
 
 function randomPipeline(random) {
@@ -64,13 +60,14 @@ function randomPipeline(random) {
 }
 
 /** What a client, a monitor and an operator see, and what the log has. */
-function observe(seed, chunks) {
+function observe(seed, lines, isInline) {
   const world = clusterOf(seed);
   const { leader } = world;
   const [client, monitor] = [connect(leader), connect(leader)];
   monitor.send(["MONITOR"]);
-  for (const chunk of chunks) client.send(chunk);
-  world.runUntil("all replies", () => client.replies.length === chunks.flat().length);
+  if (isInline) lines.forEach(client.sendInline);
+  else client.send(lines);
+  world.runUntil("all replies", () => client.replies.length === lines.length);
   world.settle();
   const { log } = leader.process.node.member.replica;
   const logged = [];
@@ -88,15 +85,10 @@ function observe(seed, chunks) {
   };
 }
 
-test.each([1, 2, 3])("whole transactions and queued ones do the same (seed %i)", (seed) => {
+test.each([1, 2, 3])("commands in one chunk and inline ones do the same (seed %i)", (seed) => {
   const lines = randomPipeline(new SeededRandom(seed));
-  const queued = observe(
-    seed,
-    lines.map((line) => [line]),
-  );
-  expect(submitted).not.toHaveBeenCalled();
-  const whole = observe(seed, [lines]);
-  expect(submitted.mock.calls.length).toBeGreaterThan(10);
+  const queued = observe(seed, lines, true);
+  const whole = observe(seed, lines, false);
   expect(whole.replies).toEqual(queued.replies);
   expect(whole.logged).toEqual(queued.logged);
   expect(whole.shown).toEqual(queued.shown);
@@ -104,7 +96,7 @@ test.each([1, 2, 3])("whole transactions and queued ones do the same (seed %i)",
 });
 
 testHistories(
-  "whole transactions that a leader hands back run once and in order",
+  "pipelined transactions that a leader hands back run once and in order",
   sized({ quick: 3, long: 12 }),
   (seed) => {
     const random = new SeededRandom(seed);
@@ -139,7 +131,7 @@ testHistories(
       world.settle();
     }
     expect(client.replies).toEqual(expected);
-    return { whole: submitted.mock.calls.length };
+    return { increments: count };
   },
 );
 
@@ -150,7 +142,7 @@ test("MONITOR on a follower shows a forwarded transaction once, also if the foll
   const { responses } = follower.process.node.member.proxyOrigin;
   const delayed = [];
   const receiving = spyOn(responses, "receive").mockImplementation((from, items) => {
-    delayed.push([from, items.map((item) => ({ ...item, bytes: item.bytes && Buffer.from(item.bytes) }))]);
+    delayed.push([from, listOf(items)]);
   });
   monitor.send(["MONITOR"]);
   client.send(["MULTI", "INCR n", "EXEC"]);

@@ -25,41 +25,41 @@ import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
 import { restrictedCaller } from "../../engine/permissions/users.ts";
-import { type Command, type DataCommand, onBytes } from "../../engine/command.ts";
+import {
+  type Command,
+  type DataCommand,
+  onBytes,
+  dataCommand,
+  type Declaration,
+} from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { TransactionBudget } from "../../engine/limits/limit.ts";
 
 const facts = {
-  scope: "data",
   since: "0.1.0",
   group: "raft",
   complexity: "Depends on the commands in it.",
-  arity: -2,
   internal: true,
   runsOthers: true,
   isTransaction: true,
-  keySpecs: [],
-  arguments: [
-    { name: "watches", type: "integer" },
-    { name: "content", type: "string", optional: true, multiple: true },
-  ],
+  syntax: "watches:int [content...]",
   ...onBytes(execute),
-} as const satisfies Partial<DataCommand>;
+} as const satisfies Partial<Declaration<DataCommand>>;
 
-const executeCommand: DataCommand = {
+const executeCommand = dataCommand({
   ...facts,
   name: executeName,
   summary: "Runs the commands of a transaction, all or none.",
   flags: ["write", "noscript", "no_multi", "skip_slowlog"],
   effects: "none",
-};
+});
 
-const executeReadsCommand: DataCommand = {
+const executeReadsCommand = dataCommand({
   ...facts,
   name: executeReadsName,
   summary: "Runs the commands of a transaction that only reads.",
   flags: ["readonly", "noscript", "no_multi", "skip_slowlog"],
-};
+});
 
 /** Transactions do not nest. */
 const innerViews = new ArgumentViews();

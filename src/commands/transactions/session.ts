@@ -5,27 +5,28 @@
 import { asString } from "../../base/byte-range.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Command, Forwarded, LocalCommand } from "../../engine/command.ts";
+import {
+  type Command,
+  type Forwarded,
+  type LocalCommand,
+  localCommand,
+  type Declaration,
+} from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { elementsOf } from "../../resp/reply-elements.ts";
-import { keyRange } from "../../engine/key-specs.ts";
 import { tokenArgs, tokenCommands, tokensIn } from "./watched-keys.ts";
 
 const facts = {
-  scope: "local",
   needsConnection: "for-state",
   group: "transactions",
-  keySpecs: [],
-  arguments: [],
-} as const satisfies Partial<LocalCommand>;
+} as const satisfies Partial<Declaration<LocalCommand>>;
 
-export const multi: LocalCommand = {
+export const multi = localCommand({
   ...facts,
   name: "multi",
   summary: "Queues the following commands until EXEC or DISCARD.",
   since: "1.2.0",
   complexity: "O(1)",
-  arity: 1,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   controlsTransaction: true,
   run({ reply, client }) {
@@ -33,15 +34,14 @@ export const multi: LocalCommand = {
     client.transaction.open(client.dbIndex);
     reply.ok();
   },
-};
+});
 
-export const exec: LocalCommand = {
+export const exec = localCommand({
   ...facts,
   name: "exec",
   summary: "Runs the commands queued since MULTI atomically, unless a watched key has changed.",
   since: "1.2.0",
   complexity: "The sum of the queued commands, plus O(1) per watched key",
-  arity: 1,
   flags: ["noscript", "loading", "stale", "skip_slowlog"],
   controlsTransaction: true,
   forward({ client }) {
@@ -61,7 +61,7 @@ export const exec: LocalCommand = {
     reply.array(locals.length);
     client.runInOrder(locals, []);
   },
-};
+});
 
 /** Whether `args` name EXEC, also if they are no valid call of it. */
 export function namesExec(args: readonly string[]): boolean {
@@ -81,13 +81,12 @@ function answerExec({ client }: LocalContext, encoded: Uint8Array): void {
   client.runInOrder(locals, parts);
 }
 
-const discard: LocalCommand = {
+const discard = localCommand({
   ...facts,
   name: "discard",
   summary: "Drops the commands queued since MULTI, and ends all watches.",
   since: "2.0.0",
   complexity: "O(N) with N queued commands and watched keys to drop",
-  arity: 1,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   controlsTransaction: true,
   run({ reply, client }) {
@@ -95,18 +94,17 @@ const discard: LocalCommand = {
     client.transaction.end();
     reply.ok();
   },
-};
+});
 
-const watch: LocalCommand = {
+const watch = localCommand({
   ...facts,
   name: "watch",
   summary: "Makes the next EXEC fail if one of the keys changes before it.",
   since: "2.2.0",
   complexity: "O(N) with N keys whose versions are read",
-  arity: -2,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-  keySpecs: [keyRange(1, -1, "RO")],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0, multiple: true }],
+  keys: ["RO"],
+  syntax: "key...",
   controlsTransaction: true,
   forward({ client, cluster }, args): Forwarded | null {
     if (client.transaction.isOpen) return null;
@@ -119,7 +117,7 @@ const watch: LocalCommand = {
   run({ reply }) {
     reply.error(errors.watchInsideMulti);
   },
-};
+});
 
 function answerWatch({ client }: LocalContext, keys: readonly string[], encoded: Uint8Array): void {
   const { dbIndex } = client;
@@ -129,19 +127,18 @@ function answerWatch({ client }: LocalContext, keys: readonly string[], encoded:
   client.reply.ok();
 }
 
-const unwatch: LocalCommand = {
+const unwatch = localCommand({
   ...facts,
   name: "unwatch",
   summary: "Ends all watches of this connection.",
   since: "2.2.0",
   complexity: "O(1)",
-  arity: 1,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   run({ reply, client }) {
     client.transaction.unwatch();
     reply.ok();
   },
-};
+});
 
 export const transactionCommands: readonly Command[] = [
   discard,

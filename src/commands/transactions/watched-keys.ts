@@ -5,9 +5,8 @@ import { tokenOf } from "../../engine/transactions/watch-tokens.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
 import { levelOfShard } from "../../sharding/state/remote-levels.ts";
-import type { DataCommand } from "../../engine/command.ts";
+import { type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
 import { listingKeys } from "../../engine/slots/splits.ts";
-import { keyRange } from "../../engine/key-specs.ts";
 
 /** The read that answers with a token for each key, in the newest form that the keys' shards are known to have. */
 export function tokenArgs(keyspace: Keyspace | null, dbIndex: number, keys: readonly string[]): string[] {
@@ -29,19 +28,17 @@ export function tokensIn(reply: string): readonly string[] | null {
 
 /** They lack the flag `readonly`, because their replies must be current even after READONLY. */
 const facts = {
-  scope: "data",
   group: "raft",
   complexity: "O(N) with N keys to look up",
-  arity: -2,
   flags: ["noscript", "no_multi"],
   internal: true,
   split: listingKeys,
   ignoresValues: true,
-  keySpecs: [keyRange(1, -1, "RO")],
-  arguments: [{ name: "key", type: "key", keySpecIndex: 0, multiple: true }],
-} as const satisfies Partial<DataCommand>;
+  keys: ["RO"],
+  syntax: "key...",
+} as const satisfies Partial<Declaration<DataCommand>>;
 
-const versionsCommand: DataCommand = {
+const versionsCommand = dataCommand({
   ...facts,
   name: "raft.versions",
   since: "0.1.0",
@@ -50,9 +47,9 @@ const versionsCommand: DataCommand = {
     reply.array(args.length - 1);
     for (let at = 1; at < args.length; at++) reply.integer(db.peek(args[at]!)?.version ?? 0);
   },
-};
+});
 
-const tokensCommand: DataCommand = {
+const tokensCommand = dataCommand({
   ...facts,
   name: "raft.tokens",
   since: "0.15.0",
@@ -61,7 +58,7 @@ const tokensCommand: DataCommand = {
     reply.array(keys.length);
     for (const key of keys) reply.simple(tokenOf(keyspace, { dbIndex, key }));
   },
-};
+});
 
 /** What WATCH asks of the leader. */
 export const tokenCommands: readonly DataCommand[] = [versionsCommand, tokensCommand];

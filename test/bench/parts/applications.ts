@@ -88,7 +88,8 @@ function targetsOf(comparison, name) {
     {
       what: `${name}: pipelined SET by a restricted user beside an unrestricted one`,
       value:
-        comparison.median(restrictedWork, name, perSecond) / comparison.median(applicationWorks[0], name, perSecond),
+        comparison.median(restrictedWork, name, perSecond) /
+        comparison.median(applicationWorks[0], name, perSecond),
       least: 0.95,
     },
     { what: `${name}: the lowest of them`, value: Math.min(...alone), least: 0.8 },

@@ -57,31 +57,41 @@ class Appender {
   }
 }
 
-long(scenarioFrom(commit))("a rolling upgrade loses, repeats and reorders no pipelined command", 120, async (place) => {
-  const flags = ["--follower-mode", "standalone"];
-  const cluster = await Cluster.form(place, 3, { executable: executableOf(commit), flags, password: "secret" });
-  await cluster.nodes[0].ask("ACL", "SETUSER", "app", "on", ">word", "~list:*", "+@all", "-@dangerous");
-  const appenders = cluster.nodes.map((node) => new Appender(node));
-  const advance = async () => {
-    const wanted = appenders.map(({ count }) => count + 600);
-    await until("more pipelines", () => appenders.every(({ count }, at) => count >= wanted[at]));
-  };
-  for (const appender of appenders) await appender.start();
-  for (const appender of appenders.toReversed()) {
-    await advance();
-    await appender.stop();
-    await upgrade(appender.node);
-    await appender.start();
-    // So that each build forwards to the other one.
-    for (const node of [appender.node, cluster.nodes[0]]) {
+long(scenarioFrom(commit))(
+  "a rolling upgrade loses, repeats and reorders no pipelined command",
+  120,
+  async (place) => {
+    const flags = ["--follower-mode", "standalone"];
+    const cluster = await Cluster.form(place, 3, {
+      executable: executableOf(commit),
+      flags,
+      password: "secret",
+    });
+    await cluster.nodes[0].ask("ACL", "SETUSER", "app", "on", ">word", "~list:*", "+@all", "-@dangerous");
+    const appenders = cluster.nodes.map((node) => new Appender(node));
+    const advance = async () => {
+      const wanted = appenders.map(({ count }) => count + 600);
+      await until("more pipelines", () => appenders.every(({ count }, at) => count >= wanted[at]));
+    };
+    for (const appender of appenders) await appender.start();
+    for (const appender of appenders.toReversed()) {
       await advance();
-      await makeLeader(cluster, node);
+      await appender.stop();
+      await upgrade(appender.node);
+      await appender.start();
+      // So that each build forwards to the other one.
+      for (const node of [appender.node, cluster.nodes[0]]) {
+        await advance();
+        await makeLeader(cluster, node);
+      }
     }
-  }
-  await untilRisen(cluster.nodes);
-  await advance();
-  for (const appender of appenders) await appender.stop();
-  for (const { count, key, node } of appenders)
-    expect(await node.ask("LRANGE", key, "0", "-1")).toEqual(Array.from({ length: count }, (_, at) => String(at + 1)));
-  expect(new Set(await cluster.digests()).size).toBe(1);
-});
+    await untilRisen(cluster.nodes);
+    await advance();
+    for (const appender of appenders) await appender.stop();
+    for (const { count, key, node } of appenders)
+      expect(await node.ask("LRANGE", key, "0", "-1")).toEqual(
+        Array.from({ length: count }, (_, at) => String(at + 1)),
+      );
+    expect(new Set(await cluster.digests()).size).toBe(1);
+  },
+);

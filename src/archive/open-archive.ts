@@ -6,7 +6,7 @@ import { messageOf } from "../base/message-of.ts";
 import type { Config } from "../config/config.ts";
 import { openStore } from "../object-store/open-store.ts";
 import { ArchiveError } from "./archive-error.ts";
-import { type KeyRing, noKey, parseKeyRing } from "./key-ring.ts";
+import { type KeyRing, noKey, parseKeyRing } from "./envelope.ts";
 import type { Archive } from "./shard-archive.ts";
 
 export interface ArchiveSettings {

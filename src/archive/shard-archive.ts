@@ -4,8 +4,7 @@ import type { Task } from "../base/task.ts";
 import type { ObjectStore } from "../object-store/object-store.ts";
 import type { LogIndex } from "../raft/types.ts";
 import { Catalog } from "./catalog.ts";
-import { seal, unseal } from "./envelope.ts";
-import type { KeyRing } from "./key-ring.ts";
+import { type KeyRing, seal, unseal } from "./envelope.ts";
 import { boundaryName, logFolder, snapshotsFolder } from "./object-names.ts";
 import { awaited } from "./task-promises.ts";
 

@@ -16,9 +16,9 @@ import { RdbError } from "../values/rdb/rdb-error.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";
 import { RejoinError } from "./backup/rejoin-steps.ts";
-import { FollowError } from "./import/follow-error.ts";
-import { RedisSourceError } from "./import/redis-source-error.ts";
+import { ClusterError } from "./backup/routed-client.ts";
 import { DownloadError } from "./backup/snapshot-download.ts";
+import { FollowError, RedisSourceError } from "./import/import-errors.ts";
 import { printable } from "./terminal.ts";
 
 /** A wrong key is like a file of another cluster: it may be sound, but cannot be used. */
@@ -42,7 +42,8 @@ export async function withFailuresTold(name: string, work: () => Promise<number>
       error instanceof CommandFailure
         ? `. --to-index ${error.command.index - 1} stops before that entry`
         : "";
-    console.error(`vlot ${name}: ${text}${advice}`);
+    // A cluster's errors may quote keys with line feeds.
+    console.error(`vlot ${name}: ${error instanceof ClusterError ? printable(text) : text}${advice}`);
     return status;
   }
 }
@@ -80,7 +81,8 @@ function statusOf(error: unknown): number | null {
   if (error instanceof RdbError) return error.code === "UNSUPPORTED" ? startExitStatus : damagedExitStatus;
   if (error instanceof ArchiveError) return archiveExitStatuses[error.code];
   if (error instanceof CommandFailure) return commandExitStatus;
-  if (error instanceof StoreError || error instanceof RejoinError) return startExitStatus;
+  if (error instanceof StoreError || error instanceof ClusterError || error instanceof RejoinError)
+    return startExitStatus;
   if (error instanceof RedisSourceError || error instanceof FollowError || error instanceof DownloadError)
     return startExitStatus;
   return null;

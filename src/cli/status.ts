@@ -1,48 +1,32 @@
 // `vlot status`: the cluster at a glance, one line a node, or the same as JSON.
 
 import type { Environment } from "../base/environment.ts";
-import {
-  archiveIn,
-  archiveLines,
-  archiveSummary,
-  type ArchiveSummary,
-  type ArchiveView,
-} from "../health/archive-view.ts";
-import { shardSummaries } from "../health/summaries.ts";
+import { archiveIn, archiveLines, archiveSummary, type ArchiveSummary } from "../health/archive-view.ts";
+import { type NodeView, roleIn, roleWithPriority } from "../health/node-view.ts";
+import { bytesText } from "../health/phrases.ts";
+import type { MigrationView, WholeView } from "../health/shards-poller.ts";
+import { shardSummaries, type ShardSummary } from "../health/summaries.ts";
+import { countOfSlots, parseSlots } from "../sharding/state/slots.ts";
 import { type NodeReport, otherAddresses, reportOf } from "./ask-node.ts";
 import { addressArgument } from "./flags.ts";
-import { shardLines } from "./shards-table.ts";
 import { polledCluster } from "./polled-cluster.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
-import { roleIn, roleWithPriority } from "../health/node-view.ts";
-import type { WholeView } from "../health/shards-poller.ts";
-import { cellOf, tableOf } from "./terminal.ts";
+import { cellOf, printable, tableOf } from "./terminal.ts";
+
+type SharedField =
+  "address" | "id" | "role" | "priority" | "term" | "index" | "appliedIndex" | "lag" | "archive" | "problem";
 
 /** A node as `vlot status --json` shows it. Numbers are null when the node gives no answer. */
-export interface NodeStatus {
-  readonly address: string;
-  readonly id: number | null;
-  /** `leader`, `follower`, `candidate`, `pre-candidate`, `learner`, `non-voting`, a state such as `uninitialized`, or `unreachable`. */
-  readonly role: string;
-  /** Its `leader-priority`. */
-  readonly priority: number;
-  readonly term: number | null;
-  readonly index: number | null;
+export interface NodeStatus extends Pick<NodeView, SharedField> {
   readonly commitIndex: number | null;
-  readonly appliedIndex: number | null;
-  /** Entries that it has yet to get, counted from the leader's last; null when there is no leader. */
-  readonly lag: number | null;
   /** What its build can do (base/version.ts). */
   readonly featureLevel: number | null;
   /** At which feature level the cluster runs, as far as it knows. */
   readonly clusterLevel: number | null;
   /** Its `max-feature-level` keeps the cluster below what its build can do. */
   readonly holdsLevel: boolean;
-  /** Null without `archive-url`. */
-  readonly archive: ArchiveView | null;
-  readonly problem: string | null;
 }
 
 /** Prints the status; exit status 0 when a leader is known and every node answers, 1 otherwise. */
@@ -179,4 +163,40 @@ function heldNote(nodes: readonly NodeStatus[]): readonly string[] {
   return [
     `The feature level is held. To release it, run CONFIG SET max-feature-level 0 on these nodes: ${names.join(", ")}`,
   ];
+}
+
+/** A line for each shard, numbered in the order of the view, and one for each slot migration. */
+export function shardLines({ shards, moves }: Pick<WholeView, "shards" | "moves">): readonly string[] {
+  const rows = shardSummaries(shards).map((shard) => [
+    String(shard.number),
+    shard.slots || "none",
+    cellOf(shard.keys),
+    cellOf(shard.memoryBytes, bytesText),
+    shard.leader ?? leaderlessText(shard),
+    shard.others.map(otherText).join(", "),
+  ]);
+  const numberOf = (id: string): string => String(shards.findIndex((shard) => shard.id === id) + 1);
+  return [
+    ...tableOf([["SHARD", "SLOTS", "KEYS", "MEMORY", "LEADER", "OTHERS"], ...rows]),
+    ...moves.map((migration) => migrationText(migration, numberOf)),
+  ].map(printable);
+}
+
+function leaderlessText({ answering, hasMajority, others }: ShardSummary): string {
+  return hasMajority ? "NONE YET" : `NO MAJORITY (${answering} of ${others.length})`;
+}
+
+function otherText({ address, lag, problem, role }: NodeView): string {
+  if (problem !== null) return `${address} (${problem})`;
+  if (role !== "follower") return `${address} (${role})`;
+  return lag === null || lag === 0 ? address : `${address} (lag ${lag})`;
+}
+
+function migrationText(
+  { from, to, slots, partsDone, parts }: MigrationView,
+  numberOf: (id: string) => string,
+): string {
+  const count = countOfSlots(parseSlots(slots) ?? []);
+  const progress = parts === 1 ? "" : `, ${partsDone} of ${parts} parts done`;
+  return `${count} ${count === 1 ? "slot is migrating" : "slots are migrating"} from shard ${numberOf(from)} to shard ${numberOf(to)}${progress}: ${slots}`;
 }

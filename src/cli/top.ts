@@ -7,8 +7,8 @@ import { bytesText, durationText } from "../health/phrases.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 import { numberFlag } from "./flags.ts";
 import { pause } from "./retries.ts";
-import { shardLines } from "./shards-table.ts";
 import { polledCluster } from "./polled-cluster.ts";
+import { shardLines } from "./status.ts";
 import { cellOf, printable, tableOf } from "./terminal.ts";
 
 /** Home, and nothing below: without clearing first the screen does not flicker. */

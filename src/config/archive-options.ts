@@ -6,7 +6,6 @@ export const archiveOptions = inGroup("archive", [
   {
     name: "archive-url",
     type: "string",
-    default: "",
     when: "start",
     check: archiveUrlProblem,
     help: "Where the cluster continuously archives its snapshots and its log, for point-in-time restore: s3://bucket/prefix or file:///path. Set the same value on every node. S3 credentials come from the usual AWS variables and files. Empty: no archive.",
@@ -14,7 +13,6 @@ export const archiveOptions = inGroup("archive", [
   {
     name: "archive-endpoint",
     type: "string",
-    default: "",
     when: "start",
     check: endpointProblem,
     help: "Address of an S3-compatible store other than AWS, such as https://minio.example.com:9000.",
@@ -22,7 +20,6 @@ export const archiveOptions = inGroup("archive", [
   {
     name: "archive-key-file",
     type: "path",
-    default: "",
     when: "start",
     help: "Encrypts the archive on the node, with AES-256-GCM. The file has one key per line, each 64 hex digits; the first encrypts, and all decrypt. Without its key, an archive cannot be restored.",
   },

@@ -44,8 +44,8 @@ interface RowBase {
    * data: told to one node it counts on all, and before whatever a node was started with.
    */
   readonly scope?: "cluster";
-  /** In the notation of the configuration file. */
-  readonly default: string;
+  /** In the notation of the configuration file; empty when left out. */
+  readonly default?: string;
   /** Plain English, with the trade-off. Shown by `--help` and in docs/configuration.md. */
   readonly help: string;
   /** RedisRaft's: also known as `raft.<name>`, and listed so. `shared`: listed without the prefix as well. */
@@ -105,15 +105,18 @@ interface PlainRow extends RowBase {
 
 type DeclaredRow = NumberRow | EnumRow | StringRow | PathRow | PlainRow;
 
+/** What `inGroup` adds to each row. */
+type Completed = { readonly group: OptionGroup; readonly default: string };
+
 /** One row of the table. */
-export type OptionRow = DeclaredRow & { readonly group: OptionGroup };
+export type OptionRow = DeclaredRow & Completed;
 
 /** Rows that `--help` and the manual list under the heading `group`. */
 export function inGroup<const Rows extends readonly DeclaredRow[]>(
   group: OptionGroup,
   rows: Rows,
-): readonly (Rows[number] & { readonly group: OptionGroup })[] {
-  return rows.map((row: Rows[number]) => ({ ...row, group }));
+): readonly (Rows[number] & Completed)[] {
+  return rows.map((row: Rows[number]) => ({ ...row, group, default: row.default ?? "" }));
 }
 
 interface ValueByType {

@@ -29,7 +29,6 @@ export const raftOptions = [
     {
       name: "addr",
       type: "address",
-      default: "",
       when: "init",
       help: "host:port at which clients and other nodes reach this node; must be routable for all of them. Empty: port, on an address from bind or else this machine's first non-loopback address (127.0.0.1 while protected-mode blocks other machines). To change a member's address, restart it with a new addr or port; the other nodes learn the change. When empty, a member keeps its previous host as long as this machine has that address.",
     },
@@ -67,7 +66,6 @@ export const raftOptions = [
     {
       name: "cluster-password",
       type: "string",
-      default: "",
       hidden: true,
       secret: true,
       help: "Password that this node authenticates with to other nodes. Applies to new connections. Use the same value on all nodes: a node accepts its own cluster-user and cluster-password regardless of the ACL users. Empty: connect as `default` without a password.",

@@ -21,7 +21,6 @@ export const redisOptions = [
     {
       name: "unixsocket",
       type: "path",
-      default: "",
       when: "start",
       help: "Unix socket for local clients, in addition to the port; protected-mode allows these clients. Empty: none.",
     },
@@ -50,7 +49,6 @@ export const redisOptions = [
     {
       name: "requirepass",
       type: "string",
-      default: "",
       secret: true,
       help: "Password of the user `default`, which clients must give with AUTH before anything else. Empty: no password. At startup it applies to this node, until the user gets passwords of its own. CONFIG SET replaces the passwords of that user on all nodes and shards.",
     },
@@ -88,14 +86,12 @@ export const redisOptions = [
     {
       name: "logfile",
       type: "path",
-      default: "",
       when: "start",
       help: "File to append log messages to. logrotate may move it, with or without a signal, or truncate it. Empty: standard output.",
     },
     {
       name: "pidfile",
       type: "path",
-      default: "",
       when: "start",
       help: "File that holds the process id while the node runs. Empty: none, or /var/run/vlot.pid with daemonize.",
     },
@@ -350,7 +346,6 @@ export const redisOptions = [
     {
       name: "notify-keyspace-events",
       type: "event-classes",
-      default: "",
       scope: "cluster",
       help: "Keyspace notifications that each node publishes to its subscribers, in Redis' flags: K for keyspace channels, E for keyevent channels, and the event classes g$lshzxetd (A for all of these), n and m. Empty: none. Notifications add a cost to every write.",
     },

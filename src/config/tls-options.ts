@@ -24,32 +24,27 @@ export const tlsOptions = inGroup("encryption", [
   {
     name: "tls-cert-file",
     type: "path",
-    default: "",
     help: "This node's certificate in PEM format, followed by any intermediate certificates. When the file is replaced, new connections use the new certificate.",
   },
   {
     name: "tls-key-file",
     type: "path",
-    default: "",
     help: "Private key for tls-cert-file, in PEM format. Keep it readable only by the node's user.",
   },
   {
     name: "tls-key-file-pass",
     type: "string",
-    default: "",
     secret: true,
     help: "Password of tls-key-file, if it is encrypted.",
   },
   {
     name: "tls-ca-cert-file",
     type: "path",
-    default: "",
     help: "CA certificates, in PEM format, used to verify clients and other nodes. Use your own CA: any certificate signed by one of these CAs is accepted.",
   },
   {
     name: "tls-ca-cert-dir",
     type: "path",
-    default: "",
     help: "Directory of CA certificates, all of which are trusted.",
   },
   {
@@ -70,13 +65,11 @@ export const tlsOptions = inGroup("encryption", [
     name: "tls-protocols",
     type: "string",
     check: checkProtocols,
-    default: "",
     help: "Allowed TLS versions, separated by spaces: TLSv1 TLSv1.1 TLSv1.2 TLSv1.3. Versions between the oldest and the newest listed are also allowed. Empty: TLSv1.2 and TLSv1.3.",
   },
   {
     name: "tls-ciphers",
     type: "string",
-    default: "",
     help: "Ciphers for TLSv1.2 and older, in OpenSSL's cipher list format. Empty: secure defaults.",
   },
   {
@@ -115,19 +108,16 @@ export const tlsOptions = inGroup("encryption", [
   {
     name: "tls-client-cert-file",
     type: "path",
-    default: "",
     help: "Certificate that this node presents when it connects to other nodes, if different from tls-cert-file.",
   },
   {
     name: "tls-client-key-file",
     type: "path",
-    default: "",
     help: "Private key for tls-client-cert-file.",
   },
   {
     name: "tls-client-key-file-pass",
     type: "string",
-    default: "",
     secret: true,
     help: "Password of tls-client-key-file, if it is encrypted.",
   },

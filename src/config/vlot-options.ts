@@ -34,7 +34,6 @@ export const vlotOptions = [
     {
       name: "join",
       type: "addresses",
-      default: "",
       when: "start",
       help: "Nodes to join, as comma-separated host:port. The port defaults to 6379, or with processes to this node's port. A node that already belongs to a cluster uses the list only to find the other nodes if all their addresses have changed, so keep the same value across restarts.",
     },
@@ -96,14 +95,12 @@ export const vlotOptions = [
     {
       name: "cluster-name",
       type: "string",
-      default: "",
       when: "start",
       help: "Only nodes with the same cluster-name can bootstrap or join a cluster together. This keeps two clusters on one network apart.",
     },
     {
       name: "cluster-announce-ip",
       type: "string",
-      default: "",
       when: "init",
       help: "Host at which this node is reached, when it is behind NAT or in a container. addr overrides it. As with addr, a restart with a new value changes the member's address.",
     },
@@ -111,7 +108,6 @@ export const vlotOptions = [
       name: "cluster-announce-hostname",
       type: "string",
       check: checkHostname,
-      default: "",
       when: "init",
       help: "Like cluster-announce-ip, but a host name. Overrides cluster-announce-ip.",
     },
@@ -128,7 +124,6 @@ export const vlotOptions = [
       name: "cluster-announce-client-ipv4",
       type: "string",
       check: (text: string) => (text === "" || isIpv4(text) ? null : "Invalid IPv4 address"),
-      default: "",
       help: "Address of this node in redirections and node lists for clients that are connected by IPv4, when they cannot use the one that other nodes use.",
     },
     {
@@ -136,7 +131,6 @@ export const vlotOptions = [
       type: "string",
       check: (text: string) =>
         text === "" || (isIpv6(text) && !text.includes("%")) ? null : "Invalid IPv6 address",
-      default: "",
       help: "Like cluster-announce-client-ipv4, for clients that are connected by IPv6.",
     },
     {

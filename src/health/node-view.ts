@@ -1,7 +1,7 @@
 // One node's state from its INFO, and its rates since the previous poll.
 
 import { bytesOf } from "../base/byte-strings.ts";
-import { isObserving } from "../base/observing-commands.ts";
+import { isObserving } from "../base/tool-client-name.ts";
 import type { Address } from "../config/option.ts";
 import { options } from "../config/options.ts";
 import { formatAddress } from "../config/parse-value.ts";

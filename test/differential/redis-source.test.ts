@@ -1,8 +1,8 @@
 // The replica's side of replication against redis-server: with and without a disk between, logins, refusals.
 
 import { expect, test } from "bun:test";
+import { RedisSourceError } from "../../src/cli/import/import-errors.ts";
 import { downloadRdb } from "../../src/cli/import/redis-source.ts";
-import { RedisSourceError } from "../../src/cli/import/redis-source-error.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { systemClock } from "../../src/platform/system-clock.ts";
 import { BunNetwork } from "../../src/peer/sockets/bun-network.ts";

@@ -1,7 +1,7 @@
 // Clusters of several shards that are nothing but what their nodes answer: what is seen of them, and the lines that show it.
 
 import { expect, test } from "bun:test";
-import { shardLines } from "../../src/cli/shards-table.ts";
+import { shardLines } from "../../src/cli/status.ts";
 import { headlineOf, shardSummaries } from "../../src/health/summaries.ts";
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
 import { ShardsPoller, type WholeView } from "../../src/health/shards-poller.ts";

@@ -2,7 +2,7 @@
 
 import type { ArchiveError } from "../../archive/archive-error.ts";
 import type { Position } from "../../archive/catalog.ts";
-import { noKey } from "../../archive/key-ring.ts";
+import { noKey } from "../../archive/envelope.ts";
 import { namesBefore, oldestNeeded } from "../../archive/retention.ts";
 import { promiseOf } from "../../archive/task-promises.ts";
 import type { Environment } from "../../base/environment.ts";

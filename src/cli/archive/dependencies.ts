@@ -10,11 +10,10 @@ import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import { readCommit } from "../../sharding/entries/cross-shard/messages.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
 import { forEachCommand } from "../../node/requests/batch-reader.ts";
-import { finalSuccessorOf } from "../../sharding/state/lost-shard.ts";
+import { finalSuccessorOf } from "../../sharding/state/remote-shard.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import type { ShardId } from "../../sharding/state/slot-table.ts";
-import { startMsOf } from "../../sharding/state/transaction-ids.ts";
-import { transactionAgeMsMax } from "../../sharding/state/transactions.ts";
+import { startMsOf, transactionAgeMsMax } from "../../sharding/state/transactions.ts";
 import { bodyOf } from "../../storage/log/record.ts";
 
 interface NeededEntry {

@@ -1,11 +1,11 @@
 // The history in the directory of a stopped node: its snapshot and its log, with each segment in the place of a log object. Nothing in
 // the directory is changed.
 
+import { noKey } from "../../archive/envelope.ts";
 import { completed } from "../../base/slices.ts";
 import { join } from "node:path";
 import { ArchiveError } from "../../archive/archive-error.ts";
 import { Catalog } from "../../archive/catalog.ts";
-import { noKey } from "../../archive/key-ring.ts";
 import type { ArchivedEntry } from "../../archive/log-objects.ts";
 import { folderName, type LogObject, type SnapshotObject } from "../../archive/object-names.ts";
 import { immediately, type Task } from "../../base/task.ts";

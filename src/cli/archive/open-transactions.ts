@@ -7,7 +7,7 @@ import { assert } from "../../base/assert.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
 import { levelOf } from "../../raft/types.ts";
 import { noReply } from "../../resp/no-reply.ts";
-import { finalSuccessorOf } from "../../sharding/state/lost-shard.ts";
+import { finalSuccessorOf } from "../../sharding/state/remote-shard.ts";
 import type { Shard } from "../../sharding/state/shard.ts";
 import type { ShardId } from "../../sharding/state/slot-table.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";

@@ -3,8 +3,8 @@
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { keepSlots } from "../../sharding/entries/shard-entries.ts";
 import { inheritTransactions } from "../../sharding/state/in-doubt.ts";
-import { finalSuccessorOf } from "../../sharding/state/lost-shard.ts";
 import { isPinned, slotOfName } from "../../sharding/state/pins.ts";
+import { finalSuccessorOf } from "../../sharding/state/remote-shard.ts";
 import { Shard } from "../../sharding/state/shard.ts";
 import type { ShardId } from "../../sharding/state/slot-table.ts";
 import { rangesOf } from "../../sharding/state/slots.ts";

@@ -8,8 +8,12 @@ import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { type OpenTransaction, openTransactionsIn } from "../../sharding/state/in-doubt.ts";
-import { finalSuccessorOf, type LostShard } from "../../sharding/state/lost-shard.ts";
-import type { ShardGossip, ShardNode } from "../../sharding/state/remote-shard.ts";
+import {
+  finalSuccessorOf,
+  type LostShard,
+  type ShardGossip,
+  type ShardNode,
+} from "../../sharding/state/remote-shard.ts";
 import { Shard } from "../../sharding/state/shard.ts";
 import type { ShardId } from "../../sharding/state/slot-table.ts";
 import {

@@ -8,7 +8,7 @@ import { keepSlots } from "../../sharding/entries/shard-entries.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { credentialsOf } from "../../node/configured.ts";
 import { type Fate, fatesOf, inheritTransactions } from "../../sharding/state/in-doubt.ts";
-import { finalSuccessorOf } from "../../sharding/state/lost-shard.ts";
+import { finalSuccessorOf } from "../../sharding/state/remote-shard.ts";
 import { formatSlots, rangesOf } from "../../sharding/state/slots.ts";
 import type { SlotFate } from "../../sharding/state/takeover-plan.ts";
 import type { DataDirectory } from "../../storage/data-directory.ts";

@@ -84,18 +84,6 @@ export async function restoreKeys(options: KeyRestore): Promise<number> {
   return problems.length === 0 ? 0 : startExitStatus;
 }
 
-/** Whether the cluster accepts the connection and the login; prints why not. To be asked before a source is downloaded and replayed. */
-export async function isReachable(target: NodeTarget): Promise<boolean> {
-  try {
-    (await RoutedClient.connect(target)).close();
-    return true;
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    console.error(printable(`vlot restore: ${error.message}`));
-    return false;
-  }
-}
-
 class KeyRun {
   readonly #options: KeyRestore;
   readonly #counts = { matched: 0, written: 0, replaced: 0, kept: 0, expired: 0, oversized: 0 };

@@ -15,8 +15,9 @@ import { checkedBootstrapLevel, holdAtLevel } from "../bootstrap-level.ts";
 import { Progress } from "../progress.ts";
 import { counted, printable } from "../terminal.ts";
 import { rejoin, rejoinFlags, rejoinUsage } from "./rejoin.ts";
-import { isReachable, restoreKeys } from "./restore-keys.ts";
+import { restoreKeys } from "./restore-keys.ts";
 import { openSource, type RestoreSource } from "./restore-source.ts";
+import { RoutedClient } from "./routed-client.ts";
 import { withScratchFolder } from "./scratch-folder.ts";
 
 const usage = `Usage: vlot restore SOURCE --dir DIRECTORY [--at TIME] [--port 6379]
@@ -81,12 +82,13 @@ export async function restore(args: readonly string[], env: Environment): Promis
       dryRun,
       progress,
     };
-    if (!(await isReachable(wanted.target))) return startExitStatus;
-    return withFailuresTold("restore", () =>
-      withScratchFolder(async (scratch) =>
+    return withFailuresTold("restore", async () => {
+      // A wrong address or login shows before the source is downloaded and replayed.
+      (await RoutedClient.connect(wanted.target)).close();
+      return withScratchFolder(async (scratch) =>
         restoreKeys({ ...wanted, files: await (await open(scratch)).files() }),
-      ),
-    );
+      );
+    });
   }
   const path = dryRun && !flags.has("rejoin") ? null : namedDirectory("restore", config);
   const level = checkedBootstrapLevel(config, flags.has("rejoin") ? takeoverLevel : bootstrapLevelMin);

@@ -5,7 +5,7 @@
 import { keySlot } from "../../base/key-slot.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress, isSameAddress } from "../../config/parse-value.ts";
-import { tlsAdvice } from "../../health/access-problems.ts";
+import { tlsAdvice } from "../../health/findings.ts";
 import { optionsIn } from "../../health/reply-values.ts";
 import { redirectionOf } from "../../node/membership/join.ts";
 import type { Credentials } from "../../peer/hello.ts";

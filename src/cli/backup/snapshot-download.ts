@@ -9,6 +9,7 @@
 
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import type { ExportedSnapshot } from "../../engine/ports/snapshots-port.ts";
 import { redirectionOf } from "../../node/membership/join.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
@@ -28,14 +29,8 @@ export interface SnapshotDownload {
 }
 
 /** A snapshot that a node lends, as RAFT.SNAPSHOT CREATE answers. */
-export interface LentSnapshot {
+export interface LentSnapshot extends ExportedSnapshot {
   readonly address: Address;
-  readonly id: string;
-  /** The last entry that it covers. */
-  readonly index: number;
-  readonly sizeBytes: number;
-  /** CRC-32 of all bytes. */
-  readonly checksum: number;
 }
 
 /** The cluster does not give a snapshot; the message names the node and says why. */

@@ -6,9 +6,9 @@ import { usageError } from "../../config/config-error.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { ClusterError, RoutedClient } from "../backup/routed-client.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "../connection-flags.ts";
+import { withFailuresTold } from "../failures.ts";
 import { printUsage, subcommandFlags } from "../flags.ts";
 import { pause } from "../retries.ts";
-import { printable } from "../terminal.ts";
 import { lineOf, readPosition, savePosition } from "./feed-lines.ts";
 import { FeedMerge, type StreamPosition } from "./feed-merge.ts";
 import { clusterSource, type FeedSource } from "./feed-source.ts";
@@ -45,17 +45,11 @@ export async function feed(args: readonly string[], env: Environment): Promise<n
   if (from !== "start" && from !== "now") throw usageError("--from takes start or now", "BAD_VALUE");
   const name = utf8Of(word);
   const reading = { name, path: flags.get("position"), isFromNow: from === "now", isOnce: flags.has("once") };
-  try {
-    const client = await RoutedClient.connect(nodeTarget(node, flags, env));
-    return await printFeed(
-      clusterSource(client, name, () => systemClock.monotonicMs()),
-      reading,
-    );
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    console.error(printable(`vlot feed: ${error.message}`));
-    return 1;
-  }
+  const target = nodeTarget(node, flags, env);
+  return withFailuresTold("feed", async () => {
+    const source = clusterSource(await RoutedClient.connect(target), name, () => systemClock.monotonicMs());
+    return printFeed(source, reading);
+  });
 }
 
 /** Returns the exit status. Throws ClusterError and ConfigError. */

@@ -5,7 +5,7 @@ import { allCommands } from "../../commands/all-commands.ts";
 import { CommandTable } from "../../engine/table.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { shownKey } from "../../values/rdb/rdb-error.ts";
-import { FollowError, StartOverError } from "./follow-error.ts";
+import { FollowError, StartOverError } from "./import-errors.ts";
 
 type Args = readonly string[];
 

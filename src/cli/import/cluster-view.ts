@@ -9,7 +9,7 @@ import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { slotCount } from "../../sharding/state/slots.ts";
 import { askNode, reportOf } from "../ask-node.ts";
 import { sourceNetwork } from "../encryption.ts";
-import { refusal, RedisSourceError, strangeAnswer } from "./redis-source-error.ts";
+import { RedisSourceError, refusal, strangeAnswer } from "./import-errors.ts";
 
 export interface ClusterMaster {
   /** As the cluster calls it. */
@@ -79,7 +79,7 @@ export async function viewFrom(address: Address, login: Credentials | null): Pro
     const [from, to, node, ...others] = itemsOf(range);
     const place = addressOf(node, address);
     if (from?.kind !== "integer" || to?.kind !== "integer" || place === null)
-      throw located(address, strangeAnswer("CLUSTER SLOTS", JSON.stringify(range)));
+      throw strangeAnswer("CLUSTER SLOTS", JSON.stringify(range)).at(address);
     for (const replica of others.flatMap((other) => addressOf(other, address) ?? []))
       replicas.set(formatAddress(replica), replica);
     const id = itemsOf(node)[2];
@@ -119,11 +119,7 @@ async function ask(
 ): Promise<ReplyValue> {
   const reply = await askNode(address, login, args, sourceNetwork);
   if (reply.kind === "unreachable")
-    throw located(address, new RedisSourceError("UNREACHABLE", `no connection: ${reply.reason}`));
-  if (reply.kind === "error") throw located(address, refusal(args.join(" "), reply.text));
+    throw new RedisSourceError("UNREACHABLE", `no connection: ${reply.reason}`).at(address);
+  if (reply.kind === "error") throw refusal(args.join(" "), reply.text).at(address);
   return reply;
-}
-
-function located(address: Address, { code, message }: RedisSourceError): RedisSourceError {
-  return new RedisSourceError(code, `${formatAddress(address)}: ${message}`);
 }

@@ -10,8 +10,8 @@ import { systemRandom } from "../../platform/system-random.ts";
 import { shownKey } from "../../values/rdb/rdb-error.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { counted } from "../terminal.ts";
-import { type DumpedKey, dumpedKeys, valueIn } from "./dumped-keys.ts";
 import type { FedShards } from "./fed-shards.ts";
+import { type DumpedKey, dumpedKeys, valueIn } from "./scanned-records.ts";
 import { type KeyCount, keyCountsIn, type SourceClient } from "./source-client.ts";
 
 export interface ComparisonOptions {

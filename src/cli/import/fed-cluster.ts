@@ -13,8 +13,8 @@ import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { otherAddresses, reportOf } from "../ask-node.ts";
 import { type Lost, NodeConnection, problemIn } from "../node-connection.ts";
 import { Retries } from "../retries.ts";
-import { FollowError, TakenOverError } from "./follow-error.ts";
 import { toolClientName } from "../../base/tool-client-name.ts";
+import { FollowError, TakenOverError } from "./import-errors.ts";
 
 const answerMsMax = 10_000;
 const pauseMs = 100;

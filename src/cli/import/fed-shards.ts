@@ -13,7 +13,7 @@ import { leaderOf } from "../backup/shard-backups.ts";
 import type { NodeTarget } from "../connection-flags.ts";
 import { callsByShard } from "./call-routing.ts";
 import { FedCluster, type OutagePolicy } from "./fed-cluster.ts";
-import { FollowError } from "./follow-error.ts";
+import { FollowError } from "./import-errors.ts";
 
 /** One importer, with a connection to each shard that has slots. */
 export class FedShards {

@@ -9,13 +9,12 @@ import { printUsage, subcommandFlags } from "../flags.ts";
 import { Progress } from "../progress.ts";
 import type { OutagePolicy } from "./fed-cluster.ts";
 import { FedShards } from "./fed-shards.ts";
-import { TakenOverError } from "./follow-error.ts";
+import { RedisSourceError, TakenOverError } from "./import-errors.ts";
 import { isComplete } from "./import-position.ts";
 import { Follower } from "./follower.ts";
 import { type ImportSettings, Loader } from "./loader.ts";
 import { promote } from "./promotion.ts";
 import { redisAddress } from "./redis-address.ts";
-import { RedisSourceError } from "./redis-source-error.ts";
 import { missingCommands, SourceClient } from "./source-client.ts";
 import { SourceLayout } from "./source-layout.ts";
 

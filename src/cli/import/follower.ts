@@ -8,12 +8,11 @@ import { pause } from "../retries.ts";
 import { counted } from "../terminal.ts";
 import { CrossShardError } from "./call-routing.ts";
 import type { FedShards } from "./fed-shards.ts";
-import { StartOverError } from "./follow-error.ts";
+import { RedisSourceError, StartOverError } from "./import-errors.ts";
 import { type ImportPlace, placesIn } from "./import-position.ts";
 import { LiveSource, type Transfer } from "./live-source.ts";
 import { type ImportSettings, Loader } from "./loader.ts";
 import { shownAddress } from "./redis-address.ts";
-import { RedisSourceError } from "./redis-source-error.ts";
 import { layoutPollMs, type SourceLayout } from "./source-layout.ts";
 import { StreamFeed } from "./stream-feed.ts";
 

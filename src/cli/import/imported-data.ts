@@ -16,7 +16,7 @@ import { dumpOf } from "../../rdb/dump.ts";
 import { KeyspaceImport } from "../../rdb/keyspace-import.ts";
 import { RdbReader, type RdbRecord } from "../../rdb/rdb-reader.ts";
 import { int64DoubleMax } from "../../rdb/rdb-writer.ts";
-import { FollowError } from "./follow-error.ts";
+import { FollowError } from "./import-errors.ts";
 import { leftOut } from "./rdb-import.ts";
 
 /** Clears the target before all keys of the source are loaded. */

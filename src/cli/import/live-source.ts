@@ -4,10 +4,10 @@
 import type { Timer } from "../../base/clock.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { sourceNetwork } from "../encryption.ts";
+import { passingRefusal, RedisSourceError } from "./import-errors.ts";
 import type { ImportPlace } from "./import-position.ts";
 import type { RedisAddress } from "./redis-address.ts";
 import { followRedis, type SourceLink } from "./redis-source.ts";
-import { passingRefusal, RedisSourceError } from "./redis-source-error.ts";
 import type { StreamPlace } from "./replica-conversation.ts";
 import { StreamStart } from "./stream-start.ts";
 import { Spool } from "./spool.ts";

@@ -7,7 +7,7 @@ import type { Progress } from "../progress.ts";
 import { counted } from "../terminal.ts";
 import { commandsOfMaster } from "./call-routing.ts";
 import type { FedShards } from "./fed-shards.ts";
-import { FollowError } from "./follow-error.ts";
+import { FollowError } from "./import-errors.ts";
 import { clearingCalls, ImportedFile } from "./imported-data.ts";
 import { scannedPosition } from "./import-position.ts";
 import type { LiveSource, Transfer } from "./live-source.ts";

@@ -2,10 +2,9 @@
 
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
-import { formatAddress } from "../../config/parse-value.ts";
 import type { Connection, Network } from "../../peer/connection.ts";
 import type { Credentials } from "../../peer/hello.ts";
-import { RedisSourceError } from "./redis-source-error.ts";
+import { RedisSourceError } from "./import-errors.ts";
 import { type CommandReader, ReplicaConversation } from "./replica-conversation.ts";
 
 export interface Download {
@@ -149,8 +148,6 @@ class RunningDownload implements SourceLink {
   #finish(error: unknown): void {
     if (this.#isOver) return;
     this.close();
-    if (!(error instanceof RedisSourceError)) return this.#done(error);
-    const address = formatAddress(this.#download.address);
-    this.#done(new RedisSourceError(error.code, `${address}: ${error.message}`));
+    this.#done(error instanceof RedisSourceError ? error.at(this.#download.address) : error);
   }
 }

@@ -12,7 +12,7 @@
 
 import type { Credentials } from "../../peer/hello.ts";
 import { encodeRequest } from "../../resp/request-encoder.ts";
-import { noReplication, passingRefusal, refusal, strangeAnswer } from "./redis-source-error.ts";
+import { noReplication, passingRefusal, refusal, strangeAnswer } from "./import-errors.ts";
 import { MarkedPayload, type Payload, SizedPayload } from "./replica-payload.ts";
 
 /** How far a server's commands were received: the bytes before `offset` of the history `id`. */

@@ -7,10 +7,10 @@ import { systemClock } from "../../platform/system-clock.ts";
 import { clusterView, isOneOfMany } from "./cluster-view.ts";
 import { sourceNetwork } from "../encryption.ts";
 import type { Progress } from "../progress.ts";
+import { RedisSourceError } from "./import-errors.ts";
 import { DataImport, type Imported } from "./rdb-import.ts";
 import { downloadRdb } from "./redis-source.ts";
 import { type RedisAddress, shownAddress } from "./redis-address.ts";
-import { RedisSourceError } from "./redis-source-error.ts";
 import { scannedRecords, scanWarning } from "./scanned-records.ts";
 
 /** Takes all data at `source`, or those of the cluster that it belongs to. Throws RedisSourceError or RdbError. */

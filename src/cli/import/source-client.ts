@@ -8,8 +8,8 @@ import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { sourceNetwork } from "../encryption.ts";
 import { NodeConnection } from "../node-connection.ts";
 import { counted } from "../terminal.ts";
+import { RedisSourceError, refusal } from "./import-errors.ts";
 import type { RedisAddress } from "./redis-address.ts";
-import { RedisSourceError, refusal } from "./redis-source-error.ts";
 import { authCommand } from "./replica-conversation.ts";
 
 type Args = readonly string[];
@@ -80,8 +80,7 @@ export class SourceClient {
   }
 
   refusal(command: string, text: string): RedisSourceError {
-    const { code, message } = refusal(command, text);
-    return new RedisSourceError(code, `${formatAddress(this.source.address)}: ${message}`);
+    return refusal(command, text).at(this.source.address);
   }
 
   close(): void {

@@ -6,8 +6,8 @@ import { formatAddress } from "../../config/parse-value.ts";
 import { reportOf } from "../ask-node.ts";
 import { sourceNetwork } from "../encryption.ts";
 import { type ClusterView, clusterView, isOneOfMany, viewFrom } from "./cluster-view.ts";
+import { RedisSourceError } from "./import-errors.ts";
 import type { RedisAddress } from "./redis-address.ts";
-import { RedisSourceError } from "./redis-source-error.ts";
 
 /** How often a Redis Cluster is asked for its masters and slots. */
 export const layoutPollMs = 1000;

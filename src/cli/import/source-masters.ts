@@ -1,9 +1,8 @@
 // The servers on which the writes of the source happen. For a replica that is its master: only there can writes be paused, and only the
 // master's offset says when all have arrived. A replica has the replication ID and the offsets of its master.
 
-import { FollowError } from "./follow-error.ts";
+import { FollowError, RedisSourceError } from "./import-errors.ts";
 import { type RedisAddress, shownAddress } from "./redis-address.ts";
-import { RedisSourceError } from "./redis-source-error.ts";
 import type { StreamPlace } from "./replica-conversation.ts";
 import { SourceClient } from "./source-client.ts";
 

@@ -3,9 +3,8 @@
 import type { Timer } from "../../base/clock.ts";
 import { itemsOf } from "../../health/reply-values.ts";
 import { systemClock } from "../../platform/system-clock.ts";
-import { FollowError } from "./follow-error.ts";
+import { FollowError, RedisSourceError } from "./import-errors.ts";
 import { shownAddress } from "./redis-address.ts";
-import { RedisSourceError } from "./redis-source-error.ts";
 import type { SourceClient } from "./source-client.ts";
 
 /** If this process dies, the source continues by itself. */

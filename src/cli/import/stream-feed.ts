@@ -3,7 +3,7 @@
 
 import { commandsOfMaster } from "./call-routing.ts";
 import type { FedShards } from "./fed-shards.ts";
-import { StartOverError } from "./follow-error.ts";
+import { StartOverError } from "./import-errors.ts";
 import { ImportedCommands, type Rewrite } from "./imported-data.ts";
 import { type ImportPlace, positionText } from "./import-position.ts";
 import type { LiveSource, Transfer } from "./live-source.ts";

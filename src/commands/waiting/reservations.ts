@@ -12,8 +12,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { endPart } from "../../sharding/entries/cross-shard/decisions.ts";
 import { requestWriter, reserveName } from "../../sharding/entries/cross-shard/messages.ts";
 import { entryFacts, openEntry, readFacts, usedKeysIn } from "../../sharding/entries/cross-shard/parts.ts";
-import { isReservation } from "../../sharding/state/transaction-ids.ts";
-import type { PreparedPart } from "../../sharding/state/transactions.ts";
+import { isReservation, type PreparedPart } from "../../sharding/state/transactions.ts";
 import { type Awaited, awaitedWriter, isReady, readAwaited } from "./await.ts";
 import { always } from "./timeout.ts";
 

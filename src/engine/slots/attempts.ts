@@ -2,10 +2,12 @@
 // it is rolled back, and its error tells the client's node to run it again with that key.
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
+import type { Caller } from "../../keyspace/waiters.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { DataContext } from "../context.ts";
-import { readsByPattern } from "./footprint.ts";
+import type { AllShardsView } from "./all-shards-view.ts";
+import { type FoundCall, readsByPattern } from "./footprint.ts";
 import { errorOfUnexecutedScript, type MissingKey, prefixToPin } from "./missing-keys.ts";
 import { isScript } from "./named-keys.ts";
 import { hasOtherShards } from "./ownership.ts";
@@ -50,4 +52,24 @@ function errorOfMissingKey(keyspace: Keyspace, obstacle: MissingKey, declared: I
   if (obstacle.reason !== "locked")
     counters.prefixes.record(prefixToPin(keyspace, [obstacle.key, ...keys]), "undeclared", clockMs);
   return errorOfUnexecutedScript(keyspace, obstacle, keys) ?? crossShardErrors.scriptNeedsShards;
+}
+
+/**
+ * The context in which the stored part of a cross-shard transaction runs. It differs from the context of the entry that runs the
+ * part.
+ */
+export interface PartScope {
+  /** The transaction's time. */
+  readonly atMs: number;
+  readonly caller: Caller;
+  /** Decides which keys a command may use, instead of slot ownership; null if slot ownership decides. */
+  readonly refusalOf: ((call: FoundCall) => Obstacle | null) | null;
+  /** Seeds the random numbers, so that they are the same in each round of the transaction. */
+  readonly seed?: readonly [number, number];
+  /** Set if all shards are locked, and commands on all keys cover them. */
+  readonly allShards?: AllShardsView | undefined;
+  /** The part is the whole transaction, and has one command. */
+  readonly isOneCommand: boolean;
+  /** The part is one SORT, and all keys that its patterns name are locked and present on this shard. */
+  readonly hasPatternKeys: boolean;
 }

@@ -1,7 +1,7 @@
 // What a node has done in the last hour, for the console's charts: its counters every ten seconds, by its wall clock, so that those of
 // several nodes can be added up. `INFO workload_history` has a field for each time; health/history.ts reads them.
 
-import { isObserving } from "../../base/observing-commands.ts";
+import { isObserving } from "../../base/tool-client-name.ts";
 import type { StatusSource } from "../../node/status.ts";
 import type { CommandLedger } from "./command-statistics.ts";
 import type { Field } from "./info-section.ts";

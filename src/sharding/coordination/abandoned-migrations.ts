@@ -5,13 +5,9 @@ import { migrationEntryCommand, parseStatus } from "../entries/migration-entries
 import type { PastMigration } from "../state/migration.ts";
 import type { Shard } from "../state/shard.ts";
 import { formatSlots } from "../state/slots.ts";
-import type { ShardEnvironment, ShardMember } from "./member.ts";
-import type { ShardCalls } from "./shard-calls.ts";
+import type { CoordinationOptions } from "./member.ts";
 
-export interface AbandonedMigrationsOptions extends Pick<ShardEnvironment, "clock"> {
-  readonly calls: ShardCalls;
-  readonly member: Pick<ShardMember, "disposition" | "replica">;
-}
+export type AbandonedMigrationsOptions = CoordinationOptions<"clock", "disposition" | "replica">;
 
 const pollIntervalMs = 2000;
 

@@ -5,7 +5,7 @@
 //   tells   each lost shard that it is lost, at its last addresses, until that shard has recorded it
 
 import { declareLostArgs, takeoverCommand } from "../entries/takeover-entries.ts";
-import { unknownNode } from "../state/lost-shard.ts";
+import { unknownNode } from "../state/remote-shard.ts";
 import type { Shard } from "../state/shard.ts";
 import type { ShardId } from "../state/slot-table.ts";
 import { isReplaced } from "../state/takeover.ts";

@@ -18,6 +18,7 @@ import type { UnheardAnswers } from "../../node/requests/unheard-answers.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Member, NodeId } from "../../raft/types.ts";
+import type { ShardCalls } from "./shard-calls.ts";
 import type { MigrationLimits } from "./stepwise-copy.ts";
 
 /** The part of a cluster member that sharding uses. */
@@ -56,6 +57,15 @@ export interface ShardEnvironment {
   /** Called with requests that were executed here for clients of other nodes. */
   readonly executedFor?: ProxyTargetOptions["executed"];
 }
+
+/** What a part of the coordination needs: these services of the node, these properties of its member, and calls to other shards. */
+export type CoordinationOptions<
+  Service extends keyof ShardEnvironment,
+  Property extends keyof ShardMember,
+> = Pick<ShardEnvironment, Service> & {
+  readonly calls: ShardCalls;
+  readonly member: Pick<ShardMember, Property>;
+};
 
 /** The other shards that were started together with this one, each with a node on this machine. */
 export interface Siblings {

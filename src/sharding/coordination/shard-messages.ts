@@ -8,12 +8,9 @@ import { levelOfAllShards } from "../state/remote-levels.ts";
 import type { ShardId } from "../state/slot-table.ts";
 import type { Request } from "../../node/requests/request.ts";
 import { ConnectionPool } from "../../node/requests/connection-pool.ts";
-import type { ShardEnvironment, ShardMember } from "./member.ts";
-import type { ShardCalls } from "./shard-calls.ts";
+import type { CoordinationOptions } from "./member.ts";
 
-export interface ShardMessagesOptions extends Pick<ShardEnvironment, "clock" | "config"> {
-  readonly calls: ShardCalls;
-  readonly member: Pick<ShardMember, "raft" | "replica">;
+export interface ShardMessagesOptions extends CoordinationOptions<"clock" | "config", "raft" | "replica"> {
   /** Offers all commands that are held again. */
   readonly offerHeld: () => void;
 }

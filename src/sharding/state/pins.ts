@@ -3,8 +3,7 @@
 
 import { byteAt, type ByteString } from "../../base/byte-range.ts";
 import { keySlot } from "../../base/key-slot.ts";
-import { keyInSlot } from "./slot-tags.ts";
-import { slotCount } from "./slots.ts";
+import { keyInSlot, slotCount } from "./slots.ts";
 
 /** Replicated, and the same in all shards that own slots. A change makes a new object. */
 export interface Pins {

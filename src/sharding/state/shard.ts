@@ -11,11 +11,16 @@ import { keySlot } from "../../base/key-slot.ts";
 import { ChangeRecord } from "./change-record.ts";
 import type { IncomingMigration, IncomingStatus, OutgoingMigration, PastMigration } from "./migration.ts";
 import { type Pins, slotOfKey } from "./pins.ts";
-import { formatNodes, type RemoteShard, type ShardGossip, type ShardNode } from "./remote-shard.ts";
+import {
+  formatNodes,
+  type LostShard,
+  type RemoteShard,
+  type ShardGossip,
+  type ShardNode,
+} from "./remote-shard.ts";
 import { type ShardId, SlotTable } from "./slot-table.ts";
 import { hasSlot, overlap, slotCount, type SlotRange, slotsOf } from "./slots.ts";
 import { claim, isPledged } from "./sharded-cluster.ts";
-import type { LostShard } from "./lost-shard.ts";
 import { Transactions } from "./transactions.ts";
 
 /** Whether this shard serves a slot, has fenced it for a migration, or does not own it. */

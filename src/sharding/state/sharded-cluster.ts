@@ -13,11 +13,10 @@
 // other shards can forget it, and its nodes start over with new ids.
 
 import { assert } from "../../base/assert.ts";
-import type { ShardGossip } from "./remote-shard.ts";
+import { finalSuccessorOf, type ShardGossip } from "./remote-shard.ts";
 import type { Shard } from "./shard.ts";
 import type { ShardId } from "./slot-table.ts";
 import { type SlotRange, slotsOf } from "./slots.ts";
-import { finalSuccessorOf } from "./lost-shard.ts";
 
 /** The epoch of a slot's first owner. */
 const firstEpoch = 1;

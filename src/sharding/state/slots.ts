@@ -1,5 +1,8 @@
 // Sets of slots as ascending ranges, the form in which migrations, slot tables and log entries have them.
 
+import { keySlot } from "../../base/key-slot.ts";
+import { lazily } from "../../base/lazily.ts";
+
 export const slotCount = 16_384;
 
 /** From `first` to `last`, both included, as Redis writes slots. */
@@ -72,4 +75,25 @@ export function overlap(one: readonly SlotRange[], other: readonly SlotRange[]):
 /** How many slots the ranges have. */
 export function countOfSlots(slots: readonly SlotRange[]): number {
   return slots.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+}
+
+const tags = lazily((): Int32Array => {
+  const bySlot = new Int32Array(slotCount).fill(-1);
+  for (let tag = 0, left = slotCount; left > 0; tag++) {
+    const slot = keySlot(String(tag));
+    if (bySlot[slot] !== -1) continue;
+    bySlot[slot] = tag;
+    left--;
+  }
+  return bySlot;
+});
+
+/** A hash tag for the slot, without braces: the lowest number that hashes to it. */
+export function tagOfSlot(slot: number): string {
+  return String(tags()[slot]);
+}
+
+/** A key name that is in the slot, whatever prefixes are pinned. */
+export function keyInSlot(slot: number): string {
+  return `{${tagOfSlot(slot)}}`;
 }

@@ -1,11 +1,10 @@
 // Which slots the successor of a lost shard takes over (takeover.ts). No single shard knows: gossip may be stale, and a migration may have
 // stopped halfway. So the tables of all survivors and of the backup are compared, and for each slot the highest epoch wins.
 
-import type { ShardGossip } from "./remote-shard.ts";
+import { finalSuccessorOf, type LostShard, type ShardGossip, unknownNode } from "./remote-shard.ts";
 import type { Shard } from "./shard.ts";
 import type { ShardId } from "./slot-table.ts";
 import { slotCount, slotsOf } from "./slots.ts";
-import { finalSuccessorOf, type LostShard, unknownNode } from "./lost-shard.ts";
 
 type Runs = ShardGossip["slots"];
 

@@ -6,9 +6,8 @@
 // The new shard starts only after all survivors have applied both. A shard that receives a BAR for itself stops serving.
 // docs/safety.md has the argument.
 
-import { finalSuccessorOf, type LostShard, unknownNode } from "./lost-shard.ts";
 import type { OutgoingMigration } from "./migration.ts";
-import type { ShardGossip } from "./remote-shard.ts";
+import { finalSuccessorOf, type LostShard, type ShardGossip, unknownNode } from "./remote-shard.ts";
 import type { Shard } from "./shard.ts";
 import { noShardedCluster } from "./sharded-cluster.ts";
 import type { ShardId } from "./slot-table.ts";

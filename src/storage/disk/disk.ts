@@ -149,3 +149,6 @@ export interface Disk {
   /** Takes an advisory lock and leaves the process id in the file; null when another process holds it. */
   lock(path: string): DiskLock | null;
 }
+
+/** 256 kB of zeros, from which the free part of a segment is written. Not to be changed. */
+export const zeros = Buffer.alloc(256 * 1024);

@@ -36,9 +36,9 @@ import {
   type DiskLock,
   type SyncEnded,
   unlessMissing,
+  zeros,
 } from "./disk.ts";
 import { lockFile, readFully } from "./system-calls.ts";
-import { zeros } from "./zeros.ts";
 
 /** Files are private to the user who runs the server. */
 const fileMode = 0o600;

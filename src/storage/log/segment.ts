@@ -23,12 +23,11 @@ import { assert } from "../../base/assert.ts";
 import { firstWhere } from "../../base/binary-search.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Entry, LogIndex } from "../../raft/types.ts";
-import type { DiskFile } from "../disk/disk.ts";
+import { type DiskFile, zeros } from "../disk/disk.ts";
 import { newerFormat, rejoinAdvice, StorageError } from "../errors.ts";
 import { checkOwner, type Owner, readOwner, writeOwner } from "../owner.ts";
 import { type ChainPoint, chainPointAt } from "./record.ts";
 import { getUint53, setUint53 } from "../uint53.ts";
-import { zeros } from "../disk/zeros.ts";
 
 export const segmentHeaderBytes = 128;
 /** Offsets are kept in 32 bits, and one mapping should stay in proportion. */

@@ -3,8 +3,7 @@
 // would stall for seconds. Until it has the name of a segment (segment-naming.ts) it holds nothing durable, so a spare that is found at
 // startup is deleted.
 
-import type { Disk, DiskError, DiskFile, SyncEnded } from "../disk/disk.ts";
-import { zeros } from "../disk/zeros.ts";
+import { type Disk, type DiskError, type DiskFile, type SyncEnded, zeros } from "../disk/disk.ts";
 
 export const spareName: string = "spare";
 

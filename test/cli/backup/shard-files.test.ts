@@ -12,7 +12,7 @@ import { DefinitionVersions } from "../../../src/keyspace/definition-versions.ts
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { writeState } from "../../../src/node/snapshots/stored-state.ts";
 import { emptyMembership } from "../../../src/raft/types.ts";
-import { unknownNode } from "../../../src/sharding/state/lost-shard.ts";
+import { unknownNode } from "../../../src/sharding/state/remote-shard.ts";
 import { Shard } from "../../../src/sharding/state/shard.ts";
 import { SystemDisk } from "../../../src/storage/disk/system-disk.ts";
 import { Place } from "../../support/scenario.ts";

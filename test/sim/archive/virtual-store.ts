@@ -2,7 +2,7 @@
 // they fail, before or after they have taken effect. It checks that objects are immutable, and that none is removed that is still needed.
 
 import { Catalog } from "../../../src/archive/catalog.ts";
-import { noKey } from "../../../src/archive/key-ring.ts";
+import { noKey } from "../../../src/archive/envelope.ts";
 import { parseLogName, parseSnapshotName } from "../../../src/archive/object-names.ts";
 import { startTask } from "../../../src/base/task.ts";
 import { StoreError } from "../../../src/object-store/object-store.ts";

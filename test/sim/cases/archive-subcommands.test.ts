@@ -3,7 +3,7 @@
 import { expect, spyOn } from "bun:test";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { type KeyRing, noKey, parseKeyRing } from "../../../src/archive/key-ring.ts";
+import { type KeyRing, noKey, parseKeyRing } from "../../../src/archive/envelope.ts";
 import { lazily } from "../../../src/base/lazily.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { archive } from "../../../src/cli/archive/archive-command.ts";

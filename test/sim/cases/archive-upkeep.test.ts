@@ -1,7 +1,7 @@
 // What nodes do for their archive beside uploading the log, and what they report when the store is not as they need it.
 
 import { expect, test } from "bun:test";
-import { noKey, parseKeyRing } from "../../../src/archive/key-ring.ts";
+import { noKey, parseKeyRing } from "../../../src/archive/envelope.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
 import { changeSnapshot } from "../../support/changed-snapshot.ts";

@@ -10,7 +10,7 @@ import { integerReply } from "../../../engine/slots/encoded-replies.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import { blockedGuard, type WatchedKey } from "../../../engine/transactions/watch-tokens.ts";
 import type { ShardId } from "../../state/slot-table.ts";
-import { reservationId } from "../../state/transaction-ids.ts";
+import { reservationId } from "../../state/transactions.ts";
 import { idDigits } from "./rounds.ts";
 import { rulesOfAllShards, type Session, timeoutAtOf } from "./session.ts";
 

@@ -43,9 +43,8 @@ import type { Blocking } from "./blocked-places.ts";
 import { runBlocking } from "./blocking.ts";
 import { timeoutAtOf, type Session, type SessionClient } from "./session.ts";
 import type { ShardCalls } from "../shard-calls.ts";
-import { runSort } from "./sorting.ts";
 import type { CrossShardCounts } from "./status.ts";
-import { runTransaction } from "./transaction.ts";
+import { runSort, runTransaction } from "./transaction.ts";
 
 export interface CoordinatorOptions extends Pick<
   ShardEnvironment,

@@ -15,9 +15,8 @@ import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { renewCommand } from "../../entries/cross-shard/decisions.ts";
 import { prepareCommand } from "../../entries/cross-shard/prepare.ts";
 import { type Footprint, LockSet } from "../../state/lock-set.ts";
-import { roundOf } from "../../state/transaction-ids.ts";
-import type { Transactions } from "../../state/transactions.ts";
 import type { Request } from "../../../node/requests/request.ts";
+import { roundOf, type Transactions } from "../../state/transactions.ts";
 import type { ShardEnvironment } from "../member.ts";
 import type { LockWaits } from "./status.ts";
 

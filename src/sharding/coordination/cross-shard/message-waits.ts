@@ -4,14 +4,10 @@
 import { validateArgs } from "../../entries/cross-shard/reads.ts";
 import { relayedCommand } from "../../entries/spreading.ts";
 import type { ShardId } from "../../state/slot-table.ts";
-import type { ShardEnvironment, ShardMember } from "../member.ts";
+import type { CoordinationOptions } from "../member.ts";
 import { timeoutAtOf } from "./session.ts";
-import type { ShardCalls } from "../shard-calls.ts";
 
-export interface MessageWaitsOptions extends Pick<ShardEnvironment, "clock" | "config"> {
-  readonly member: Pick<ShardMember, "catchUp" | "replica">;
-  readonly calls: ShardCalls;
-}
+export type MessageWaitsOptions = CoordinationOptions<"clock" | "config", "catchUp" | "replica">;
 
 /** Each `done` is called once in a later turn, also if a shard does not answer. */
 export class MessageWaits {

@@ -10,19 +10,19 @@ import {
   readOutcome,
   resolveArgs,
 } from "../../entries/cross-shard/messages.ts";
-import { finalSuccessorOf } from "../../state/lost-shard.ts";
+import { finalSuccessorOf } from "../../state/remote-shard.ts";
 import type { Shard } from "../../state/shard.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import type { Decision, PreparedPart } from "../../state/transactions.ts";
-import type { ShardEnvironment, ShardMember } from "../member.ts";
+import type { CoordinationOptions } from "../member.ts";
+import type { ShardReply } from "../shard-calls.ts";
 import { decoded, timeoutAtOf } from "./session.ts";
-import type { ShardCalls, ShardReply } from "../shard-calls.ts";
 import type { Unresolved } from "./status.ts";
 
-export interface ResolverOptions extends Pick<ShardEnvironment, "clock" | "config" | "logger"> {
-  readonly member: Pick<ShardMember, "disposition" | "replica" | "wake">;
-  readonly calls: ShardCalls;
-}
+export type ResolverOptions = CoordinationOptions<
+  "clock" | "config" | "logger",
+  "disposition" | "replica" | "wake"
+>;
 
 const pollIntervalMs = 20;
 const busyMax = 64;

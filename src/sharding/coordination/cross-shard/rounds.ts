@@ -7,7 +7,7 @@ import { idOfKey } from "../../../engine/slots/footprint.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import type { Needs } from "../../entries/cross-shard/messages.ts";
 import type { ShardId } from "../../state/slot-table.ts";
-import { roundId } from "../../state/transaction-ids.ts";
+import { roundId } from "../../state/transactions.ts";
 import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
 import { abortOn, type Session } from "./session.ts";
 

@@ -1,14 +1,23 @@
 // Runs a transaction on whichever shards have its keys, attempt after attempt: a client never sees a retry. Only the time in which a shard
 // is unavailable counts towards `leader-wait-timeout`, and not the time in which other transactions have the locks.
 
-import { goesThroughLog } from "../../../engine/command.ts";
 import type { Task } from "../../../base/task.ts";
-import { elementsIn, errorReply, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
-import { type FoundCall, isScript, namedKeysOf } from "../../../engine/slots/footprint.ts";
+import { readSortOptions } from "../../../commands/keys/sort-options.ts";
+import { tokenArgs, tokensIn } from "../../../commands/transactions/watched-keys.ts";
+import { goesThroughLog } from "../../../engine/command.ts";
+import {
+  elementsIn,
+  errorReply,
+  isErrorReply,
+  isNilReply,
+  textsIn,
+} from "../../../engine/slots/encoded-replies.ts";
+import { type FoundCall, foundCalls, isScript, namedKeysOf } from "../../../engine/slots/footprint.ts";
 import { keysLackedBy, prefixToPin } from "../../../engine/slots/missing-keys.ts";
 import { keysTakenBy } from "../../../engine/slots/reserved-keys.ts";
 import { type InnerCall, transactionArgs } from "../../../engine/transactions/codec.ts";
 import { pinGuard } from "../../../engine/transactions/watch-tokens.ts";
+import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import {
   type CrossShardTransaction,
   pinnedDatabaseOf,
@@ -18,7 +27,6 @@ import {
 } from "../../entries/cross-shard/plan.ts";
 import { keysOf } from "../../../engine/keys-of.ts";
 import { mayReachOtherKeys } from "../../../engine/slots/attempts.ts";
-import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errorFor } from "../../../resp/errors.ts";
 import { validateArgs } from "../../entries/cross-shard/reads.ts";
 import { LockSet } from "../../state/lock-set.ts";
@@ -28,8 +36,8 @@ import type { Queued } from "./conflict-queue.ts";
 import { awaitSlotOwners } from "./gossip-waits.ts";
 import { Rounds, roundsMax } from "./rounds.ts";
 import { provideScripts } from "./scripts.ts";
-import { ask, timeoutAtOf, pause, rulesOfAllShards, type Session } from "./session.ts";
 import { isTransient, isUnknownOutcome } from "../shard-calls.ts";
+import { ask, pause, rulesOfAllShards, type Session, timeoutAtOf } from "./session.ts";
 import { batchMemberOf, runBatch } from "./transaction-batches.ts";
 import { Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
@@ -248,4 +256,36 @@ function withoutValues({ command, args, dbIndex }: FoundCall): InnerCall {
     return { args, dbIndex };
   const keys = new Set(keysOf(command, args));
   return { dbIndex, args: args.map((arg, at) => (keys.has(at) ? arg : arg.slice(0, checkedBytesMax))) };
+}
+
+/**
+ * SORT with BY or GET patterns, whose keys may be on any shard. It finds them in rounds, like a script. Below feature level 16 the elements
+ * are read first, which tells those keys. Then the command runs as a transaction on all of them, unless the sorted key has changed in between.
+ * Returns the encoded reply of SORT or SORT_RO.
+ */
+export function* runSort(session: Session, call: FoundCall): Task<string> {
+  const { command, args, dbIndex } = call;
+  const options = readSortOptions(args, command.flags.includes("write"));
+  if (typeof options === "string") return errorReply(options);
+  if (rulesOfAllShards(session).rollsBackScripts)
+    return onlyReplyIn(yield* runTransaction(session, { watched: [], calls: [call], undeclaredKeys: [] }));
+  const patterns = [options.by, ...options.get].filter((pattern) => pattern?.kind === "key");
+  const key = args[1]!;
+  const reads = foundCalls(session.commands, [
+    { dbIndex, args: tokenArgs(session.keyspace(), dbIndex, [key]) },
+    { dbIndex, args: ["sort_ro", key, "by", "nosort"] },
+  ]);
+  for (const untilMs = timeoutAtOf(session); session.clock.monotonicMs() < untilMs;) {
+    const found = yield* runTransaction(session, { watched: [], calls: reads }, [call]);
+    if (isErrorReply(found)) return found;
+    const [tokens = "", elements = ""] = elementsIn(found);
+    if (isErrorReply(elements)) return elements;
+    const watched = [{ dbIndex, key, token: tokensIn(tokens)?.[0] ?? "" }];
+    const undeclaredKeys = textsIn(elements).flatMap((element) =>
+      patterns.map(({ before, after }) => ({ dbIndex, key: before + element + after })),
+    );
+    const reply = yield* runTransaction(session, { watched, calls: [call], undeclaredKeys });
+    if (!isNilReply(reply)) return onlyReplyIn(reply);
+  }
+  return errorReply(crossShardErrors.sortedKeyChanges);
 }

@@ -8,10 +8,9 @@ import type { TextReader } from "../../../engine/slots/text-lists.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { errors } from "../../../resp/errors.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
-import { finalSuccessorOf } from "../../state/lost-shard.ts";
+import { finalSuccessorOf } from "../../state/remote-shard.ts";
 import type { Shard } from "../../state/shard.ts";
-import { isReservation } from "../../state/transaction-ids.ts";
-import type { Decision, PreparedPart } from "../../state/transactions.ts";
+import { type Decision, isReservation, type PreparedPart } from "../../state/transactions.ts";
 import { type GatheredResult, GatheredRound, runGathered } from "./gathered-runs.ts";
 import {
   type Commit,

@@ -15,7 +15,6 @@ import type { Footprint } from "../../state/lock-set.ts";
 import { slotOfKey } from "../../state/pins.ts";
 import { levelOfShard } from "../../state/remote-levels.ts";
 import type { ShardId } from "../../state/slot-table.ts";
-import { roundOf } from "../../state/transaction-ids.ts";
 import { hasHiddenKeys } from "../../../engine/keys-of.ts";
 import {
   type FoundCall,
@@ -24,6 +23,7 @@ import {
   namedKeysOf,
   readsByPattern,
 } from "../../../engine/slots/footprint.ts";
+import { roundOf } from "../../state/transactions.ts";
 import type { Ending, Gathered } from "./messages.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import {

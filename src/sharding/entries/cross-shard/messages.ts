@@ -19,8 +19,8 @@ import type { InnerCall } from "../../../engine/transactions/codec.ts";
 import type { WatchedKey } from "../../../engine/transactions/watch-tokens.ts";
 import type { KeyEvents } from "../../../keyspace/feeds/feed.ts";
 import type { ShardId } from "../../state/slot-table.ts";
-import { roundOf } from "../../state/transaction-ids.ts";
 import { type NamedKey, type TextReader, TextWriter } from "../../../engine/slots/text-lists.ts";
+import { roundOf } from "../../state/transactions.ts";
 
 /** The command that waits in order to reserve a key (commands/waiting/reservations.ts). */
 export const reserveName = "raft.reserve";

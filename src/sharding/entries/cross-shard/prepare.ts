@@ -10,13 +10,12 @@ import { noReply } from "../../../resp/no-reply.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
 import { levelOfShard } from "../../state/remote-levels.ts";
 import type { Shard } from "../../state/shard.ts";
-import { roundOf, startMsOf } from "../../state/transaction-ids.ts";
-import { transactionAgeMsMax } from "../../state/transactions.ts";
 import { HashValue } from "../../../values/hash/hash-value.ts";
 import { dataCommand } from "../../../engine/command.ts";
 import type { DataContext } from "../../../engine/context.ts";
 import { foundCalls, lockedNamesOf, namedKeysOf } from "../../../engine/slots/footprint.ts";
 import { keysTakenByCall } from "../../../engine/slots/reserved-keys.ts";
+import { roundOf, startMsOf, transactionAgeMsMax } from "../../state/transactions.ts";
 import { listKeys } from "./listing.ts";
 import {
   type Needs,

@@ -4,13 +4,11 @@
 
 import { rulesAt } from "../../../base/level-rules.ts";
 import type { DataContext } from "../../../engine/context.ts";
-import { mayReachOtherKeys, type Obstacle } from "../../../engine/slots/attempts.ts";
+import { mayReachOtherKeys, type Obstacle, type PartScope } from "../../../engine/slots/attempts.ts";
 import { foundCalls } from "../../../engine/slots/footprint.ts";
-import type { PartScope } from "../../../engine/slots/part-scope.ts";
 import { TextReader } from "../../../engine/slots/text-lists.ts";
 import type { Caller } from "../../../keyspace/waiters.ts";
-import { roundOf } from "../../state/transaction-ids.ts";
-import type { PreparedPart } from "../../state/transactions.ts";
+import { type PreparedPart, roundOf } from "../../state/transactions.ts";
 import { hasPatternKeys } from "./gathering.ts";
 import { type Ending, type Needs, type PartCalls, readPartCalls } from "./messages.ts";
 import { runCalls } from "./parts.ts";

@@ -1,4 +1,7 @@
-// Why the data of a running Redis could not be had, in words that say what to do.
+// The errors of an import from a running server. Their messages say what to do.
+
+import type { Address } from "../../config/option.ts";
+import { formatAddress } from "../../config/parse-value.ts";
 
 export type RedisSourceErrorCode =
   /** No connection came about. */
@@ -22,6 +25,11 @@ export class RedisSourceError extends Error {
   constructor(code: RedisSourceErrorCode, message: string) {
     super(message);
     this.code = code;
+  }
+
+  /** The same error, naming its server. */
+  at(address: Address): RedisSourceError {
+    return new RedisSourceError(this.code, `${formatAddress(address)}: ${this.message}`);
   }
 }
 
@@ -59,3 +67,14 @@ export function strangeAnswer(command: string, text: string): RedisSourceError {
     `it answered ${command} with '${printable}', which is not a valid Redis reply`,
   );
 }
+
+/** The message says what to do. The imported data stay, and the next import continues from there or starts over by itself. */
+export class FollowError extends Error {
+  override readonly name = "FollowError";
+}
+
+/** Another import has replaced this one, or has ended the live import. */
+export class TakenOverError extends FollowError {}
+
+/** What was imported cannot be continued: all data have to be loaded again. The message says why. */
+export class StartOverError extends FollowError {}

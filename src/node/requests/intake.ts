@@ -40,7 +40,7 @@ export class Intake {
   #needsClock = false;
   #reads: Request[] = [];
   /** The requesters whose writes under way end with a sequence of returnable ones, and the one whose sequence is the newest of the batch. */
-  readonly #inSequence = new WeakSet<Requester>();
+  #inSequence: WeakSet<Requester> | null = null;
   #openSequence: Requester | null = null;
 
   /** Nothing waits to be proposed. */
@@ -65,7 +65,7 @@ export class Intake {
 
   /** Whether the requester has returnable writes under way, and if so, whether its next command can still join them in their batch. */
   sequenceOf(requester: Requester): "none" | "open" | "closed" {
-    if (!this.#inSequence.has(requester)) return "none";
+    if (this.#inSequence?.has(requester) !== true) return "none";
     if (requester.pendingWrites > 0) return this.#openSequence === requester ? "open" : "closed";
     this.#inSequence.delete(requester);
     return "none";
@@ -79,7 +79,8 @@ export class Intake {
     if (this.#builder.sizeBytes >= batchBytesMax || this.#builder.count >= batchCommandsMax)
       this.#beginNextBatch();
     this.#builder.add(request);
-    if (request.returnable === "first") this.#inSequence.add((this.#openSequence = requester));
+    if (request.returnable === "first")
+      (this.#inSequence ??= new WeakSet()).add((this.#openSequence = requester));
     this.#batch.push(request);
     return true;
   }

@@ -55,6 +55,7 @@ interface ExecuteOptions {
   readonly untilMs?: number;
 }
 
+/** One for each replica. */
 export class Reads {
   readonly #raft: Raft;
   readonly #clock: Clock;

@@ -10,42 +10,40 @@ import { countsElements, deleteElements } from "../elements.ts";
 import { findCollection, keepCollection, readCollection, valueOrNew } from "../typed-entry.ts";
 import { changesElements, findsElements, setsFields } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
+import { commandFamily } from "../family.ts";
 
-const hset = dataCommand({
-  name: "hset",
-  summary: "Sets fields of a hash to values and returns how many of them are new.",
-  since: "2.0.0",
-  history: [["4.0.0", "Takes several fields and values."]],
-  group: "hash",
-  complexity: "O(N) with N fields to set",
-  flags: ["write", "denyoom", "fast"],
-  effects: "as-called",
-  work: setsFields,
-  keys: ["RW update"],
-  syntax: "key data=<field value>...",
-  ...onBytes((context, args) => {
-    const added = setFields(context, args, "hset");
-    if (added !== null) context.reply.integer(added);
-  }),
-});
-
-const hmset = dataCommand({
-  name: "hmset",
-  event: "hset",
-  summary: "Sets fields of a hash to values.",
-  since: "2.0.0",
-  deprecated: { since: "4.0.0", replacedBy: "`HSET` with several fields and values" },
-  group: "hash",
-  complexity: "O(N) with N fields to set",
-  flags: ["write", "denyoom", "fast"],
-  effects: "as-called",
-  work: setsFields,
-  keys: ["RW update"],
-  syntax: "key data=<field value>...",
-  ...onBytes((context, args) => {
-    if (setFields(context, args, "hmset") !== null) context.reply.ok();
-  }),
-});
+const fieldSetters = commandFamily(
+  {
+    since: "2.0.0",
+    group: "hash",
+    complexity: "O(N) with N fields to set",
+    flags: ["write", "denyoom", "fast"],
+    effects: "as-called",
+    work: setsFields,
+    keys: ["RW update"],
+    syntax: "key data=<field value>...",
+  },
+  [
+    {
+      name: "hset",
+      summary: "Sets fields of a hash to values and returns how many of them are new.",
+      history: [["4.0.0", "Takes several fields and values."]],
+      ...onBytes((context, args) => {
+        const added = setFields(context, args, "hset");
+        if (added !== null) context.reply.integer(added);
+      }),
+    },
+    {
+      name: "hmset",
+      event: "hset",
+      summary: "Sets fields of a hash to values.",
+      deprecated: { since: "4.0.0", replacedBy: "`HSET` with several fields and values" },
+      ...onBytes((context, args) => {
+        if (setFields(context, args, "hmset") !== null) context.reply.ok();
+      }),
+    },
+  ],
+);
 
 const hsetnx = dataCommand({
   name: "hsetnx",
@@ -164,8 +162,7 @@ const hstrlen = dataCommand({
 });
 
 export const hashFieldCommands: readonly Command[] = [
-  hset,
-  hmset,
+  ...fieldSetters,
   hsetnx,
   hget,
   hmget,

@@ -13,73 +13,62 @@ import { readCollection } from "../typed-entry.ts";
 import { picksElements } from "../costs/elements.ts";
 import { scansElements } from "../costs/scans.ts";
 import { plain } from "../../engine/limits/work.ts";
+import { commandFamily } from "../family.ts";
 
-const hgetall = dataCommand({
-  name: "hgetall",
-  summary: "Returns all fields of a hash with their values.",
-  since: "2.0.0",
-  group: "hash",
-  complexity: "O(N) with N fields of the hash",
-  flags: ["readonly"],
-  work: plain,
-  keys: ["RO access"],
-  syntax: "key",
-  tips: ["nondeterministic_output_order"],
-  ...onBytes((context, args) => {
-    const { reply } = context;
-    const entry = readCollection(context, args[1] ?? "", HashValue);
-    if (entry === null) return;
-    reply.map(entry?.value.size ?? 0);
-    if (entry === undefined) return;
-    const hash = entry.value;
-    for (let at = hash.first(); at >= 0; at = hash.next(at)) {
-      hash.writeField(at, reply);
-      hash.writeValue(at, reply);
-    }
-  }),
-});
-
-const hkeys = dataCommand({
-  name: "hkeys",
-  summary: "Returns the names of all fields of a hash.",
-  since: "2.0.0",
-  group: "hash",
-  complexity: "O(N) with N fields of the hash",
-  flags: ["readonly"],
-  work: plain,
-  keys: ["RO access"],
-  syntax: "key",
-  tips: ["nondeterministic_output_order"],
-  run(context, args) {
-    const entry = readCollection(context, args[1] ?? "", HashValue);
-    if (entry === null) return;
-    context.reply.array(entry?.value.size ?? 0);
-    if (entry === undefined) return;
-    const hash = entry.value;
-    for (let at = hash.first(); at >= 0; at = hash.next(at)) hash.writeField(at, context.reply);
+const listings = commandFamily(
+  {
+    since: "2.0.0",
+    group: "hash",
+    complexity: "O(N) with N fields of the hash",
+    flags: ["readonly"],
+    work: plain,
+    keys: ["RO access"],
+    syntax: "key",
+    tips: ["nondeterministic_output_order"],
   },
-});
-
-const hvals = dataCommand({
-  name: "hvals",
-  summary: "Returns the values of all fields of a hash.",
-  since: "2.0.0",
-  group: "hash",
-  complexity: "O(N) with N fields of the hash",
-  flags: ["readonly"],
-  work: plain,
-  keys: ["RO access"],
-  syntax: "key",
-  tips: ["nondeterministic_output_order"],
-  run(context, args) {
-    const entry = readCollection(context, args[1] ?? "", HashValue);
-    if (entry === null) return;
-    context.reply.array(entry?.value.size ?? 0);
-    if (entry === undefined) return;
-    const hash = entry.value;
-    for (let at = hash.first(); at >= 0; at = hash.next(at)) hash.writeValue(at, context.reply);
-  },
-});
+  [
+    {
+      name: "hgetall",
+      summary: "Returns all fields of a hash with their values.",
+      ...onBytes((context, args) => {
+        const { reply } = context;
+        const entry = readCollection(context, args[1] ?? "", HashValue);
+        if (entry === null) return;
+        reply.map(entry?.value.size ?? 0);
+        if (entry === undefined) return;
+        const hash = entry.value;
+        for (let at = hash.first(); at >= 0; at = hash.next(at)) {
+          hash.writeField(at, reply);
+          hash.writeValue(at, reply);
+        }
+      }),
+    },
+    {
+      name: "hkeys",
+      summary: "Returns the names of all fields of a hash.",
+      run(context, args) {
+        const entry = readCollection(context, args[1] ?? "", HashValue);
+        if (entry === null) return;
+        context.reply.array(entry?.value.size ?? 0);
+        if (entry === undefined) return;
+        const hash = entry.value;
+        for (let at = hash.first(); at >= 0; at = hash.next(at)) hash.writeField(at, context.reply);
+      },
+    },
+    {
+      name: "hvals",
+      summary: "Returns the values of all fields of a hash.",
+      run(context, args) {
+        const entry = readCollection(context, args[1] ?? "", HashValue);
+        if (entry === null) return;
+        context.reply.array(entry?.value.size ?? 0);
+        if (entry === undefined) return;
+        const hash = entry.value;
+        for (let at = hash.first(); at >= 0; at = hash.next(at)) hash.writeValue(at, context.reply);
+      },
+    },
+  ],
+);
 
 const hscan = dataCommand({
   name: "hscan",
@@ -117,7 +106,7 @@ const hrandfield = dataCommand({
   },
 });
 
-export const hashListingCommands: readonly Command[] = [hgetall, hkeys, hvals, hscan, hrandfield];
+export const hashListingCommands: readonly Command[] = [...listings, hscan, hrandfield];
 
 const walkedFields: WalkedElements<HashValue> = {
   type: HashValue,

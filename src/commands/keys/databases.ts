@@ -11,61 +11,56 @@ import { emptiesDatabase, emptiesDatabases } from "../costs/values.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { firstErrorOrFirst, onEveryShard } from "../../engine/slots/splits.ts";
 import { dropIndexesByFlush } from "../search/definition-changes.ts";
+import { commandFamily } from "../family.ts";
 
 const flushHistory: CommandFacts["history"] = [
   ["4.0.0", "Takes `ASYNC`."],
   ["6.2.0", "Takes `SYNC`."],
 ];
 
-const flushall = dataCommand({
-  name: "flushall",
-  usesAllKeys: "shard",
-  summary: "Deletes all keys of all databases.",
-  since: "1.0.0",
-  history: flushHistory,
-  group: "server",
-  flags: ["write"],
-  effects: "as-called",
-  work: emptiesDatabases,
-  categories: ["keyspace", "dangerous"],
-  syntax: "flush-type=[ASYNC@4.0.0 | SYNC@6.2.0]",
-  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  split: onEveryShard(firstErrorOrFirst),
-  coversOneShard: unlessSpanning,
-  changesUnnamedKeys: () => true,
-  run(context, args) {
-    if (!isFlush(args)) return context.reply.error(errors.syntax);
-    context.keyspace.clear();
-    dropIndexesByFlush(context);
-    if (context.isForScript) for (const db of context.keyspace.databases) freeFlushed(db);
-    context.reply.ok();
+const flushes = commandFamily(
+  {
+    since: "1.0.0",
+    history: flushHistory,
+    group: "server",
+    flags: ["write"],
+    effects: "as-called",
+    categories: ["keyspace", "dangerous"],
+    syntax: "flush-type=[ASYNC@4.0.0 | SYNC@6.2.0]",
+    tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+    split: onEveryShard(firstErrorOrFirst),
+    coversOneShard: unlessSpanning,
+    changesUnnamedKeys: () => true,
   },
-});
-
-const flushdb = dataCommand({
-  name: "flushdb",
-  usesAllKeys: "database",
-  summary: "Deletes all keys of the selected database.",
-  since: "1.0.0",
-  history: flushHistory,
-  group: "server",
-  flags: ["write"],
-  effects: "as-called",
-  work: emptiesDatabase,
-  categories: ["keyspace", "dangerous"],
-  syntax: "flush-type=[ASYNC@4.0.0 | SYNC@6.2.0]",
-  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  split: onEveryShard(firstErrorOrFirst),
-  coversOneShard: unlessSpanning,
-  changesUnnamedKeys: () => true,
-  run(context, args) {
-    if (!isFlush(args)) return context.reply.error(errors.syntax);
-    context.db.clear();
-    if (context.dbIndex === 0) dropIndexesByFlush(context);
-    if (context.isForScript) freeFlushed(context.db);
-    context.reply.ok();
-  },
-});
+  [
+    {
+      name: "flushall",
+      usesAllKeys: "shard",
+      summary: "Deletes all keys of all databases.",
+      work: emptiesDatabases,
+      run(context, args) {
+        if (!isFlush(args)) return context.reply.error(errors.syntax);
+        context.keyspace.clear();
+        dropIndexesByFlush(context);
+        if (context.isForScript) for (const db of context.keyspace.databases) freeFlushed(db);
+        context.reply.ok();
+      },
+    },
+    {
+      name: "flushdb",
+      usesAllKeys: "database",
+      summary: "Deletes all keys of the selected database.",
+      work: emptiesDatabase,
+      run(context, args) {
+        if (!isFlush(args)) return context.reply.error(errors.syntax);
+        context.db.clear();
+        if (context.dbIndex === 0) dropIndexesByFlush(context);
+        if (context.isForScript) freeFlushed(context.db);
+        context.reply.ok();
+      },
+    },
+  ],
+);
 
 const swapdb = dataCommand({
   name: "swapdb",
@@ -97,7 +92,7 @@ const swapdb = dataCommand({
   },
 });
 
-export const databaseCommands: readonly Command[] = [flushall, flushdb, swapdb];
+export const databaseCommands: readonly Command[] = [...flushes, swapdb];
 
 /** Flushed keys are freed between log entries, so a script that flushes in a loop would keep them all. */
 function freeFlushed(db: Database): void {

@@ -13,72 +13,52 @@ import { changesKeys } from "../costs/values.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { addExpiry } from "../../engine/effects/rewrites.ts";
 import { keywordTable } from "../keywords.ts";
+import { commandFamily } from "../family.ts";
 
 const conditionHistory: CommandFacts["history"] = [["7.0.0", "Takes `NX`, `XX`, `GT` and `LT`."]];
 
-const expire = dataCommand({
-  name: "expire",
-  summary: "Lets a key expire a number of seconds from now.",
-  since: "1.0.0",
-  history: conditionHistory,
-  group: "generic",
-  complexity: "O(log N) with N volatile keys",
-  flags: ["write", "fast"],
-  effects: addExpiry,
-  work: changesKeys,
-  ignoresValues: true,
-  keys: ["RW update"],
-  syntax: "key seconds:int condition=[NX | XX | GT | LT]@7.0.0",
-  ...onBytes((context, args) => expireKey(context, args, "ex", "expire")),
-});
-
-const pexpire = dataCommand({
-  name: "pexpire",
-  summary: "Lets a key expire a number of milliseconds from now.",
-  since: "2.6.0",
-  history: conditionHistory,
-  group: "generic",
-  complexity: "O(log N) with N volatile keys",
-  flags: ["write", "fast"],
-  effects: addExpiry,
-  work: changesKeys,
-  ignoresValues: true,
-  keys: ["RW update"],
-  syntax: "key milliseconds:int condition=[NX | XX | GT | LT]@7.0.0",
-  ...onBytes((context, args) => expireKey(context, args, "px", "pexpire")),
-});
-
-const expireat = dataCommand({
-  name: "expireat",
-  summary: "Lets a key expire at a Unix time in seconds.",
-  since: "1.2.0",
-  history: conditionHistory,
-  group: "generic",
-  complexity: "O(log N) with N volatile keys",
-  flags: ["write", "fast"],
-  effects: addExpiry,
-  work: changesKeys,
-  ignoresValues: true,
-  keys: ["RW update"],
-  syntax: "key unix-time-seconds:unix-time condition=[NX | XX | GT | LT]@7.0.0",
-  ...onBytes((context, args) => expireKey(context, args, "exat", "expireat")),
-});
-
-const pexpireat = dataCommand({
-  name: "pexpireat",
-  summary: "Lets a key expire at a Unix time in milliseconds.",
-  since: "2.6.0",
-  history: conditionHistory,
-  group: "generic",
-  complexity: "O(log N) with N volatile keys",
-  flags: ["write", "fast"],
-  effects: addExpiry,
-  work: changesKeys,
-  ignoresValues: true,
-  keys: ["RW update"],
-  syntax: "key unix-time-milliseconds:unix-time condition=[NX | XX | GT | LT]@7.0.0",
-  ...onBytes((context, args) => expireKey(context, args, "pxat", "pexpireat")),
-});
+const expirySetters = commandFamily(
+  {
+    history: conditionHistory,
+    group: "generic",
+    complexity: "O(log N) with N volatile keys",
+    flags: ["write", "fast"],
+    effects: addExpiry,
+    work: changesKeys,
+    ignoresValues: true,
+    keys: ["RW update"],
+  },
+  [
+    {
+      name: "expire",
+      summary: "Lets a key expire a number of seconds from now.",
+      since: "1.0.0",
+      syntax: "key seconds:int condition=[NX | XX | GT | LT]@7.0.0",
+      ...onBytes((context, args) => expireKey(context, args, "ex", "expire")),
+    },
+    {
+      name: "pexpire",
+      summary: "Lets a key expire a number of milliseconds from now.",
+      since: "2.6.0",
+      syntax: "key milliseconds:int condition=[NX | XX | GT | LT]@7.0.0",
+      ...onBytes((context, args) => expireKey(context, args, "px", "pexpire")),
+    },
+    {
+      name: "expireat",
+      summary: "Lets a key expire at a Unix time in seconds.",
+      since: "1.2.0",
+      syntax: "key unix-time-seconds:unix-time condition=[NX | XX | GT | LT]@7.0.0",
+      ...onBytes((context, args) => expireKey(context, args, "exat", "expireat")),
+    },
+    {
+      name: "pexpireat",
+      summary: "Lets a key expire at a Unix time in milliseconds.",
+      since: "2.6.0",
+      syntax: "key unix-time-milliseconds:unix-time condition=[NX | XX | GT | LT]@7.0.0",
+      ...onBytes((context, args) => expireKey(context, args, "pxat", "pexpireat")),
+    },
+  ],
+);
 
 const persist = dataCommand({
   name: "persist",
@@ -100,7 +80,7 @@ const persist = dataCommand({
   }),
 });
 
-export const expiryCommands: readonly Command[] = [expire, pexpire, expireat, pexpireat, persist];
+export const expiryCommands: readonly Command[] = [...expirySetters, persist];
 
 /** The options are bits, so that a call allocates nothing. */
 const conditionBits = { nx: 1, xx: 2, gt: 4, lt: 8 } as const;

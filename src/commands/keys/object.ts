@@ -4,85 +4,71 @@
 import { encodingOf, referenceCount } from "../../values/value.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { errors } from "../../resp/errors.ts";
-import { type Command, containerCommand, dataCommand } from "../../engine/command.ts";
+import { type Command, containerCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
 import { plain } from "../../engine/limits/work.ts";
+import { commandFamily } from "../family.ts";
 
-const encoding = dataCommand({
-  name: "object|encoding",
-  summary: "Returns the encoding that Redis would give the value of a key.",
-  since: "2.2.3",
-  group: "generic",
-  flags: ["readonly"],
-  work: plain,
-  keys: ["RO"],
-  syntax: "key",
-  tips: ["nondeterministic_output"],
-  run(context, args) {
-    const entry = lookUp(context, args);
-    if (entry !== undefined) context.reply.bulk(encodingOf(entry));
+const inspections = commandFamily(
+  {
+    group: "generic",
+    flags: ["readonly"],
+    work: plain,
+    keys: ["RO"],
+    syntax: "key",
+    tips: ["nondeterministic_output"],
   },
-});
-
-const freq = dataCommand({
-  name: "object|freq",
-  summary: "Returns how often a key is accessed on the node that answers, on a logarithmic scale to 255.",
-  since: "4.0.0",
-  group: "generic",
-  flags: ["readonly"],
-  work: plain,
-  ignoresValues: true,
-  keys: ["RO"],
-  syntax: "key",
-  tips: ["nondeterministic_output"],
-  // Each node knows only of its own reads.
-  differsBetweenNodes: () => true,
-  run(context, args) {
-    const { frequency } = context.keyspace;
-    const entry = lookUp(context, args);
-    if (entry === undefined) return;
-    if (frequency === null) context.reply.error(errors.objectNoFrequency);
-    else context.reply.integer(frequency.at(entry.accessedMs, context.nowMs));
-  },
-});
-
-const idletime = dataCommand({
-  name: "object|idletime",
-  summary: "Returns the seconds since a key was last accessed on the node that answers.",
-  since: "2.2.3",
-  group: "generic",
-  flags: ["readonly"],
-  work: plain,
-  ignoresValues: true,
-  keys: ["RO"],
-  syntax: "key",
-  tips: ["nondeterministic_output"],
-  // Each node knows only of its own reads.
-  differsBetweenNodes: () => true,
-  run(context, args) {
-    const entry = lookUp(context, args);
-    if (entry === undefined) return;
-    if (context.keyspace.frequency !== null) return context.reply.error(errors.objectNoIdleTime);
-    context.reply.integer(Math.max(0, Math.floor((context.nowMs - entry.accessedMs) / 1000)));
-  },
-});
-
-const refcount = dataCommand({
-  name: "object|refcount",
-  summary: "Returns the reference count that Redis would give the value of a key.",
-  since: "2.2.3",
-  group: "generic",
-  flags: ["readonly"],
-  work: plain,
-  keys: ["RO"],
-  syntax: "key",
-  tips: ["nondeterministic_output"],
-  run(context, args) {
-    const entry = lookUp(context, args);
-    if (entry !== undefined) context.reply.integer(referenceCount(entry));
-  },
-});
+  [
+    {
+      name: "object|encoding",
+      summary: "Returns the encoding that Redis would give the value of a key.",
+      since: "2.2.3",
+      run(context, args) {
+        const entry = lookUp(context, args);
+        if (entry !== undefined) context.reply.bulk(encodingOf(entry));
+      },
+    },
+    {
+      name: "object|freq",
+      summary: "Returns how often a key is accessed on the node that answers, on a logarithmic scale to 255.",
+      since: "4.0.0",
+      ignoresValues: true,
+      // Each node knows only of its own reads.
+      differsBetweenNodes: () => true,
+      run(context, args) {
+        const { frequency } = context.keyspace;
+        const entry = lookUp(context, args);
+        if (entry === undefined) return;
+        if (frequency === null) context.reply.error(errors.objectNoFrequency);
+        else context.reply.integer(frequency.at(entry.accessedMs, context.nowMs));
+      },
+    },
+    {
+      name: "object|idletime",
+      summary: "Returns the seconds since a key was last accessed on the node that answers.",
+      since: "2.2.3",
+      ignoresValues: true,
+      // Each node knows only of its own reads.
+      differsBetweenNodes: () => true,
+      run(context, args) {
+        const entry = lookUp(context, args);
+        if (entry === undefined) return;
+        if (context.keyspace.frequency !== null) return context.reply.error(errors.objectNoIdleTime);
+        context.reply.integer(Math.max(0, Math.floor((context.nowMs - entry.accessedMs) / 1000)));
+      },
+    },
+    {
+      name: "object|refcount",
+      summary: "Returns the reference count that Redis would give the value of a key.",
+      since: "2.2.3",
+      run(context, args) {
+        const entry = lookUp(context, args);
+        if (entry !== undefined) context.reply.integer(referenceCount(entry));
+      },
+    },
+  ],
+);
 
 const help = helpSubcommand({
   container: "object",
@@ -96,7 +82,7 @@ const object = containerCommand({
   summary: "Tells what the value of a key is made of.",
   since: "2.2.3",
   group: "generic",
-  subcommands: [encoding, freq, idletime, refcount, help],
+  subcommands: [...inspections, help],
 });
 
 export const objectCommands: readonly Command[] = [object];

@@ -7,83 +7,76 @@ import { countingKeys } from "../../engine/slots/splits.ts";
 import { changesKeys } from "../costs/values.ts";
 import { valueTypes } from "../../values/table.ts";
 import { plain } from "../../engine/limits/work.ts";
+import { commandFamily } from "../family.ts";
 
-const del = dataCommand({
-  name: "del",
-  summary: "Deletes keys and returns how many there were.",
-  since: "1.0.0",
-  group: "generic",
-  complexity: "O(N) with N keys to delete",
-  flags: ["write"],
-  effects: "as-called",
-  work: changesKeys,
-  keys: ["RM delete"],
-  syntax: "key...",
-  tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
-  split: countingKeys,
-  effectOnKey: (args, at) => ["DEL", args[at]!],
-  ...onBytes(removeKeys),
-});
-
-const unlink = dataCommand({
-  name: "unlink",
-  summary: "Deletes keys as DEL does; here both leave the memory to the garbage collector.",
-  since: "4.0.0",
-  group: "generic",
-  complexity: "O(N) with N keys to delete",
-  flags: ["write", "fast"],
-  effects: "as-called",
-  work: changesKeys,
-  keys: ["RM delete"],
-  syntax: "key...",
-  tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
-  split: countingKeys,
-  effectOnKey: (args, at) => ["DEL", args[at]!],
-  ...onBytes(removeKeys),
-});
-
-const exists = dataCommand({
-  name: "exists",
-  summary: "Returns how many of the keys exist; a key named twice counts twice.",
-  since: "1.0.0",
-  history: [["3.0.3", "Takes several keys."]],
-  group: "generic",
-  complexity: "O(N) with N keys to look up",
-  flags: ["readonly", "fast"],
-  work: plain,
-  ignoresValues: true,
-  keys: ["RO"],
-  syntax: "key...",
-  tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
-  split: countingKeys,
-  ...onBytes((context, args) => {
-    let count = 0;
-    for (let at = 1; at < args.length; at++) if (context.db.inspect(args[at] ?? "") !== undefined) count += 1;
-    context.reply.integer(count);
-  }),
-});
-
-const touch = dataCommand({
-  name: "touch",
-  summary: "Notes an access to keys, for OBJECT IDLETIME, and returns how many exist.",
-  since: "3.2.1",
-  group: "generic",
-  complexity: "O(N) with N keys to look up",
-  flags: ["readonly", "fast"],
-  work: plain,
-  ignoresValues: true,
-  keys: ["RO"],
-  syntax: "key...",
-  tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
-  split: countingKeys,
-  run(context, args) {
-    let count = 0;
-    for (let at = 1; at < args.length; at++) {
-      if (context.db.touch(args[at] ?? "", context.nowMs) !== undefined) count += 1;
-    }
-    context.reply.integer(count);
+const removals = commandFamily(
+  {
+    group: "generic",
+    complexity: "O(N) with N keys to delete",
+    effects: "as-called",
+    work: changesKeys,
+    keys: ["RM delete"],
+    syntax: "key...",
+    tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+    split: countingKeys,
+    effectOnKey: (args, at) => ["DEL", args[at]!],
+    ...onBytes(removeKeys),
   },
-});
+  [
+    {
+      name: "del",
+      summary: "Deletes keys and returns how many there were.",
+      since: "1.0.0",
+      flags: ["write"],
+    },
+    {
+      name: "unlink",
+      summary: "Deletes keys as DEL does; here both leave the memory to the garbage collector.",
+      since: "4.0.0",
+      flags: ["write", "fast"],
+    },
+  ],
+);
+
+const keyCounts = commandFamily(
+  {
+    group: "generic",
+    complexity: "O(N) with N keys to look up",
+    flags: ["readonly", "fast"],
+    work: plain,
+    ignoresValues: true,
+    keys: ["RO"],
+    syntax: "key...",
+    tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+    split: countingKeys,
+  },
+  [
+    {
+      name: "exists",
+      summary: "Returns how many of the keys exist; a key named twice counts twice.",
+      since: "1.0.0",
+      history: [["3.0.3", "Takes several keys."]],
+      ...onBytes((context, args) => {
+        let count = 0;
+        for (let at = 1; at < args.length; at++)
+          if (context.db.inspect(args[at] ?? "") !== undefined) count += 1;
+        context.reply.integer(count);
+      }),
+    },
+    {
+      name: "touch",
+      summary: "Notes an access to keys, for OBJECT IDLETIME, and returns how many exist.",
+      since: "3.2.1",
+      run(context, args) {
+        let count = 0;
+        for (let at = 1; at < args.length; at++) {
+          if (context.db.touch(args[at] ?? "", context.nowMs) !== undefined) count += 1;
+        }
+        context.reply.integer(count);
+      },
+    },
+  ],
+);
 
 const type = dataCommand({
   name: "type",
@@ -101,7 +94,7 @@ const type = dataCommand({
   },
 });
 
-export const presenceCommands: readonly Command[] = [del, unlink, exists, touch, type];
+export const presenceCommands: readonly Command[] = [...removals, ...keyCounts, type];
 
 function removeKeys(context: DataContext, args: Arguments): void {
   let count = 0;

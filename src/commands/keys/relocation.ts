@@ -11,52 +11,51 @@ import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { readDatabaseIndex } from "../database-index.ts";
 import { changesKeys, copiesValue } from "../costs/values.ts";
+import { commandFamily } from "../family.ts";
 
-const rename = dataCommand({
-  name: "rename",
-  summary: "Gives a key another name, in place of the key that had it.",
-  since: "1.0.0",
-  group: "generic",
-  complexity: "O(log N) with N keys in the database",
-  flags: ["write"],
-  effects: "as-called",
-  work: changesKeys,
-  keys: ["RW access delete", "OW update"],
-  syntax: "key newkey:key",
-  stores: "move",
-  run(context, args) {
-    const { db, reply } = context;
-    const entry = db.find(args[1] ?? "");
-    const name = args[2] ?? "";
-    if (entry === undefined) return reply.error(errors.noSuchKey);
-    if (entry.key !== name) moveEntry(entry, { from: db, to: db, name, event: "rename" });
-    reply.ok();
+const renamings = commandFamily(
+  {
+    since: "1.0.0",
+    group: "generic",
+    complexity: "O(log N) with N keys in the database",
+    effects: "as-called",
+    work: changesKeys,
+    syntax: "key newkey:key",
+    stores: "move",
   },
-});
-
-const renamenx = dataCommand({
-  name: "renamenx",
-  summary: "Gives a key another name unless there is a key of that name.",
-  since: "1.0.0",
-  history: [["3.2.0", "Answers 0 instead of an error when both names are the same."]],
-  group: "generic",
-  complexity: "O(log N) with N keys in the database",
-  flags: ["write", "fast"],
-  effects: "as-called",
-  work: changesKeys,
-  keys: ["RW access delete", "OW insert"],
-  syntax: "key newkey:key",
-  stores: "move",
-  run(context, args) {
-    const { db, reply } = context;
-    const entry = db.find(args[1] ?? "");
-    const name = args[2] ?? "";
-    if (entry === undefined) return reply.error(errors.noSuchKey);
-    if (db.find(name) !== undefined) return reply.integer(0);
-    moveEntry(entry, { from: db, to: db, name, event: "rename" });
-    reply.integer(1);
-  },
-});
+  [
+    {
+      name: "rename",
+      summary: "Gives a key another name, in place of the key that had it.",
+      flags: ["write"],
+      keys: ["RW access delete", "OW update"],
+      run(context, args) {
+        const { db, reply } = context;
+        const entry = db.find(args[1] ?? "");
+        const name = args[2] ?? "";
+        if (entry === undefined) return reply.error(errors.noSuchKey);
+        if (entry.key !== name) moveEntry(entry, { from: db, to: db, name, event: "rename" });
+        reply.ok();
+      },
+    },
+    {
+      name: "renamenx",
+      summary: "Gives a key another name unless there is a key of that name.",
+      history: [["3.2.0", "Answers 0 instead of an error when both names are the same."]],
+      flags: ["write", "fast"],
+      keys: ["RW access delete", "OW insert"],
+      run(context, args) {
+        const { db, reply } = context;
+        const entry = db.find(args[1] ?? "");
+        const name = args[2] ?? "";
+        if (entry === undefined) return reply.error(errors.noSuchKey);
+        if (db.find(name) !== undefined) return reply.integer(0);
+        moveEntry(entry, { from: db, to: db, name, event: "rename" });
+        reply.integer(1);
+      },
+    },
+  ],
+);
 
 const copy = dataCommand({
   name: "copy",
@@ -130,7 +129,7 @@ function databaseIn(text: string | undefined, otherwise: number): number {
   return index !== null && index >= 0 && index < databaseCount ? index : otherwise;
 }
 
-export const relocationCommands: readonly Command[] = [rename, renamenx, copy, move];
+export const relocationCommands: readonly Command[] = [...renamings, copy, move];
 
 interface Relocation {
   readonly from: Database;

@@ -2,68 +2,52 @@
 
 import type { ByteString } from "../../base/byte-range.ts";
 import { int64Max } from "../../base/numbers/parse-integer.ts";
-import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
+import { type Command, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { type DeadlineUnit, originMsOf, unitMsOf } from "../deadline.ts";
+import { commandFamily } from "../family.ts";
 
-const ttl = dataCommand({
-  name: "ttl",
-  summary: "Returns the seconds that a key has left to live, rounded.",
-  since: "1.0.0",
-  history: [["2.8.0", "Answers -2 when there is no such key."]],
-  group: "generic",
-  flags: ["readonly", "fast"],
-  work: plain,
-  ignoresValues: true,
-  keys: ["RO access"],
-  syntax: "key",
-  tips: ["nondeterministic_output"],
-  ...onBytes((context, args) => replyDeadline(context, args[1] ?? "", "ex")),
-});
-
-const pttl = dataCommand({
-  name: "pttl",
-  summary: "Returns the milliseconds that a key has left to live.",
-  since: "2.6.0",
-  history: [["2.8.0", "Answers -2 when there is no such key."]],
-  group: "generic",
-  flags: ["readonly", "fast"],
-  work: plain,
-  ignoresValues: true,
-  keys: ["RO access"],
-  syntax: "key",
-  tips: ["nondeterministic_output"],
-  ...onBytes((context, args) => replyDeadline(context, args[1] ?? "", "px")),
-});
-
-const expiretime = dataCommand({
-  name: "expiretime",
-  summary: "Returns the Unix time in seconds, rounded, at which a key expires.",
-  since: "7.0.0",
-  group: "generic",
-  flags: ["readonly", "fast"],
-  work: plain,
-  ignoresValues: true,
-  keys: ["RO access"],
-  syntax: "key",
-  ...onBytes((context, args) => replyDeadline(context, args[1] ?? "", "exat")),
-});
-
-const pexpiretime = dataCommand({
-  name: "pexpiretime",
-  summary: "Returns the Unix time in milliseconds at which a key expires.",
-  since: "7.0.0",
-  group: "generic",
-  flags: ["readonly", "fast"],
-  work: plain,
-  ignoresValues: true,
-  keys: ["RO access"],
-  syntax: "key",
-  ...onBytes((context, args) => replyDeadline(context, args[1] ?? "", "pxat")),
-});
-
-export const timeToLiveCommands: readonly Command[] = [ttl, pttl, expiretime, pexpiretime];
+export const timeToLiveCommands: readonly Command[] = commandFamily(
+  {
+    group: "generic",
+    flags: ["readonly", "fast"],
+    work: plain,
+    ignoresValues: true,
+    keys: ["RO access"],
+    syntax: "key",
+  },
+  [
+    {
+      name: "ttl",
+      summary: "Returns the seconds that a key has left to live, rounded.",
+      since: "1.0.0",
+      history: [["2.8.0", "Answers -2 when there is no such key."]],
+      tips: ["nondeterministic_output"],
+      ...onBytes((context, args) => replyDeadline(context, args[1] ?? "", "ex")),
+    },
+    {
+      name: "pttl",
+      summary: "Returns the milliseconds that a key has left to live.",
+      since: "2.6.0",
+      history: [["2.8.0", "Answers -2 when there is no such key."]],
+      tips: ["nondeterministic_output"],
+      ...onBytes((context, args) => replyDeadline(context, args[1] ?? "", "px")),
+    },
+    {
+      name: "expiretime",
+      summary: "Returns the Unix time in seconds, rounded, at which a key expires.",
+      since: "7.0.0",
+      ...onBytes((context, args) => replyDeadline(context, args[1] ?? "", "exat")),
+    },
+    {
+      name: "pexpiretime",
+      summary: "Returns the Unix time in milliseconds at which a key expires.",
+      since: "7.0.0",
+      ...onBytes((context, args) => replyDeadline(context, args[1] ?? "", "pxat")),
+    },
+  ],
+);
 
 function replyDeadline(context: DataContext, name: ByteString, unit: DeadlineUnit): void {
   const entry = context.db.inspect(name);

@@ -11,41 +11,35 @@ import { type PopArguments, readPopArguments } from "../../engine/pop-arguments.
 import { findCollection, type TypedEntry } from "../typed-entry.ts";
 import { popsElements } from "../costs/lists.ts";
 import { type ListEnd, parseEnd, popEvents, popNames } from "./ends.ts";
+import { commandFamily } from "../family.ts";
 
-const lpop = dataCommand({
-  name: "lpop",
-  summary: "Removes the first element of a list, or the first `count` of them, and returns what it removed.",
-  since: "1.0.0",
-  history: [["6.2.0", "Takes a `count`."]],
-  group: "list",
-  complexity: "O(N) with N elements returned",
-  flags: ["write", "fast"],
-  effects: "as-called",
-  work: popsElements,
-  keys: ["RW access delete"],
-  syntax: "key [count:int]@6.2.0",
-  ...onBytes((context, args) => {
-    pop(context, args, "left");
-  }),
-});
-
-const rpop = dataCommand({
-  name: "rpop",
-  summary:
-    "Removes the last element of a list, or the last `count` of them, and returns what it removed, the last one first.",
-  since: "1.0.0",
-  history: [["6.2.0", "Takes a `count`."]],
-  group: "list",
-  complexity: "O(N) with N elements returned",
-  flags: ["write", "fast"],
-  effects: "as-called",
-  work: popsElements,
-  keys: ["RW access delete"],
-  syntax: "key [count:int]@6.2.0",
-  ...onBytes((context, args) => {
-    pop(context, args, "right");
-  }),
-});
+const singleKeyPops = commandFamily(
+  {
+    since: "1.0.0",
+    history: [["6.2.0", "Takes a `count`."]],
+    group: "list",
+    complexity: "O(N) with N elements returned",
+    flags: ["write", "fast"],
+    effects: "as-called",
+    work: popsElements,
+    keys: ["RW access delete"],
+    syntax: "key [count:int]@6.2.0",
+  },
+  [
+    {
+      name: "lpop",
+      summary:
+        "Removes the first element of a list, or the first `count` of them, and returns what it removed.",
+      ...onBytes((context, args) => pop(context, args, "left")),
+    },
+    {
+      name: "rpop",
+      summary:
+        "Removes the last element of a list, or the last `count` of them, and returns what it removed, the last one first.",
+      ...onBytes((context, args) => pop(context, args, "right")),
+    },
+  ],
+);
 
 const lmpop = dataCommand({
   name: "lmpop",
@@ -66,7 +60,7 @@ const lmpop = dataCommand({
   },
 });
 
-export const listPopCommands: readonly Command[] = [lpop, rpop, lmpop];
+export const listPopCommands: readonly Command[] = [...singleKeyPops, lmpop];
 
 function pop(context: DataContext, args: Arguments, end: ListEnd): void {
   if (args.length > 2) return popCounted(context, args, end);

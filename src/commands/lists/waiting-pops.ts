@@ -19,52 +19,43 @@ import {
   pushTo,
 } from "./ends.ts";
 import { popFirstList } from "./pop.ts";
+import { commandFamily } from "../family.ts";
 
-const blpop = dataCommand({
-  name: "blpop",
-  summary:
-    "Removes the first element of the first of several lists that has one, and waits for it if none does.",
-  since: "2.0.0",
-  history: [["6.0.0", "`timeout` may have a fraction."]],
-  group: "list",
-  complexity: "O(N) with N keys",
-  flags: ["write", "blocking"],
-  effects: "from-handler",
-  work: popsElements,
-  keys: ["RW access delete"],
-  syntax: "key... timeout:double",
-  waits: always,
-  ...popFacts("list", 0),
-  run(context, args) {
-    popOne(context, args, "left");
+const singlePops = commandFamily(
+  {
+    since: "2.0.0",
+    history: [["6.0.0", "`timeout` may have a fraction."]],
+    group: "list",
+    complexity: "O(N) with N keys",
+    flags: ["write", "blocking"],
+    effects: "from-handler",
+    work: popsElements,
+    keys: ["RW access delete"],
+    syntax: "key... timeout:double",
+    waits: always,
+    ...popFacts("list", 0),
   },
-  requeue(context, _args, taken) {
-    putBack(context, "left", taken);
-  },
-});
-
-const brpop = dataCommand({
-  name: "brpop",
-  summary:
-    "Removes the last element of the first of several lists that has one, and waits for it if none does.",
-  since: "2.0.0",
-  history: [["6.0.0", "`timeout` may have a fraction."]],
-  group: "list",
-  complexity: "O(N) with N keys",
-  flags: ["write", "blocking"],
-  effects: "from-handler",
-  work: popsElements,
-  keys: ["RW access delete"],
-  syntax: "key... timeout:double",
-  waits: always,
-  ...popFacts("list", 0),
-  run(context, args) {
-    popOne(context, args, "right");
-  },
-  requeue(context, _args, taken) {
-    putBack(context, "right", taken);
-  },
-});
+  [
+    {
+      name: "blpop",
+      summary:
+        "Removes the first element of the first of several lists that has one, and waits for it if none does.",
+      run: (context, args) => popOne(context, args, "left"),
+      requeue(context, _args, taken) {
+        putBack(context, "left", taken);
+      },
+    },
+    {
+      name: "brpop",
+      summary:
+        "Removes the last element of the first of several lists that has one, and waits for it if none does.",
+      run: (context, args) => popOne(context, args, "right"),
+      requeue(context, _args, taken) {
+        putBack(context, "right", taken);
+      },
+    },
+  ],
+);
 
 const blmpop = dataCommand({
   name: "blmpop",
@@ -94,7 +85,7 @@ const blmpop = dataCommand({
   },
 });
 
-export const listWaitingPopCommands: readonly Command[] = [blpop, brpop, blmpop];
+export const listWaitingPopCommands: readonly Command[] = [...singlePops, blmpop];
 
 function popOne(context: DataContext, args: readonly string[], end: ListEnd): void {
   const { reply } = context;

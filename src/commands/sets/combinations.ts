@@ -17,6 +17,7 @@ import {
 } from "../costs/combinations.ts";
 import { commonMembers, differenceOf, intersectionOf, type MaybeSet, unionOf } from "./algebra.ts";
 import { answerMembers } from "./listing.ts";
+import { commandFamily } from "../family.ts";
 
 const sinter = dataCommand({
   name: "sinter",
@@ -73,103 +74,90 @@ const sintercard = dataCommand({
   },
 });
 
-const sunion = dataCommand({
-  name: "sunion",
-  summary: "Returns the members that any of the sets has.",
-  since: "1.0.0",
-  group: "set",
-  complexity: "O(N) with N members of all sets",
-  flags: ["readonly"],
-  work: setUnion,
-  keys: ["RO access"],
-  syntax: "key...",
-  tips: ["nondeterministic_output_order"],
-  run(context, args) {
-    const sets = readSets(context, args, 1);
-    if (sets !== null) answerMembers(context.reply, unionOf(sets));
+const answeredCombinations = commandFamily(
+  {
+    since: "1.0.0",
+    group: "set",
+    complexity: "O(N) with N members of all sets",
+    flags: ["readonly"],
+    keys: ["RO access"],
+    syntax: "key...",
+    tips: ["nondeterministic_output_order"],
   },
-});
+  [
+    {
+      name: "sunion",
+      summary: "Returns the members that any of the sets has.",
+      work: setUnion,
+      run(context, args) {
+        const sets = readSets(context, args, 1);
+        if (sets !== null) answerMembers(context.reply, unionOf(sets));
+      },
+    },
+    {
+      name: "sdiff",
+      summary: "Returns the members of the first set that none of the others has.",
+      work: setDifference,
+      run(context, args) {
+        const sets = readSets(context, args, 1);
+        if (sets !== null) answerMembers(context.reply, differenceOf(sets[0], sets.slice(1)));
+      },
+    },
+  ],
+);
 
-const sdiff = dataCommand({
-  name: "sdiff",
-  summary: "Returns the members of the first set that none of the others has.",
-  since: "1.0.0",
-  group: "set",
-  complexity: "O(N) with N members of all sets",
-  flags: ["readonly"],
-  work: setDifference,
-  keys: ["RO access"],
-  syntax: "key...",
-  tips: ["nondeterministic_output_order"],
-  run(context, args) {
-    const sets = readSets(context, args, 1);
-    if (sets !== null) answerMembers(context.reply, differenceOf(sets[0], sets.slice(1)));
+const storedCombinations = commandFamily(
+  {
+    since: "1.0.0",
+    group: "set",
+    flags: ["write", "denyoom"],
+    effects: "as-called",
+    syntax: "destination:key key...",
+    stores: "copy",
   },
-});
-
-const sinterstore = dataCommand({
-  name: "sinterstore",
-  summary: "Stores the members that all of the sets have in a key, and returns how many there are.",
-  since: "1.0.0",
-  group: "set",
-  complexity: "O(N*M) with N members of the smallest set and M sets",
-  flags: ["write", "denyoom"],
-  effects: "as-called",
-  work: storedSetIntersection,
-  keys: ["RW update", "RO access"],
-  syntax: "destination:key key...",
-  stores: "copy",
-  run(context, args) {
-    const sets = readSets(context, args, 2);
-    if (sets !== null) storeCollection(context, args[1] ?? "", intersectionOf(sets));
-  },
-});
-
-const sunionstore = dataCommand({
-  name: "sunionstore",
-  summary: "Stores the members that any of the sets has in a key, and returns how many there are.",
-  since: "1.0.0",
-  group: "set",
-  complexity: "O(N) with N members of all sets",
-  flags: ["write", "denyoom"],
-  effects: "as-called",
-  work: storedSetUnion,
-  keys: ["OW update", "RO access"],
-  syntax: "destination:key key...",
-  stores: "copy",
-  run(context, args) {
-    const sets = readSets(context, args, 2);
-    if (sets !== null) storeCollection(context, args[1] ?? "", unionOf(sets));
-  },
-});
-
-const sdiffstore = dataCommand({
-  name: "sdiffstore",
-  summary:
-    "Stores the members of the first set that none of the others has in a key, and returns how many there are.",
-  since: "1.0.0",
-  group: "set",
-  complexity: "O(N) with N members of all sets",
-  flags: ["write", "denyoom"],
-  effects: "as-called",
-  work: storedSetDifference,
-  keys: ["OW update", "RO access"],
-  syntax: "destination:key key...",
-  stores: "copy",
-  run(context, args) {
-    const sets = readSets(context, args, 2);
-    if (sets !== null) storeCollection(context, args[1] ?? "", differenceOf(sets[0], sets.slice(1)));
-  },
-});
+  [
+    {
+      name: "sinterstore",
+      summary: "Stores the members that all of the sets have in a key, and returns how many there are.",
+      complexity: "O(N*M) with N members of the smallest set and M sets",
+      work: storedSetIntersection,
+      keys: ["RW update", "RO access"],
+      run(context, args) {
+        const sets = readSets(context, args, 2);
+        if (sets !== null) storeCollection(context, args[1] ?? "", intersectionOf(sets));
+      },
+    },
+    {
+      name: "sunionstore",
+      summary: "Stores the members that any of the sets has in a key, and returns how many there are.",
+      complexity: "O(N) with N members of all sets",
+      work: storedSetUnion,
+      keys: ["OW update", "RO access"],
+      run(context, args) {
+        const sets = readSets(context, args, 2);
+        if (sets !== null) storeCollection(context, args[1] ?? "", unionOf(sets));
+      },
+    },
+    {
+      name: "sdiffstore",
+      summary:
+        "Stores the members of the first set that none of the others has in a key, and returns how many there are.",
+      complexity: "O(N) with N members of all sets",
+      work: storedSetDifference,
+      keys: ["OW update", "RO access"],
+      run(context, args) {
+        const sets = readSets(context, args, 2);
+        if (sets !== null) storeCollection(context, args[1] ?? "", differenceOf(sets[0], sets.slice(1)));
+      },
+    },
+  ],
+);
 
 export const setCombinationCommands: readonly Command[] = [
   sinter,
   sintercard,
-  sunion,
-  sdiff,
-  sinterstore,
-  sunionstore,
-  sdiffstore,
+  ...answeredCombinations,
+  ...storedCombinations,
 ];
 
 /** The sets in the keys `args[from]` to `args[to - 1]`; null after WRONGTYPE was answered. */

@@ -22,6 +22,7 @@ import {
   unionOf,
 } from "./combining.ts";
 import { answerMembers, formOf } from "./results.ts";
+import { commandFamily } from "../family.ts";
 
 const aggregation = "[AGGREGATE <SUM | MIN | MAX | COUNT@8.8.0>]";
 
@@ -41,105 +42,85 @@ const inter: Combination = {
 };
 const diff: Combination = { options: [], combine: ({ inputs }) => differenceOf(inputs) };
 
-const zunion = dataCommand({
-  name: "zunion",
-  summary: "Returns the members of any of the sorted sets.",
-  since: "6.2.0",
-  history: [["8.8.0", "Takes `AGGREGATE COUNT`."]],
-  group: "sorted-set",
-  complexity: "O(N+M*log(M)) with N members of all sets and M of the result",
-  flags: ["readonly"],
-  work: scoredUnion,
-  keys: ["RO access"],
-  syntax: `numkeys:int key... [WEIGHTS weight:int...] ${aggregation} [WITHSCORES]`,
-  run(context, args) {
-    answerCombination(context, args, union);
+const answeredCombinations = commandFamily(
+  {
+    since: "6.2.0",
+    group: "sorted-set",
+    flags: ["readonly"],
+    keys: ["RO access"],
   },
-});
+  [
+    {
+      name: "zunion",
+      summary: "Returns the members of any of the sorted sets.",
+      history: [["8.8.0", "Takes `AGGREGATE COUNT`."]],
+      complexity: "O(N+M*log(M)) with N members of all sets and M of the result",
+      work: scoredUnion,
+      syntax: `numkeys:int key... [WEIGHTS weight:int...] ${aggregation} [WITHSCORES]`,
+      run: (context, args) => answerCombination(context, args, union),
+    },
+    {
+      name: "zinter",
+      summary: "Returns the members that all of the sorted sets have.",
+      history: [["8.8.0", "Takes `AGGREGATE COUNT`."]],
+      complexity: "O(N*K+M*log(M)) with N members of the smallest set, K sets and M members of the result",
+      work: scoredIntersection,
+      syntax: `numkeys:int key... [WEIGHTS weight:int...] ${aggregation} [WITHSCORES]`,
+      run: (context, args) => answerCombination(context, args, inter),
+    },
+    {
+      name: "zdiff",
+      summary: "Returns the members of the first sorted set that no other has.",
+      complexity: "O(L+M*log(M)) with L members of all sets and M of the result",
+      work: scoredDifference,
+      syntax: "numkeys:int key... [WITHSCORES]",
+      run: (context, args) => answerCombination(context, args, diff),
+    },
+  ],
+);
 
-const zinter = dataCommand({
-  name: "zinter",
-  summary: "Returns the members that all of the sorted sets have.",
-  since: "6.2.0",
-  history: [["8.8.0", "Takes `AGGREGATE COUNT`."]],
-  group: "sorted-set",
-  complexity: "O(N*K+M*log(M)) with N members of the smallest set, K sets and M members of the result",
-  flags: ["readonly"],
-  work: scoredIntersection,
-  keys: ["RO access"],
-  syntax: `numkeys:int key... [WEIGHTS weight:int...] ${aggregation} [WITHSCORES]`,
-  run(context, args) {
-    answerCombination(context, args, inter);
+const storedCombinations = commandFamily(
+  {
+    group: "sorted-set",
+    flags: ["write", "denyoom"],
+    keys: ["OW update", "RO access"],
+    stores: "copy",
   },
-});
-
-const zdiff = dataCommand({
-  name: "zdiff",
-  summary: "Returns the members of the first sorted set that no other has.",
-  since: "6.2.0",
-  group: "sorted-set",
-  complexity: "O(L+M*log(M)) with L members of all sets and M of the result",
-  flags: ["readonly"],
-  work: scoredDifference,
-  keys: ["RO access"],
-  syntax: "numkeys:int key... [WITHSCORES]",
-  run(context, args) {
-    answerCombination(context, args, diff);
-  },
-});
-
-const zunionstore = dataCommand({
-  name: "zunionstore",
-  summary: "Stores the members of any of the sorted sets in a key.",
-  since: "2.0.0",
-  history: [["8.8.0", "Takes `AGGREGATE COUNT`."]],
-  group: "sorted-set",
-  complexity: "O(N+M*log(M)) with N members of all sets and M of the result",
-  flags: ["write", "denyoom"],
-  effects: "result",
-  work: storedScoredUnion,
-  keys: ["OW update", "RO access"],
-  syntax: `destination:key numkeys:int key... [WEIGHTS weight:int...] ${aggregation}`,
-  stores: "copy",
-  run(context, args) {
-    storeCombination(context, args, union);
-  },
-});
-
-const zinterstore = dataCommand({
-  name: "zinterstore",
-  summary: "Stores the members that all of the sorted sets have in a key.",
-  since: "2.0.0",
-  history: [["8.8.0", "Takes `AGGREGATE COUNT`."]],
-  group: "sorted-set",
-  complexity: "O(N*K+M*log(M)) with N members of the smallest set, K sets and M members of the result",
-  flags: ["write", "denyoom"],
-  effects: "result",
-  work: storedScoredIntersection,
-  keys: ["OW update", "RO access"],
-  syntax: `destination:key numkeys:int key... [WEIGHTS weight:int...] ${aggregation}`,
-  stores: "copy",
-  run(context, args) {
-    storeCombination(context, args, inter);
-  },
-});
-
-const zdiffstore = dataCommand({
-  name: "zdiffstore",
-  summary: "Stores the members of the first sorted set that no other has in a key.",
-  since: "6.2.0",
-  group: "sorted-set",
-  complexity: "O(L+M*log(M)) with L members of all sets and M of the result",
-  flags: ["write", "denyoom"],
-  effects: "as-called",
-  work: storedScoredDifference,
-  keys: ["OW update", "RO access"],
-  syntax: "destination:key numkeys:int key...",
-  stores: "copy",
-  run(context, args) {
-    storeCombination(context, args, diff);
-  },
-});
+  [
+    {
+      name: "zunionstore",
+      summary: "Stores the members of any of the sorted sets in a key.",
+      since: "2.0.0",
+      history: [["8.8.0", "Takes `AGGREGATE COUNT`."]],
+      complexity: "O(N+M*log(M)) with N members of all sets and M of the result",
+      effects: "result",
+      work: storedScoredUnion,
+      syntax: `destination:key numkeys:int key... [WEIGHTS weight:int...] ${aggregation}`,
+      run: (context, args) => storeCombination(context, args, union),
+    },
+    {
+      name: "zinterstore",
+      summary: "Stores the members that all of the sorted sets have in a key.",
+      since: "2.0.0",
+      history: [["8.8.0", "Takes `AGGREGATE COUNT`."]],
+      complexity: "O(N*K+M*log(M)) with N members of the smallest set, K sets and M members of the result",
+      effects: "result",
+      work: storedScoredIntersection,
+      syntax: `destination:key numkeys:int key... [WEIGHTS weight:int...] ${aggregation}`,
+      run: (context, args) => storeCombination(context, args, inter),
+    },
+    {
+      name: "zdiffstore",
+      summary: "Stores the members of the first sorted set that no other has in a key.",
+      since: "6.2.0",
+      complexity: "O(L+M*log(M)) with L members of all sets and M of the result",
+      effects: "as-called",
+      work: storedScoredDifference,
+      syntax: "destination:key numkeys:int key...",
+      run: (context, args) => storeCombination(context, args, diff),
+    },
+  ],
+);
 
 const zintercard = dataCommand({
   name: "zintercard",
@@ -159,12 +140,8 @@ const zintercard = dataCommand({
 });
 
 export const sortedSetCombinationCommands: readonly Command[] = [
-  zunion,
-  zinter,
-  zdiff,
-  zunionstore,
-  zinterstore,
-  zdiffstore,
+  ...answeredCombinations,
+  ...storedCombinations,
   zintercard,
 ];
 

@@ -10,6 +10,7 @@ import { findsRange } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { parseRange, ranksOf } from "./member-range.ts";
 import { countsElements } from "../elements.ts";
+import { commandFamily } from "../family.ts";
 
 const zcard = dataCommand({
   name: "zcard",
@@ -49,39 +50,32 @@ const zlexcount = dataCommand({
   ...onBytes((context, args) => countRange(context, args, "text")),
 });
 
-const zrank = dataCommand({
-  name: "zrank",
-  summary: "Returns how many members of a sorted set come before a member, and its score if asked for.",
-  since: "2.0.0",
-  history: [["7.2.0", "Takes `WITHSCORE`."]],
-  group: "sorted-set",
-  complexity: "O(log(N)) with N members of the set",
-  flags: ["readonly", "fast"],
-  work: findsRange,
-  keys: ["RO access"],
-  syntax: "key member [WITHSCORE]",
-  run(context, args) {
-    answerRank(context, args, false);
+const ranks = commandFamily(
+  {
+    since: "2.0.0",
+    history: [["7.2.0", "Takes `WITHSCORE`."]],
+    group: "sorted-set",
+    complexity: "O(log(N)) with N members of the set",
+    flags: ["readonly", "fast"],
+    work: findsRange,
+    keys: ["RO access"],
+    syntax: "key member [WITHSCORE]",
   },
-});
+  [
+    {
+      name: "zrank",
+      summary: "Returns how many members of a sorted set come before a member, and its score if asked for.",
+      run: (context, args) => answerRank(context, args, false),
+    },
+    {
+      name: "zrevrank",
+      summary: "Returns how many members of a sorted set come behind a member, and its score if asked for.",
+      run: (context, args) => answerRank(context, args, true),
+    },
+  ],
+);
 
-const zrevrank = dataCommand({
-  name: "zrevrank",
-  summary: "Returns how many members of a sorted set come behind a member, and its score if asked for.",
-  since: "2.0.0",
-  history: [["7.2.0", "Takes `WITHSCORE`."]],
-  group: "sorted-set",
-  complexity: "O(log(N)) with N members of the set",
-  flags: ["readonly", "fast"],
-  work: findsRange,
-  keys: ["RO access"],
-  syntax: "key member [WITHSCORE]",
-  run(context, args) {
-    answerRank(context, args, true);
-  },
-});
-
-export const sortedSetCountCommands: readonly Command[] = [zcard, zcount, zlexcount, zrank, zrevrank];
+export const sortedSetCountCommands: readonly Command[] = [zcard, zcount, zlexcount, ...ranks];
 
 function countRange(context: DataContext, args: Arguments, by: "score" | "text"): void {
   const { reply } = context;

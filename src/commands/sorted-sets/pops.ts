@@ -11,37 +11,35 @@ import { type PopArguments, readPopArguments } from "../../engine/pop-arguments.
 import { findCollection, type TypedEntry } from "../typed-entry.ts";
 import { popsMembers } from "../costs/elements.ts";
 import { answerMembers, formOf, type MemberForm } from "./results.ts";
+import { commandFamily } from "../family.ts";
 
 /** From which end of the scores. */
 export type ScoreEnd = "min" | "max";
 
-const zpopmin = dataCommand({
-  name: "zpopmin",
-  summary: "Removes the members with the lowest scores from a sorted set and returns them.",
-  since: "5.0.0",
-  group: "sorted-set",
-  complexity: "O(log(N)+M) with N members of the set and M to remove",
-  flags: ["write", "fast"],
-  effects: "as-called",
-  work: popsMembers,
-  keys: ["RW access delete"],
-  syntax: "key [count:int]",
-  ...onBytes((context, args) => popFromOne(context, args, "min")),
-});
-
-const zpopmax = dataCommand({
-  name: "zpopmax",
-  summary: "Removes the members with the highest scores from a sorted set and returns them.",
-  since: "5.0.0",
-  group: "sorted-set",
-  complexity: "O(log(N)+M) with N members of the set and M to remove",
-  flags: ["write", "fast"],
-  effects: "as-called",
-  work: popsMembers,
-  keys: ["RW access delete"],
-  syntax: "key [count:int]",
-  ...onBytes((context, args) => popFromOne(context, args, "max")),
-});
+const singleKeyPops = commandFamily(
+  {
+    since: "5.0.0",
+    group: "sorted-set",
+    complexity: "O(log(N)+M) with N members of the set and M to remove",
+    flags: ["write", "fast"],
+    effects: "as-called",
+    work: popsMembers,
+    keys: ["RW access delete"],
+    syntax: "key [count:int]",
+  },
+  [
+    {
+      name: "zpopmin",
+      summary: "Removes the members with the lowest scores from a sorted set and returns them.",
+      ...onBytes((context, args) => popFromOne(context, args, "min")),
+    },
+    {
+      name: "zpopmax",
+      summary: "Removes the members with the highest scores from a sorted set and returns them.",
+      ...onBytes((context, args) => popFromOne(context, args, "max")),
+    },
+  ],
+);
 
 const zmpop = dataCommand({
   name: "zmpop",
@@ -63,7 +61,7 @@ const zmpop = dataCommand({
   },
 });
 
-export const sortedSetPopCommands: readonly Command[] = [zpopmin, zpopmax, zmpop];
+export const sortedSetPopCommands: readonly Command[] = [...singleKeyPops, zmpop];
 
 /** Null for any other word. */
 export function parseScoreEnd(word: string): ScoreEnd | null {

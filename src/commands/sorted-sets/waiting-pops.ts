@@ -11,48 +11,38 @@ import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsMembers } from "../costs/elements.ts";
 import { parseScoreEnd, popFromFirst, type ScoreEnd } from "./pops.ts";
 import { formatDouble } from "../../base/numbers/format-double.ts";
+import { commandFamily } from "../family.ts";
 
-const bzpopmin = dataCommand({
-  name: "bzpopmin",
-  summary:
-    "As ZPOPMIN on the first of several sorted sets that is not empty; waits for a member if all are empty.",
-  since: "5.0.0",
-  history: [["6.0.0", "`timeout` may have a fraction."]],
-  group: "sorted-set",
-  complexity: "O(log(N)) with N members of the set",
-  flags: ["write", "blocking", "fast"],
-  effects: "from-handler",
-  work: popsMembers,
-  keys: ["RW access delete"],
-  syntax: "key... timeout:double",
-  waits: always,
-  ...popFacts("zset", 0),
-  run(context, args) {
-    popOne(context, args, "min");
+const singlePops = commandFamily(
+  {
+    since: "5.0.0",
+    history: [["6.0.0", "`timeout` may have a fraction."]],
+    group: "sorted-set",
+    complexity: "O(log(N)) with N members of the set",
+    flags: ["write", "blocking", "fast"],
+    effects: "from-handler",
+    work: popsMembers,
+    keys: ["RW access delete"],
+    syntax: "key... timeout:double",
+    waits: always,
+    ...popFacts("zset", 0),
+    requeue: putBack,
   },
-  requeue: putBack,
-});
-
-const bzpopmax = dataCommand({
-  name: "bzpopmax",
-  summary:
-    "As ZPOPMAX on the first of several sorted sets that is not empty; waits for a member if all are empty.",
-  since: "5.0.0",
-  history: [["6.0.0", "`timeout` may have a fraction."]],
-  group: "sorted-set",
-  complexity: "O(log(N)) with N members of the set",
-  flags: ["write", "blocking", "fast"],
-  effects: "from-handler",
-  work: popsMembers,
-  keys: ["RW access delete"],
-  syntax: "key... timeout:double",
-  waits: always,
-  ...popFacts("zset", 0),
-  run(context, args) {
-    popOne(context, args, "max");
-  },
-  requeue: putBack,
-});
+  [
+    {
+      name: "bzpopmin",
+      summary:
+        "As ZPOPMIN on the first of several sorted sets that is not empty; waits for a member if all are empty.",
+      run: (context, args) => popOne(context, args, "min"),
+    },
+    {
+      name: "bzpopmax",
+      summary:
+        "As ZPOPMAX on the first of several sorted sets that is not empty; waits for a member if all are empty.",
+      run: (context, args) => popOne(context, args, "max"),
+    },
+  ],
+);
 
 const bzmpop = dataCommand({
   name: "bzmpop",
@@ -80,7 +70,7 @@ const bzmpop = dataCommand({
   requeue: putBack,
 });
 
-export const sortedSetWaitingPopCommands: readonly Command[] = [bzpopmin, bzpopmax, bzmpop];
+export const sortedSetWaitingPopCommands: readonly Command[] = [...singlePops, bzmpop];
 
 function popOne(context: DataContext, args: readonly string[], end: ScoreEnd): void {
   const { reply } = context;

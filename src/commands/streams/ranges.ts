@@ -3,46 +3,39 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errors } from "../../resp/errors.ts";
-import { type Command, dataCommand } from "../../engine/command.ts";
+import type { Command } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { readCollection } from "../typed-entry.ts";
 import { walksStream } from "../costs/streams.ts";
 import { answerEntries, take } from "./entry-reply.ts";
 import { parseRange } from "./ids.ts";
+import { commandFamily } from "../family.ts";
 
-const xrange = dataCommand({
-  name: "xrange",
-  summary: "Returns the entries of a stream between two IDs, oldest first.",
-  since: "5.0.0",
-  history: [["6.2.0", "Takes ends that are left out, as in `(1-1`."]],
-  group: "stream",
-  complexity: "O(log N + M) with N entries of the stream and M to return",
-  flags: ["readonly"],
-  work: walksStream,
-  keys: ["RO access"],
-  syntax: "key start end [COUNT count:int]",
-  run(context, args) {
-    answerRange(context, args, "forwards");
+export const streamRangeCommands: readonly Command[] = commandFamily(
+  {
+    since: "5.0.0",
+    history: [["6.2.0", "Takes ends that are left out, as in `(1-1`."]],
+    group: "stream",
+    complexity: "O(log N + M) with N entries of the stream and M to return",
+    flags: ["readonly"],
+    work: walksStream,
+    keys: ["RO access"],
   },
-});
-
-const xrevrange = dataCommand({
-  name: "xrevrange",
-  summary: "Returns the entries of a stream between two IDs, newest first.",
-  since: "5.0.0",
-  history: [["6.2.0", "Takes ends that are left out, as in `(1-1`."]],
-  group: "stream",
-  complexity: "O(log N + M) with N entries of the stream and M to return",
-  flags: ["readonly"],
-  work: walksStream,
-  keys: ["RO access"],
-  syntax: "key end start [COUNT count:int]",
-  run(context, args) {
-    answerRange(context, args, "backwards");
-  },
-});
-
-export const streamRangeCommands: readonly Command[] = [xrange, xrevrange];
+  [
+    {
+      name: "xrange",
+      summary: "Returns the entries of a stream between two IDs, oldest first.",
+      syntax: "key start end [COUNT count:int]",
+      run: (context, args) => answerRange(context, args, "forwards"),
+    },
+    {
+      name: "xrevrange",
+      summary: "Returns the entries of a stream between two IDs, newest first.",
+      syntax: "key end start [COUNT count:int]",
+      run: (context, args) => answerRange(context, args, "backwards"),
+    },
+  ],
+);
 
 function answerRange(
   context: DataContext,

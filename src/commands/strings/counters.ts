@@ -23,74 +23,56 @@ import type { DataContext } from "../../engine/context.ts";
 import { addsFloat } from "../costs/strings.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { findString, isStringEntry, type StringEntry } from "./string-value.ts";
+import { commandFamily } from "../family.ts";
 
-const incr = dataCommand({
-  name: "incr",
-  event: "incrby",
-  summary: "Adds one to the integer that a key holds; a missing key counts as 0.",
-  since: "1.0.0",
-  group: "string",
-  flags: ["write", "denyoom", "fast"],
-  effects: "as-called",
-  work: plain,
-  keys: ["RW access update"],
-  syntax: "key",
-  ...onBytes((context, args) => {
-    addInteger(context, args[1] ?? "", 1);
-  }),
-});
-
-const decr = dataCommand({
-  name: "decr",
-  event: "incrby",
-  summary: "Subtracts one from the integer that a key holds; a missing key counts as 0.",
-  since: "1.0.0",
-  group: "string",
-  flags: ["write", "denyoom", "fast"],
-  effects: "as-called",
-  work: plain,
-  keys: ["RW access update"],
-  syntax: "key",
-  ...onBytes((context, args) => {
-    addInteger(context, args[1] ?? "", -1);
-  }),
-});
-
-const incrby = dataCommand({
-  name: "incrby",
-  summary: "Adds an integer to the one that a key holds; a missing key counts as 0.",
-  since: "1.0.0",
-  group: "string",
-  flags: ["write", "denyoom", "fast"],
-  effects: "as-called",
-  work: plain,
-  keys: ["RW access update"],
-  syntax: "key increment:int",
-  ...onBytes((context, args) => {
-    const amount = parseInteger(args[2] ?? "");
-    if (amount === null) return context.reply.error(errors.notAnInteger);
-    addInteger(context, args[1] ?? "", amount);
-  }),
-});
-
-const decrby = dataCommand({
-  name: "decrby",
-  event: "incrby",
-  summary: "Subtracts an integer from the one that a key holds; a missing key counts as 0.",
-  since: "1.0.0",
-  group: "string",
-  flags: ["write", "denyoom", "fast"],
-  effects: "as-called",
-  work: plain,
-  keys: ["RW access update"],
-  syntax: "key decrement:int",
-  ...onBytes((context, args) => {
-    const amount = parseInteger(args[2] ?? "");
-    if (amount === null) return context.reply.error(errors.notAnInteger);
-    if (amount === int64Min) return context.reply.error(errors.decrementOverflow);
-    addInteger(context, args[1] ?? "", -amount);
-  }),
-});
+const integerCounters = commandFamily(
+  {
+    since: "1.0.0",
+    group: "string",
+    flags: ["write", "denyoom", "fast"],
+    effects: "as-called",
+    work: plain,
+    keys: ["RW access update"],
+  },
+  [
+    {
+      name: "incr",
+      event: "incrby",
+      summary: "Adds one to the integer that a key holds; a missing key counts as 0.",
+      syntax: "key",
+      ...onBytes((context, args) => addInteger(context, args[1] ?? "", 1)),
+    },
+    {
+      name: "decr",
+      event: "incrby",
+      summary: "Subtracts one from the integer that a key holds; a missing key counts as 0.",
+      syntax: "key",
+      ...onBytes((context, args) => addInteger(context, args[1] ?? "", -1)),
+    },
+    {
+      name: "incrby",
+      summary: "Adds an integer to the one that a key holds; a missing key counts as 0.",
+      syntax: "key increment:int",
+      ...onBytes((context, args) => {
+        const amount = parseInteger(args[2] ?? "");
+        if (amount === null) return context.reply.error(errors.notAnInteger);
+        addInteger(context, args[1] ?? "", amount);
+      }),
+    },
+    {
+      name: "decrby",
+      event: "incrby",
+      summary: "Subtracts an integer from the one that a key holds; a missing key counts as 0.",
+      syntax: "key decrement:int",
+      ...onBytes((context, args) => {
+        const amount = parseInteger(args[2] ?? "");
+        if (amount === null) return context.reply.error(errors.notAnInteger);
+        if (amount === int64Min) return context.reply.error(errors.decrementOverflow);
+        addInteger(context, args[1] ?? "", -amount);
+      }),
+    },
+  ],
+);
 
 const incrbyfloat = dataCommand({
   name: "incrbyfloat",
@@ -105,7 +87,7 @@ const incrbyfloat = dataCommand({
   run: addFloat,
 });
 
-export const counterCommands: readonly Command[] = [incr, decr, incrby, decrby, incrbyfloat];
+export const counterCommands: readonly Command[] = [...integerCounters, incrbyfloat];
 
 function addInteger(context: DataContext, keyName: ByteString, amount: number | bigint): void {
   const entry = findString(context, keyName);

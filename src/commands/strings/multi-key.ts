@@ -12,6 +12,7 @@ import { readsStrings, storesCountedPairs, storesPairs } from "../costs/strings.
 import { settingIfNew, settingPairs, settingWithOptions } from "./across-shards.ts";
 import { deadlineIn, parseSetOptions } from "./set-options.ts";
 import { isStringEntry } from "./string-value.ts";
+import { commandFamily } from "../family.ts";
 
 const mget = dataCommand({
   name: "mget",
@@ -28,51 +29,47 @@ const mget = dataCommand({
   run: getAll,
 });
 
-const mset = dataCommand({
-  name: "mset",
-  event: "set",
-  summary: "Stores a string in each of several keys, whatever they held before.",
-  since: "1.0.1",
-  group: "string",
-  complexity: "O(N) with N the number of keys",
-  flags: ["write", "denyoom"],
-  effects: "as-called",
-  work: storesPairs,
-  keys: ["OW update"],
-  syntax: "data=<key value>...",
-  tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
-  split: settingPairs,
-  effectOnKey: setOfPair,
-  run(context, args) {
-    if (args.length % 2 === 0) return context.reply.error(errorFor.wrongArity("mset"));
-    setAll(context, args);
-    context.reply.ok();
+const multiSetters = commandFamily(
+  {
+    event: "set",
+    since: "1.0.1",
+    group: "string",
+    complexity: "O(N) with N the number of keys",
+    flags: ["write", "denyoom"],
+    effects: "as-called",
+    work: storesPairs,
+    syntax: "data=<key value>...",
+    effectOnKey: setOfPair,
   },
-});
-
-const msetnx = dataCommand({
-  name: "msetnx",
-  event: "set",
-  summary: "Stores a string in each of several keys, if none of them exists.",
-  since: "1.0.1",
-  group: "string",
-  complexity: "O(N) with N the number of keys",
-  flags: ["write", "denyoom"],
-  effects: "as-called",
-  work: storesPairs,
-  keys: ["OW insert"],
-  syntax: "data=<key value>...",
-  conditional: settingIfNew,
-  effectOnKey: setOfPair,
-  run(context, args) {
-    if (args.length % 2 === 0) return context.reply.error(errorFor.wrongArity("msetnx"));
-    for (let at = 1; at < args.length; at += 2) {
-      if (context.db.find(args[at] ?? "") !== undefined) return context.reply.integer(0);
-    }
-    setAll(context, args);
-    context.reply.integer(1);
-  },
-});
+  [
+    {
+      name: "mset",
+      summary: "Stores a string in each of several keys, whatever they held before.",
+      keys: ["OW update"],
+      tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+      split: settingPairs,
+      run(context, args) {
+        if (args.length % 2 === 0) return context.reply.error(errorFor.wrongArity("mset"));
+        setAll(context, args);
+        context.reply.ok();
+      },
+    },
+    {
+      name: "msetnx",
+      summary: "Stores a string in each of several keys, if none of them exists.",
+      keys: ["OW insert"],
+      conditional: settingIfNew,
+      run(context, args) {
+        if (args.length % 2 === 0) return context.reply.error(errorFor.wrongArity("msetnx"));
+        for (let at = 1; at < args.length; at += 2) {
+          if (context.db.find(args[at] ?? "") !== undefined) return context.reply.integer(0);
+        }
+        setAll(context, args);
+        context.reply.integer(1);
+      },
+    },
+  ],
+);
 
 const msetex = dataCommand({
   name: "msetex",
@@ -112,7 +109,7 @@ function setOfPair(args: readonly string[], at: number): readonly string[] {
   return ["SET", args[at]!, args[at + 1]!];
 }
 
-export const multiKeyCommands: readonly Command[] = [mget, mset, msetnx, msetex];
+export const multiKeyCommands: readonly Command[] = [mget, ...multiSetters, msetex];
 
 function getAll(context: DataContext, args: readonly string[]): void {
   const { db, reply } = context;

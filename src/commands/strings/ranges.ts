@@ -9,34 +9,33 @@ import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { editsString, readsPart } from "../costs/strings.ts";
 import { findString, keepBytes, readString } from "./string-value.ts";
+import { commandFamily } from "../family.ts";
 
-const getrange = dataCommand({
-  name: "getrange",
-  summary:
-    "Returns the bytes of a string from one position to another, both included; negative ones count from the end.",
-  since: "2.4.0",
-  group: "string",
-  complexity: "O(N) with N the length of the returned string",
-  flags: ["readonly"],
-  work: readsPart,
-  keys: ["RO access"],
-  syntax: "key start:int end:int",
-  run: getRange,
-});
-
-const substr = dataCommand({
-  name: "substr",
-  summary: "The old name of GETRANGE.",
-  since: "1.0.0",
-  deprecated: { since: "2.0.0", replacedBy: "`GETRANGE`" },
-  group: "string",
-  complexity: "O(N) with N the length of the returned string",
-  flags: ["readonly"],
-  work: readsPart,
-  keys: ["RO access"],
-  syntax: "key start:int end:int",
-  run: getRange,
-});
+const rangeReads = commandFamily(
+  {
+    group: "string",
+    complexity: "O(N) with N the length of the returned string",
+    flags: ["readonly"],
+    work: readsPart,
+    keys: ["RO access"],
+    syntax: "key start:int end:int",
+    run: getRange,
+  },
+  [
+    {
+      name: "getrange",
+      summary:
+        "Returns the bytes of a string from one position to another, both included; negative ones count from the end.",
+      since: "2.4.0",
+    },
+    {
+      name: "substr",
+      summary: "The old name of GETRANGE.",
+      since: "1.0.0",
+      deprecated: { since: "2.0.0", replacedBy: "`GETRANGE`" },
+    },
+  ],
+);
 
 const setrange = dataCommand({
   name: "setrange",
@@ -67,7 +66,7 @@ const append = dataCommand({
   run: appendTo,
 });
 
-export const rangeCommands: readonly Command[] = [getrange, substr, setrange, append];
+export const rangeCommands: readonly Command[] = [...rangeReads, setrange, append];
 
 function getRange(context: DataContext, args: readonly string[]): void {
   const { reply } = context;

@@ -11,6 +11,7 @@ import { isComparisonKind, meets } from "./comparison.ts";
 import { deadlineIn, parseSetOptions } from "./set-options.ts";
 import { type DeadlineUnit, readDeadline } from "../deadline.ts";
 import { isStringEntry, readString } from "./string-value.ts";
+import { commandFamily } from "../family.ts";
 
 const set = dataCommand({
   name: "set",
@@ -48,80 +49,73 @@ const set = dataCommand({
   }),
 });
 
-const setex = dataCommand({
-  name: "setex",
-  event: "set",
-  summary: "Stores a string in a key that expires after the given seconds.",
-  since: "2.0.0",
-  deprecated: { since: "2.6.12", replacedBy: "`SET` with `EX`" },
-  group: "string",
-  flags: ["write", "denyoom"],
-  effects: "result",
-  work: storesValue,
-  keys: ["OW update"],
-  syntax: "key seconds:int value",
-  ...onBytes((context, args) => {
-    setUntil(context, args, "ex", "setex");
-  }),
-});
-
-const psetex = dataCommand({
-  name: "psetex",
-  event: "set",
-  summary: "Stores a string in a key that expires after the given milliseconds.",
-  since: "2.6.0",
-  deprecated: { since: "2.6.12", replacedBy: "`SET` with `PX`" },
-  group: "string",
-  flags: ["write", "denyoom"],
-  effects: "result",
-  work: storesValue,
-  keys: ["OW update"],
-  syntax: "key milliseconds:int value",
-  ...onBytes((context, args) => {
-    setUntil(context, args, "px", "psetex");
-  }),
-});
-
-const setnx = dataCommand({
-  name: "setnx",
-  event: "set",
-  summary: "Stores a string in a key unless the key exists.",
-  since: "1.0.0",
-  deprecated: { since: "2.6.12", replacedBy: "`SET` with `NX`" },
-  group: "string",
-  flags: ["write", "denyoom", "fast"],
-  effects: "result",
-  work: storesValue,
-  keys: ["OW insert"],
-  syntax: "key value",
-  run(context, args) {
-    const keyName = args[1] ?? "";
-    const exists = context.db.find(keyName) !== undefined;
-    if (!exists) context.db.set(keyName, storedString(args[2] ?? "")).packText();
-    context.reply.integer(exists ? 0 : 1);
+const expiringSetters = commandFamily(
+  {
+    event: "set",
+    group: "string",
+    flags: ["write", "denyoom"],
+    effects: "result",
+    work: storesValue,
+    keys: ["OW update"],
   },
-});
+  [
+    {
+      name: "setex",
+      summary: "Stores a string in a key that expires after the given seconds.",
+      since: "2.0.0",
+      deprecated: { since: "2.6.12", replacedBy: "`SET` with `EX`" },
+      syntax: "key seconds:int value",
+      ...onBytes((context, args) => setUntil(context, args, "ex", "setex")),
+    },
+    {
+      name: "psetex",
+      summary: "Stores a string in a key that expires after the given milliseconds.",
+      since: "2.6.0",
+      deprecated: { since: "2.6.12", replacedBy: "`SET` with `PX`" },
+      syntax: "key milliseconds:int value",
+      ...onBytes((context, args) => setUntil(context, args, "px", "psetex")),
+    },
+  ],
+);
 
-const getset = dataCommand({
-  name: "getset",
-  event: "set",
-  summary: "Stores a string in a key and returns the one that was there.",
-  since: "1.0.0",
-  deprecated: { since: "6.2.0", replacedBy: "`SET` with `GET`" },
-  group: "string",
-  flags: ["write", "denyoom", "fast"],
-  effects: "result",
-  work: storesValue,
-  keys: ["RW access update"],
-  syntax: "key value",
-  run(context, args) {
-    const keyName = args[1] ?? "";
-    if (!answerOldValue(context, keyName)) return;
-    context.db.set(keyName, storedString(args[2] ?? "")).packText();
+const olderSetters = commandFamily(
+  {
+    event: "set",
+    since: "1.0.0",
+    group: "string",
+    flags: ["write", "denyoom", "fast"],
+    effects: "result",
+    work: storesValue,
+    syntax: "key value",
   },
-});
+  [
+    {
+      name: "setnx",
+      summary: "Stores a string in a key unless the key exists.",
+      deprecated: { since: "2.6.12", replacedBy: "`SET` with `NX`" },
+      keys: ["OW insert"],
+      run(context, args) {
+        const keyName = args[1] ?? "";
+        const exists = context.db.find(keyName) !== undefined;
+        if (!exists) context.db.set(keyName, storedString(args[2] ?? "")).packText();
+        context.reply.integer(exists ? 0 : 1);
+      },
+    },
+    {
+      name: "getset",
+      summary: "Stores a string in a key and returns the one that was there.",
+      deprecated: { since: "6.2.0", replacedBy: "`SET` with `GET`" },
+      keys: ["RW access update"],
+      run(context, args) {
+        const keyName = args[1] ?? "";
+        if (!answerOldValue(context, keyName)) return;
+        context.db.set(keyName, storedString(args[2] ?? "")).packText();
+      },
+    },
+  ],
+);
 
-export const setCommands: readonly Command[] = [set, setex, psetex, setnx, getset];
+export const setCommands: readonly Command[] = [set, ...expiringSetters, ...olderSetters];
 
 function setWithOptions(context: DataContext, args: Arguments): void {
   const { db, reply } = context;

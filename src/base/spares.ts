@@ -2,20 +2,27 @@
 
 /** Enough for about 20,000 small commands in flight. */
 const bytesMax = 16 * 1024 * 1024;
+/** After so many polls without a use, the objects of a kind are dropped. */
+const idlePollsMax = 10;
 
-const lists: unknown[][] = [];
+const kinds: Spares<unknown>[] = [];
 let keptBytes = 0;
-let isUsed = false;
 
 /** The unused objects of one kind. An instance lives as long as the process. */
 export class Spares<Item> {
   readonly #items: Item[] = [];
   readonly #itemBytes: number;
+  #idlePollCount = 0;
 
   /** `itemBytes` is the approximate size of one object. */
   constructor(itemBytes: number) {
     this.#itemBytes = itemBytes;
-    lists.push(this.#items);
+    kinds.push(this);
+  }
+
+  /** To be called periodically: leaves the kinds that have not been used for a while to the garbage collector. */
+  static dropUnused(): void {
+    for (const kind of kinds) if (++kind.#idlePollCount === idlePollsMax) kind.#drop();
   }
 
   take(): Item | undefined {
@@ -24,23 +31,16 @@ export class Spares<Item> {
     return item;
   }
 
-  /** The caller must not use `item` afterwards. */
+  /** The caller must not use `item` afterwards. Above the limit it is left to the garbage collector. */
   put(item: Item): void {
-    // Starting over makes space for the kinds that are in use now.
-    if (keptBytes >= bytesMax) dropAll();
-    isUsed = true;
+    this.#idlePollCount = 0;
+    if (keptBytes >= bytesMax) return;
     keptBytes += this.#itemBytes;
     this.#items.push(item);
   }
-}
 
-/** Leaves all spare objects to the garbage collector, unless one has come back since the last call. */
-export function dropUnusedSpares(): void {
-  if (!isUsed) dropAll();
-  isUsed = false;
-}
-
-function dropAll(): void {
-  for (const items of lists) items.length = 0;
-  keptBytes = 0;
+  #drop(): void {
+    keptBytes -= this.#items.length * this.#itemBytes;
+    this.#items.length = 0;
+  }
 }

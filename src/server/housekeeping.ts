@@ -1,6 +1,6 @@
 // The server's periodic work: garbage collection, samples for rates, and closing idle or slow clients. It runs less often while no client is active.
 
-import { dropUnusedSpares } from "../base/spares.ts";
+import { Spares } from "../base/spares.ts";
 import type { Timer } from "../base/clock.ts";
 import { bytesLeftBehind } from "../keyspace/left-behind.ts";
 import { usedMemory } from "../keyspace/memory-limit.ts";
@@ -84,7 +84,7 @@ export class Housekeeping {
     // Loading a snapshot into a tier leaves garbage without any client.
     this.#isIdle = this.#mayIdle && this.#leftBytes === bytesLeftBehind();
     this.#leftBytes = bytesLeftBehind();
-    if (statistics.isQuiet) dropUnusedSpares();
+    Spares.dropUnused();
     this.#readsBeforeIdle = statistics.readsProcessed;
     if (rss - files >= largeProcessBytes) mappedFiles.keepProgram();
     else if (this.#isIdle && files > idleFileBytesMax) mappedFiles.release();

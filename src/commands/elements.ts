@@ -73,12 +73,13 @@ export interface PickedElements<Value> {
   };
 }
 
-/** The elements that `args` ask for: key, count, and the option if there is one. */
+/** The elements that `args` ask for: key, and optionally a count and the option. */
 export function pickElements<Value extends Collection & Positioned>(
   context: DataContext,
   args: readonly string[],
   elements: PickedElements<Value>,
 ): void {
+  if (args.length === 2) return pickOne(context, args[1]!, elements);
   const { reply, random } = context;
   const count = parseInteger(args[2] ?? "");
   if (count === null) return reply.error(errors.notAnInteger);
@@ -101,6 +102,18 @@ export function pickElements<Value extends Collection & Positioned>(
     elements.writeName(value, at, reply);
     rest?.write(value, at, reply);
   }
+}
+
+function pickOne<Value extends Collection & Positioned>(
+  context: DataContext,
+  key: string,
+  elements: PickedElements<Value>,
+): void {
+  const entry = readCollection(context, key, elements.type);
+  if (entry === null) return;
+  if (entry === undefined) return context.reply.nil();
+  const { value } = entry;
+  elements.writeName(value, value.positionAt(context.random.below(value.size)), context.reply);
 }
 
 /** Deletes the elements named from `args[2]` on, and answers how many there were. */

@@ -94,3 +94,16 @@ function typedOrWrongType<Value extends Collection>(
   context.reply.error(errors.wrongType);
   return null;
 }
+
+/** As {@link findCollection}, for the first of `keys` that exists. */
+export function findFirstCollection<Value extends Collection>(
+  context: DataContext,
+  keys: readonly string[],
+  type: CollectionClass<Value>,
+): TypedEntry<Value> | undefined | null {
+  for (const key of keys) {
+    const entry = findCollection(context, key, type);
+    if (entry !== undefined) return entry;
+  }
+  return undefined;
+}

@@ -4,7 +4,7 @@
 
 /** The progress of the import. It is replicated state, so the data and the position agree after any interruption. */
 export interface LiveImport {
-  /** Who may send commands. It changes with each connection of the import, so late commands of an earlier one are refused. */
+  /** Identifies the sender whose commands are accepted. It changes with each connection of the import, so late commands of an earlier one are refused. */
   readonly importer: string;
   /** The position, in the importer's own format; "" if the data are inconsistent and must be loaded again. */
   readonly position: string;

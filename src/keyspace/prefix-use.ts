@@ -1,5 +1,6 @@
 // The prefixes whose keys should be on one shard, by what this node has seen commands do. It is not replicated, and no result depends on it.
 
+import { flatCopyOf } from "../base/byte-strings.ts";
 import { type Pins, prefixOfKeysFrom } from "../sharding/state/pins.ts";
 
 /** With one shard, the counts are of sampled scripts, and tell what would happen with several. */
@@ -24,7 +25,7 @@ export class PrefixUse {
   record(prefix: string | null, kind: "undeclared" | "travelled", nowMs: number): void {
     if (prefix === null) return;
     const counts = this.#byPrefix.get(prefix) ?? {
-      prefix: detached(prefix),
+      prefix: flatCopyOf(prefix),
       undeclared: 0,
       travelled: 0,
       lastMs: 0,
@@ -44,9 +45,4 @@ export class PrefixUse {
   clear(): void {
     this.#byPrefix.clear();
   }
-}
-
-/** A slice of a string keeps all of that string in memory. */
-function detached(text: string): string {
-  return Buffer.from(text, "latin1").toString("latin1");
 }

@@ -1,6 +1,6 @@
 // The last versions of recently removed keys. A missing key has no version, so this record tells whether it may have existed since some
 // revision: it did only if it was created after that revision, and then its last version is higher. The removal of an older key
-// therefore never concerns anybody.
+// therefore never affects the answer.
 //
 // It is a set-associative table of name hashes, 1.5 MB at most. A full bucket drops its lowest version, and then answers "may have existed"
 // for every revision below all its versions. That happens to fewer than 1.5 % of the names until 50,000 other keys were both created and removed.

@@ -16,7 +16,7 @@ export class SubscriberCounts {
   /** Not replicated: how many reports about each node this object has applied. */
   readonly #reportCounts = new Map<number, number>();
 
-  /** Not replicated: the channels and patterns whose totals have changed. Null while nobody asks. */
+  /** Not replicated: the channels and patterns whose totals have changed. Null while they are not tracked. */
   changed: Readonly<Record<Kind, Set<string>>> | null = null;
 
   get nodeIds(): Iterable<number> {

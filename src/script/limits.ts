@@ -31,7 +31,7 @@ export const wideLimits: ScriptLimits = {
   memoryPages: megabytes(256),
 };
 
-/** The meter's counter is a signed 32-bit integer, which is filled anew at each call. */
+/** The meter's counter is a signed 32-bit integer, which is refilled at each call. */
 const meterStepsMax = 2_000_000_000;
 
 /** The limits for a value of `script-max-steps`. */

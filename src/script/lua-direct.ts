@@ -107,7 +107,7 @@ const added: Readonly<Record<string, AddedFunction>> = {
           (i32.mul (call $luaGetTop (local.get $state)) (i32.const ${stepsPerArgument})))))
       i32.const 1`,
   },
-  // The host gets Lua's state and no length, and reads the arguments from the stack. `frame` has room for a position and a reply's place.
+  // The host gets Lua's state and no length, and reads the arguments from the stack. `frame` has space for a position and a reply's place.
   callDirectly: {
     parameters: { state: "i32", mayRaise: "i32", frame: "i32" },
     locals: { place: "i32" },

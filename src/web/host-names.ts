@@ -11,7 +11,7 @@ export function hostNameIn(host: string): string {
     .replace(/^\[(.*)\]$/, "$1");
 }
 
-/** Whether nobody else can have the name lead here. */
+/** Whether the host name is one that no third party can point at this node. */
 export function isOwnName(host: string | null): boolean {
   if (host === null) return true;
   const name = hostNameIn(host);

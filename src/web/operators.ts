@@ -9,10 +9,10 @@ import type { HttpsOptions } from "../tls/secure-context.ts";
 import { leadership, readiness, shuttingDown } from "./health.ts";
 import { MetricsPage } from "./metrics/metrics-page.ts";
 import { Console, type ConsoleOptions } from "./console/console.ts";
-import { consolePages } from "./console/page-files.ts";
-import { verdictPage } from "./page.ts";
+import { type Page, verdictPage } from "./page.ts";
 import { Posts } from "./posts.ts";
 import { type Pages, WebPort } from "./web-port.ts";
+import { pageText } from "./console/page-texts.ts";
 
 export interface OperatorsOptions extends Omit<ConsoleOptions, "access"> {
   readonly config: Config;
@@ -63,3 +63,27 @@ function pagesOf(options: OperatorsOptions): Pages {
     "/leader": () => verdictPage(leadership(node)),
   };
 }
+
+const policy = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self'",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+  "require-trusted-types-for 'script'",
+].join("; ");
+
+/** The console's files by path. The page loads nothing from elsewhere, and its policy keeps text from being run as code. */
+const consolePages: Readonly<Record<string, () => Page>> = {
+  "/": () => ({
+    type: "text/html; charset=utf-8",
+    text: pageText("page.html"),
+    headers: { "content-security-policy": policy, "referrer-policy": "no-referrer" },
+  }),
+  "/console.css": () => ({ type: "text/css; charset=utf-8", text: pageText("page.css") }),
+  "/console.js": () => ({ type: "text/javascript; charset=utf-8", text: pageText("main.ts") }),
+  "/icon.svg": () => ({ type: "image/svg+xml", text: pageText("icon.svg") }),
+};

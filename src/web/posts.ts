@@ -20,13 +20,13 @@ export interface Post {
   readonly from: Address;
 }
 
-/** Who answers them, by path. */
+/** Their handlers, by path. */
 export type PostHandlers = Readonly<Record<string, (post: Post) => Promise<Page>>>;
 
 export interface PostsOptions {
   readonly clock: Clock;
   readonly handlers: PostHandlers;
-  /** Nobody needs a password: a name that others can have lead here must not do. */
+  /** No password is required, so a host name that a third party can point at this node is refused. */
   readonly isOpenToAll: () => boolean;
   /** Names by which this cluster is known. */
   readonly hostNames: () => readonly string[];

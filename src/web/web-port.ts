@@ -9,7 +9,7 @@ import { HttpListener, type HttpServer, targetOf } from "./http-listener.ts";
 import { type Page, plain } from "./page.ts";
 import { bodyBytesMax, type Posts } from "./posts.ts";
 
-/** The same for who fetches a file. */
+/** The same for the download of a file. */
 const fetchSecondsMax = 120;
 
 export interface WebPortOptions {
@@ -18,7 +18,7 @@ export interface WebPortOptions {
   /** Seconds without a byte after which a connection is closed. */
   readonly idleSecondsMax?: number;
   readonly logger: Logger;
-  /** Protected mode is on and there is no password: nobody else may come in. */
+  /** Protected mode is on and there is no password: only local clients are served. */
   readonly isLoopbackOnly: () => boolean;
   readonly pages: Pages;
   /** Null for plain HTTP. */

@@ -112,7 +112,7 @@ describe("FUNCTION RESTORE", () => {
 
   test("refuses a payload that unpacks into more than any node has use for", () => {
     const copies = 150_000;
-    // A byte, and copies of 264 bytes each of what is before them: see values/rdb/lzf.ts.
+    // A byte, and copies of 264 bytes each of what is before them: see values/rdb/strings.ts.
     const packed = Buffer.alloc(2 + copies * 3).fill(Buffer.from([0xe0, 0xff, 0]), 2);
     packed.set([0, 0x78]);
     const head = Buffer.from([245, 0xc3, 0x80, 0, 0, 0, 0, 0x80, 0, 0, 0, 0]);

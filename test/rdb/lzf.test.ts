@@ -1,8 +1,7 @@
 import { expect, test } from "bun:test";
 import { bytesOf } from "../../src/base/byte-strings.ts";
-import { decompressLzf } from "../../src/values/rdb/lzf.ts";
 import { RdbInput } from "../../src/values/rdb/rdb-input.ts";
-import { readString } from "../../src/values/rdb/strings.ts";
+import { decompressLzf, readString } from "../../src/values/rdb/strings.ts";
 
 const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ012345";
 

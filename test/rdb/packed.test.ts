@@ -3,15 +3,15 @@
 import { expect, test } from "bun:test";
 import { bytesOf } from "../../src/base/byte-strings.ts";
 import { SeededRandom } from "../../src/base/random.ts";
-import { intsetTexts } from "../../src/values/rdb/packed/intset.ts";
 import { listpackTexts } from "../../src/values/rdb/packed/listpack.ts";
 import { ziplistTexts } from "../../src/values/rdb/packed/ziplist.ts";
-import { zipmapTexts } from "../../src/values/rdb/packed/zipmap.ts";
 import { RdbError } from "../../src/values/rdb/rdb-error.ts";
 import { RdbInput } from "../../src/values/rdb/rdb-input.ts";
 import type { PackedTexts } from "../../src/values/rdb/value-format.ts";
 import { awkwardTexts } from "../values/collections/texts.ts";
 import { intset, listpack, ziplist, zipmap } from "./packed-bytes.ts";
+import { intsetTexts } from "../../src/values/set/rdb-reader.ts";
+import { zipmapTexts } from "../../src/values/hash/rdb-reader.ts";
 
 const seed = Number(process.env["SEED"] ?? 7);
 const even = awkwardTexts.slice(0, awkwardTexts.length & ~1);

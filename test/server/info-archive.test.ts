@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { InfoSections } from "../../src/health/info-fields.ts";
 import { archiveSection } from "../../src/server/metrics/info-archive.ts";
 import { renderSections } from "../../src/server/metrics/info-section.ts";
-import { addArchiveMetrics } from "../../src/web/metrics/archive-metrics.ts";
+import { addArchiveMetrics } from "../../src/web/metrics/section-metrics.ts";
 import { MetricText } from "../../src/web/metrics/metric-text.ts";
 import { Config } from "../../src/config/config.ts";
 import type { ArchiveStatus } from "../../src/node/archiving/archive-progress.ts";

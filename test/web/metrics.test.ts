@@ -5,7 +5,7 @@ import { addRedisMetrics } from "../../src/web/metrics/redis-metrics.ts";
 
 test("MetricText keeps what users write within its label", () => {
   const text = new MetricText();
-  text.single({ name: "a", kind: "gauge", help: "One\nline\\." }, Infinity, { who: 'x"} 7\n# HELP \\' });
+  text.single("a", "One\nline\\.", Infinity, { who: 'x"} 7\n# HELP \\' });
   expect(text.text).toBe('# HELP a One\\nline\\\\.\n# TYPE a gauge\na{who="x\\"} 7\\n# HELP \\\\"} +Inf\n');
 });
 

@@ -1,5 +1,6 @@
 // All fields of a hash, a walk over them, and some at random: HGETALL, HKEYS, HVALS, HSCAN, HRANDFIELD.
 
+import type { Arguments } from "../../base/argument-views.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import {
@@ -14,6 +15,7 @@ import { picksElements } from "../costs/elements.ts";
 import { scansElements } from "../costs/scans.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { commandFamily } from "../family.ts";
+import type { DataContext } from "../../engine/context.ts";
 
 const listings = commandFamily(
   {
@@ -30,42 +32,17 @@ const listings = commandFamily(
     {
       name: "hgetall",
       summary: "Returns all fields of a hash with their values.",
-      ...onBytes((context, args) => {
-        const { reply } = context;
-        const entry = readCollection(context, args[1] ?? "", HashValue);
-        if (entry === null) return;
-        reply.map(entry?.value.size ?? 0);
-        if (entry === undefined) return;
-        const hash = entry.value;
-        for (let at = hash.first(); at >= 0; at = hash.next(at)) {
-          hash.writeField(at, reply);
-          hash.writeValue(at, reply);
-        }
-      }),
+      ...onBytes((context, args) => answerAll(context, args, "both")),
     },
     {
       name: "hkeys",
       summary: "Returns the names of all fields of a hash.",
-      run(context, args) {
-        const entry = readCollection(context, args[1] ?? "", HashValue);
-        if (entry === null) return;
-        context.reply.array(entry?.value.size ?? 0);
-        if (entry === undefined) return;
-        const hash = entry.value;
-        for (let at = hash.first(); at >= 0; at = hash.next(at)) hash.writeField(at, context.reply);
-      },
+      ...onBytes((context, args) => answerAll(context, args, "fields")),
     },
     {
       name: "hvals",
       summary: "Returns the values of all fields of a hash.",
-      run(context, args) {
-        const entry = readCollection(context, args[1] ?? "", HashValue);
-        if (entry === null) return;
-        context.reply.array(entry?.value.size ?? 0);
-        if (entry === undefined) return;
-        const hash = entry.value;
-        for (let at = hash.first(); at >= 0; at = hash.next(at)) hash.writeValue(at, context.reply);
-      },
+      ...onBytes((context, args) => answerAll(context, args, "values")),
     },
   ],
 );
@@ -96,14 +73,7 @@ const hrandfield = dataCommand({
   keys: ["RO access"],
   syntax: "key options=[count:int [WITHVALUES]]",
   tips: ["nondeterministic_output"],
-  run(context, args) {
-    if (args.length > 2) return pickElements(context, args, pickedFields);
-    const entry = readCollection(context, args[1] ?? "", HashValue);
-    if (entry === null) return;
-    if (entry === undefined) return context.reply.nil();
-    const { value } = entry;
-    value.writeField(value.positionAt(context.random.below(value.size)), context.reply);
-  },
+  run: (context, args) => pickElements(context, args, pickedFields),
 });
 
 export const hashListingCommands: readonly Command[] = [...listings, hscan, hrandfield];
@@ -123,3 +93,17 @@ const pickedFields: PickedElements<HashValue> = {
   writeName: (hash, at, reply) => hash.writeField(at, reply),
   rest: { option: "withvalues", write: (hash, at, reply) => hash.writeValue(at, reply) },
 };
+
+function answerAll(context: DataContext, args: Arguments, wanted: "fields" | "values" | "both"): void {
+  const { reply } = context;
+  const entry = readCollection(context, args[1] ?? "", HashValue);
+  if (entry === null) return;
+  const hash = entry?.value;
+  if (wanted === "both") reply.map(hash?.size ?? 0);
+  else reply.array(hash?.size ?? 0);
+  if (hash === undefined) return;
+  for (let at = hash.first(); at >= 0; at = hash.next(at)) {
+    if (wanted !== "values") hash.writeField(at, reply);
+    if (wanted !== "fields") hash.writeValue(at, reply);
+  }
+}

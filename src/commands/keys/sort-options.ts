@@ -8,14 +8,13 @@
 //   anything else    nothing: it names no element
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import type { Pins } from "../../sharding/state/pins.ts";
+import { type Pins, prefixOfKeysFrom, slotOfName } from "../../sharding/state/pins.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { stringOf } from "../../values/string/string-value.ts";
 import { isString } from "../../values/value.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { staysInSlotOf } from "./sort-slots.ts";
 
 export type SortPattern =
   | { readonly kind: "element" }
@@ -125,4 +124,18 @@ export function valueFor(db: PatternKeys, pattern: SortPattern, element: string)
   if (value === undefined) return undefined;
   if (pattern.field === null) return isString(value) ? stringOf(value) : undefined;
   return value instanceof HashValue ? value.get(pattern.field) : undefined;
+}
+
+/** A hash tag that is complete before the first character with a meaning in glob patterns. */
+const fixedTag = /^[^*?[\\{]*\{[^*?[\\}]+\}/;
+const globCharacter = /[*?[\\]/;
+
+/** Whether all keys that `pattern` can form are in the slot of `key`. With several shards BY and GET require that, as in Redis Cluster. */
+function staysInSlotOf(pins: Pins, key: string, pattern: string): boolean {
+  const pin = prefixOfKeysFrom(pins, pattern.split("*", 1)[0]!);
+  if (pin !== undefined && pattern.includes("*")) return pin !== "some" && pin.slot === slotOfName(pins, key);
+  return (
+    (fixedTag.test(pattern) || !globCharacter.test(pattern)) &&
+    slotOfName(pins, pattern) === slotOfName(pins, key)
+  );
 }

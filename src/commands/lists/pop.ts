@@ -8,7 +8,7 @@ import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { popFacts } from "../../engine/slots/pops.ts";
 import { type PopArguments, readPopArguments } from "../../engine/pop-arguments.ts";
-import { findCollection, type TypedEntry } from "../typed-entry.ts";
+import { findCollection, findFirstCollection, type TypedEntry } from "../typed-entry.ts";
 import { popsElements } from "../costs/lists.ts";
 import { type ListEnd, parseEnd, popEvents, popNames } from "./ends.ts";
 import { commandFamily } from "../family.ts";
@@ -85,18 +85,18 @@ function popCounted(context: DataContext, args: Arguments, end: ListEnd): void {
 
 /** Answers elements of the first list that there is; true when something was answered, an error too. */
 export function popFirstList(context: DataContext, { keys, end, count }: PopArguments<ListEnd>): boolean {
-  for (const name of keys) {
-    const entry = findCollection(context, name, ListValue);
-    if (entry === null) return true;
-    if (entry === undefined) continue;
-    context.reply.array(2);
-    context.reply.bulk(entry.key);
-    if (context.effects.isOn)
-      context.effects.add(context.dbIndex, [popNames[end], name, String(Math.min(count, entry.value.size))]);
-    popMany(context, entry, end, count);
-    return true;
-  }
-  return false;
+  const entry = findFirstCollection(context, keys, ListValue);
+  if (entry === null || entry === undefined) return entry === null;
+  context.reply.array(2);
+  context.reply.bulk(entry.key);
+  if (context.effects.isOn)
+    context.effects.add(context.dbIndex, [
+      popNames[end],
+      entry.key,
+      String(Math.min(count, entry.value.size)),
+    ]);
+  popMany(context, entry, end, count);
+  return true;
 }
 
 /** Answers up to `wanted` elements from `end` on, and removes them. */

@@ -5,7 +5,7 @@ import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { popFacts } from "../../engine/slots/pops.ts";
 import { readPopArguments } from "../../engine/pop-arguments.ts";
-import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
+import { findFirstCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsElements } from "../costs/lists.ts";
 import {
@@ -91,18 +91,16 @@ function popOne(context: DataContext, args: readonly string[], end: ListEnd): vo
   const { reply } = context;
   const deadlineMs = readDeadline(args[args.length - 1] ?? "", context.nowMs);
   if (typeof deadlineMs === "string") return reply.error(deadlineMs);
-  for (let at = 1; at < args.length - 1; at++) {
-    const entry = findCollection(context, args[at] ?? "", ListValue);
-    if (entry === null) return;
-    if (entry === undefined) continue;
-    const text = popFrom(entry.value, end);
-    context.db.changed(entry, popEvents[end]);
-    if (context.effects.isOn) context.effects.add(context.dbIndex, [popNames[end], entry.key]);
-    reply.array(2);
-    reply.bulk(entry.key);
-    return reply.bulk(text);
-  }
-  waitOrAnswerNull(context, { type: "list", keys: args.slice(1, -1), deadlineMs, args });
+  const keys = args.slice(1, -1);
+  const entry = findFirstCollection(context, keys, ListValue);
+  if (entry === null) return;
+  if (entry === undefined) return waitOrAnswerNull(context, { type: "list", keys, deadlineMs, args });
+  const text = popFrom(entry.value, end);
+  context.db.changed(entry, popEvents[end]);
+  if (context.effects.isOn) context.effects.add(context.dbIndex, [popNames[end], entry.key]);
+  reply.array(2);
+  reply.bulk(entry.key);
+  reply.bulk(text);
 }
 
 /** Elements come back to the end that they were taken from, in their old order. */

@@ -3,45 +3,25 @@
 import { asString } from "../../base/byte-range.ts";
 import type { Arguments } from "../../base/argument-views.ts";
 import { errors } from "../../resp/errors.ts";
-import {
-  type Command,
-  dataCommand,
-  type DataCommand,
-  type Declaration,
-  onBytes,
-} from "../../engine/command.ts";
+import type { Command } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { callFacts, callKeys } from "./evaluation.ts";
+import { callCommands } from "./evaluation.ts";
 import { functionNamed } from "./libraries.ts";
 import { programOf } from "../../engine/scripts/programs.ts";
 import { keyCountOf, runScript } from "./run.ts";
 
-const facts = {
-  ...callFacts,
-  since: "7.0.0",
-  script: "function",
-  complexity: "That of the function's code and commands, up to the work limit of a script",
-  syntax: "function numkeys:int [key...] [arg...]",
-} as const satisfies Partial<Declaration<DataCommand>>;
-
-const call = dataCommand({
-  ...facts,
-  name: "fcall",
-  summary: "Runs a function of a library.",
-  effects: "none",
-  keys: callKeys("RW"),
-  mayReplicate: true,
-  ...onBytes((context, args) => runFunction(context, args, false)),
-});
-
-const callReadOnly = dataCommand({
-  ...facts,
-  name: "fcall_ro",
-  summary: "Runs a function of a library that changes nothing.",
-  flags: ["readonly", ...callFacts.flags],
-  keys: callKeys("RO"),
-  ...onBytes((context, args) => runFunction(context, args, true)),
-});
+export const functionCallCommands: readonly Command[] = callCommands(
+  {
+    name: "fcall",
+    summary: "Runs a function of a library.",
+    since: "7.0.0",
+    complexity: "That of the function's code and commands, up to the work limit of a script",
+    syntax: "function numkeys:int [key...] [arg...]",
+    script: "function",
+  },
+  "Runs a function of a library that changes nothing.",
+  runFunction,
+);
 
 function runFunction(context: DataContext, args: Arguments, isReadOnly: boolean): void {
   const { reply, keyspace, caller } = context;
@@ -58,5 +38,3 @@ function runFunction(context: DataContext, args: Arguments, isReadOnly: boolean)
   };
   runScript(context, runnable, { args, keyCount, isReadOnly });
 }
-
-export const functionCallCommands: readonly Command[] = [call, callReadOnly];

@@ -8,17 +8,11 @@ import type { Definitions } from "../../keyspace/definitions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { sha1Hex } from "../../script/script-engine.ts";
 import { errors } from "../../resp/errors.ts";
-import {
-  type Command,
-  dataCommand,
-  type DataCommand,
-  type Declaration,
-  onBytes,
-} from "../../engine/command.ts";
-import type { KeyDeclaration } from "../../engine/key-specs.ts";
+import { type Command, type DataCommand, type Declaration, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { compiledScript, knownScript, type Script } from "../../engine/scripts/programs.ts";
 import { keyCountOf, runScript } from "./run.ts";
+import { commandFamily } from "../family.ts";
 
 /** Goes before the text of a script that came by EVAL; no script can begin with it. */
 const passingMark = "\0";
@@ -27,70 +21,42 @@ const scriptCountMax = 1000;
 const shaLength = 40;
 const recentShas = new Array<string>(64).fill("");
 
-/** What calls of scripts and functions have in common. */
-export const callFacts = {
-  group: "scripting",
-  complexity: "That of the script's code and commands, up to the work limit of a script",
-  runsOthers: true,
-  flags: ["noscript", "stale", "skip_monitor", "no_mandatory_keys"],
-} as const satisfies Partial<Declaration<DataCommand>>;
-
-/** The keys of a call, of which nobody can say what happens to them. */
-export function callKeys(access: "RO" | "RW", isNoted = true): readonly KeyDeclaration[] {
-  const flags = access === "RO" ? "RO access" : "RW access update";
-  const notes = `The code may ${access === "RO" ? "read" : "read and change"} any key that the call declares.`;
-  return [{ flags, ...(isNoted ? { notes } : {}) }];
+/** The command that runs Lua and may write, and its form `_RO`, which may not. */
+export function callCommands(
+  {
+    name,
+    summary,
+    since,
+    ...shared
+  }: Pick<Declaration<DataCommand>, "complexity" | "name" | "script" | "since" | "summary" | "syntax">,
+  readOnlySummary: string,
+  run: (context: DataContext, args: Arguments, isReadOnly: boolean) => void,
+): readonly Command[] {
+  const flags = ["noscript", "stale", "skip_monitor", "no_mandatory_keys"] as const;
+  const notesOf = (verb: string): { notes?: string } =>
+    shared.script === "sha" ? {} : { notes: `The code may ${verb} any key that the call declares.` };
+  const complexity = "That of the script's code and commands, up to the work limit of a script";
+  return commandFamily({ group: "scripting", complexity, runsOthers: true, ...shared }, [
+    {
+      name,
+      summary,
+      since,
+      flags,
+      effects: "none",
+      keys: [{ flags: "RW access update", ...notesOf("read and change") }],
+      mayReplicate: true,
+      ...onBytes((context, args) => run(context, args, false)),
+    },
+    {
+      name: `${name}_ro`,
+      summary: readOnlySummary,
+      since: "7.0.0",
+      flags: ["readonly", ...flags],
+      keys: [{ flags: "RO access", ...notesOf("read") }],
+      ...onBytes((context, args) => run(context, args, true)),
+    },
+  ]);
 }
-
-const evaluate = dataCommand({
-  ...callFacts,
-  name: "eval",
-  summary: "Runs a Lua script where the data are.",
-  since: "2.6.0",
-  effects: "none",
-  keys: callKeys("RW"),
-  syntax: "script numkeys:int [key...] [arg...]",
-  script: "text",
-  mayReplicate: true,
-  ...onBytes((context, args) => runBody(context, args, false)),
-});
-
-const evaluateReadOnly = dataCommand({
-  ...callFacts,
-  name: "eval_ro",
-  summary: "Runs a Lua script that changes nothing.",
-  since: "7.0.0",
-  flags: ["readonly", ...callFacts.flags],
-  keys: callKeys("RO"),
-  syntax: "script numkeys:int [key...] [arg...]",
-  script: "text",
-  ...onBytes((context, args) => runBody(context, args, true)),
-});
-
-const evaluateKnown = dataCommand({
-  ...callFacts,
-  name: "evalsha",
-  summary: "Runs a Lua script by its SHA-1.",
-  since: "2.6.0",
-  effects: "none",
-  keys: callKeys("RW", false),
-  syntax: "sha1 numkeys:int [key...] [arg...]",
-  script: "sha",
-  mayReplicate: true,
-  ...onBytes((context, args) => runKnown(context, args, false)),
-});
-
-const evaluateKnownReadOnly = dataCommand({
-  ...callFacts,
-  name: "evalsha_ro",
-  summary: "Runs a Lua script that changes nothing by its SHA-1.",
-  since: "7.0.0",
-  flags: ["readonly", ...callFacts.flags],
-  keys: callKeys("RO", false),
-  syntax: "sha1 numkeys:int [key...] [arg...]",
-  script: "sha",
-  ...onBytes((context, args) => runKnown(context, args, true)),
-});
 
 function runBody(context: DataContext, args: Arguments, isReadOnly: boolean): void {
   const { reply, keyspace } = context;
@@ -143,7 +109,7 @@ export function callWithBody(
   [name = "", sha = "", ...rest]: readonly string[],
 ): readonly string[] | null {
   const called = name.toLowerCase();
-  if (called !== evaluateKnown.name && called !== evaluateKnownReadOnly.name) return null;
+  if (called !== "evalsha" && called !== "evalsha_ro") return null;
   const body = bodyOf(definitions, sha.toLowerCase());
   return body === undefined ? null : [called.replace("sha", ""), body, ...rest];
 }
@@ -160,8 +126,26 @@ function keepPassing(definitions: Definitions, sha: string, body: string): void 
 }
 
 export const evaluationCommands: readonly Command[] = [
-  evaluate,
-  evaluateReadOnly,
-  evaluateKnown,
-  evaluateKnownReadOnly,
+  ...callCommands(
+    {
+      name: "eval",
+      summary: "Runs a Lua script where the data are.",
+      since: "2.6.0",
+      syntax: "script numkeys:int [key...] [arg...]",
+      script: "text",
+    },
+    "Runs a Lua script that changes nothing.",
+    runBody,
+  ),
+  ...callCommands(
+    {
+      name: "evalsha",
+      summary: "Runs a Lua script by its SHA-1.",
+      since: "2.6.0",
+      syntax: "sha1 numkeys:int [key...] [arg...]",
+      script: "sha",
+    },
+    "Runs a Lua script that changes nothing by its SHA-1.",
+    runKnown,
+  ),
 ];

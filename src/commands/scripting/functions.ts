@@ -13,8 +13,7 @@ import {
   localCommand,
 } from "../../engine/command.ts";
 import { helpSubcommand } from "../help.ts";
-import { readLibraryText } from "../../engine/scripts/first-line.ts";
-import { scriptFlags } from "../../engine/scripts/flags.ts";
+import { readLibraryText, scriptFlags } from "../../engine/scripts/first-line.ts";
 import { defineLibraries, librariesOf } from "./libraries.ts";
 import { type Library, newLibrary } from "../../engine/scripts/programs.ts";
 import { isFlush } from "./scripts.ts";

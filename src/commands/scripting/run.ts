@@ -12,11 +12,11 @@ import { scriptErrorFor, scriptErrors } from "../../resp/script-errors.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { needsAttempt, refuseForObstacle } from "../../engine/slots/attempts.ts";
 import { CommandHost } from "./command-host.ts";
-import type { ScriptFlag } from "../../engine/scripts/flags.ts";
 import { engines } from "../../engine/scripts/programs.ts";
 import { KeySampler } from "./key-sampler.ts";
 import { scriptId } from "./script-id.ts";
 import { declaredKeysOf, firstKeyAt, keyCountAt } from "./script-keys.ts";
+import type { ScriptFlag } from "../../engine/scripts/first-line.ts";
 
 /** For so long a script that has run into its step limit is refused. Part of feature level 9. */
 export const refusedAfterStopMs = 60_000;

@@ -10,7 +10,6 @@ import {
   type DataCommand,
   dataCommand,
   type Declaration,
-  type LocalCommand,
   localCommand,
   unlessSpanning,
 } from "../../engine/command.ts";
@@ -101,11 +100,9 @@ const flush = dataCommand({
   },
 });
 
-const localFacts = { ...sharedFacts } as const satisfies Partial<Declaration<LocalCommand>>;
-
-/** No command runs while a script does, so that whoever asks finds none. */
+/** No command runs while a script does, so this one never finds a running script. */
 const kill = localCommand({
-  ...localFacts,
+  ...sharedFacts,
   name: "script|kill",
   summary: "Answers NOTBUSY once no script runs: scripts cannot be killed.",
   flags: ["noscript", "allow_busy"],
@@ -114,7 +111,7 @@ const kill = localCommand({
 });
 
 const debug = localCommand({
-  ...localFacts,
+  ...sharedFacts,
   name: "script|debug",
   summary: "Sets whether scripts run in the debugger, which vlot does not have.",
   since: "3.2.0",

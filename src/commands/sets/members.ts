@@ -7,7 +7,10 @@ import { findCollection, keepCollection, readCollection, valueOrNew } from "../t
 import { addsMembers, changesElements, findsElements, movesMember } from "../costs/elements.ts";
 import { plain } from "../../engine/limits/work.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { movingMember } from "./across-shards.ts";
+import { answerWith, type Conditional, runInstead } from "../../engine/slots/conditions.ts";
+import { integerIn, isErrorReply } from "../../engine/slots/encoded-replies.ts";
+import type { FoundCall } from "../../engine/slots/named-keys.ts";
+import { type Layout, stepAt } from "../../engine/slots/splits.ts";
 
 const sadd = dataCommand({
   name: "sadd",
@@ -139,4 +142,26 @@ function addMove(context: DataContext, args: readonly string[]): void {
   if (effects.isForeign === null) return effects.addAsCalled(context, args);
   effects.add(dbIndex, ["SREM", args[1]!, args[3]!]);
   effects.add(dbIndex, ["SADD", args[2]!, args[3]!]);
+}
+
+/** How SMOVE is divided among shards. Only the member travels. */
+function movingMember(call: FoundCall, layout: Layout): Conditional {
+  const [, source = "", destination = "", member = ""] = call.args;
+  return {
+    probes: [
+      stepAt(call, layout, source, ["scard", source]),
+      stepAt(call, layout, source, ["sismember", source, member]),
+      stepAt(call, layout, destination, ["scard", destination]),
+    ],
+    steps: [],
+    decide([size = "", isMember = "", otherSize = ""]) {
+      if (isErrorReply(size) || integerIn(size) === 0) return answerWith(size);
+      if (isErrorReply(otherSize)) return answerWith(otherSize);
+      if (integerIn(isMember) === 0) return answerWith(isMember);
+      return runInstead(
+        stepAt(call, layout, source, ["srem", source, member]),
+        stepAt(call, layout, destination, ["sadd", destination, member]),
+      );
+    },
+  };
 }

@@ -7,7 +7,7 @@ import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { type PickedElements, pickElements } from "../elements.ts";
 import { distinctPicks } from "../positions.ts";
-import { findCollection, readCollection, type TypedEntry } from "../typed-entry.ts";
+import { findCollection, type TypedEntry } from "../typed-entry.ts";
 import { picksElements } from "../costs/elements.ts";
 import { answerMembers } from "./listing.ts";
 import { addAll } from "../../engine/effects/rewrites.ts";
@@ -57,14 +57,8 @@ const srandmember = dataCommand({
   syntax: "key [count:int]@2.6.0",
   tips: ["nondeterministic_output"],
   run(context, args) {
-    const { reply, random } = context;
-    if (args.length > 3) return reply.error(errors.syntax);
-    if (args.length > 2) return pickElements(context, args, pickedMembers);
-    const entry = readCollection(context, args[1] ?? "", SetValue);
-    if (entry === null) return;
-    if (entry === undefined) return reply.nil();
-    const { value } = entry;
-    value.writeMember(value.positionAt(random.below(value.size)), reply);
+    if (args.length > 3) context.reply.error(errors.syntax);
+    else pickElements(context, args, pickedMembers);
   },
 });
 

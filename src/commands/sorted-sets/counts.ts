@@ -24,31 +24,31 @@ const zcard = dataCommand({
   ...countsElements(SortedSetValue),
 });
 
-const zcount = dataCommand({
-  name: "zcount",
-  summary: "Returns how many members of a sorted set are between two scores.",
-  since: "2.0.0",
-  group: "sorted-set",
-  complexity: "O(log(N)) with N members of the set",
-  flags: ["readonly", "fast"],
-  work: findsRange,
-  keys: ["RO access"],
-  syntax: "key min:double max:double",
-  ...onBytes((context, args) => countRange(context, args, "score")),
-});
-
-const zlexcount = dataCommand({
-  name: "zlexcount",
-  summary: "Returns how many members are between two texts of a sorted set in which all have one score.",
-  since: "2.8.9",
-  group: "sorted-set",
-  complexity: "O(log(N)) with N members of the set",
-  flags: ["readonly", "fast"],
-  work: findsRange,
-  keys: ["RO access"],
-  syntax: "key min max",
-  ...onBytes((context, args) => countRange(context, args, "text")),
-});
+const rangeCounts = commandFamily(
+  {
+    group: "sorted-set",
+    complexity: "O(log(N)) with N members of the set",
+    flags: ["readonly", "fast"],
+    work: findsRange,
+    keys: ["RO access"],
+  },
+  [
+    {
+      name: "zcount",
+      summary: "Returns how many members of a sorted set are between two scores.",
+      since: "2.0.0",
+      syntax: "key min:double max:double",
+      ...onBytes((context, args) => countRange(context, args, "score")),
+    },
+    {
+      name: "zlexcount",
+      summary: "Returns how many members are between two texts of a sorted set in which all have one score.",
+      since: "2.8.9",
+      syntax: "key min max",
+      ...onBytes((context, args) => countRange(context, args, "text")),
+    },
+  ],
+);
 
 const ranks = commandFamily(
   {
@@ -75,7 +75,7 @@ const ranks = commandFamily(
   ],
 );
 
-export const sortedSetCountCommands: readonly Command[] = [zcard, zcount, zlexcount, ...ranks];
+export const sortedSetCountCommands: readonly Command[] = [zcard, ...rangeCounts, ...ranks];
 
 function countRange(context: DataContext, args: Arguments, by: "score" | "text"): void {
   const { reply } = context;

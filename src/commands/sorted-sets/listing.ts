@@ -10,7 +10,6 @@ import {
   walkArguments,
   type WalkedElements,
 } from "../elements.ts";
-import { readCollection } from "../typed-entry.ts";
 import { picksElements } from "../costs/elements.ts";
 import { scansScores } from "../costs/scans.ts";
 
@@ -41,14 +40,7 @@ const zrandmember = dataCommand({
   keys: ["RO access"],
   syntax: "key options=[count:int [WITHSCORES]]",
   tips: ["nondeterministic_output"],
-  run(context, args) {
-    if (args.length > 2) return pickElements(context, args, pickedMembers);
-    const entry = readCollection(context, args[1] ?? "", SortedSetValue);
-    if (entry === null) return;
-    if (entry === undefined) return context.reply.nil();
-    const { value } = entry;
-    value.writeMember(value.positionAt(context.random.below(value.size)), context.reply);
-  },
+  run: (context, args) => pickElements(context, args, pickedMembers),
 });
 
 export const sortedSetListingCommands: readonly Command[] = [zscan, zrandmember];

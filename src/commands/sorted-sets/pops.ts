@@ -8,7 +8,7 @@ import { type Command, dataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { popFacts } from "../../engine/slots/pops.ts";
 import { type PopArguments, readPopArguments } from "../../engine/pop-arguments.ts";
-import { findCollection, type TypedEntry } from "../typed-entry.ts";
+import { findCollection, findFirstCollection, type TypedEntry } from "../typed-entry.ts";
 import { popsMembers } from "../costs/elements.ts";
 import { answerMembers, formOf, type MemberForm } from "./results.ts";
 import { commandFamily } from "../family.ts";
@@ -84,22 +84,18 @@ function popFromOne(context: DataContext, args: Arguments, end: ScoreEnd): void 
 
 /** Answers members of the first sorted set that there is; true when something was answered, an error too. */
 export function popFromFirst(context: DataContext, { keys, end, count }: PopArguments<ScoreEnd>): boolean {
-  for (const name of keys) {
-    const entry = findCollection(context, name, SortedSetValue);
-    if (entry === null) return true;
-    if (entry === undefined) continue;
-    context.reply.array(2);
-    context.reply.bulk(entry.key);
-    if (context.effects.isOn)
-      context.effects.add(context.dbIndex, [
-        `ZPOP${end.toUpperCase()}`,
-        name,
-        String(Math.min(count, entry.value.size)),
-      ]);
-    pop(context, entry, { end, count, form: "pairs" });
-    return true;
-  }
-  return false;
+  const entry = findFirstCollection(context, keys, SortedSetValue);
+  if (entry === null || entry === undefined) return entry === null;
+  context.reply.array(2);
+  context.reply.bulk(entry.key);
+  if (context.effects.isOn)
+    context.effects.add(context.dbIndex, [
+      `ZPOP${end.toUpperCase()}`,
+      entry.key,
+      String(Math.min(count, entry.value.size)),
+    ]);
+  pop(context, entry, { end, count, form: "pairs" });
+  return true;
 }
 
 /** Answers up to `count` members from one end and removes them. */

@@ -6,7 +6,7 @@ import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { popFacts } from "../../engine/slots/pops.ts";
 import { readPopArguments } from "../../engine/pop-arguments.ts";
-import { findCollection, holds, keepCollectionAs } from "../typed-entry.ts";
+import { findFirstCollection, holds, keepCollectionAs } from "../typed-entry.ts";
 import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsMembers } from "../costs/elements.ts";
 import { parseScoreEnd, popFromFirst, type ScoreEnd } from "./pops.ts";
@@ -76,22 +76,20 @@ function popOne(context: DataContext, args: readonly string[], end: ScoreEnd): v
   const { reply } = context;
   const deadlineMs = readDeadline(args[args.length - 1] ?? "", context.nowMs);
   if (typeof deadlineMs === "string") return reply.error(deadlineMs);
-  for (let at = 1; at < args.length - 1; at++) {
-    const entry = findCollection(context, args[at] ?? "", SortedSetValue);
-    if (entry === null) return;
-    if (entry === undefined) continue;
-    const set = entry.value;
-    const rank = end === "min" ? 0 : set.size - 1;
-    const { member, score } = set.placeAt(rank);
-    reply.array(3);
-    reply.bulk(entry.key);
-    reply.bulk(member);
-    reply.double(score);
-    set.deleteRange(rank, rank + 1);
-    if (context.effects.isOn) context.effects.add(context.dbIndex, [`ZPOP${end.toUpperCase()}`, entry.key]);
-    return context.db.changed(entry, `zpop${end}`);
-  }
-  waitOrAnswerNull(context, { type: "zset", keys: args.slice(1, -1), deadlineMs, args });
+  const keys = args.slice(1, -1);
+  const entry = findFirstCollection(context, keys, SortedSetValue);
+  if (entry === null) return;
+  if (entry === undefined) return waitOrAnswerNull(context, { type: "zset", keys, deadlineMs, args });
+  const set = entry.value;
+  const rank = end === "min" ? 0 : set.size - 1;
+  const { member, score } = set.placeAt(rank);
+  reply.array(3);
+  reply.bulk(entry.key);
+  reply.bulk(member);
+  reply.double(score);
+  set.deleteRange(rank, rank + 1);
+  if (context.effects.isOn) context.effects.add(context.dbIndex, [`ZPOP${end.toUpperCase()}`, entry.key]);
+  context.db.changed(entry, `zpop${end}`);
 }
 
 /** Members come back with their scores, but for those that somebody has added meanwhile. */

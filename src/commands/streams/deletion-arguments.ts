@@ -1,10 +1,9 @@
-// The options of XDELEX and XACKDEL.
+// The options of XDELEX and XACKDEL, and KEEPREF, DELREF and ACKED, which all commands that delete entries take.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { ReferencePolicy } from "../../values/stream/stream-references.ts";
 import { errors } from "../../resp/errors.ts";
 import { streamErrors } from "../../resp/stream-errors.ts";
-import { isPolicy } from "./reference-policy.ts";
 
 export interface DeletionOptions {
   readonly policy: ReferencePolicy;
@@ -28,4 +27,13 @@ export function readDeletionOptions(args: readonly string[], from: number): Dele
     } else return errors.syntax;
   }
   return ids === null ? streamErrors.idsMissing : { policy: policy ?? "keepref", ids };
+}
+
+export const policyArgument = "condition=[KEEPREF | DELREF | ACKED]@8.2.0";
+
+export const policies: readonly ReferencePolicy[] = ["keepref", "delref", "acked"];
+
+/** `word` is in lower case. */
+export function isPolicy(word: string): word is ReferencePolicy {
+  return word === "keepref" || word === "delref" || word === "acked";
 }

@@ -10,9 +10,8 @@ import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { deletesEntries } from "../costs/streams.ts";
 import { findCollection, readCollection, type TypedEntry } from "../typed-entry.ts";
-import { readDeletionOptions } from "./deletion-arguments.ts";
+import { policyArgument, readDeletionOptions } from "./deletion-arguments.ts";
 import { parseIds } from "./ids.ts";
-import { policyArgument } from "./reference-policy.ts";
 import { addRemovals } from "./stream-effects.ts";
 
 /** What the reply says of each ID. */

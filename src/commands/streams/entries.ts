@@ -22,11 +22,11 @@ import {
   recordMessage,
 } from "./idempotency.ts";
 import { type OpenId, parseId, parseIds } from "./ids.ts";
-import { policyArgument } from "./reference-policy.ts";
 import { readTrimOptions, trimArguments, type TrimOptions } from "./trim-arguments.ts";
 import { StreamRemovals } from "../../values/stream/stream-references.ts";
 import { addDeletions, addStreamCounters, addTrim, needsRemovals } from "./stream-effects.ts";
 import { countsElements } from "../elements.ts";
+import { policyArgument } from "./deletion-arguments.ts";
 
 const xadd = dataCommand({
   name: "xadd",

@@ -8,100 +8,95 @@ import { lagOf } from "../../values/stream/stream-progress.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { type Command, containerCommand, dataCommand } from "../../engine/command.ts";
+import { type Command, containerCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { helpSubcommand } from "../help.ts";
 import { readCollection } from "../typed-entry.ts";
 import { wideInteger } from "../wide-integer.ts";
 import { describesStream } from "../costs/streams.ts";
 import { answerEntries, answerEntry, answerId, take } from "./entry-reply.ts";
+import { commandFamily } from "../family.ts";
 
-const stream = dataCommand({
-  name: "xinfo|stream",
-  summary:
-    "Returns the length, the IDs and the first and last entry of a stream; with `FULL`, its whole state.",
-  since: "5.0.0",
-  history: [
-    ["6.0.0", "Knows `FULL`."],
-    ["7.0.0", "Tells what was deleted and added, and how far groups have come."],
-    ["7.2.0", "Tells when a consumer last got something."],
-    ["8.6.0", "Tells of idempotent adding, for a stream that uses it."],
-    ["8.8.0", "With `FULL`, tells how many entries `XNACK` has released, for a stream that has any."],
+const descriptions = commandFamily(
+  {
+    since: "5.0.0",
+    group: "stream",
+    flags: ["readonly"],
+    work: describesStream,
+    keys: ["RO access"],
+  },
+  [
+    {
+      name: "xinfo|stream",
+      summary:
+        "Returns the length, the IDs and the first and last entry of a stream; with `FULL`, its whole state.",
+      history: [
+        ["6.0.0", "Knows `FULL`."],
+        ["7.0.0", "Tells what was deleted and added, and how far groups have come."],
+        ["7.2.0", "Tells when a consumer last got something."],
+        ["8.6.0", "Tells of idempotent adding, for a stream that uses it."],
+        ["8.8.0", "With `FULL`, tells how many entries `XNACK` has released, for a stream that has any."],
+      ],
+      complexity: "O(log N) with N entries of the stream; with `FULL`, O(M) with M things to return",
+      syntax: "key full-block=[FULL [COUNT count:int]]",
+      run(context, args) {
+        const entry = findStream(context, args);
+        if (entry === null) return;
+        if (args.length === 3) return answerStream(context, entry);
+        const isSound =
+          args[3]!.toLowerCase() === "full" &&
+          (args.length === 4 || (args.length === 6 && args[4]!.toLowerCase() === "count"));
+        if (!isSound) return context.reply.error(errorFor.subcommandSyntax(args[0]!, args[1]!));
+        const count = args.length === 4 ? shownDefault : parseInteger(args[5]!);
+        if (count === null) return context.reply.error(errors.notAnInteger);
+        answerAll(context, entry, count < 0 ? shownDefault : count);
+      },
+    },
+    {
+      name: "xinfo|groups",
+      summary: "Lists the consumer groups of a stream and how far they have come.",
+      history: [["7.0.0", "Tells `entries-read` and `lag`."]],
+      complexity: "O(N) with N groups",
+      syntax: "key",
+      run(context, args) {
+        const { reply } = context;
+        const value = findStream(context, args);
+        if (value === null) return;
+        reply.array(value.groups.size);
+        for (const group of value.groups.from()) {
+          reply.map(6);
+          answerText(reply, "name", group.name);
+          answerNumber(reply, "consumers", group.consumers.size);
+          answerNumber(reply, "pending", group.pending.size);
+          answerProgress(reply, value, group);
+        }
+      },
+    },
+    {
+      name: "xinfo|consumers",
+      summary: "Lists the consumers of a group and for how long they have been idle.",
+      history: [["7.2.0", "Tells `inactive`, since when a consumer has got nothing."]],
+      complexity: "O(N) with N consumers",
+      syntax: "key group",
+      tips: ["nondeterministic_output"],
+      run(context, args) {
+        const { reply, nowMs } = context;
+        const value = findStream(context, args);
+        if (value === null) return;
+        const group = value.groups.find({ name: args[3]! });
+        if (group === undefined) return reply.error(errorFor.noSuchGroup(args[2]!, args[3]!));
+        reply.array(group.consumers.size);
+        for (const { name, pending, seenMs, activeMs } of group.consumers.from()) {
+          reply.map(4);
+          answerText(reply, "name", name);
+          answerNumber(reply, "pending", pending.size);
+          answerNumber(reply, "idle", wideInteger(Math.max(0, nowMs - seenMs)));
+          answerNumber(reply, "inactive", activeMs < 0 ? -1 : nowMs - activeMs);
+        }
+      },
+    },
   ],
-  group: "stream",
-  complexity: "O(log N) with N entries of the stream; with `FULL`, O(M) with M things to return",
-  flags: ["readonly"],
-  work: describesStream,
-  keys: ["RO access"],
-  syntax: "key full-block=[FULL [COUNT count:int]]",
-  run(context, args) {
-    const entry = findStream(context, args);
-    if (entry === null) return;
-    if (args.length === 3) return answerStream(context, entry);
-    const isSound =
-      args[3]!.toLowerCase() === "full" &&
-      (args.length === 4 || (args.length === 6 && args[4]!.toLowerCase() === "count"));
-    if (!isSound) return context.reply.error(errorFor.subcommandSyntax(args[0]!, args[1]!));
-    const count = args.length === 4 ? shownDefault : parseInteger(args[5]!);
-    if (count === null) return context.reply.error(errors.notAnInteger);
-    answerAll(context, entry, count < 0 ? shownDefault : count);
-  },
-});
-
-const groups = dataCommand({
-  name: "xinfo|groups",
-  summary: "Lists the consumer groups of a stream and how far they have come.",
-  since: "5.0.0",
-  history: [["7.0.0", "Tells `entries-read` and `lag`."]],
-  group: "stream",
-  complexity: "O(N) with N groups",
-  flags: ["readonly"],
-  work: describesStream,
-  keys: ["RO access"],
-  syntax: "key",
-  run(context, args) {
-    const { reply } = context;
-    const value = findStream(context, args);
-    if (value === null) return;
-    reply.array(value.groups.size);
-    for (const group of value.groups.from()) {
-      reply.map(6);
-      answerText(reply, "name", group.name);
-      answerNumber(reply, "consumers", group.consumers.size);
-      answerNumber(reply, "pending", group.pending.size);
-      answerProgress(reply, value, group);
-    }
-  },
-});
-
-const consumers = dataCommand({
-  name: "xinfo|consumers",
-  summary: "Lists the consumers of a group and for how long they have been idle.",
-  since: "5.0.0",
-  history: [["7.2.0", "Tells `inactive`, since when a consumer has got nothing."]],
-  group: "stream",
-  complexity: "O(N) with N consumers",
-  flags: ["readonly"],
-  work: describesStream,
-  keys: ["RO access"],
-  syntax: "key group",
-  tips: ["nondeterministic_output"],
-  run(context, args) {
-    const { reply, nowMs } = context;
-    const value = findStream(context, args);
-    if (value === null) return;
-    const group = value.groups.find({ name: args[3]! });
-    if (group === undefined) return reply.error(errorFor.noSuchGroup(args[2]!, args[3]!));
-    reply.array(group.consumers.size);
-    for (const { name, pending, seenMs, activeMs } of group.consumers.from()) {
-      reply.map(4);
-      answerText(reply, "name", name);
-      answerNumber(reply, "pending", pending.size);
-      answerNumber(reply, "idle", wideInteger(Math.max(0, nowMs - seenMs)));
-      answerNumber(reply, "inactive", activeMs < 0 ? -1 : nowMs - activeMs);
-    }
-  },
-});
+);
 
 const help = helpSubcommand({ container: "xinfo", group: "stream" });
 
@@ -110,7 +105,7 @@ const xinfo = containerCommand({
   summary: "Tells about a stream, its groups and their consumers.",
   since: "5.0.0",
   group: "stream",
-  subcommands: [stream, groups, consumers, help],
+  subcommands: [...descriptions, help],
 });
 
 export const streamInspectionCommands: readonly Command[] = [xinfo];

@@ -9,9 +9,9 @@ import { errors } from "../../resp/errors.ts";
 import { streamErrorFor, streamErrors } from "../../resp/stream-errors.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { type OpenId, parseId, parseOpenId } from "./ids.ts";
-import { isPolicy, policies } from "./reference-policy.ts";
 import type { StreamSettings } from "../../values/stream/stream-settings.ts";
 import { keywordTable } from "../keywords.ts";
+import { isPolicy, policies } from "./deletion-arguments.ts";
 
 /** An approximate trimming removes at most so many full nodes when the client gives no limit, and at most so many entries. */
 const limitNodes = 100;

@@ -6,7 +6,6 @@
 import type { LevelRules } from "../../base/level-rules.ts";
 import { splitArguments } from "../../base/split-arguments.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { type ScriptFlag, scriptFlagOf } from "./flags.ts";
 
 const mark = "#!";
 /** Lets Upstash run a script beside others. It has no effect here, but @upstash/ratelimit cannot leave it out. */
@@ -83,4 +82,19 @@ export function isName(text: string): boolean {
 /** Null when quotes do not close. */
 function wordsOf(line: string, isOlder: boolean): string[] | null {
   return isOlder ? line.split(" ").filter((word) => word !== "") : splitArguments(line);
+}
+
+/** In the order in which FUNCTION LIST names them. */
+export const scriptFlags = [
+  "no-writes",
+  "allow-oom",
+  "allow-stale",
+  "no-cluster",
+  "allow-cross-slot-keys",
+] as const;
+export type ScriptFlag = (typeof scriptFlags)[number];
+
+/** The flag of this name, or null. */
+export function scriptFlagOf(name: string): ScriptFlag | null {
+  return scriptFlags.find((flag) => flag === name) ?? null;
 }

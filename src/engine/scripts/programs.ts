@@ -1,5 +1,5 @@
 // Compiled scripts and libraries of this process, by the SHA-1 of their text. They follow from the text and the engine's variant alone, so
-// all keyspaces share them, and whatever is not cached is compiled when somebody asks for it.
+// all keyspaces share them, and whatever is not cached is compiled on demand.
 
 import { assert } from "../../base/assert.ts";
 import { rulesAt } from "../../base/level-rules.ts";
@@ -7,8 +7,7 @@ import { sha1Hex, ScriptEngine, type Program } from "../../script/script-engine.
 import type { RegisteredFunction } from "../../script/script-engine.ts";
 import { type Variant, variantAt, variantBefore } from "../../script/variants.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
-import { isName, readLibraryText, readScriptText } from "./first-line.ts";
-import { type ScriptFlag, scriptFlagOf } from "./flags.ts";
+import { isName, readLibraryText, readScriptText, type ScriptFlag, scriptFlagOf } from "./first-line.ts";
 import { ProgramCache } from "./program-cache.ts";
 
 /** They run every script of this process, one at a time. An engine takes no memory before its first use. */

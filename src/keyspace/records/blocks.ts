@@ -8,7 +8,7 @@
 //
 // Block 0 is none: reference 0 leads to zeros. The first block of a size begins small and grows by being copied, as most keyspaces hold
 // little; references stay good. Later ones have a quarter of what there is. Where many places have become free, `defragment` empties the sparsest block into the others and
-// gives it back: a few records at a time, and never while somebody looks at one.
+// frees it: a few records at a time, and never while one is in use.
 
 import { assert } from "../../base/assert.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
@@ -34,7 +34,7 @@ const scarceFreeShare = 50;
 /** One number in so many is left then; and when nothing more is to come, as only what is in the log already may. */
 const scarcity = 8;
 const reserve = 16;
-/** A block whose records have no room in others is replaced when so many bytes of it are free, and one in so many of its places. */
+/** A block whose records do not fit into others is replaced when this many bytes of it are free, and at least one in this many places. */
 const keptBytes = 16 * 1024;
 const sparseness = 4;
 
@@ -52,7 +52,7 @@ export function someBlocksAreScarce(): boolean {
   return someAreScarce;
 }
 
-/** Who has records in the blocks. */
+/** The owner of the records in the blocks. */
 export interface Residents {
   /** Whether there is a record at `reference`, where there once was one. */
   isUsed(reference: number): boolean;
@@ -97,7 +97,7 @@ class Block {
 /** The blocks whose places have one size. */
 class SizeClass {
   readonly units: number;
-  /** Those that have room; the last one is filled first. */
+  /** The blocks with free places; the last one is filled first. */
   readonly open: Block[] = [];
   blocks = 0;
   /** Of all blocks together: places that were ever in use, and those that are. */
@@ -108,7 +108,7 @@ class SizeClass {
     this.units = units;
   }
 
-  /** A block whose records have room in others, or in a smaller one, and whose memory is worth the work; null for none. */
+  /** A block whose records fit into others, or into a smaller one, and that is worth compacting; null for none. */
   sparsest(isScarce: boolean): Block | null {
     const free = this.places - this.used;
     if (free * (isScarce ? scarceFreeShare : freeShare) <= this.places || this.open.length === 0) return null;
@@ -136,7 +136,7 @@ export class Blocks {
   /** And in doubles. */
   readonly doubles: Float64Array[] = [nowhereDoubles];
   readonly #blocks: (Block | null)[] = [null];
-  /** Numbers of blocks that were given back. */
+  /** Numbers of freed blocks. */
   readonly #gone: number[] = [];
   /** By class; those that were never needed are missing, as there are many small keyspaces. */
   readonly #sizes: (SizeClass | undefined)[] = [];
@@ -144,6 +144,11 @@ export class Blocks {
   /** The block that is being emptied, and how far. */
   #leaving: Block | null = null;
   #reached = 0;
+
+  /** The 32-bit word at `index` of a record. */
+  wordOf(record: number, index: number): number {
+    return this.words[record >>> placeBits]![((record & placeMask) << 2) + index]!;
+  }
 
   /** What the blocks take. */
   get totalBytes(): number {
@@ -229,7 +234,7 @@ export class Blocks {
     return true;
   }
 
-  /** Gives back up to `countMax` blocks, whatever is in them; false when there are no more. Nobody needs what was in any of them. */
+  /** Frees up to `countMax` blocks, whatever is in them; false when there are no more. No record may be used afterwards. */
   discard(countMax: number): boolean {
     for (let left = countMax; left > 0; left--) {
       const block = this.#blocks.pop();
@@ -268,7 +273,7 @@ export class Blocks {
         : Math.min(blockBytes, Math.max(usualBytes, quarter));
     const block = new Block(index, size, bytes / unitBytes);
     this.#blocks[index] = block;
-    // Cleared, as somebody may still look at where there once was a record: it finds none there.
+    // Cleared, so that a stale reference finds a free place there.
     this.#place(index, Buffer.alloc(bytes));
     if (bytes >= largeBytes) platform.preferLargePages(this.bytes[index]!);
     this.#totalBytes += bytes;

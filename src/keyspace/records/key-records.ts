@@ -133,7 +133,7 @@ export class KeyRecords implements CollectionStore {
     return this.#blocks.isFull || this.rows.isFull;
   }
 
-  /** Gives a row without one its record. `mayPack`: nobody uses the value any more. */
+  /** Creates the record of a new row. `mayPack`: the caller does not use the value afterwards. */
   create(row: number, name: ByteString, value: NewValue, mayPack = false): void {
     this.#addName(row, name, this.#write(row, nameFieldOf(name), value, mayPack));
   }
@@ -367,7 +367,7 @@ export class KeyRecords implements CollectionStore {
     return Math.max(1, this.dataBytesOf(row) + this.overheadBytesOf(row) - this.#bytesInRecord(row, head));
   }
 
-  /** From now on, `tier` hears of these records. */
+  /** From now on, `tier` is notified of changes to these records. */
   useTier(tier: ColdValues): void {
     this.cold.values = tier;
     this.#values.watchPaged((value) => tier.attach(value));
@@ -394,7 +394,7 @@ export class KeyRecords implements CollectionStore {
     this.#objects.measure();
   }
 
-  /** A word from each of the record's first three cache lines: whoever has read them finds all of a small one in the processor's cache. */
+  /** A word from each of the record's first three cache lines: reading them brings a small record into the CPU cache. */
   touch(row: number): number {
     const record = this.rows.recordOf(row);
     const words = this.#blocks.words[record >>> placeBits]!;
@@ -433,7 +433,7 @@ export class KeyRecords implements CollectionStore {
     }
   }
 
-  /** Goes on with giving back what is no longer needed: see `Blocks.defragment`. */
+  /** Continues to compact the records: see `Blocks.defragment`. */
   defragment(countMax: number): boolean {
     return this.#blocks.defragment(countMax, this.#residents);
   }
@@ -457,7 +457,7 @@ export class KeyRecords implements CollectionStore {
   readonly #residents: Residents = {
     isUsed: (record) => (this.#headOf(record) & kindMask) !== 0,
     move: (record) => {
-      const row = this.#blocks.words[record >>> placeBits]![(record & placeMask) << 2]!;
+      const row = this.#blocks.wordOf(record, 0);
       this.rows.setRecord(row, this.#blocks.move(record));
     },
   };
@@ -496,7 +496,7 @@ export class KeyRecords implements CollectionStore {
     return record;
   }
 
-  /** Writes the record of a row anew, with another value or the same in another form. */
+  /** Rewrites the record of a row, with another value or the same in another form. */
   #rewrite(row: number, value: NewValue, mayPack = false): void {
     const old = this.rows.recordOf(row);
     const head = this.#headOf(old);
@@ -557,11 +557,11 @@ export class KeyRecords implements CollectionStore {
   }
 
   #headOf(record: number): number {
-    return this.#blocks.words[record >>> placeBits]![((record & placeMask) << 2) + 1]!;
+    return this.#blocks.wordOf(record, 1);
   }
 
   #objectPlaceOf(record: number): number {
-    return this.#blocks.words[record >>> placeBits]![((record & placeMask) << 2) + 2]!;
+    return this.#blocks.wordOf(record, 2);
   }
 
   #objectAt(record: number): ObjectValue | null {

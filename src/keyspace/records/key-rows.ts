@@ -1,9 +1,9 @@
 // What a database keeps about each key beside its name and value: a row of 32 bytes. Its number stays while commands run, whereas the record
-// with name and value changes its place when it grows; whoever holds the number of a row need not know.
+// with name and value changes its place when it grows; the number of its row stays the same.
 //
 //   0 version: 8   8 sequence: 8   16 last access: 8   24 record: 4   28 place among the deadlines + 1, or 0 for none: 31 bits; queued: 1
 //
-// Rows lie in blocks, and a number is a reference into them. Row 0 belongs to nobody, nor does the record at reference 0.
+// Rows lie in blocks, and a number is a reference into them. Row 0 and the record at reference 0 are never used.
 
 import { Blocks, placeBits, placeMask, type Residents } from "./blocks.ts";
 
@@ -54,7 +54,7 @@ export class KeyRows {
     return row;
   }
 
-  /** Its record is freed already, and it has no deadline. Whoever still asks for that finds the record that belongs to nobody. */
+  /** Its record is freed already, and it has no deadline. A later lookup of its record finds the unused record 0. */
   delete(row: number): void {
     this.setRecord(row, 0);
     this.#blocks.free(row);
@@ -111,7 +111,7 @@ export class KeyRows {
     words[at] = isQueued ? words[at]! | queuedFlag : words[at]! & ~queuedFlag;
   }
 
-  /** Goes on with giving back what rows no longer need: see `Blocks.defragment`. `move` is told of each row that gets another number, after it has. */
+  /** Continues to compact the rows: see `Blocks.defragment`. `move` is called after each row has got another number. */
   defragment(countMax: number, move: (from: number, to: number) => void): boolean {
     const residents: Residents = {
       isUsed: (row) => this.recordOf(row) !== 0,

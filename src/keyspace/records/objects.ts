@@ -36,7 +36,7 @@ export class Objects<Value> {
   readonly #pagedSizes: (Float64Array | undefined)[] = [];
   #measuredPagedBytes = 0;
   #fresh = 0;
-  /** The first number that was given back; in its place stands the next. -1 for none. */
+  /** The head of the list of free numbers, each of whose places holds the next; -1 for none. */
   #free = -1;
   #used = 0;
 
@@ -96,7 +96,7 @@ export class Objects<Value> {
     return value;
   }
 
-  /** Brings the total up to date. Nobody is in the midst of changing a value. */
+  /** Brings the total up to date. Not to be called while a value is being changed. */
   measure(): void {
     while (this.#unmeasured.length > 0) {
       const at = this.#unmeasured.pop()!;
@@ -146,7 +146,7 @@ export class Objects<Value> {
     this.#overheads.delete(at);
   }
 
-  /** Nothing is left: once all collections are packed, nobody needs the pages. */
+  /** Nothing is left: once all collections are packed, the pages are not needed. */
   #giveBack(): void {
     this.#pages.length = 0;
     this.#sizes.length = 0;

@@ -3,7 +3,7 @@
 // nothing is allocated for a small collection, and nothing but its record is kept.
 //
 // Beyond `slotCount` collections in one command, and outside commands, a collection is unpacked into an object of its own. `close` packs
-// those too, and frees the values that have lost their keys. Nobody may use a collection after that.
+// those too, and frees the values that have lost their keys. No collection may be used after that.
 
 import type { PackedForm } from "../../values/collections/collection.ts";
 import { workspaceBytes } from "../../values/collections/listpack.ts";

@@ -4,7 +4,7 @@
 //   0 row: 4   4 as above                                                        8 number: 8   16 name
 //
 // An integer is a double. The first half of it may be the number of an object or of a long text. A long name is kept apart as well,
-// and its length given as 2047. Kind 0 marks a free place. The record at reference 0 belongs to nobody.
+// and its length given as 2047. Kind 0 marks a free place. The record at reference 0 is never used.
 
 import { ByteRange, type ByteString } from "../../base/byte-range.ts";
 import { isPacked, type Packable, packedFormMax } from "../../values/collections/packed-collection.ts";
@@ -67,7 +67,7 @@ export function staysInPlace(head: number, length: number): boolean {
   return bytes <= placeBytesMax && classFor(bytes) === classFor(others + (head >>> textShift));
 }
 
-/** How long a text is that has room in a record; -1 for any other value. */
+/** The length of a text that fits into a record; -1 for any other value. */
 export function textLengthOf(nameLength: number, value: NewValue): number {
   return isNewText(value) && headBytes + nameLength + value.length <= placeBytesMax ? value.length : -1;
 }

@@ -81,7 +81,7 @@ export class KeptKeys {
     for (let place = 0; place < deadlines.size; place++) yield this.store.entryOf(deadlines.rowAt(place));
   }
 
-  /** Removes all keys. Nobody reads their values any more. */
+  /** Removes all keys. Their values must not be read afterwards. */
   clear(): void {
     const { deadlines, records, rows, table } = this.store;
     while (deadlines.size > 0) {
@@ -110,7 +110,7 @@ export class KeptKeys {
     return taken;
   }
 
-  /** Nobody reads the key that was taken last any more. To be called before the store is discarded. */
+  /** The key that was taken last is no longer read. To be called before the store is discarded. */
   deleteTaken(): void {
     if (this.#takenRow === 0) return;
     this.store.records.delete(this.#takenRow);

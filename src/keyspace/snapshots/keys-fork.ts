@@ -1,5 +1,5 @@
 // The keys of a database as they were at one moment, read while commands go on changing them: by a snapshot in the order of their creation,
-// by a query by name, or by a rollback. Whoever is about to change a key says so, and a key that may still be read is kept with a fork of its value.
+// by a query by name, or by a rollback. The fork is notified before each change, and a key that may still be read is kept with a fork of its value.
 //
 //   sequence     1 … reached │ reached + 1 …                             … last │ created since
 //                    read    │ live entries not changed since, and those kept   │
@@ -115,7 +115,7 @@ export class KeysFork implements ForkedDatabase {
     restoreKeys(this.#keys, this.lastSequence, this.#kept, this.#timeline.newAccessMs);
   }
 
-  /** Nobody reads on. Later calls do nothing. */
+  /** Ends the reading. Later calls do nothing. */
   release(): void {
     const kept = this.#kept;
     const timeline = this.#timeline;

@@ -14,14 +14,12 @@ import {
   sharedDefinitionsLevel,
   sharedSettingsLevel,
 } from "../../base/version.ts";
-import { hasPins } from "../../sharding/state/pins.ts";
+import { formatPins, hasPins, parsePins } from "../../sharding/state/pins.ts";
 import { areSameStreamSettings, defaultStreamSettings } from "../../values/stream/stream-settings.ts";
 import { databaseCount } from "../database-count.ts";
 import { indexKinds, wordListKinds } from "../definitions.ts";
 import { readFeeds, writeFeeds } from "../feeds/feeds-part.ts";
 import { areSameLimits, defaultLimits } from "../limits.ts";
-import { readLastMessages, writeLastMessages } from "./messages-part.ts";
-import { readPins, writePins } from "./pins-part.ts";
 import { RemovedKeys } from "../removed-keys.ts";
 import { readStreamPosition, writeStreamPosition } from "../replication/replication-stream.ts";
 import { readShard, writeShard } from "./shard-part.ts";
@@ -53,6 +51,14 @@ import {
   writeStreamSettings,
 } from "./stream-parts.ts";
 import { hasTransactions, readTransactions, writeTransactions } from "./transactions-part.ts";
+import {
+  anyInteger,
+  more,
+  type PartReader,
+  type PartSteps,
+  type PartWriter,
+} from "../../values/collections/collection.ts";
+import type { Keyspace } from "../keyspace.ts";
 
 export const stateParts: readonly StatePart[] = [
   {
@@ -222,3 +228,42 @@ export const stateParts: readonly StatePart[] = [
     read: (reader, keyspace) => (keyspace.removedKeys = new RemovedKeys(databaseCount, 0, true)).read(reader),
   },
 ];
+
+/** The position of the last message from each shard. Pauses after each shard. */
+function* writeLastMessages({ shard }: Keyspace, writer: PartWriter): Generator<void, void, void> {
+  writer.number(shard!.lastMessages.size);
+  for (const [source, { index, ordinal }] of shard!.lastMessages) {
+    writer.text(source);
+    writer.number(index);
+    writer.number(ordinal);
+    yield;
+  }
+}
+
+/** Reads what `writeLastMessages` wrote into a keyspace that has its shard. */
+function* readLastMessages(first: PartReader, { shard }: Keyspace): PartSteps<void> {
+  if (shard === null) throw first.damage("positions of messages without a shard");
+  let reader = first;
+  for (let count = reader.integer("count of shards", 1, Number.MAX_SAFE_INTEGER); count > 0; count--) {
+    reader = yield* more(reader);
+    const source = reader.text();
+    shard.lastMessages.set(source, {
+      index: anyInteger(reader, "index"),
+      ordinal: anyInteger(reader, "ordinal"),
+    });
+  }
+}
+
+/** The pinned databases and prefixes, as one text. */
+function* writePins({ pins }: Keyspace, writer: PartWriter): Generator<void, void, void> {
+  writer.text(formatPins(pins));
+  yield;
+}
+
+/** Reads what `writePins` wrote. */
+function* readPins(first: PartReader, keyspace: Keyspace): PartSteps<void> {
+  const reader = yield* more(first);
+  const pins = parsePins(reader.text());
+  if (pins === null) throw reader.damage("invalid pinned databases or prefixes");
+  keyspace.pins = pins;
+}

@@ -76,7 +76,7 @@ export class DeadlineHeap {
     else this.#sink(moved, movedMs, place);
   }
 
-  /** Gives back up to `countMax` pages; false when there are no more. The heap is of no use any more. */
+  /** Frees up to `countMax` pages; false when there are no more. The heap cannot be used afterwards. */
   discard(countMax: number): boolean {
     for (let left = countMax; left > 0 && this.#members.length > 0; left--) this.#dropPage();
     return this.#members.length > 0;

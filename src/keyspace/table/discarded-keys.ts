@@ -1,4 +1,4 @@
-// Sets of keys that nobody needs any more: flushed databases, ended stagings, and what forks had kept. Their memory and their pages in the
+// Sets of keys that are no longer needed: flushed databases, ended stagings, and what forks had kept. Their memory and their pages in the
 // tier are freed in steps.
 
 import type { KeyStore } from "./key-store.ts";
@@ -10,7 +10,7 @@ const smallCount = 64;
 export class DiscardedKeys {
   readonly #stores: KeyStore[] = [];
 
-  /** Nobody changes `keys` any more. Their forks may still be read. */
+  /** `keys` must not change afterwards. Their forks may still be read. */
   add(keys: KeyStore): void {
     this.#stores.push(keys);
   }

@@ -1,4 +1,4 @@
-// The keys of a database in the order of their creation: what SCAN, RANDOMKEY and every ordered walk go by. Knows
+// The keys of a database in the order of their creation: the order of SCAN, RANDOMKEY and every ordered walk. Knows
 // sequence numbers and nothing else of a key.
 //
 //   froms    1           9           20                 a lower bound of each chunk's sequences
@@ -121,7 +121,7 @@ export class KeyOrder {
   }
 
   /**
-   * A row drawn evenly; 0 when there is none. 0.1 us; after a removal the ranks behind it are counted anew, which
+   * A row drawn evenly; 0 when there is none. 0.1 us; after a removal the ranks behind it are recounted, which
    * takes 6 us with a million keys.
    */
   random(random: Random): number {

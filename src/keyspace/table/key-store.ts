@@ -1,11 +1,11 @@
-// The keys of one database, whole: what each of them is, and the three ways to it. Only `Database` changes them.
+// The keys of one database, whole: what is stored for each, and the three indexes. Only `Database` changes them.
 //
 //   name ──────────► table ─────┐
 //   creation ──────► order ─────┼──► row ──► record: name and value
 //   deadline ──────► deadlines ─┘
 //
-// What they no longer need is given back by `defragment`, which is to be called between commands, again and again: it moves records and rows.
-// Nobody may keep the number of a row meanwhile, but `HashExpiries`.
+// Unused memory is freed by `defragment`, which is to be called repeatedly between commands: it moves records and rows.
+// Only `HashExpiries` may keep the number of a row across that call.
 
 import type { ByteString } from "../../base/byte-range.ts";
 import { expiryBytes } from "../../values/collections/data-size.ts";
@@ -68,7 +68,7 @@ export class KeyStore {
     return this.hasExpiry(row) && this.deadlines.deadlineOf(row) <= dueMs;
   }
 
-  /** For somebody who only looks at the key: a packed collection stays packed. */
+  /** For read-only use: a packed collection stays packed. */
   entryOf(row: number): KeyEntry {
     return new KeyEntry(this, row, null, true);
   }
@@ -92,7 +92,7 @@ export class KeyStore {
     return samples === 0 ? 0 : Math.floor(total / samples);
   }
 
-  /** Gives a new row, whose sequence is above all others, its name and value. Nobody else has the name. `mayPack`: nobody uses the value any more. */
+  /** Gives a new row, whose sequence is above all others, its name and value. The name is not in use. `mayPack`: the caller does not use the value afterwards. */
   place(row: number, key: ByteString, value: NewValue, mayPack = false): void {
     this.records.create(row, key, value, mayPack);
     this.table.add(key, row);
@@ -115,7 +115,7 @@ export class KeyStore {
     this.rows.delete(row);
   }
 
-  /** There is no room for more keys. */
+  /** No more keys can be added. */
   get isFull(): boolean {
     return this.records.isFull;
   }
@@ -130,7 +130,7 @@ export class KeyStore {
     return hasMovedRecords || hasMovedRows || hasMovedChunks;
   }
 
-  /** Gives back the memory of keys that nobody needs any more, some MB at a time. False when nothing is left. */
+  /** Frees the memory of discarded keys, some MB at a time. False when nothing is left. */
   discard(): boolean {
     this.tiered?.tier.forget(this.tiered);
     if (this.tiered !== null && this.tiered.coldCount > 0) return this.#releaseCold(this.tiered);

@@ -1,7 +1,7 @@
 // The keys of a database by name, and by the slot that a name belongs to in Redis Cluster: a key is placed by its slot first, so that
 // those of one slot lie together.
 //
-// A slot whose keys do not fit into one segment of the table gets a table of its own, by all 32 bits of the hash of the name: whoever gives
+// A slot whose keys do not fit into one segment of the table gets a table of its own, by all 32 bits of the hash of the name: an application that gives
 // all keys the same tag loses nothing by it. So does each pinned prefix.
 
 import type { ByteString } from "../../base/byte-range.ts";
@@ -15,12 +15,12 @@ const slotBits = 32 - nameBits;
 /** The directory of a table of its own has at most 2^this places. */
 const ownDepthMax = 18;
 
-/** The most keys for one `lookAhead`: the processor waits for no more at a time. */
+/** The most keys for one `lookAhead`: a CPU does not overlap more cache misses. */
 export const lookAheadMax = 32;
-/** Its way to them, kept here so that nothing is allocated. */
+/** Scratch space of `lookAhead`, so that it allocates nothing. */
 const rowsAhead = new Int32Array(lookAheadMax);
 const hashesAhead = new Int32Array(lookAheadMax);
-/** Whoever has looked for a key often looks for it again at once. Bytes are below 256, so this is none. */
+/** The hash of the last key is cached, because a key is often looked up twice in a row. Bytes are below 256, so this equals no key. */
 const noKey = "\u0100";
 let lastKey = noKey;
 let lastHash = 0;
@@ -61,7 +61,7 @@ export class KeyTable {
   }
 
   /**
-   * Brings into the processor's cache what `rowOf` and who asks for the row will look at for the first `count` of `keys`, at most
+   * Loads into the CPU cache what `rowOf` and its caller will read for the first `count` of `keys`, at most
    * `lookAheadMax`. Each step is done for all keys before the next, so that the processor waits for all of them at once. Returns about how
    * many are there: a result keeps the compiler from leaving out what only reads.
    */

@@ -174,7 +174,7 @@ export class RowTable {
       for (let at = 0; at < slots.length; at += 2) if (slots[at] !== 0) yield slots[at + 1]!;
   }
 
-  /** Gives back the memory of up to `countMax` places of the directory; false when there are no more. The table is of no use any more. */
+  /** Frees up to `countMax` places of the directory; false when there are no more. The table cannot be used afterwards. */
   discard(countMax: number): boolean {
     const directory = this.#directory;
     for (let left = countMax; left > 0; left--) {

@@ -1,4 +1,4 @@
-// The keys of a database by slot. The key table goes by the slots of the names and their pinned prefixes, which do not count in a pinned database.
+// The keys of a database by slot. The key table uses the slots of the names and their pinned prefixes, which do not count in a pinned database.
 
 import { isPinned, pinnedSlot, type Pins } from "../../sharding/state/pins.ts";
 import { hasSlot, type SlotRange } from "../../sharding/state/slots.ts";

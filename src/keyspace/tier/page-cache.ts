@@ -14,7 +14,6 @@ import { freeBytes } from "../../base/free-bytes.ts";
 import { type Page, pageClock, type PageData, type Pager } from "../../values/pages/page.ts";
 import { keepAsSpare } from "../../values/pages/spare-data.ts";
 import { leaveBytes } from "../left-behind.ts";
-import { PageQueue } from "./page-queue.ts";
 import type { FetchWait, TierStore } from "./tier-store.ts";
 
 /** What stays in memory of any page: its object, and its places in a table and in the store. */
@@ -49,7 +48,7 @@ export class PageCache implements Pager {
   readonly #probation = new PageQueue();
   readonly #main = new PageQueue();
   readonly #ahead = new PageQueue();
-  /** The pages that are being read in the background, each with those who wait for it. */
+  /** The pages that are being read in the background, each with the requests that wait for it. */
   readonly #fetching = new Map<Page, FetchWait[]>();
   /** The data of pages that have left memory. The running command may still read them. */
   readonly #retired: (Buffer | Int32Array)[] = [];
@@ -260,4 +259,42 @@ function longAgo(): number {
 
 function ticksSince(time: number): number {
   return (pageClock.now - time) & pageClock.mask;
+}
+
+// A queue of the pages in memory, for the page cache. A page that is freed stays in it until it comes first, or the queue is cleaned.
+
+/** First in, first out. */
+class PageQueue {
+  /** `pageClock.now` when the page that `shift` has returned last was pushed. */
+  shiftedSince = 0;
+  #pages: (Page | null)[] = [];
+  #since: number[] = [];
+  #head = 0;
+
+  /** With those that were freed. */
+  get count(): number {
+    return this.#pages.length - this.#head;
+  }
+
+  push(page: Page, now: number): void {
+    this.#pages.push(page);
+    this.#since.push(now);
+  }
+
+  /** There is one. */
+  shift(): Page {
+    const page = this.#pages[this.#head]!;
+    this.shiftedSince = this.#since[this.#head]!;
+    this.#pages[this.#head++] = null;
+    if (this.#head > this.count) this.clean();
+    return page;
+  }
+
+  /** Drops the pages that are not in memory. O(n). */
+  clean(): void {
+    const pages = this.#pages;
+    this.#since = this.#since.filter((_, at) => (pages[at]?.data ?? null) !== null);
+    this.#pages = pages.filter((page) => (page?.data ?? null) !== null);
+    this.#head = 0;
+  }
 }

@@ -1,5 +1,5 @@
 // Keeps the values of a keyspace within a budget of memory, by moving small values and the pages of large ones to disk. These are *cold*, and
-// whoever needs one gets it from there. That is one node's own affair, and changes nothing that replicas share.
+// they are read from there on demand. That is local to each node, and changes no replicated state.
 
 import type { Database } from "../database.ts";
 import type { KeyspaceCounters } from "../keyspace-counters.ts";

@@ -13,7 +13,7 @@ export type NamedArguments = readonly (readonly [name: string, text: string])[];
 /** With a small budget, the pages of one round can push out those of the one before. */
 const roundsMax = 6;
 
-/** Who asks, and for which value. */
+/** A requester, and the value that it needs. */
 export interface WantedValue {
   readonly database: Database;
   readonly key: ByteString;

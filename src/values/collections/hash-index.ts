@@ -1,4 +1,4 @@
-// Finds positions by the hash of what is there. Whoever has the texts walks over the slots of a segment and compares.
+// Finds positions by the hash of their text. The owner of the texts walks over the slots of a segment and compares.
 //
 //   segments   [ A, B, -, C ]              pages, by the bits of the hash above the lowest ten
 //   segment    [ 0 0   1 7f3a…   3 03bc…   0 0 … ]      position + 1 and hash, or 0 = free; open addressing by the lowest bits, step 1

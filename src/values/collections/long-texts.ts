@@ -61,7 +61,7 @@ export class LongTexts {
     return number * entriesMax;
   }
 
-  /** Returns the number of the new text, which stays if its page has room. */
+  /** Returns the number of the new text, which stays if the text fits into its page. */
   replace(number: number, text: ByteString): number {
     const page = this.#pageOf(number);
     const oldLength = this.#lengthOf(number);

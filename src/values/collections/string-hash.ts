@@ -1,5 +1,5 @@
 // The hash by which tables of strings find them. Nothing that a client or a replica can observe depends on it, so each process
-// may have a seed of its own, and has one: who does not know it cannot send strings that all fall into one place.
+// may have a seed of its own, and has one: a client that does not know it cannot send strings that all collide.
 //
 // FNV-1a over the chars with the seed as its beginning, then the finalizer of MurmurHash3, which spreads every bit over
 // both ends of the result. 20 chars take 20 ns.
@@ -15,7 +15,7 @@ export function seedStringHash(value: number): void {
   seed = value | 0;
 }
 
-/** For who makes a hash of his own. */
+/** For other hash functions of this process. */
 export function hashSeed(): number {
   return seed;
 }

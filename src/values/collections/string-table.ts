@@ -28,7 +28,7 @@ const sparseness = 4;
 
 /** While texts leave sparse blocks, each change looks at so many rows. */
 const rowsAtOnce = 16;
-/** And so many when there is little room for others. */
+/** The same when little space is left for new records. */
 const rowsAtOnceMax = 1024;
 
 /** The score of a row is two of its numbers. */

@@ -5,7 +5,7 @@
 //   record    text, value if there are any, up to 3 bytes of nothing
 //   text      0nnnnnnn n chars   1nnnnnnn nnnnnnnn n chars   ff number: 4      a long one, in long-texts.ts
 //
-// So 40 GB can be reached: a collection that is as large as it may be (text-limits.ts) has room for what is dead in it as well.
+// So 40 GB can be reached: a collection that is as large as it may be (text-limits.ts) fits together with its dead records.
 //
 // A block is a page, whose `count` is its live bytes. A record that goes leaves dead bytes, and a block without live ones is freed. When
 // half of all is dead, the owner moves what is in sparse blocks, a few records with each change: `isSparse`, `isLeaving`, `copyOut`, `leave`.
@@ -100,7 +100,7 @@ export class TextBlocks {
     return count <= this.#limits.texts && this.#contentBytes + bytes <= this.#limits.bytes;
   }
 
-  /** Whether there may be `count` texts, one more than there are, though nobody has asked before. */
+  /** Whether the collection may grow by one text to `count`, when no check has preceded the command. */
   acceptsOneMore(count: number): boolean {
     return this.hasRoomFor(count, -this.#limits.excessBytes);
   }
@@ -194,7 +194,7 @@ export class TextBlocks {
     return compareBytes(block, from, endOfText(block, at) - from, text) < 0;
   }
 
-  /** Puts another value beside a text. Its address then, which stays when the value takes as much room as the old one. */
+  /** Puts another value beside a text. Its address then, which stays when the value takes as much space as the old one. */
   setValue(address: number, value: ByteString): number {
     const block = this.#blockOf(address);
     const from = offsetOf(address);
@@ -242,7 +242,7 @@ export class TextBlocks {
     return moved;
   }
 
-  /** To be called when nobody asks for the old address of a record any more. */
+  /** To be called when the old address of a record is no longer used. */
   leave(address: number): void {
     const from = offsetOf(address);
     this.#free(address, this.#endOfRecord(this.#blockOf(address), from) - from);

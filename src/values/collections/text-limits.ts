@@ -4,14 +4,14 @@
 export interface TextLimits {
   /** Of texts and values with their heads. More than blocks of the first kind hold, with what is dead between: see text-blocks.ts. */
   readonly bytes: number;
-  /** What is made aside and then takes the place of a key may have so much more: nobody has asked before. */
+  /** A result that is built separately and then stored may be this much larger, because its size is not checked in advance. */
   readonly excessBytes: number;
   readonly texts: number;
   /** So many blocks have short units. */
   readonly narrowBlocks: number;
 }
 
-/** 16 GB had room before there were limits, and a command brings less than 1 GB: nothing is refused that was not. */
+/** 16 GB fitted before there were limits, and a command adds less than 1 GB, so nothing is refused that used to succeed. */
 const usualLimits: TextLimits = {
   bytes: 17 * 2 ** 30,
   excessBytes: 0.8 * 2 ** 30,
@@ -22,7 +22,7 @@ const usualLimits: TextLimits = {
 let limits = usualLimits;
 let someAreLarge = false;
 
-/** Thrown by whoever would put more into a collection than there is room for. The collection is as it was. */
+/** Thrown when a collection would exceed its size limit. The collection is unchanged. */
 export class CollectionFullError extends Error {
   override readonly name = "CollectionFullError";
 }
@@ -38,12 +38,12 @@ export function textLimits(): TextLimits {
   return limits;
 }
 
-/** Whether there was a collection that one more command might fill: as long as there was none, nobody needs to ask. */
+/** Whether there was a collection that one more command might fill: until there is one, commands need no check. */
 export function someCollectionsAreLarge(): boolean {
   return someAreLarge;
 }
 
-/** Told of a collection that is large when one more text is to come. Throws a {@link CollectionFullError} when there is no room. */
+/** To be called before a text is added to a large collection. Throws a {@link CollectionFullError} if it does not fit. */
 export function recordLarge(hasRoom: boolean): void {
   someAreLarge = true;
   if (!hasRoom) throw new CollectionFullError("a collection has no room for more texts");

@@ -145,7 +145,7 @@ export class HashValue implements Packable {
     return position < 0;
   }
 
-  /** As {@link set} for who knows already that `positionOf` the field is `position`: a small hash would be searched once more. */
+  /** As {@link set}, with the field's `positionOf` given, so that a small hash is not searched again. */
   setAt(position: number, field: ByteString, value: string): void {
     const isPacked = this.#pack !== null && field.length <= packedTextMax && value.length <= packedTextMax;
     if (isPacked) this.#setInPack(this.#pack!, position, field, value);

@@ -5,7 +5,6 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { HashValue } from "./hash-value.ts";
 import { listpackTexts } from "../rdb/packed/listpack.ts";
 import { ziplistTexts } from "../rdb/packed/ziplist.ts";
-import { zipmapTexts } from "../rdb/packed/zipmap.ts";
 import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
 import { readBytes, readLength, readString } from "../rdb/strings.ts";
 import type { PackedTexts, ValueFormat, ValueFormats } from "../rdb/value-format.ts";
@@ -41,16 +40,27 @@ export function boundedDeadline(deadlineMs: number, level: number): number {
   return rulesAt(level).boundsFieldExpiry ? Math.min(deadlineMs, deadlineMsMax) : deadlineMs;
 }
 
-/** A count of fields, each a string, and its value, a string. */
-function* readFields(input: RdbInput): Steps<HashValue> {
+/** A count of fields, and then the fields, each of which `read` adds to the hash. */
+function* readCounted(
+  input: RdbInput,
+  read: (input: RdbInput, hash: HashValue) => Steps<unknown>,
+): Steps<HashValue> {
   const hash = new HashValue();
   const count = yield* readLength(input);
   hash.expect(count);
-  for (let left = count; left > 0; left--) {
-    const field = yield* readString(input);
-    add(hash, field, yield* readString(input), input);
-  }
+  for (let left = count; left > 0; left--) yield* read(input, hash);
   return hash;
+}
+
+/** A string, which it returns, and its value, a string. */
+function* readField(input: RdbInput, hash: HashValue): Steps<string> {
+  const field = yield* readString(input);
+  add(hash, field, yield* readString(input), input);
+  return field;
+}
+
+function readFields(input: RdbInput): Steps<HashValue> {
+  return readCounted(input, readField);
 }
 
 /** A string with fields and values in turn. */
@@ -68,31 +78,21 @@ function packed(textsOf: PackedTexts): ValueFormat {
  * none and 1 that very moment. Of the formats with deadlines, 24 and 25 begin with the earliest one in 8 bytes; 22 and 23 are
  * those of a release candidate.
  */
-function* readVolatileFields(input: RdbInput, fromMs: number): Steps<HashValue> {
-  const hash = new HashValue();
-  const count = yield* readLength(input);
-  hash.expect(count);
-  for (let left = count; left > 0; left--) {
+function readVolatileFields(input: RdbInput, fromMs: number): Steps<HashValue> {
+  return readCounted(input, function* (_, hash) {
     const deadline = yield* readLength(input);
-    const field = yield* readString(input);
-    add(hash, field, yield* readString(input), input);
+    const field = yield* readField(input, hash);
     if (deadline > 0) hash.setDeadline(field, boundedDeadline(fromMs + deadline - 1, input.level));
-  }
-  return hash;
+  });
 }
 
 /** A count of fields, each a string, its value, and its deadline in 8 bytes, -1 = none. */
-function* readDatedFields(input: RdbInput): Steps<HashValue> {
-  const hash = new HashValue();
-  const count = yield* readLength(input);
-  hash.expect(count);
-  for (let left = count; left > 0; left--) {
-    const field = yield* readString(input);
-    add(hash, field, yield* readString(input), input);
+function readDatedFields(input: RdbInput): Steps<HashValue> {
+  return readCounted(input, function* (_, hash) {
+    const field = yield* readField(input, hash);
     const deadlineMs = yield* input.int64();
     if (deadlineMs !== -1) hash.setDeadline(field, boundedDeadline(Math.max(1, deadlineMs), input.level));
-  }
-  return hash;
+  });
 }
 
 /** A listpack of fields, values and deadlines in turn; 0 = none. */
@@ -116,4 +116,41 @@ function nextOf(texts: Generator<string, void, void>, input: RdbInput): string {
 
 function add(hash: HashValue, field: string, value: string, input: RdbInput): void {
   if (!hash.set(field, value)) throw input.damage("a field that was not there yet to end here");
+}
+
+// The zipmap: fields and values in one block of bytes, the small form of hashes until Redis 2.4.
+//
+//   count: 1   fields and values …   ff
+//
+//   a field:  length, chars                          a length has 1 byte, or fe and 4 bytes, lowest first;
+//   a value:  length, count of free bytes: 1,        a count of fe or more says nothing
+//             chars, free bytes
+
+const longLength = 0xfe;
+const endMark = 0xff;
+
+/** Fields and values in turn; throws the error of `input`, from which it came, when it is not sound. */
+export function* zipmapTexts(bytes: Buffer, input: RdbInput): Generator<string, void, void> {
+  const end = bytes.length - 1;
+  let count = 0;
+  let next = 1;
+  while (next < end) {
+    const isValue = count % 2 === 1;
+    const isLong = bytes[next] === longLength;
+    const free = next + (isLong ? 5 : 1);
+    const from = isValue ? free + 1 : free;
+    if (bytes[next] === endMark || from > end) throw unsound(input);
+    const to = from + (isLong ? bytes.readUInt32LE(next + 1) : bytes[next]!);
+    next = isValue ? to + bytes[free]! : to;
+    if (next > end) throw unsound(input);
+    yield bytes.latin1Slice(from, to);
+    count += 1;
+  }
+  const stored = bytes[0]!;
+  if (next !== end || bytes[end] !== endMark || (stored < longLength && stored * 2 !== count))
+    throw unsound(input);
+}
+
+function unsound(input: RdbInput): Error {
+  return input.damage("a valid zipmap to end here");
 }

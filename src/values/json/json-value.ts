@@ -16,7 +16,6 @@ import { formatJson, jsonPieces } from "./format.ts";
 import { copyOf, type Json, JsonError } from "./json.ts";
 import { parseJson } from "./parse.ts";
 import { Size, valueBytes } from "./sizes.ts";
-import { addUnpacked, type Packable, resizeUnpacked, type Unpacked } from "./unpacked-documents.ts";
 
 /** By `sizeOf`: documents up to this size can be packed. */
 export const packedBytesMax = 8 * 1024;
@@ -228,4 +227,51 @@ function parseStored(text: string, reader: PartReader): Json {
   } catch (error) {
     throw error instanceof JsonError ? reader.damage("a JSON document that cannot be parsed") : error;
   }
+}
+
+// The small documents that are trees because they were used lately. When they take too much memory together, the oldest are packed. The
+// list refers to them weakly, so it does not keep a document whose key is gone.
+
+export interface Packable {
+  pack(): void;
+}
+
+/** A document's place in the list. */
+export interface Unpacked {
+  readonly document: WeakRef<Packable>;
+  bytes: number;
+  newer: Unpacked | null;
+}
+
+const totalBytesMax = 32 * 1024 * 1024;
+/** A place itself takes memory, and the garbage collector's time. */
+const placeBytesMin = 1024;
+
+let oldest: Unpacked | null = null;
+let newest: Unpacked | null = null;
+let totalBytes = 0;
+
+/** `document.pack` will be called once, during a later call of a function of this file. */
+function addUnpacked(document: Packable, bytes: number): Unpacked {
+  const place: Unpacked = { document: new WeakRef(document), bytes: 0, newer: null };
+  if (newest === null) oldest = place;
+  else newest.newer = place;
+  newest = place;
+  resizeUnpacked(place, bytes);
+  return place;
+}
+
+/** It may pack any other document that is older. */
+function resizeUnpacked(place: Unpacked, bytes: number): void {
+  const counted = Math.max(bytes, placeBytesMin);
+  totalBytes += counted - place.bytes;
+  place.bytes = counted;
+  while (totalBytes > totalBytesMax && oldest !== place) packOldest();
+}
+
+function packOldest(): void {
+  const place = oldest!;
+  oldest = place.newer;
+  totalBytes -= place.bytes;
+  place.document.deref()?.pack();
 }

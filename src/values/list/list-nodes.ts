@@ -22,7 +22,7 @@ export const nodeBytesMax = 8192;
 /** Where Redis begins and ends the entries of a listpack. */
 export const packFrameBytes = 7;
 
-/** From so many nodes on, the spare room at the ends is a small part of a list's memory. */
+/** From so many nodes on, the spare capacity at the ends is a small part of a list's memory. */
 const longListNodesMin = 16;
 
 export type Node = Page<Listpack | string>;
@@ -160,7 +160,7 @@ export function nodeWith(data: Listpack | string): Node {
     : pageOf(data, bytesOfPack(data), entryCount(data));
 }
 
-/** A node of its own for `text`, with room for `expectedBytes` in all. */
+/** A node of its own for `text`, with capacity for `expectedBytes` in all. */
 export function nodeOf(text: ByteString, expectedBytes: number = 0): Node {
   return nodeWith(
     text.length > nodeBytesMax ? asString(text) : insertEntry(emptyListpack(expectedBytes), firstEntry, text),

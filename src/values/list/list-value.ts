@@ -375,7 +375,7 @@ export class ListValue implements Packable {
     return { nodeIndex, within: index - from };
   }
 
-  /** Puts `text` behind the elements of a node; false when there is no such node, or no room in it. */
+  /** Puts `text` behind the elements of a node; false when there is no such node, or the text does not fit. */
   #appendTo(nodeIndex: number, text: ByteString): boolean {
     if (nodeIndex < 0 || !hasRoom(this.#nodes.at(nodeIndex), text)) return false;
     const node = this.#ownPack(nodeIndex);

@@ -36,19 +36,11 @@ export const listType: CollectionRecord<ListValue> = {
 
 function* writeList(output: RdbOutput, list: ListValue): Chunks {
   yield* output.length(list.size);
-  const place = list.placeAt(0);
-  for (let left = list.size; left > 0; left--) {
-    yield* output.string(place.text);
-    place.forward();
-  }
+  for (const element of elementsOf(list)) yield* output.string(element);
 }
 
 function addList(digest: RedisDigest, list: ListValue): void {
-  const place = list.placeAt(0);
-  for (let left = list.size; left > 0; left--) {
-    digest.chain(place.text);
-    place.forward();
-  }
+  for (const element of elementsOf(list)) digest.chain(element);
 }
 
 function* elementsOf(list: ListValue): Iterable<string> {

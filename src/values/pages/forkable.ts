@@ -47,7 +47,7 @@ export interface TableReader extends PartReader {
   page<Data extends PageData>(): Page<Data>;
 }
 
-/** Nobody uses `value` any more. O(pages that no fork shares). */
+/** Frees `value`, which is no longer used. O(pages that no fork shares). */
 export function freeValue(value: Forkable | string | number): void {
   if (typeof value === "object") for (const part of value.sharedParts) part.free();
 }

@@ -10,7 +10,7 @@ const spareBytesMax = 16 * 1024;
 const spares: Data[] = [];
 let isCollecting = false;
 
-/** Runs `free`, and keeps the data of the pages that it frees. Nobody may still read those. */
+/** Runs `free`, and keeps the data of the pages that it frees. Those pages must not be read afterwards. */
 export function collectSpares(free: () => void): void {
   isCollecting = true;
   try {

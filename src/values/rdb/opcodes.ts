@@ -11,7 +11,7 @@
 // Versions: 9 since Redis 5, 10 since 7.0, 11 since 7.2 and in Valkey up to 8, 12 since Redis 7.4, 13 since 8.6, 14 since 8.8;
 // 80 since Valkey 9. From 12 on the two give the same numbers to different things.
 
-/** Who gave the numbers of records and formats their meaning, where that differs. */
+/** The server that has written a file, for the numbers of records and formats whose meaning differs. */
 export type Writer = "redis" | "valkey";
 
 /** The latest versions that are known here. */

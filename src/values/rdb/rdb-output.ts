@@ -111,7 +111,7 @@ export class RdbOutput {
     }
   }
 
-  /** Makes room for `bytes` more, a few only. */
+  /** Reserves space for `bytes` more bytes, which is a small number. */
   *#room(bytes: number): Chunks {
     if (this.#position + bytes > this.#chunk.length) yield this.#takeChunk();
   }

@@ -107,7 +107,7 @@ export function membersBelow(node: Node): number {
   return node instanceof Branch ? node.counts.reduce((sum, count) => sum + count, 0) : node.count;
 }
 
-/** An empty leaf, with room for one member more than stays. */
+/** An empty leaf, with capacity for one member more than a leaf keeps. */
 export function newLeaf(pager: Pager | null): Leaf {
   const numbers = new Int32Array(numbersPerMember * Math.max(5, Math.min(106, pageBytes >>> 4)));
   return pageOf(numbers, numbers.byteLength).attach(pager);

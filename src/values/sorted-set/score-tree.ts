@@ -4,7 +4,7 @@
 // A node that is too long splits. One that has shrunk joins its neighbour when both fill no more than half of one, so
 // that two neighbours always hold more than that, which bounds height and memory.
 //
-// The texts lie in blocks that belong to somebody else, who tells when one has moved.
+// The texts are in the blocks of the member table, which reports when one has moved.
 //
 // The order depends on the members alone, never on the shape of the tree: replicas may have other shapes.
 

@@ -17,7 +17,7 @@ export type ReadonlyItems<Key, Item extends Key> = Pick<
 export interface ItemKind<Key, Item extends Key> extends Sharing<Item> {
   /** Below, at or above 0 as the first key is before, at or behind the second. */
   compare(a: Key, b: Key): number;
-  /** Whoever gets an item may change it. So `share` must fork the item, and a shared row is copied before an item of it is handed out. */
+  /** A caller may change an item that it gets. So `share` must fork the item, and a shared row is copied before an item of it is handed out. */
   readonly isMutable?: true;
 }
 

@@ -1,7 +1,7 @@
 // Puts a stream together from its parts, as an RDB file or a snapshot has them. It checks only what walks and searches need in order
 // to end without an error: commands can produce counters and IDs in almost any relation to each other.
 //
-// Whoever writes such a file takes the parts from the same places:
+// The writer of such a file takes the parts from the same places:
 //
 //   stream.nodes()                                      each node's ms and seq, and its bytes: a listpack
 //   stream.size, lastId, firstId, maxDeletedId, entriesAdded

@@ -34,7 +34,7 @@ import type { Visits } from "../collections/visits.ts";
 
 const isDeletedFlag = 1;
 const hasSameFieldsFlag = 2;
-/** The most room that a new node takes ahead: a full node of the default size. */
+/** The most capacity that a new node reserves: a full node of the default size. */
 const expectedBytesMax = 4608;
 /** What it takes to begin a walk over a node, and to read the flags and the ID of an entry; see visits.ts. */
 const visitsPerWalk = 30;
@@ -124,7 +124,7 @@ export class StreamNode implements StreamId {
     return nodeEntriesMax === 0 || this.size + this.deletedCount < nodeEntriesMax;
   }
 
-  /** Gives the room to grow back. */
+  /** Frees the spare capacity. */
   close(): void {
     this.#highestId = null;
     this.page.shrink();

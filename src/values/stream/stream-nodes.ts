@@ -21,7 +21,7 @@ const nodeKind: ItemKind<StreamId, StreamNode> = {
 
 /** Only `own` gives a node that may be changed. */
 export class StreamNodes implements SharedPart {
-  /** The sum of `dataBytes` of the nodes. Whoever changes a node keeps it up to date. */
+  /** The sum of `dataBytes` of the nodes. A caller that changes a node updates it. */
   dataBytes = 0;
   /** How many nodes Redis' radix tree would have. */
   radixTreeSize = emptyRadixTreeSize;

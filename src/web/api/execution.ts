@@ -6,9 +6,8 @@ import { httpErrors } from "../../resp/http-errors.ts";
 import { encodeRequest, encodeRequests } from "../../resp/request-encoder.ts";
 import { beginsHttpLine } from "../../server/client/admission.ts";
 import type { Refusals } from "./reply-json.ts";
-import type { RequestClient } from "./request-client.ts";
+import { readStatusLines, type RequestClient } from "./request-client.ts";
 import type { RequestCommand, RequestCommands } from "./request-commands.ts";
-import { readStatusLines } from "./status-lines.ts";
 
 export interface ExecutionOptions {
   readonly client: RequestClient;

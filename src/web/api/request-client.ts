@@ -10,11 +10,10 @@ import { isLoopback } from "../../server/client/admission.ts";
 import type { Client } from "../../server/client/client.ts";
 import type { ClientSocket } from "../../server/client/peer-connection.ts";
 import type { Server } from "../../server/server.ts";
-import { readStatusLines } from "./status-lines.ts";
 
 export type ApiServer = Pick<Server, "access" | "admit" | "checkMemoryOf" | "clientCount" | "receive">;
 
-/** Who takes the replies of a client. */
+/** The consumer of a client's replies. */
 export interface ReplyReader {
   /** The memory that it takes, which counts as the client's. */
   readonly heldBytes: number;
@@ -80,7 +79,7 @@ export class RequestClient implements ClientSocket {
     return this.#client?.connection.isOutputFull === true;
   }
 
-  /** Anybody could have logged in as its user. */
+  /** Its user needs no password. */
   get hasNoPassword(): boolean {
     return this.#server.access.user(this.#client?.user ?? defaultUserName)?.needsNoPassword === true;
   }
@@ -234,5 +233,52 @@ export class RequestClient implements ClientSocket {
       access.passwordRequired &&
       (access.user(user) === undefined || access.user(defaultUserName)?.takesPassword(token) === true);
     return isDefault ? asDefault : { user, password: token.slice(at + 1) };
+  }
+}
+
+export interface StatusLines {
+  /** The first error among them; if the client was closed before the last one, the reason. */
+  readonly error: string | null;
+  /** With its type byte. */
+  readonly last: string;
+}
+
+/**
+ * The client's next `count` replies, which are one line each and which no response shows: those of AUTH and MULTI, `QUEUED`, and the header
+ * of EXEC's array. What follows them stays in its output buffer.
+ */
+export function readStatusLines(client: RequestClient, count: number): Promise<StatusLines> {
+  return new Promise((resolve) => client.readWith(new LineReader(count, resolve)));
+}
+
+class LineReader implements ReplyReader {
+  readonly heldBytes = 0;
+  readonly #done: (lines: StatusLines) => void;
+  #missingCount: number;
+  #line = "";
+  #error: string | null = null;
+
+  constructor(count: number, done: (lines: StatusLines) => void) {
+    this.#missingCount = count;
+    this.#done = done;
+  }
+
+  take(chunk: Buffer): number {
+    let from = 0;
+    while (this.#missingCount > 0) {
+      const end = chunk.indexOf(0x0a, from);
+      this.#line += chunk.latin1Slice(from, end === -1 ? chunk.length : end);
+      if (end === -1) return chunk.length;
+      const line = this.#line.slice(0, -1);
+      this.#line = "";
+      from = end + 1;
+      if (line.startsWith("-")) this.#error ??= line.slice(1);
+      if (--this.#missingCount === 0) this.#done({ error: this.#error, last: line });
+    }
+    return from;
+  }
+
+  ended(error: string): void {
+    this.#done({ error: this.#error ?? error, last: "" });
   }
 }

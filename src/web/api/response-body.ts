@@ -30,7 +30,7 @@ export interface ResponseBodyOptions {
   readonly client: RequestClient;
   readonly format: BodyFormat;
   readonly clock: Clock;
-  /** Whom the connection waits for now. With `nobody` it is to be closed. */
+  /** What the connection waits for now. With `nobody` it is to be closed. */
   readonly waitsFor: (whom: "node" | "receiver" | "nobody") => void;
 }
 

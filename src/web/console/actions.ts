@@ -1,10 +1,10 @@
 // What can be done to the cluster from the console. Each is one command, sent where it is executed, with the rights of the user.
 
+import { textOf } from "../../base/byte-strings.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress, parseAddress } from "../../config/parse-value.ts";
 import type { ClusterView } from "../../health/cluster-poller.ts";
-import type { NodeCalls, Unreachable } from "./node-calls.ts";
-import { shownText, typedText } from "./texts.ts";
+import { type NodeCalls, typedText, type Unreachable } from "./node-calls.ts";
 
 /** A change of members is on the disks of a majority by then, or there is none. */
 const changeMsMax = 30_000;
@@ -52,10 +52,10 @@ async function outcomeOf(
 ): Promise<string | null> {
   const reply = await calls.ask(address, args, { timeoutMs: changeMsMax });
   if (reply.kind === "unreachable") return silenceText(address, reply);
-  return reply.kind === "error" ? shownText(reply.text) : null;
+  return reply.kind === "error" ? textOf(reply.text) : null;
 }
 
-/** Has the new node join. It knows no users yet, so it gets the password that was typed for it, and never that of who is logged in. */
+/** Has the new node join. It has no users yet, so it gets the password that was typed for it, and never that of the logged-in user. */
 async function join(
   calls: NodeCalls,
   leader: Address,
@@ -68,7 +68,7 @@ async function join(
   const args = ["RAFT.CLUSTER", "JOIN", formatAddress(leader), ...more];
   const reply = await calls.ask(address, args, { timeoutMs: joinMsMax, credentials });
   if (reply.kind === "unreachable") return silenceText(address, reply);
-  return reply.kind === "error" ? shownText(reply.text) : null;
+  return reply.kind === "error" ? textOf(reply.text) : null;
 }
 
 function silenceText(address: Address, { reason, isSent }: Unreachable): string {

@@ -2,13 +2,12 @@
 // cannot send the session's token. The snapshot is read from the leader only as fast as the browser accepts it.
 
 import type { Clock } from "../../base/clock.ts";
-import { bytesOf } from "../../base/byte-strings.ts";
+import { bytesOf, textOf } from "../../base/byte-strings.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import type { Outcome } from "./console-view.ts";
 import type { NodeCalls } from "./node-calls.ts";
-import { shownText } from "./texts.ts";
 
 export const backupFolder = "/backup/";
 /** Many data take a while to be written. */
@@ -112,5 +111,5 @@ function exportedIn(reply: Reply): Pick<Backup, "id" | "sizeBytes"> | null {
 
 function problemIn(reply: Reply): string {
   if (reply.kind === "unreachable") return `The leader does not answer: ${reply.reason}`;
-  return reply.kind === "error" ? shownText(reply.text) : "The leader sent an unexpected reply.";
+  return reply.kind === "error" ? textOf(reply.text) : "The leader sent an unexpected reply.";
 }

@@ -1,6 +1,7 @@
 // One user's view of the cluster. The nodes are polled only while a page is open, all pages of a session share one poll, and
 // slowly changing data are polled less often.
 
+import { textOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress, parseAddress } from "../../config/parse-value.ts";
@@ -13,7 +14,6 @@ import { InfoSections } from "../../health/info-fields.ts";
 import { ShardsPoller, type WholeView } from "../../health/shards-poller.ts";
 import type { ConsoleView, Rights, SlowCommand } from "./console-view.ts";
 import type { NodeCalls, Unreachable } from "./node-calls.ts";
-import { shownText } from "./texts.ts";
 import { tierLines } from "../../health/tier-view.ts";
 
 /** Looks that come sooner get the last one. */
@@ -42,7 +42,7 @@ const ownQuestions: ReadonlySet<string> = new Set([
   `SLOWLOG GET ${slowCommandsMax}`,
 ]);
 
-/** By who may not ask a node for its state. */
+/** For a user without permission to ask a node for its state. */
 const nothingSeen = {
   headline: {
     state: "risk",
@@ -185,15 +185,15 @@ function slowCommandIn(item: ReplyValue, node: string): SlowCommand[] {
   if (at?.kind !== "integer" || micros?.kind !== "integer" || args?.kind !== "array") return [];
   const words = args.items.map((word) => (word.kind === "bulk" ? word.text : ""));
   if (isOwnPoll(words)) return [];
-  const command = shownText(words.join(" ").slice(0, shownBytesMax));
-  const client = textOf(name) || textOf(address);
+  const command = textOf(words.join(" ").slice(0, shownBytesMax));
+  const client = stringIn(name) || stringIn(address);
   return [
     {
       atSeconds: Number(at.value),
       ms: Number(micros.value) / 1000,
       command,
       node,
-      client: shownText(client),
+      client: textOf(client),
     },
   ];
 }
@@ -204,6 +204,6 @@ function isOwnPoll(words: readonly string[]): boolean {
   return ["AUTH", "RAFT.PEER"].includes(command) || ownQuestions.has(words.join(" "));
 }
 
-function textOf(value: ReplyValue | undefined): string {
+function stringIn(value: ReplyValue | undefined): string {
   return value?.kind === "bulk" ? value.text : "";
 }

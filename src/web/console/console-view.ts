@@ -11,7 +11,7 @@ export interface ConsoleView {
   /** The address of that node. */
   readonly here: string;
   readonly user: string;
-  /** Nobody has to log in, so there is nothing to log out of. */
+  /** No login is required, so the page offers no logout. */
   readonly isOpenToAll: boolean;
   readonly headline: Headline;
   /** One line about the archive of all shards; "" without an archive. */
@@ -73,7 +73,7 @@ export interface LargeKey {
 export interface Welcome {
   /** To be sent with each request; "" when the login was wrong or a password is needed. */
   readonly token: string;
-  /** Why there is no token; "" before anybody has tried. */
+  /** Why there is no token; "" before the first login attempt. */
   readonly problem: string;
 }
 

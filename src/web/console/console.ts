@@ -1,6 +1,7 @@
 // The console: a page that shows a cluster to people and lets them change its members. What a browser may ask for is here, by path; who it
 // is decides about each, as Redis' permissions have it.
 
+import { textOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
 import { parseAddress } from "../../config/parse-value.ts";
@@ -14,10 +15,8 @@ import { act } from "./actions.ts";
 import { Backups } from "./backups.ts";
 import { ConsolePoller } from "./console-poller.ts";
 import type { LargeKey, LargestKeys as ShownKeys, Outcome, Rights, Welcome } from "./console-view.ts";
-import { LoginPace } from "./login-pace.ts";
-import { NodeCalls } from "./node-calls.ts";
-import { Sessions } from "./sessions.ts";
-import { shownText, typedText } from "./texts.ts";
+import { NodeCalls, typedText } from "./node-calls.ts";
+import { LoginPace, Sessions } from "./sessions.ts";
 
 export interface ConsoleOptions {
   readonly clock: Clock;
@@ -84,7 +83,7 @@ export class Console {
     return this.#backups.fetch(path);
   }
 
-  // ── Who it is ───────────────────────────────────────────────────────────────────────────────────────────────────
+  // ── Sessions ────────────────────────────────────────────────────────────────────────────────────────────────────
 
   async #logIn({ body, from }: Post): Promise<Page> {
     const { user, password } = body;
@@ -103,7 +102,7 @@ export class Console {
     return dataPage(this.#open(credentials, from));
   }
 
-  /** A user without a password is nobody in particular: it takes more where clients have to show who they are. */
+  /** A user without a password identifies no person, which is not enough where clients must authenticate. */
   #isRight(credentials: Credentials): boolean {
     const { access, needsCertificate } = this.#options;
     const isRight = (login: Credentials): boolean =>
@@ -113,7 +112,7 @@ export class Console {
 
   #open(credentials: Credentials, from: Address): Welcome {
     const calls = this.#callsFor(credentials, from);
-    const who = { user: shownText(credentials.user), isOpenToAll: credentials === defaultLogin };
+    const who = { user: textOf(credentials.user), isOpenToAll: credentials === defaultLogin };
     const rights = (): Rights => this.#rightsOf(credentials.user);
     const poller = new ConsolePoller({ clock: this.#options.clock, calls, who, rights });
     const token = this.#sessions.open({ credentials, calls, poller });
@@ -125,7 +124,7 @@ export class Console {
     return new NodeCalls({ clock, network, within: within(from), here, credentials });
   }
 
-  /** Answers with what `make` gives to who has a session, unless the user is gone or has another password now. */
+  /** Answers with the result of `make` if the request has a session, unless the user is gone or has another password now. */
   async #forVisitor({ token }: Post, make: (visitor: Visitor) => Promise<object>): Promise<Page> {
     const visitor = this.#sessions.use(token);
     const isOpenToAll = visitor?.credentials === defaultLogin;
@@ -156,7 +155,7 @@ export class Console {
     const keys: LargeKey[] = [];
     for (const { key, dbIndex, type, bytes } of largestKeys.largest) {
       if (!access.allows(user, ["MEMORY", "USAGE", key])) continue;
-      const shown = shownText(key.length > keyBytesMax ? `${key.slice(0, keyBytesMax)}...` : key);
+      const shown = textOf(key.length > keyBytesMax ? `${key.slice(0, keyBytesMax)}...` : key);
       if (keys.push({ key: shown, database: dbIndex, type, bytes }) === keysMax) break;
     }
     return { keys, seen: largestKeys.seen };

@@ -1,6 +1,7 @@
 // Asks nodes as one user, so that the permissions of Redis decide what a console shows and does. This node is asked without a network: it
-// answers also when nobody can reach it.
+// answers even when it cannot be reached over the network.
 
+import { byteStringOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
@@ -31,6 +32,7 @@ export interface NodeCallsOptions {
 /** The default timeout, for a person who is waiting at the page. */
 const pollMsMax = 1500;
 
+/** The calls of the console to this node and to others. */
 export class NodeCalls {
   readonly #options: NodeCallsOptions;
 
@@ -55,7 +57,7 @@ export class NodeCalls {
     const { clock, within, here } = this.#options;
     const network = formatAddress(address) === formatAddress(here()) ? within : this.#options.network;
     return new Promise((resolve) => {
-      // Always with a login: otherwise the certificate of this node could say who asks.
+      // Always with a login: otherwise the certificate of this node could determine the user.
       callRemote({ network, clock, ...address, credentials, args, timeoutMs }, (answer) =>
         resolve(
           answer.kind === "reply"
@@ -65,4 +67,9 @@ export class NodeCalls {
       );
     });
   }
+}
+
+/** What a person has typed, as clients of Redis send it. */
+export function typedText(text: string): string {
+  return byteStringOf(Buffer.from(text, "utf8"));
 }

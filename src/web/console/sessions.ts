@@ -1,4 +1,4 @@
-// Who is logged in. A session is known by a random token that the page keeps and sends in a header of its own: another site can neither
+// The sessions of logged-in users. A session is known by a random token that the page keeps and sends in a header of its own: another site can neither
 // read it nor have a browser send it. There are only so many, and none outlives its use for long.
 
 import type { Clock } from "../../base/clock.ts";
@@ -13,6 +13,7 @@ interface Session<Content> {
   usedMs: number;
 }
 
+/** The sessions of one console. */
 export class Sessions<Content> {
   readonly #clock: Clock;
   readonly #makeToken: () => string;
@@ -71,4 +72,38 @@ export class Sessions<Content> {
 
 function isOver({ openedMs, usedMs }: Session<unknown>, nowMs: number): boolean {
   return nowMs - usedMs >= idleMsMax || nowMs - openedMs >= ageMsMax;
+}
+
+// Slows down password guessing: after a failed attempt, its address has to wait.
+
+export const waitMs = 2000;
+/** Addresses that are remembered. With more of them at a time all others wait, too. */
+const addressesMax = 1000;
+
+/** When each address may next try to log in. */
+export class LoginPace {
+  readonly #clock: Clock;
+  /** Since when, the oldest first. */
+  readonly #attempts = new Map<string, number>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** False when it is too early for another attempt from there; else this is one. */
+  begin(address: string): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    for (const [known, sinceMs] of this.#attempts) {
+      if (nowMs - sinceMs < waitMs) break;
+      this.#attempts.delete(known);
+    }
+    if (this.#attempts.has(address) || this.#attempts.size >= addressesMax) return false;
+    this.#attempts.set(address, nowMs);
+    return true;
+  }
+
+  /** The attempt was right. */
+  succeeded(address: string): void {
+    this.#attempts.delete(address);
+  }
 }

@@ -8,12 +8,11 @@ export type MetricKind = "counter" | "gauge" | "histogram" | "summary";
 
 export type Labels = Readonly<Record<string, string | number>>;
 
-export interface Metric {
-  readonly name: string;
-  readonly kind: MetricKind;
-  /** One sentence. */
-  readonly help: string;
-}
+/**
+ * A metric whose value is a field of INFO. `field` is left out if it is the name without `_total`, and `kind` if it follows from the name.
+ * Both names lack the prefixes of their table.
+ */
+export type FieldMetric = readonly [name: string, help: string, field?: string, kind?: MetricKind];
 
 export class MetricText {
   #text = "";
@@ -23,8 +22,8 @@ export class MetricText {
     return this.#text;
   }
 
-  /** Begins a family; its samples follow. No other has its name. */
-  begin({ name, kind, help }: Metric): void {
+  /** Begins a family; its samples follow. No other has its name. `help` is one sentence. */
+  begin(name: string, help: string, kind: MetricKind = name.endsWith("_total") ? "counter" : "gauge"): void {
     this.#text += `# HELP ${name} ${help.replace(/\\/g, "\\\\").replace(/\n/g, "\\n")}\n# TYPE ${name} ${kind}\n`;
   }
 
@@ -34,9 +33,30 @@ export class MetricText {
   }
 
   /** A family of one sample. */
-  single(metric: Metric, value: number, labels?: Labels): void {
-    this.begin(metric);
-    this.sample(metric.name, value, labels);
+  single(name: string, help: string, value: number, labels?: Labels): void {
+    this.begin(name, help);
+    this.sample(name, value, labels);
+  }
+
+  /** A family with a sample for each item; nothing without items. */
+  each<Item extends { readonly labels: Labels }>(
+    items: readonly Item[],
+    name: string,
+    help: string,
+    valueOf: (item: Item) => number,
+  ): void {
+    if (items.length > 0) this.begin(name, help);
+    for (const item of items) this.sample(name, valueOf(item), item.labels);
+  }
+
+  /** A family of one sample for each of `metrics` for whose field `valueOf` is not null. */
+  fields(prefix: string, metrics: readonly FieldMetric[], valueOf: (field: string) => number | null): void {
+    for (const [name, help, field = name.replace(/_total$/, ""), kind] of metrics) {
+      const value = valueOf(field);
+      if (value === null) continue;
+      this.begin(prefix + name, help, kind);
+      this.sample(prefix + name, value);
+    }
   }
 }
 

@@ -1,19 +1,15 @@
-// The page that Prometheus reads. It shows what is there and waits for nothing. However many ask for it, it is made a few times a
-// second at most.
+// The page that Prometheus reads. It shows what is there and waits for nothing. It is made a few times a second at most, however
+// many requests there are.
 
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { ServerPort } from "../../engine/ports/server-port.ts";
 import type { StatusSource } from "../../node/status.ts";
 import { InfoSections } from "../../health/info-fields.ts";
-import { addArchiveMetrics } from "./archive-metrics.ts";
-import { addCrossShardMetrics } from "./cross-shard-metrics.ts";
-import { addClusterMetrics } from "./cluster-metrics.ts";
 import { MetricText } from "./metric-text.ts";
-import { addCertificateMetrics, addRaftMetrics } from "./raft-metrics.ts";
-import { addRedisMetrics } from "./redis-metrics.ts";
-import { addSlowCommands } from "./slow-metrics.ts";
-import { addTierMetrics } from "./tier-metrics.ts";
+import { addRaftMetrics } from "./raft-metrics.ts";
+import { addClusterMetrics, addRedisMetrics, addSlowCommands } from "./redis-metrics.ts";
+import { addArchiveMetrics, addCrossShardMetrics, addTierMetrics } from "./section-metrics.ts";
 
 export interface MetricSources {
   readonly clock: Clock;
@@ -23,7 +19,7 @@ export interface MetricSources {
   readonly certificateExpiresInSeconds: () => number | null;
 }
 
-/** A text of this age is good for the next one who asks. */
+/** A text up to this age is served again. */
 const goodForMs = 200;
 
 export class MetricsPage {
@@ -56,6 +52,8 @@ function textOf({ clock, server, status, certificateExpiresInSeconds }: MetricSo
   addArchiveMetrics(text, info.section("Archive"));
   addTierMetrics(text, info.section("Tier"));
   addCrossShardMetrics(text, info.section("Crossshard"));
-  addCertificateMetrics(text, { expiresInSeconds: certificateExpiresInSeconds() });
+  const expiresInSeconds = certificateExpiresInSeconds();
+  const help = "Seconds until the certificate of this node expires.";
+  if (expiresInSeconds !== null) text.single("vlot_certificate_expires_in_seconds", help, expiresInSeconds);
   return text.text;
 }

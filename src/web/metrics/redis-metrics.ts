@@ -2,217 +2,147 @@
 // as they are. The values are those of INFO; a field that INFO leaves out is left out here too.
 
 import { type InfoSections, partsOf } from "../../health/info-fields.ts";
-import type { Metric, MetricKind, MetricText } from "./metric-text.ts";
-
-type Row = readonly [field: string, name: string, kind: MetricKind, help: string];
+import type { FieldMetric, MetricText } from "./metric-text.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import { clusterFields } from "../../sharding/state/views/shard-views.ts";
+import type { SlowLogPort } from "../../engine/ports/diagnosis-ports.ts";
 
 /** Fields that are one number, or a word that stands for one. */
-const rows: readonly Row[] = [
-  ["uptime_in_seconds", "uptime_in_seconds", "gauge", "Seconds since the process began to serve."],
-  ["process_id", "process_id", "gauge", "Process id."],
-  ["connected_clients", "connected_clients", "gauge", "Clients that are connected."],
-  ["cluster_connections", "cluster_connections", "gauge", "Connections that came from other nodes."],
-  ["maxclients", "max_clients", "gauge", "Maximum number of connected clients."],
+const rows: readonly FieldMetric[] = [
+  ["uptime_in_seconds", "Seconds since the process began to serve."],
+  ["process_id", "Process id."],
+  ["connected_clients", "Clients that are connected."],
+  ["cluster_connections", "Connections that came from other nodes."],
+  ["max_clients", "Maximum number of connected clients.", "maxclients"],
+  ["client_recent_max_input_buffer_bytes", "Largest client input buffer.", "client_recent_max_input_buffer"],
   [
-    "client_recent_max_input_buffer",
-    "client_recent_max_input_buffer_bytes",
-    "gauge",
-    "Largest client input buffer.",
-  ],
-  [
-    "client_recent_max_output_buffer",
     "client_recent_max_output_buffer_bytes",
-    "gauge",
     "Largest client output buffer.",
+    "client_recent_max_output_buffer",
   ],
-  ["blocked_clients", "blocked_clients", "gauge", "Clients that wait in a blocking command."],
-  ["tracking_clients", "tracking_clients", "gauge", "Clients with CLIENT TRACKING enabled."],
-  ["used_memory", "memory_used_bytes", "gauge", "The size of the data, which maxmemory limits."],
+  ["blocked_clients", "Clients that wait in a blocking command."],
+  ["tracking_clients", "Clients with CLIENT TRACKING enabled."],
+  ["memory_used_bytes", "The size of the data, which maxmemory limits.", "used_memory"],
+  ["memory_used_process_bytes", "Memory in use: data, buffers, scripts and garbage.", "used_memory_process"],
+  ["memory_used_rss_bytes", "Resident set size of the process.", "used_memory_rss"],
+  ["memory_used_peak_bytes", "Peak size of the data.", "used_memory_peak"],
+  ["memory_used_startup_bytes", "Memory counted for an empty database.", "used_memory_startup"],
+  ["memory_max_bytes", "What maxmemory allows; 0 for no limit.", "maxmemory"],
+  ["mem_fragmentation_ratio", "Ratio of resident memory to memory in use."],
+  ["mem_fragmentation_bytes", "Resident memory that is not in use."],
+  ["mem_clients_normal", "Bytes in client input and output buffers."],
+  ["number_of_cached_scripts", "Scripts in the script cache."],
+  ["number_of_functions", "Loaded functions."],
+  ["number_of_libraries", "Loaded function libraries."],
+  ["loading_dump_file", "1 while the node loads its data.", "loading"],
+  ["rdb_changes_since_last_save", "Changes since the last snapshot; they are durable in the log."],
+  ["rdb_bgsave_in_progress", "1 while a snapshot is made."],
   [
-    "used_memory_process",
-    "memory_used_process_bytes",
-    "gauge",
-    "Memory in use: data, buffers, scripts and garbage.",
-  ],
-  ["used_memory_rss", "memory_used_rss_bytes", "gauge", "Resident set size of the process."],
-  ["used_memory_peak", "memory_used_peak_bytes", "gauge", "Peak size of the data."],
-  ["used_memory_startup", "memory_used_startup_bytes", "gauge", "Memory counted for an empty database."],
-  ["maxmemory", "memory_max_bytes", "gauge", "What maxmemory allows; 0 for no limit."],
-  [
-    "mem_fragmentation_ratio",
-    "mem_fragmentation_ratio",
-    "gauge",
-    "Ratio of resident memory to memory in use.",
-  ],
-  ["mem_fragmentation_bytes", "mem_fragmentation_bytes", "gauge", "Resident memory that is not in use."],
-  ["mem_clients_normal", "mem_clients_normal", "gauge", "Bytes in client input and output buffers."],
-  ["number_of_cached_scripts", "number_of_cached_scripts", "gauge", "Scripts in the script cache."],
-  ["number_of_functions", "number_of_functions", "gauge", "Loaded functions."],
-  ["number_of_libraries", "number_of_libraries", "gauge", "Loaded function libraries."],
-  ["loading", "loading_dump_file", "gauge", "1 while the node loads its data."],
-  [
-    "rdb_changes_since_last_save",
-    "rdb_changes_since_last_save",
-    "gauge",
-    "Changes since the last snapshot; they are durable in the log.",
-  ],
-  ["rdb_bgsave_in_progress", "rdb_bgsave_in_progress", "gauge", "1 while a snapshot is made."],
-  [
-    "rdb_last_save_time",
     "rdb_last_save_timestamp_seconds",
-    "gauge",
     "When the last snapshot was made, seconds since 1970.",
+    "rdb_last_save_time",
   ],
-  ["rdb_last_bgsave_status", "rdb_last_bgsave_status", "gauge", "1 when the last snapshot succeeded."],
+  ["rdb_last_bgsave_status", "1 when the last snapshot succeeded."],
   [
-    "rdb_last_bgsave_time_sec",
     "rdb_last_bgsave_duration_sec",
-    "gauge",
     "Duration of the last snapshot; -1 if there was none.",
+    "rdb_last_bgsave_time_sec",
   ],
   [
-    "rdb_current_bgsave_time_sec",
     "rdb_current_bgsave_duration_sec",
-    "gauge",
     "Duration so far of the snapshot in progress; -1 if there is none.",
+    "rdb_current_bgsave_time_sec",
   ],
-  ["rdb_saves", "rdb_saves_total", "gauge", "Snapshots that were made."],
-  ["aof_enabled", "aof_enabled", "gauge", "1: each write is in the log."],
+  ["rdb_saves_total", "Snapshots that were made.", "rdb_saves", "gauge"],
+  ["aof_enabled", "1: each write is in the log."],
+  ["aof_last_write_status", "0 while the node cannot append to its log because the disk is full."],
+  ["connections_received_total", "Connections that were accepted.", "total_connections_received"],
+  ["commands_processed_total", "Commands that were executed.", "total_commands_processed"],
+  ["instantaneous_ops_per_sec", "Recent commands per second."],
+  ["net_input_bytes_total", "Bytes that clients have sent.", "total_net_input_bytes"],
+  ["net_output_bytes_total", "Bytes that were sent to clients.", "total_net_output_bytes"],
+  ["rejected_connections_total", "Connections refused because of maxclients."],
+  ["expired_keys_total", "Keys that have expired."],
+  ["evicted_keys_total", "Keys removed to stay within maxmemory."],
   [
-    "aof_last_write_status",
-    "aof_last_write_status",
-    "gauge",
-    "0 while the node cannot append to its log because the disk is full.",
-  ],
-  ["total_connections_received", "connections_received_total", "counter", "Connections that were accepted."],
-  ["total_commands_processed", "commands_processed_total", "counter", "Commands that were executed."],
-  ["instantaneous_ops_per_sec", "instantaneous_ops_per_sec", "gauge", "Recent commands per second."],
-  ["total_net_input_bytes", "net_input_bytes_total", "counter", "Bytes that clients have sent."],
-  ["total_net_output_bytes", "net_output_bytes_total", "counter", "Bytes that were sent to clients."],
-  [
-    "rejected_connections",
-    "rejected_connections_total",
-    "counter",
-    "Connections refused because of maxclients.",
-  ],
-  ["expired_keys", "expired_keys_total", "counter", "Keys that have expired."],
-  ["evicted_keys", "evicted_keys_total", "counter", "Keys removed to stay within maxmemory."],
-  [
-    "total_eviction_exceeded_time",
     "eviction_exceeded_time_ms_total",
-    "counter",
     "Total milliseconds for which the data exceeded maxmemory.",
+    "total_eviction_exceeded_time",
   ],
   [
-    "current_eviction_exceeded_time",
     "current_eviction_exceeded_time_ms",
-    "gauge",
     "Milliseconds for which the data has currently exceeded maxmemory.",
+    "current_eviction_exceeded_time",
   ],
-  ["keyspace_hits", "keyspace_hits_total", "counter", "Reads that found their key."],
-  ["keyspace_misses", "keyspace_misses_total", "counter", "Reads that did not find their key."],
-  ["pubsub_channels", "pubsub_channels", "gauge", "Channels with subscribers."],
-  ["pubsub_patterns", "pubsub_patterns", "gauge", "Patterns with subscribers."],
-  ["pubsubshard_channels", "pubsubshard_channels", "gauge", "Shard channels with subscribers."],
-  ["tracking_total_keys", "tracking_total_keys", "gauge", "Keys that clients are known to cache."],
-  ["total_error_replies", "total_error_replies", "counter", "Error replies sent."],
-  ["total_reads_processed", "total_reads_processed", "counter", "Reads from client connections."],
-  ["total_writes_processed", "total_writes_processed", "counter", "Writes to client connections."],
+  ["keyspace_hits_total", "Reads that found their key."],
+  ["keyspace_misses_total", "Reads that did not find their key."],
+  ["pubsub_channels", "Channels with subscribers."],
+  ["pubsub_patterns", "Patterns with subscribers."],
+  ["pubsubshard_channels", "Shard channels with subscribers."],
+  ["tracking_total_keys", "Keys that clients are known to cache."],
+  ["total_error_replies", "Error replies sent.", "total_error_replies", "counter"],
+  ["total_reads_processed", "Reads from client connections.", "total_reads_processed", "counter"],
+  ["total_writes_processed", "Writes to client connections.", "total_writes_processed", "counter"],
+  ["client_query_buffer_limit_disconnections_total", "Clients closed because of client-query-buffer-limit."],
   [
-    "client_query_buffer_limit_disconnections",
-    "client_query_buffer_limit_disconnections_total",
-    "counter",
-    "Clients closed because of client-query-buffer-limit.",
-  ],
-  [
-    "client_output_buffer_limit_disconnections",
     "client_output_buffer_limit_disconnections_total",
-    "counter",
     "Clients closed because of client-output-buffer-limit.",
   ],
-  ["acl_access_denied_auth", "acl_access_denied_auth_total", "counter", "Logins that failed."],
+  ["acl_access_denied_auth_total", "Logins that failed."],
+  ["acl_access_denied_cmd_total", "Commands denied by ACL command rules."],
+  ["acl_access_denied_key_total", "Commands denied by ACL key rules."],
+  ["acl_access_denied_channel_total", "Commands denied by ACL channel rules."],
+  ["connected_slaves", "Followers that the leader is connected to, and Redis replicas of the node."],
+  ["connected_redis_replicas", "Redis replicas of the node."],
+  ["replica_resyncs_full", "Full syncs of Redis replicas.", "sync_full", "counter"],
   [
-    "acl_access_denied_cmd",
-    "acl_access_denied_cmd_total",
-    "counter",
-    "Commands denied by ACL command rules.",
-  ],
-  ["acl_access_denied_key", "acl_access_denied_key_total", "counter", "Commands denied by ACL key rules."],
-  [
-    "acl_access_denied_channel",
-    "acl_access_denied_channel_total",
-    "counter",
-    "Commands denied by ACL channel rules.",
-  ],
-  [
-    "connected_slaves",
-    "connected_slaves",
-    "gauge",
-    "Followers that the leader is connected to, and Redis replicas of the node.",
-  ],
-  ["connected_redis_replicas", "connected_redis_replicas", "gauge", "Redis replicas of the node."],
-  ["sync_full", "replica_resyncs_full", "counter", "Full syncs of Redis replicas."],
-  [
-    "sync_partial_ok",
     "replica_partial_resync_accepted",
-    "counter",
     "Times that a Redis replica continued from the backlog.",
-  ],
-  [
-    "sync_partial_err",
-    "replica_partial_resync_denied",
+    "sync_partial_ok",
     "counter",
+  ],
+  [
+    "replica_partial_resync_denied",
     "Times that a Redis replica could not continue.",
+    "sync_partial_err",
+    "counter",
   ],
   [
     "master_repl_offset",
-    "master_repl_offset",
-    "gauge",
     "Log position that the node has applied; with Redis replicas, the replication offset.",
   ],
-  ["used_cpu_sys", "cpu_sys_seconds_total", "counter", "System CPU time of the process."],
-  ["used_cpu_user", "cpu_user_seconds_total", "counter", "User CPU time of the process."],
-  ["total_system_memory", "total_system_memory_bytes", "gauge", "Memory of the machine."],
-  ["cluster_enabled", "cluster_enabled", "gauge", "1 when clients see a node of Redis Cluster."],
+  ["cpu_sys_seconds_total", "System CPU time of the process.", "used_cpu_sys"],
+  ["cpu_user_seconds_total", "User CPU time of the process.", "used_cpu_user"],
+  ["total_system_memory_bytes", "Memory of the machine.", "total_system_memory"],
+  ["cluster_enabled", "1 when clients see a node of Redis Cluster."],
 ];
-
-const prefix = "redis_";
 
 /** Adds them all; `info` is INFO everything. */
 export function addRedisMetrics(text: MetricText, info: InfoSections): void {
-  text.single(metric("up", "gauge", "1: the node answers."), 1);
-  for (const [field, name, kind, help] of rows) {
-    const value = numberOf(info.get(field));
-    if (value !== null) text.single(metric(name, kind, help), value);
-  }
+  text.single("redis_up", "1: the node answers.", 1);
+  text.fields("redis_", rows, (field) => numberOf(info.get(field)));
   const startedAt = numberOf(info.get("server_time_usec")) ?? 0;
   const uptime = numberOf(info.get("uptime_in_seconds")) ?? 0;
   text.single(
-    metric("start_time_seconds", "gauge", "When the process began to serve, seconds since 1970."),
+    "redis_start_time_seconds",
+    "When the process began to serve, seconds since 1970.",
     Math.floor(startedAt / 1e6) - uptime,
   );
   addInstance(text, info);
   addFollowers(text, info);
   addDatabases(text, info);
   addCommands(text, info);
-  addErrors(text, info);
+  const errors = linesOf(info, "Errorstats", "err", "errorstat_");
+  text.each(errors, "redis_errors_total", "Error replies, by error code.", part("count"));
 }
 
-function metric(name: string, kind: MetricKind, help: string): Metric {
-  return { name: prefix + name, kind, help };
-}
-
-/** Who the node is: labels to join with. */
+/** The identity of the node: labels to join with. */
 function addInstance(text: MetricText, info: InfoSections): void {
   const labels: Record<string, string> = {};
   for (const name of ["role", "redis_version", "redis_build_id", "redis_mode", "os", "maxmemory_policy"])
     labels[name] = info.get(name);
   for (const name of ["tcp_port", "run_id", "process_id", "master_replid"]) labels[name] = info.get(name);
-  text.single(
-    { name: "redis_instance_info", kind: "gauge", help: "Always 1; the labels describe the node." },
-    1,
-    labels,
-  );
+  text.single("redis_instance_info", "Always 1; the labels describe the node.", 1, labels);
 }
 
 /** The links between leader and followers, each as the node at its end knows it. */
@@ -222,20 +152,23 @@ function addFollowers(text: MetricText, info: InfoSections): void {
   if (link !== undefined) {
     const labels = { master_host: info.get("master_host"), master_port: info.get("master_port") };
     const help = "1 while this follower is connected to its leader.";
-    text.single({ name: "redis_master_link_up", kind: "gauge", help }, link === "up" ? 1 : 0, labels);
-    const silence = metric(
-      "master_last_io_seconds_ago",
-      "gauge",
+    text.single("redis_master_link_up", help, link === "up" ? 1 : 0, labels);
+    const silence = numberOf(info.get("master_last_io_seconds_ago")) ?? -1;
+    text.single(
+      "redis_master_last_io_seconds_ago",
       "Seconds since this follower last heard from its leader.",
+      silence,
+      labels,
     );
-    text.single(silence, numberOf(info.get("master_last_io_seconds_ago")) ?? -1, labels);
-    const about = { name: "redis_slave_info", kind: "gauge", help: "Always 1, on followers." } as const;
-    text.single(about, 1, { ...labels, read_only: info.get("slave_read_only") });
+    text.single("redis_slave_info", "Always 1, on followers.", 1, {
+      ...labels,
+      read_only: info.get("slave_read_only"),
+    });
   }
   const followers = [...replication].filter(([field]) => /^slave\d+$/.test(field));
   if (followers.length === 0) return;
   const name = "redis_connected_slave_offset_bytes";
-  text.begin({ name, kind: "gauge", help: "Log position that the follower has stored." });
+  text.begin(name, "Log position that the follower has stored.");
   for (const [, value] of followers) {
     const parts = partsOf(value);
     const labels = {
@@ -248,76 +181,64 @@ function addFollowers(text: MetricText, info: InfoSections): void {
 }
 
 function addDatabases(text: MetricText, info: InfoSections): void {
-  const databases = [...info.section("Keyspace")].map(([db, value]) => ({ db, parts: partsOf(value) }));
-  const add = (name: string, help: string, valueOf: (parts: ReadonlyMap<string, string>) => number): void => {
-    if (databases.length === 0) return;
-    text.begin({ name, kind: "gauge", help });
-    for (const { db, parts } of databases) text.sample(name, valueOf(parts), { db });
-  };
-  add("redis_db_keys", "Keys in the database.", (parts) => Number(parts.get("keys")));
-  add("redis_db_keys_expiring", "Keys in the database that have a TTL.", (parts) =>
-    Number(parts.get("expires")),
-  );
-  add(
-    "redis_db_avg_ttl_seconds",
-    "Estimated average TTL of the keys that have one.",
-    (parts) => Number(parts.get("avg_ttl")) / 1000,
-  );
+  const databases = linesOf(info, "Keyspace", "db", "");
+  text.each(databases, "redis_db_keys", "Keys in the database.", part("keys"));
+  text.each(databases, "redis_db_keys_expiring", "Keys in the database that have a TTL.", part("expires"));
+  const help = "Estimated average TTL of the keys that have one.";
+  text.each(databases, "redis_db_avg_ttl_seconds", help, part("avg_ttl", 1000));
 }
 
 function addCommands(text: MetricText, info: InfoSections): void {
-  const commandPrefix = "cmdstat_";
-  const commands = [...info.section("Commandstats")].map(([field, value]) => ({
-    cmd: field.slice(commandPrefix.length),
-    parts: partsOf(value),
-  }));
-  const add = (name: string, help: string, part: string, divisor = 1): void => {
-    if (commands.length === 0) return;
-    text.begin({ name, kind: "counter", help });
-    for (const { cmd, parts } of commands) text.sample(name, Number(parts.get(part)) / divisor, { cmd });
-  };
-  add("redis_commands_total", "Calls of the command.", "calls");
-  add(
-    "redis_commands_duration_seconds_total",
-    "Time spent executing the command, excluding waits for other nodes.",
-    "usec",
-    1e6,
-  );
-  add("redis_commands_rejected_calls_total", "Calls refused before the command ran.", "rejected_calls");
-  add("redis_commands_failed_calls_total", "Calls answered with an error.", "failed_calls");
+  const commands = linesOf(info, "Commandstats", "cmd", "cmdstat_");
+  for (const [name, help, valueOf] of [
+    ["total", "Calls of the command.", part("calls")],
+    [
+      "duration_seconds_total",
+      "Time spent executing the command, excluding waits for other nodes.",
+      part("usec", 1e6),
+    ],
+    ["rejected_calls_total", "Calls refused before the command ran.", part("rejected_calls")],
+    ["failed_calls_total", "Calls answered with an error.", part("failed_calls")],
+  ] as const)
+    text.each(commands, `redis_commands_${name}`, help, valueOf);
   addPercentiles(text, info, commands);
 }
 
 /** Latencystats as summaries. */
-function addPercentiles(
-  text: MetricText,
-  info: InfoSections,
-  commands: readonly { readonly cmd: string; readonly parts: ReadonlyMap<string, string> }[],
-): void {
+function addPercentiles(text: MetricText, info: InfoSections, commands: readonly Line[]): void {
   const name = "redis_latency_percentiles_usec";
   const latencies = info.section("Latencystats");
   if (latencies.size === 0) return;
-  text.begin({ name, kind: "summary", help: "How long calls of the command took, microseconds." });
-  for (const { cmd, parts } of commands) {
-    const percentiles = latencies.get(`latency_percentiles_usec_${cmd}`);
+  text.begin(name, "How long calls of the command took, microseconds.", "summary");
+  for (const { labels, parts } of commands) {
+    const percentiles = latencies.get(`latency_percentiles_usec_${labels["cmd"]}`);
     if (percentiles === undefined) continue;
     for (const [percentile, micros] of partsOf(percentiles))
       text.sample(name, Number(micros), {
-        cmd,
+        ...labels,
         quantile: Number((Number(percentile.slice(1)) / 100).toPrecision(12)),
       });
-    text.sample(`${name}_sum`, Number(parts.get("usec")), { cmd });
-    text.sample(`${name}_count`, Number(parts.get("calls")), { cmd });
+    text.sample(`${name}_sum`, Number(parts.get("usec")), labels);
+    text.sample(`${name}_count`, Number(parts.get("calls")), labels);
   }
 }
 
-function addErrors(text: MetricText, info: InfoSections): void {
-  const errors = info.section("Errorstats");
-  if (errors.size === 0) return;
-  const name = "redis_errors_total";
-  text.begin({ name, kind: "counter", help: "Error replies, by error code." });
-  for (const [field, value] of errors)
-    text.sample(name, Number(partsOf(value).get("count")), { err: field.slice("errorstat_".length) });
+/** A field of INFO whose value has parts, such as `keys=1,expires=0`. */
+interface Line {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly parts: ReadonlyMap<string, string>;
+}
+
+/** The name of each field, without `prefix`, becomes the value of `label`. */
+function linesOf(info: InfoSections, section: string, label: string, prefix: string): Line[] {
+  return [...info.section(section)].map(([field, value]) => ({
+    labels: { [label]: field.slice(prefix.length) },
+    parts: partsOf(value),
+  }));
+}
+
+function part(name: string, divisor = 1): (line: Line) => number {
+  return ({ parts }) => Number(parts.get(name)) / divisor;
 }
 
 /** Null for what is no number, nor a word for one. */
@@ -326,4 +247,50 @@ function numberOf(value: string): number | null {
   if (value === "err") return 0;
   const number = Number(value);
   return value === "" || Number.isNaN(number) ? null : number;
+}
+
+const helpByField: ReadonlyMap<string, string> = new Map([
+  ["cluster_state", "1 while every slot has an owner and the node knows its leader."],
+  ["cluster_slots_assigned", "Slots that have an owner."],
+  ["cluster_slots_ok", "Slots for which the node serves or redirects."],
+  ["cluster_slots_pfail", "Always 0: Raft has no suspected failures."],
+  ["cluster_slots_fail", "Slots that have an owner, while the state is not ok."],
+  ["cluster_known_nodes", "Nodes of all shards."],
+  ["cluster_size", "Shards that own slots."],
+]);
+
+/** Which cluster and shard the node belongs to, and CLUSTER INFO. */
+export function addClusterMetrics(text: MetricText, cluster: ClusterPort): void {
+  const { clusterId, keyspace, nodeId } = cluster;
+  if (clusterId !== "") {
+    const help = "Always 1; the labels name the cluster, the shard and the node, to join other metrics with.";
+    const labels = {
+      cluster_id: keyspace?.shard?.shardedClusterId || clusterId,
+      shard: clusterId,
+      node: nodeId,
+    };
+    text.single("vlot_raft_info", help, 1, labels);
+  }
+  for (const [field, value] of clusterFields(cluster)) {
+    const help = helpByField.get(field);
+    const number = typeof value === "number" ? value : Number(value === "ok");
+    if (help !== undefined) text.single(`redis_${field}`, help, number);
+  }
+}
+
+/** The slow log in numbers. */
+export function addSlowCommands(text: MetricText, slowLog: SlowLogPort): void {
+  const [newest] = slowLog.newest(1);
+  text.single("redis_slowlog_length", "Entries in the slow log.", slowLog.length);
+  if (newest === undefined) return;
+  text.single(
+    "redis_slowlog_last_id",
+    "Id of the latest slow log entry; it increases with each entry.",
+    newest.id,
+  );
+  text.single(
+    "redis_last_slow_execution_duration_seconds",
+    "How long the last slow call took.",
+    newest.micros / 1e6,
+  );
 }

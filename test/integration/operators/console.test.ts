@@ -3,13 +3,13 @@
 import { expect } from "bun:test";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { waitMs } from "../../../src/web/console/login-pace.ts";
 import { chromiumPath, openPage } from "../../support/browser.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { waitMs } from "../../../src/web/console/sessions.ts";
 
 /** What a user may call a key, and a browser must not take for more than that. */
 const hostileKey = '<img src="/icon.svg" onerror="document.title = 1">';

@@ -3,8 +3,8 @@
 import { afterEach, expect, test } from "bun:test";
 import type { ConsoleView, LargestKeys } from "../../../src/web/console/console-view.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { typedText } from "../../../src/web/console/texts.ts";
 import { ServingConsole } from "./serving-console.ts";
+import { typedText } from "../../../src/web/console/node-calls.ts";
 
 let current = new ServingConsole();
 const restart = (options?: ConstructorParameters<typeof ServingConsole>[0]): ServingConsole => {

@@ -1,8 +1,7 @@
 // What is kept of people who come by the console, and for how long.
 
 import { expect, test } from "bun:test";
-import { LoginPace, waitMs } from "../../../src/web/console/login-pace.ts";
-import { ageMsMax, idleMsMax, Sessions } from "../../../src/web/console/sessions.ts";
+import { ageMsMax, idleMsMax, LoginPace, Sessions, waitMs } from "../../../src/web/console/sessions.ts";
 import { Posts } from "../../../src/web/posts.ts";
 import { VirtualClock } from "../../peer/virtual-clock.ts";
 

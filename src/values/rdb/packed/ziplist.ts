@@ -16,7 +16,7 @@ import type { RdbInput } from "../rdb-input.ts";
 const headerBytes = 10;
 const endMark = 0xff;
 const longLength = 0xfe;
-/** Stands for a count that the header has no room for. */
+/** Stands for a count that does not fit into the header. */
 const uncounted = 0xffff;
 
 /** How many bytes an integer has, by its head. */

@@ -67,8 +67,6 @@ for (const [name, commandsFor] of Object.entries(loads)) {
     for (const client of clients) client.send(bytes);
     world.runUntil("the replies", () => clients.every((client) => client.isAnswered));
   };
-  // The objects that the last load has left for reuse are dropped meanwhile.
-  world.run(1500);
   // The first round creates the keys.
   exchange(pipelines[0]);
   // A round with more commands in flight than any before allocates the objects that later ones reuse. What each command allocates shows in all.

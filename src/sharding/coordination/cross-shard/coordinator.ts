@@ -293,18 +293,19 @@ function* knowsShardsFor(session: Session, calls: readonly FoundCall[]): Task<bo
   return !needsAll || (yield* awaitSlotOwners(session));
 }
 
-function* runOne(session: Session, request: Request, blocking: Blocking): Task<string> {
-  const { args, command } = request;
-  if (!(yield* knowsShardsFor(session, [request]))) return errorReply(crossShardErrors.notExecuted);
+function* runOne(session: Session, { args, command, dbIndex }: Request, blocking: Blocking): Task<string> {
+  // Plans copy the call with other arguments, which a Request does not allow: its `args` is a getter over its views.
+  const call: FoundCall = { command, args, dbIndex };
+  if (!(yield* knowsShardsFor(session, [call]))) return errorReply(crossShardErrors.notExecuted);
   if (command.managesScripts === true) return yield* runScriptCommand(session, command.name, args);
-  if (sortsByPatterns(request, session.layout().pins)) return yield* runSort(session, request);
-  if (shardReadOf(command.name) !== undefined) return yield* readIndex(session, request);
+  if (sortsByPatterns(call, session.layout().pins)) return yield* runSort(session, call);
+  if (shardReadOf(command.name) !== undefined) return yield* readIndex(session, call);
   const reader = command.readsEachSlot && allKeysReaders[command.readsEachSlot];
-  const isOnOneShard = pinnedDatabaseOf({ watched: [], calls: [request] }, session.layout().pins) !== null;
-  if (reader !== undefined && !isOnOneShard) return yield* reader(session, request);
-  return isScript(request)
-    ? yield* runScript(session, request)
-    : yield* runBlocking(session, request, blocking);
+  const isOnOneShard = pinnedDatabaseOf({ watched: [], calls: [call] }, session.layout().pins) !== null;
+  if (reader !== undefined && !isOnOneShard) return yield* reader(session, call);
+  return isScript(call)
+    ? yield* runScript(session, call)
+    : yield* runBlocking(session, call, blocking);
 }
 
 function* execute(session: Session, { args, report }: Request): Task<string> {

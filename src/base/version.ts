@@ -92,6 +92,9 @@ export const guaranteesLevel = 15;
 /** The first level at which a command that blocks on several shards has a place among the blocked clients of each key. */
 export const reservationsLevel = 16;
 
+/** The first level with CL.THROTTLE. */
+export const throttleLevel = 16;
+
 /** The lowest level at which this build bootstraps a cluster: builds of that level read all that a restore or an import can write. */
 export const bootstrapLevelMin = 10;
 

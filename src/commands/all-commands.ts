@@ -130,6 +130,7 @@ import { setCombinationCommands } from "./sets/combinations.ts";
 import { setListingCommands } from "./sets/listing.ts";
 import { setMemberCommands } from "./sets/members.ts";
 import { randomMemberCommands } from "./sets/random.ts";
+import { throttleCommands } from "./strings/throttle.ts";
 import { boundedCounterCommands } from "./strings/bounded-counter.ts";
 import { comparedStringCommands } from "./strings/compared.ts";
 import { getCommands } from "./strings/get.ts";
@@ -144,6 +145,7 @@ export const allCommands: readonly Command[] = [
   ...getCommands,
   ...counterCommands,
   ...boundedCounterCommands,
+  ...throttleCommands,
   ...comparedStringCommands,
   ...rangeCommands,
   ...multiKeyCommands,

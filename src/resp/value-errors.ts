@@ -9,6 +9,7 @@ export const valueErrors = {
 
   notAnInteger: (what: string): string => `ERR ${what} is not an integer or out of range`,
   notAFloat: (what: string): string => `ERR ${what} is not a valid float`,
+  zeroRate: "ERR zero rates are not supported",
   boundsReversed: "ERR LBOUND can't be greater than UBOUND",
   enxWithoutExpiry: "ERR ENX flag requires an expiration",
   incrementInfinite: "ERR BYFLOAT increment cannot be Infinity",

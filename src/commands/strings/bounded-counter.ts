@@ -2,7 +2,7 @@
 
 import { type LongDouble, textLengthLimit } from "../../base/numbers/long-double.ts";
 import { redis8Level } from "../../base/version.ts";
-import { sliceOf, type StoredString } from "../../values/string/string-value.ts";
+import { sliceOf } from "../../values/string/string-value.ts";
 import { errors } from "../../resp/errors.ts";
 import { valueErrors } from "../../resp/value-errors.ts";
 import { type Command, dataCommand } from "../../engine/command.ts";
@@ -10,7 +10,7 @@ import type { DataContext } from "../../engine/context.ts";
 import { addsWithinBounds } from "../costs/strings.ts";
 import { type Arithmetic, floats, integers } from "./bounded-arithmetic.ts";
 import { type DeadlineUnit, isDeadlineUnit, readDeadline } from "../deadline.ts";
-import { findString, type StringEntry } from "./string-value.ts";
+import { findString, storeWithExpiry } from "./string-value.ts";
 
 const increx = dataCommand({
   name: "increx",
@@ -120,23 +120,6 @@ function add<Value extends bigint | LongDouble>(
   if (isRefused) return null;
   const keepsExpiry = options.enx === true && entry !== undefined && entry.expireAtMs !== 0;
   const change = { name, value: numbers.stored(result), event: numbers.event };
-  store(context, entry, change, expiry === "persist" ? expiry : keepsExpiry ? 0 : deadlineMs);
+  storeWithExpiry(context, entry, change, expiry === "persist" ? expiry : keepsExpiry ? 0 : deadlineMs);
   return null;
-}
-
-/** With an `expiry` of 0 the key keeps its own. */
-function store(
-  { db, keyspace }: DataContext,
-  found: StringEntry | undefined,
-  { name, value, event }: { readonly name: string; readonly value: StoredString; readonly event: string },
-  expiry: number | "persist",
-): void {
-  if (expiry !== "persist" && expiry !== 0 && expiry <= keyspace.dueMs) {
-    db.remove(name);
-    return;
-  }
-  if (found !== undefined) db.replaceValue(found, value, event);
-  const entry = found ?? db.set(name, value, event);
-  if (expiry === "persist") db.clearExpiry(entry);
-  else if (expiry !== 0) db.setExpiry(entry, expiry);
 }

@@ -6,7 +6,7 @@ import { errors } from "../../resp/errors.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { editedValue } from "../../values/string/string-bytes.ts";
 import type { StringBuffer } from "../../values/string/string-buffer.ts";
-import type { StringValue } from "../../values/string/string-value.ts";
+import type { StoredString, StringValue } from "../../values/string/string-value.ts";
 import { isString } from "../../values/value.ts";
 import type { DataContext } from "../../engine/context.ts";
 
@@ -58,4 +58,21 @@ function stringOrWrongType(
 export function isStringEntry(entry: KeyEntry): entry is StringEntry {
   const { object } = entry;
   return object === null || isString(object);
+}
+
+/** With an `expiry` of 0 the key keeps its own. */
+export function storeWithExpiry(
+  { db, keyspace }: DataContext,
+  found: StringEntry | undefined,
+  { name, value, event }: { readonly name: string; readonly value: StoredString; readonly event: string },
+  expiry: number | "persist",
+): void {
+  if (expiry !== "persist" && expiry !== 0 && expiry <= keyspace.dueMs) {
+    db.remove(name);
+    return;
+  }
+  if (found !== undefined) db.replaceValue(found, value, event);
+  const entry = found ?? db.set(name, value, event);
+  if (expiry === "persist") db.clearExpiry(entry);
+  else if (expiry !== 0) db.setExpiry(entry, expiry);
 }

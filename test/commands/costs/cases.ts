@@ -14,6 +14,7 @@ const strings = `
   SET new value; DELEX new | DELEX text IFDEQ 0123456789abcdef | SET new <bytes>; DELIFEQ new <bytes> | MSETEX 1 new <bytes> | MSETEX 2 new 1 short 2 EX 100
   INCREX new BYINT 7 UBOUND 100 SATURATE EX 100 | INCREX new BYFLOAT 0.1 | SET new 1e4000; INCREX new BYFLOAT 1 LBOUND 1e-4000 | ! INCREX text
   BITOP DIFF new text zeros text | BITOP ONE new text zeros text | BITOP DIFF1 new text short
+  CL.THROTTLE new 15 30 60 | CL.THROTTLE new 15 30 60; CL.THROTTLE new 15 30 60 2 | ! CL.THROTTLE text 1 1 1
   INCR new | DECR new | INCRBY new 7 | DECRBY new 7 | ! INCR text
   INCRBYFLOAT new 0.1 | INCRBYFLOAT new 1e-4000 | SET new 1e4000; INCRBYFLOAT new 1 | ! INCRBYFLOAT zeros 1
   GETRANGE text 5 10 | GETRANGE medium 5 10 | GETRANGE zeros 0 -1 | SUBSTR text 0 -1

@@ -360,6 +360,9 @@ export const kindsByCommand = {
   sort: ["list", "set", "zset"],
   sort_ro: ["list", "set", "zset"],
   ...Object.fromEntries(
-    ["incr", "decr", "incrby", "decrby", "incrbyfloat", "increx"].map((command) => [command, ["number"]]),
+    ["incr", "decr", "incrby", "decrby", "incrbyfloat", "increx", "cl.throttle"].map((command) => [
+      command,
+      ["number"],
+    ]),
   ),
 };

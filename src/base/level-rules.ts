@@ -196,6 +196,8 @@ export const ruleLevels = {
   writesCheckpoints: 16,
   /** RAFT.PREFIXCHECK also returns the slots with the most data. */
   namesLargeSlots: 16,
+  /** Every database can have search indexes. */
+  indexesAllDatabases: 16,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

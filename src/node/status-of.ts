@@ -6,6 +6,7 @@ import { indexesOf } from "../search/indexes.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { priorityOf } from "./membership/leader-priority.ts";
 import type { KeyspaceStatus, PeerStatus, RaftStatus, SnapshotStatus, TierStatus } from "./status.ts";
+import { describedName } from "../search/index-names.ts";
 
 /** What INFO tells of a member. */
 type ShownMember = Pick<
@@ -213,6 +214,8 @@ function searchStatusOf(keyspace: Keyspace): KeyspaceStatus["search"] {
     buildingCount: all.filter(({ isBuilding }) => isBuilding).length,
     changedKeyCount: all.reduce((sum, { changedCount }) => sum + changedCount, 0),
     failureCount: all.reduce((sum, { contents }) => sum + contents.failures.count, 0),
-    suspendedNames: all.filter(({ suspension }) => suspension !== null).map(({ name }) => name),
+    suspendedNames: all
+      .filter(({ suspension }) => suspension !== null)
+      .map(({ name }) => describedName(name)),
   };
 }

@@ -2,6 +2,7 @@
 
 import type { Budget } from "../base/budget.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
+import { isPinned, pinnedSlot } from "../sharding/state/pins.ts";
 import { slotCount, type SlotRange } from "../sharding/state/slots.ts";
 import { shown } from "./arguments.ts";
 import type { Document } from "./document.ts";
@@ -39,21 +40,17 @@ export class IndexView {
   readonly #releaseContents: () => void;
 
   /** `index` must be current. */
-  constructor(
-    keyspace: Keyspace,
-    { contents, name, usedDialects }: SearchIndex,
-    budget: Budget,
-    slots: SlotFlags | null = null,
-  ) {
+  constructor(keyspace: Keyspace, index: SearchIndex, budget: Budget, slots: SlotFlags | null = null) {
+    const { contents, dbIndex, name, usedDialects } = index;
     const { keys } = contents;
     this.contents = contents;
-    this.stored = new StoredDocuments(keyspace.db(0), contents.schema);
+    this.stored = new StoredDocuments(keyspace.db(dbIndex), contents.schema);
     this.#releaseContents = contents.generations.retain();
     this.synonyms = synonymsOf(keyspace.definitions, name);
     this.dictionaries = new Map(keyspace.definitions.entries("dictionary"));
     this.usedDialects = usedDialects;
     this.budget = budget;
-    this.isVisible = visibilityOf(keyspace, contents, slots);
+    this.isVisible = visibilityOf(keyspace, index, slots);
     this.all = {
       estimate: keys.size,
       *forEach(visit) {
@@ -113,17 +110,17 @@ export function hasFencedSlots({ shard }: Keyspace): boolean {
 /** As `IndexView.isVisible`. */
 export function visibilityOf(
   keyspace: Keyspace,
-  contents: IndexContents,
+  { contents, dbIndex }: SearchIndex,
   given: SlotFlags | null,
 ): IndexView["isVisible"] {
   const { dueMs, pins, shard } = keyspace;
-  if (shard === null && keyspace.db(0).nextDeadlineMs > dueMs) return null;
-  const documentSlots = contents.slotsBy(pins);
+  if (shard === null && keyspace.db(dbIndex).nextDeadlineMs > dueMs) return null;
+  const documentSlots = isPinned(pins, dbIndex) ? null : contents.slotsBy(pins);
   const slots = given ?? (shard && slotFlagsOf(shard.table.runs().filter(({ owner }) => owner === shard.id)));
   return (document) => {
     const expiryMs = contents.expiryTimesMs.get(document);
     if (expiryMs !== 0 && expiryMs <= dueMs) return false;
-    return slots === null || slots[documentSlots.get(document)] === 1;
+    return slots === null || slots[documentSlots?.get(document) ?? pinnedSlot(dbIndex)] === 1;
   };
 }
 

@@ -3,12 +3,12 @@
 
 import { byteAt, type ByteString } from "../base/byte-range.ts";
 import type { ChangeEvent, ChangeSubscriber } from "../keyspace/change-events.ts";
-import type { Definitions } from "../keyspace/definitions.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { schemaOf } from "./schema.ts";
 import { SearchIndex } from "./search-index.ts";
 import { leaveBytes } from "../keyspace/left-behind.ts";
 import { skippedVersionOf } from "./skipped-keys.ts";
+import { databaseOf, resolveName } from "./index-names.ts";
 
 const byKeyspace = new WeakMap<Keyspace, Indexes>();
 
@@ -18,12 +18,6 @@ export function indexesOf(keyspace: Keyspace): Indexes {
   if (indexes === undefined) byKeyspace.set(keyspace, (indexes = new Indexes(keyspace)));
   indexes.followDefinitions();
   return indexes;
-}
-
-/** The name of the index that a name or an alias stands for; undefined if there is none. Uses replicated state only. */
-export function resolveName(definitions: Definitions, name: string): string | undefined {
-  const target = definitions.get("index", name) === undefined ? definitions.get("alias", name) : name;
-  return target !== undefined && definitions.get("index", target) !== undefined ? target : undefined;
 }
 
 /** Get it from `indexesOf`. A change of a key takes O(different lengths of prefixes + indexes that cover it). */
@@ -51,17 +45,18 @@ export class Indexes implements ChangeSubscriber {
     return this.all.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** By its name or an alias. */
-  find(name: string): SearchIndex | undefined {
-    const resolved = resolveName(this.#keyspace.definitions, name);
+  /** By the name or alias that a client in that database gives. */
+  find(dbIndex: number, name: string): SearchIndex | undefined {
+    const resolved = resolveName(this.#keyspace.definitions, dbIndex, name);
     return resolved === undefined ? undefined : this.named(resolved);
   }
 
+  /** By its stored name. */
   named(name: string): SearchIndex | undefined {
     return this.#byName.get(name);
   }
 
-  /** False if no index covers the key. Allocates nothing. */
+  /** False if no index of any database has a prefix of the key. Allocates nothing. */
   mayCover(key: ByteString): boolean {
     const lengths = this.#prefixLengths;
     for (let at = 0, hash = 0, hashed = 0; at < lengths.length && lengths[at]! <= key.length; at++) {
@@ -72,7 +67,7 @@ export class Indexes implements ChangeSubscriber {
     return false;
   }
 
-  /** Whether `test` holds for an index that covers the key. It may be asked twice about one index. */
+  /** Whether `test` holds for an index, of any database, with a prefix of the key. It may be asked twice about one index. */
   someCovering(key: string, test: (index: SearchIndex, key: string) => boolean): boolean {
     for (const length of this.#prefixLengths) {
       const indexes = length > key.length ? undefined : this.#byPrefix.get(key.slice(0, length));
@@ -93,7 +88,8 @@ export class Indexes implements ChangeSubscriber {
     if (this.#byName.size < definitions.count("index"))
       for (const [name, definition] of definitions.entries("index")) {
         const schema = this.#byName.has(name) ? null : schemaOf(definition);
-        if (schema !== null) this.#add(new SearchIndex(name, definition, schema, keyspace.db(0)));
+        if (schema !== null)
+          this.#add(new SearchIndex(name, definition, schema, keyspace.db(databaseOf(name))));
       }
     this.all = [...this.#byName.values()];
     const prefixes = [...this.#byPrefix.keys()];
@@ -130,27 +126,27 @@ export class Indexes implements ChangeSubscriber {
     }
   }
 
-  /** Indexes cover database 0 only. */
   keyChanged(event: ChangeEvent): void {
-    if (event.dbIndex === 0 && this.mayCover(event.name)) this.someCovering(event.key, this.#record);
+    if (!this.mayCover(event.name)) return;
+    this.someCovering(event.key, (index, key) => index.dbIndex === event.dbIndex && this.#record(index, key));
   }
 
   databaseChanged(dbIndex: number): void {
-    if (dbIndex !== 0) return;
     this.#keyspace.whenFinal(() => {
       for (const index of this.all) {
+        if (index.dbIndex !== dbIndex) continue;
         index.rebuild();
         this.working.add(index);
       }
     });
   }
 
-  readonly #record = (index: SearchIndex, key: string): boolean => {
+  #record(index: SearchIndex, key: string): false {
     index.keyChanged(key);
     index.activity++;
     this.working.add(index);
     return false;
-  };
+  }
 
   #isDefined({ definition, name, schema, skippedVersion }: SearchIndex): boolean {
     if (this.#keyspace.definitions.get("index", name) !== definition) return false;

@@ -23,7 +23,7 @@ export const wordListBytesMax = 1024 * 1024;
 export const vectorDimensionsMax = 32_768;
 /** They bound the time of one change to an HNSW graph. */
 export const graphLimits = { M: { min: 2, max: 128 }, EF_CONSTRUCTION: { min: 1, max: 2048 } } as const;
-/** FT.DROPINDEX DD visits every key of database 0 in one log entry. */
+/** FT.DROPINDEX DD visits every key of the index's database in one log entry. */
 export const dropVisitedKeysMax = 1_000_000;
 export const dropDeletedKeysMax = 250_000;
 

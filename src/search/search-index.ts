@@ -1,4 +1,4 @@
-// One index on one node, and the work that is left until its contents equal database 0: the keys that have changed, and the rest of a build.
+// One index on one node, and the work that is left until its contents equal its database: the keys that have changed, and the rest of a build.
 // Applying a command only records names here; `advance` does the work later, and a large document in several slices.
 //
 // A build compares the version of each key with the one that was indexed. So it can start from contents of any age, such as those of a file,
@@ -12,6 +12,7 @@ import { DocumentSource } from "./document-source.ts";
 import { IndexContents } from "./index-contents.ts";
 import { coversKey, type Schema } from "./schema.ts";
 import type { KeyEntry } from "../keyspace/key-entry.ts";
+import { databaseOf } from "./index-names.ts";
 
 /** With more changed keys, their names are dropped and a build begins: that bounds the memory of a node that cannot keep up. */
 const changedKeysMax = 1_000_000;
@@ -33,7 +34,9 @@ interface Update {
 
 /** It lasts as long as its definition stays the same. */
 export class SearchIndex {
+  /** Its stored name (index-names.ts). */
   readonly name: string;
+  readonly dbIndex: number;
   readonly definition: string;
   readonly schema: Schema;
   /** Complete only while `isCurrent`. Contents that a query has retained stay as they are: they are replaced by a fork. */
@@ -82,6 +85,7 @@ export class SearchIndex {
 
   constructor(name: string, definition: string, schema: Schema, database: Database) {
     this.name = name;
+    this.dbIndex = databaseOf(name);
     this.definition = definition;
     this.schema = schema;
     this.#database = database;

@@ -48,6 +48,7 @@ await record("shards-15", () => logsOfHistory((ended) => runShardedSeed(1, { end
 await record("cross-shard-15", () => logsOfHistory((ended) => runCrossShardSeed(1, { ended })));
 await record("takeover-15", () => logsOfHistory((ended) => runTakeoverSeed(1, ended)));
 await record("prefixes-15", () => logsOfHistory(prefixHistory));
+await record("databases-16", logOfDatabases);
 await record("rounds-16", () => logsOfHistory(roundsHistory));
 
 /** `logs` gives the entries of one or more shards. */
@@ -78,6 +79,21 @@ function logOfSource(level) {
     world.runUntil("all replies", () => client.openCount === 0);
     world.run(aside === undefined ? 1 : asideMs);
   }
+  return logsOf(world);
+}
+
+/** Indexes outside database 0, and the rate limiter. */
+function logOfDatabases() {
+  const world = new VirtualWorld({ seed: 1, machines: 1 });
+  world.formCluster();
+  const client = new Talk(world, "n1");
+  client.ask("FT.CREATE i SCHEMA t TAG", "HSET a t x", "SELECT 3", "FT.CREATE i SCHEMA t TAG", "HSET b t x");
+  client.ask("FT.ALIASADD j i", "FT.SYNUPDATE j g a b", "FT.DROPINDEX j DD", "FT.CREATE k SCHEMA n NUMERIC");
+  for (let count = 0; count < 8; count++) {
+    client.ask(`CL.THROTTLE r 4 3 1 ${count % 4}`);
+    world.run(110);
+  }
+  client.ask("SELECT 0", "FLUSHDB", "SELECT 3", "FT.ALTER k SCHEMA ADD t TAG", "FLUSHDB");
   return logsOf(world);
 }
 

@@ -216,6 +216,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "object-store",
       "archive",
       "raft/types.ts",
+      "search/index-names.ts",
       "search/schema.ts",
       "server/messaging/shown-arguments.ts",
     ],

@@ -5,11 +5,13 @@ import type { Definitions } from "../../keyspace/definitions.ts";
 import { shownKey } from "../../values/rdb/rdb-error.ts";
 import { listsIn, schemaOf } from "../../search/schema.ts";
 import { RefusalError, type RoutedClient } from "./routed-client.ts";
+import { databaseOf, givenName } from "../../search/index-names.ts";
 
 /** An index or an alias of the source. */
 export interface SearchDefinition {
   /** Such as `index 'people'`. */
   readonly title: string;
+  /** Its stored name, by which a command in database 0 can name it. */
   readonly name: string;
   /** They create it. */
   readonly commands: readonly (readonly string[])[];
@@ -28,12 +30,21 @@ export function searchDefinitionsFor(definitions: Definitions, pattern: string):
     );
     for (const group of listsIn(definitions.get("synonyms", index) ?? "[]"))
       commands.push(["FT.SYNUPDATE", index, ...group]);
-    found.push({ title: `index ${shownKey(index)}`, name: index, commands });
+    found.push({ title: titleOf("index", index), name: index, commands });
     for (const [name, target] of definitions.entries("alias"))
       if (target === index)
-        found.push({ title: `alias ${shownKey(name)}`, name, commands: [["FT.ALIASADD", name, index]] });
+        found.push({
+          title: titleOf("alias", name),
+          name,
+          commands: [["FT.ALIASADD", givenName(name), index]],
+        });
   }
   return found;
+}
+
+function titleOf(kind: string, stored: string): string {
+  const dbIndex = databaseOf(stored);
+  return `${kind} ${shownKey(givenName(stored))}${dbIndex === 0 ? "" : ` of database ${dbIndex}`}`;
 }
 
 /** Whether the cluster has no index and no alias of that name. Throws ClusterError. */

@@ -131,7 +131,10 @@ const dryRun = localCommand({
   run: runDryRun,
 });
 
-function runDryRun({ reply, server, cluster, commands }: LocalContext, args: readonly string[]): void {
+function runDryRun(
+  { reply, server, client, cluster, commands }: LocalContext,
+  args: readonly string[],
+): void {
   const user = server.access.user(args[2] as string);
   if (user === undefined) return reply.error(errorFor.userNotFound(args[2] as string));
   const tried = args.slice(3);
@@ -143,7 +146,9 @@ function runDryRun({ reply, server, cluster, commands }: LocalContext, args: rea
   const denial = denialFor(user, found, tried);
   if (denial === null || denial.reason === "pattern") {
     const { keyspace } = cluster;
-    const indirect = keyspace && indirectDenialOf({ user: user.name, commands, keyspace }, found, tried);
+    const indirect =
+      keyspace &&
+      indirectDenialOf({ user: user.name, commands, dbIndex: client.dbIndex, keyspace }, found, tried);
     return indirect === null ? reply.ok() : reply.bulk(`User ${user.name} has no permissions to ${indirect}`);
   }
   const object = tried[denial.position] as string;
@@ -161,7 +166,7 @@ export const userInspectionCommands: readonly LocalCommand[] = [cat, dryRun, get
  * the user may not do, such as `access the keys of the 'books' index`. Null if the command is allowed.
  */
 function indirectDenialOf(
-  asker: Pick<DataContext, "commands" | "keyspace" | "user">,
+  asker: Pick<DataContext, "commands" | "dbIndex" | "keyspace" | "user">,
   { command }: FoundCommand,
   args: readonly string[],
 ): string | null {

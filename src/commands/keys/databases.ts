@@ -41,7 +41,7 @@ const flushes = commandFamily(
       run(context, args) {
         if (!isFlush(args)) return context.reply.error(errors.syntax);
         context.keyspace.clear();
-        dropIndexesByFlush(context);
+        dropIndexesByFlush(context, "all");
         if (context.isForScript) for (const db of context.keyspace.databases) freeFlushed(db);
         context.reply.ok();
       },
@@ -54,7 +54,7 @@ const flushes = commandFamily(
       run(context, args) {
         if (!isFlush(args)) return context.reply.error(errors.syntax);
         context.db.clear();
-        if (context.dbIndex === 0) dropIndexesByFlush(context);
+        dropIndexesByFlush(context, context.dbIndex);
         if (context.isForScript) freeFlushed(context.db);
         context.reply.ok();
       },

@@ -79,7 +79,7 @@ export function findIndex(context: DataContext, call: readonly string[], unknown
     throw new SearchError(searchErrors.scriptOnShards);
   const indexes = indexesOf(context.keyspace);
   indexes.setStrict(context.queryDefaults.isStrict);
-  const index = indexes.find(call[1]!);
+  const index = indexes.find(context.dbIndex, call[1]!);
   if (index === undefined) throw new SearchError(unknown);
   checkQuery(context, call, index.schema);
   // A follower may run the script. The leader would not see that use, and would drop the index as idle.

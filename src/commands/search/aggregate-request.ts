@@ -5,7 +5,6 @@ import { planAggregation } from "../../search/aggregation/planner.ts";
 import { Arguments } from "../../search/arguments.ts";
 import { notSupported, SearchError } from "../../search/limits.ts";
 import type { QueryOptions } from "../../search/query/executor.ts";
-import { parseQuery } from "../../search/query/parser.ts";
 import type { Query } from "../../search/query/syntax.ts";
 import { Clauses } from "./aggregate-clauses.ts";
 import { valueDialectOf } from "./expanded-values.ts";
@@ -41,7 +40,7 @@ export function parseAggregate(list: readonly string[], defaults: QueryDefaults)
   if (addsScores) common.checkScorer();
   if (matching.isExpanded === true && cursor !== null) throw notSupported("FORMAT EXPAND with WITHCURSOR");
   if (defaults.aggregateResultsMax >= 0) steps.limitTo(defaults.aggregateResultsMax, cursor !== null);
-  const query = parseQuery(list[2]!, common);
+  const query = common.parse(list[2]!);
   const plan = planAggregation({
     query,
     addsScores,

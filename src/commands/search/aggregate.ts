@@ -98,7 +98,12 @@ function finishedByClientNode(args: readonly string[]): Forwarded | null {
     return {
       args,
       answer: (context, encoded, remainder) =>
-        openCursor(context, { ...cursor, indexName: args[1]! }, encoded, remainder),
+        openCursor(
+          context,
+          { ...cursor, indexName: args[1]!, dbIndex: context.client.dbIndex },
+          encoded,
+          remainder,
+        ),
     };
   } catch (error) {
     // `run` answers with it.

@@ -43,7 +43,7 @@ const read = localCommand({
     const cursor = cursorsOf(server).use(id, client.user);
     if (cursor === undefined) throw new SearchError(searchErrors.cursorNotFound(id));
     if (cursor.life?.isDropped === true) throw new SearchError(searchErrors.noSuchIndex(cursor.indexName));
-    checkCursor(context, cursor.indexName);
+    checkCursor(context, cursor);
     answerWithPage(context, cursor.rows, count || cursor.pageRows, id);
   }),
 });
@@ -86,7 +86,8 @@ export function openCursor(
   if (isErrorReply(text)) return client.pass(encoded);
   const rows = cursorRowsOf(text, remainder);
   const { keyspace } = context.cluster;
-  const life = keyspace === null ? undefined : indexesOf(keyspace).find(options.indexName)?.life;
+  const life =
+    keyspace === null ? undefined : indexesOf(keyspace).find(options.dbIndex, options.indexName)?.life;
   if (keyspace !== null) showCursorsIn(keyspace, server);
   const id =
     rows.leftCount >= options.pageRows

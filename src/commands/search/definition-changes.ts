@@ -13,8 +13,10 @@ import { errorReply, isErrorReply } from "../../engine/slots/encoded-replies.ts"
 import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import type { Layout } from "../../engine/slots/splits.ts";
 import { answeringErrors, type SearchCommand, searchCommand } from "./access.ts";
+import { isPinned } from "../../sharding/state/pins.ts";
 import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 import { recordSkipped } from "../../search/skipped-keys.ts";
+import { databaseOf } from "../../search/index-names.ts";
 
 export interface Change {
   /** A null `text` deletes the definition. */
@@ -25,8 +27,7 @@ export interface Change {
   }[];
   /** The index among `texts` leaves out the keys that exist now. */
   readonly skipsExisting?: boolean;
-  /** Of database 0. */
-  readonly deletedKeys?: readonly string[];
+  readonly deleted?: { readonly dbIndex: number; readonly keys: readonly string[] };
   /** The reply, unless that is OK. */
   readonly count?: number;
 }
@@ -95,23 +96,24 @@ export const indexCheckCommand = dataCommand({
   }),
 });
 
-/** As in Redis, a flush of database 0 drops all indexes and dictionaries. Not if it empties only one of several shards: the definitions are those of all. */
-export function dropIndexesByFlush(context: DataContext): void {
-  const { definitions } = context.keyspace;
+/**
+ * As in Redis, a flush drops the indexes of the database, and with those of database 0 the dictionaries. Not if it empties only one of several
+ * shards, as that of a pinned database does: the definitions are those of all.
+ */
+export function dropIndexesByFlush(context: DataContext, dbIndex: number | "all"): void {
+  const { definitions, pins, shard } = context.keyspace;
   const isEmpty = definitions.count("index") + definitions.count("dictionary") === 0;
-  if (isEmpty || (context.part === null && !isOnlyShard(context.keyspace.shard))) return;
+  const isOnAllShards = context.part !== null && (dbIndex === "all" || !isPinned(pins, dbIndex));
+  if (isEmpty || !(isOnAllShards || isOnlyShard(shard))) return;
   const texts = searchKinds.flatMap((kind) =>
     Array.from(definitions.entries(kind), ([name]) => ({ kind, name, text: null })),
   );
-  apply(context, { texts });
+  apply(context, { texts: texts.filter(({ name }) => dbIndex === "all" || databaseOf(name) === dbIndex) });
 }
 
-function apply(
-  { keyspace, part }: DataContext,
-  { texts, deletedKeys = [], skipsExisting = false }: Change,
-): void {
+function apply({ keyspace, part }: DataContext, { texts, deleted, skipsExisting = false }: Change): void {
   const { definitions, editions } = keyspace;
-  for (const key of deletedKeys) keyspace.db(0).remove(key);
+  for (const key of deleted?.keys ?? []) keyspace.db(deleted!.dbIndex).remove(key);
   for (const { kind, name, text } of texts) {
     const knownMs = editions?.of(kind, name)?.atMs ?? 0;
     if (kind === "index") recordSkipped(keyspace, name, skipsExisting);

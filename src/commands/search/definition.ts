@@ -6,7 +6,6 @@ import type { Definitions } from "../../keyspace/definitions.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { Arguments } from "../../search/arguments.ts";
 import { Document, hasType } from "../../search/document.ts";
-import { resolveName } from "../../search/indexes.ts";
 import {
   dropDeletedKeysMax,
   dropVisitedKeysMax,
@@ -23,6 +22,7 @@ import { checkChange } from "./permissions.ts";
 import { checkCount, checkFieldCount } from "./definition-limits.ts";
 import { skippedVersionOf } from "../../search/skipped-keys.ts";
 import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
+import { databaseOf, givenName, indexBehind, resolveName, storedName } from "../../search/index-names.ts";
 
 const create = definitionCommand({
   name: "ft.create",
@@ -33,15 +33,17 @@ const create = definitionCommand({
   arity: -5,
   syntax: "index [option...] SCHEMA field...",
   namedIndexes: "new",
-  changeOf(context, [, name = "", ...args]) {
-    const { definitions } = context.keyspace;
-    if (context.dbIndex !== 0) throw new SearchError(searchErrors.otherDatabase);
-    if (resolveName(definitions, name) !== undefined) throw new SearchError(searchErrors.exists);
-    checkName(name);
-    const definition = definitionOf(args, "[]", context.keyspace.rules);
+  changeOf(context, [, given = "", ...args]) {
+    const { definitions, rules } = context.keyspace;
+    const name = storedName(context.dbIndex, given);
+    if (databaseOf(name) !== 0 && !rules.indexesAllDatabases)
+      throw new SearchError(searchErrors.otherDatabase);
+    if (indexBehind(definitions, name) !== undefined) throw new SearchError(searchErrors.exists);
+    checkName(givenName(name));
+    const definition = definitionOf(args, "[]", rules);
     const schema = schemaOf(definition)!;
     // The index's keys are deleted with it.
-    checkChange(context, ["ft.create", name], schema, schema.idleSecondsMax !== null);
+    checkChange(context, ["ft.create", given], schema, schema.idleSecondsMax !== null);
     if (schema.idleSecondsMax !== null && !isOnlyShard(context.keyspace.shard) && context.part === null)
       throw notSupported("TEMPORARY with several shards");
     checkCount(context.keyspace, "index");
@@ -75,7 +77,7 @@ const alter = definitionCommand({
 
 const dropFacts = {
   since: "2.0.0",
-  complexity: "O(1); deleting the documents too takes a pass over the keys of database 0",
+  complexity: "O(1); deleting the documents too takes a pass over the keys of its database",
   flags: ["write", "noscript"],
   categories: ["dangerous"],
   effects: "result",
@@ -127,10 +129,12 @@ const aliasDelete = definitionCommand({
   since: "1.0.0",
   flags: ["write", "noscript"],
   syntax: "alias",
-  changeOf(context, [, name = ""]) {
+  changeOf(context, [, given = ""]) {
     const { definitions } = context.keyspace;
+    const name = nameOf(context, "alias", given);
     if (definitions.get("alias", name) === undefined) throw new SearchError(searchErrors.unknownAlias);
-    if (isAlias(definitions, name)) definedIndex(context, ["ft.aliasdel", name], name);
+    if (isAlias(definitions, name))
+      checkedIndex(context, ["ft.aliasdel", given], indexBehind(definitions, name), given);
     return { texts: [{ kind: "alias", name, text: null }] };
   },
 });
@@ -145,14 +149,29 @@ export const searchDefinitionCommands: readonly DataCommand[] = [
   aliasDelete,
 ];
 
+interface DefinedIndex {
+  /** Its stored name. */
+  readonly name: string;
+  readonly schema: Schema;
+}
+
 /** By its name or an alias. Throws SearchError unless it exists and the caller may run `call` on it. */
-export function definedIndex(
+export function definedIndex(context: DataContext, call: readonly string[], given: string): DefinedIndex {
+  return checkedIndex(
+    context,
+    call,
+    resolveName(context.keyspace.definitions, context.dbIndex, given),
+    given,
+  );
+}
+
+function checkedIndex(
   context: DataContext,
   call: readonly string[],
+  name: string | undefined,
   given: string,
-): { readonly name: string; readonly schema: Schema } {
+): DefinedIndex {
   const { definitions } = context.keyspace;
-  const name = resolveName(definitions, given);
   const schema = name === undefined ? null : schemaOf(definitions.get("index", name)!);
   if (name === undefined || schema === null)
     throw new SearchError(
@@ -182,9 +201,10 @@ function dropChange(context: DataContext, args: readonly string[], option: "DD" 
         : [{ kind: "synonyms" as const, name, text: null }]),
       { kind: "index", name, text: null },
     ],
-    deletedKeys: deletesDocuments
-      ? documentsToDelete(context, args, schema, skippedVersionOf(context.keyspace, name))
-      : [],
+    deleted: {
+      dbIndex: databaseOf(name),
+      keys: deletesDocuments ? documentsToDelete(context, args, name, schema) : [],
+    },
   };
 }
 
@@ -192,12 +212,14 @@ function dropChange(context: DataContext, args: readonly string[], option: "DD" 
 function documentsToDelete(
   context: DataContext,
   call: readonly string[],
+  name: string,
   schema: Schema,
-  skippedVersion: number,
 ): string[] {
+  const dbIndex = databaseOf(name);
+  const skippedVersion = skippedVersionOf(context.keyspace, name);
   const { budget } = context;
   const { pins, shard } = context.keyspace;
-  const database = context.keyspace.db(0);
+  const database = context.keyspace.db(dbIndex);
   const tooLarge = searchErrors.dropTooLarge(dropVisitedKeysMax, dropDeletedKeysMax);
   checkChange(context, call, schema, true);
   if (database.size > dropVisitedKeysMax) throw new SearchError(tooLarge);
@@ -205,7 +227,7 @@ function documentsToDelete(
   for (const entry of database.listing.entries()) {
     if (!hasType(entry, schema.keyType) || !coversKey(schema, entry.key) || entry.version <= skippedVersion)
       continue;
-    if (shard !== null && shard.standingOf(slotOfKey(pins, 0, entry.key)) !== "served") continue;
+    if (shard !== null && shard.standingOf(slotOfKey(pins, dbIndex, entry.key)) !== "served") continue;
     if (schema.filter?.accepts(entry.key, Document.of(entry, schema.keyType, budget)!, budget) === false)
       continue;
     if (keys.push(entry.key) > dropDeletedKeysMax) throw new SearchError(tooLarge);
@@ -213,23 +235,32 @@ function documentsToDelete(
   return keys;
 }
 
+/** An alias belongs to the database of its index. */
 function aliasChange(context: DataContext, args: readonly string[], mayReplace: boolean): Change {
-  const [, name = "", target = ""] = args;
+  const [, given = "", givenTarget = ""] = args;
   const { definitions } = context.keyspace;
+  const target = nameOf(context, "index", givenTarget);
+  const name = storedName(databaseOf(target), given);
   if (definitions.get("index", target) === undefined) throw new SearchError(searchErrors.aliasTarget);
-  definedIndex(context, args, target);
-  checkName(name);
+  checkedIndex(context, args, target, givenTarget);
+  checkName(given);
   if (definitions.get("index", name) !== undefined) throw new SearchError(searchErrors.aliasIsIndex);
   if (isAlias(definitions, name)) {
     if (!mayReplace) throw new SearchError(searchErrors.aliasExists);
-    definedIndex(context, args, name);
+    checkedIndex(context, args, indexBehind(definitions, name), given);
   } else checkCount(context.keyspace, "alias");
   return { texts: [{ kind: "alias", name, text: target }] };
 }
 
+/** The stored name in the client's database if that is defined, and else the one in database 0. */
+function nameOf({ dbIndex, keyspace }: DataContext, kind: "alias" | "index", given: string): string {
+  const own = storedName(dbIndex, given);
+  return keyspace.definitions.get(kind, own) === undefined ? given : own;
+}
+
 /** False too for an alias whose index another shard has dropped. */
 function isAlias(definitions: Definitions, name: string): boolean {
-  return (resolveName(definitions, name) ?? name) !== name;
+  return (indexBehind(definitions, name) ?? name) !== name;
 }
 
 /** Throws SearchError. */

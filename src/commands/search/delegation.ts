@@ -1,10 +1,11 @@
 // RAFT.QUERY: a leader has a follower answer a query on an index that the leader has not completed (node/search/follower-queries.ts).
 //
-//   request   RAFT.QUERY cluster-id protocol user command argument …
+//   request   RAFT.QUERY cluster-id protocol user [database] command argument …
 //   reply     the encoded reply as a bulk string, or null if this node cannot answer
 
 import { localCommand } from "../../engine/command.ts";
 import type { DelegatedQuery } from "../../engine/ports/calls-port.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
 import { errors } from "../../resp/errors.ts";
 import { raftFacts } from "../raft/facts.ts";
 import { mayBeNode } from "../raft/known-nodes.ts";
@@ -20,17 +21,29 @@ export const delegatedQueryCommand = localCommand({
   flags: [...raftFacts.flags, "no_multi"],
   arity: -7,
   syntax: "cluster-id protocol:int user argument...",
-  run({ client, cluster, config, reply }, [, clusterId, protocol, user = "", ...args]) {
+  run({ client, cluster, config, reply }, [, clusterId, protocol, user = "", ...rest]) {
     if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
     if (clusterId !== cluster.clusterId) return reply.nil();
+    const dbIndex = /^\d+$/.test(rest[0]!) ? Number(rest.shift()) : 0;
+    if (dbIndex >= databaseCount) return reply.error(errors.databaseOutOfRange);
     const later = client.answerLater();
-    cluster.calls.answerQuery({ args, user, protocol: protocol === "3" ? 3 : 2 }, (encoded) =>
+    cluster.calls.answerQuery({ args: rest, dbIndex, user, protocol: protocol === "3" ? 3 : 2 }, (encoded) =>
       later.answer((out) => (encoded === null ? out.nil() : out.bulk(encoded))),
     );
   },
 });
 
 /** The request for a follower. */
-export function queryArgs(clusterId: string, { args, protocol, user }: DelegatedQuery): readonly string[] {
-  return [delegatedQueryCommand.name, clusterId, String(protocol), user, ...args];
+export function queryArgs(
+  clusterId: string,
+  { args, dbIndex, protocol, user }: DelegatedQuery,
+): readonly string[] {
+  return [
+    delegatedQueryCommand.name,
+    clusterId,
+    String(protocol),
+    user,
+    ...(dbIndex === 0 ? [] : [String(dbIndex)]),
+    ...args,
+  ];
 }

@@ -4,7 +4,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
 import { TextIndex } from "../../search/fields/text-index.ts";
 import { type SlotFlags, visibilityOf } from "../../search/index-view.ts";
-import { indexesOf, resolveName } from "../../search/indexes.ts";
+import { indexesOf } from "../../search/indexes.ts";
 import { indexingBacklogMsMax, SearchError } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import type { DataCommand } from "../../engine/command.ts";
@@ -13,7 +13,8 @@ import { catchUp, findIndex, searchCommand } from "./access.ts";
 import { type IndexFigures, writeIndexInfo } from "./index-info.ts";
 import { isPermitted } from "./permissions.ts";
 import { ftTagValuesCommand } from "./tag-values.ts";
-import { cursorIndexesIn } from "./open-cursors.ts";
+import { cursorsIn } from "./open-cursors.ts";
+import { givenName, resolveName } from "../../search/index-names.ts";
 
 const ftInfoCommand: DataCommand = searchCommand({
   name: "ft.info",
@@ -26,7 +27,7 @@ const ftInfoCommand: DataCommand = searchCommand({
   run(context, args) {
     const index = findIndex(context, args, searchErrors.unknownIndex(args[1]!));
     const figures = figuresOf(context, index, null);
-    writeIndexInfo(context.reply, index, index.contents, figures);
+    writeIndexInfo(context.reply, { ...index, name: givenName(index.name) }, index.contents, figures);
   },
 });
 
@@ -45,10 +46,11 @@ export const searchInspectionCommands: readonly DataCommand[] = [ftInfoCommand, 
 /** Those that the caller may query, in order. Throws SearchError. */
 export function indexNamesFor(context: DataContext): string[] {
   if (context.isLogged) throw new SearchError(searchErrors.amongWrites);
-  const permitted = indexesOf(context.keyspace).all.filter(({ schema }) =>
-    isPermitted(context, ["ft._list"], schema, false),
+  const permitted = indexesOf(context.keyspace).all.filter(
+    ({ dbIndex, schema }) =>
+      (dbIndex === 0 || dbIndex === context.dbIndex) && isPermitted(context, ["ft._list"], schema, false),
   );
-  return permitted.map((index) => index.name).sort();
+  return [...new Set(permitted.map(({ name }) => givenName(name)))].sort();
 }
 
 /** In RESP2 an array. */
@@ -62,8 +64,8 @@ export function figuresOf(context: DataContext, index: SearchIndex, slots: SlotF
   catchUp(context, index, indexingBacklogMsMax);
   const { contents } = index;
   const { keys } = contents;
-  const isVisible = visibilityOf(context.keyspace, contents, slots);
-  const cursorIndexes = cursorIndexesIn(context.keyspace);
+  const isVisible = visibilityOf(context.keyspace, index, slots);
+  const cursors = cursorsIn(context.keyspace);
   const figures: IndexFigures = {
     documents: keys.size,
     documentIds: keys.idLimit - 1,
@@ -87,9 +89,11 @@ export function figuresOf(context: DataContext, index: SearchIndex, slots: SlotF
     dialect2: Number(index.usedDialects.has(2)),
     dialect3: Number(index.usedDialects.has(3)),
     dialect4: Number(index.usedDialects.has(4)),
-    cursors: cursorIndexes.filter((name) => resolveName(context.keyspace.definitions, name) === index.name)
-      .length,
-    allCursors: cursorIndexes.length,
+    cursors: cursors.filter(
+      ({ dbIndex, indexName }) =>
+        resolveName(context.keyspace.definitions, dbIndex, indexName) === index.name,
+    ).length,
+    allCursors: cursors.length,
   };
   if (isVisible !== null)
     for (let document = 1; document < keys.idLimit; document++)

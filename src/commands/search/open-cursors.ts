@@ -14,6 +14,7 @@ export interface Cursor extends CursorOptions {
   readonly user: string;
   /** As FT.AGGREGATE has named it. */
   readonly indexName: string;
+  readonly dbIndex: number;
   readonly rows: CursorRows;
   /** Of the index on this node; undefined if the node did not have it yet. */
   readonly life?: { readonly isDropped: boolean } | undefined;
@@ -47,9 +48,9 @@ export function showCursorsIn(keyspace: Keyspace, server: Host): void {
   byKeyspace.set(keyspace, cursorsOf(server));
 }
 
-/** The names of the indexes of this node's cursors, one for each cursor. */
-export function cursorIndexesIn(keyspace: Keyspace): readonly string[] {
-  return byKeyspace.get(keyspace)?.indexNames ?? [];
+/** The open cursors of the keyspace's node. */
+export function cursorsIn(keyspace: Keyspace): readonly Cursor[] {
+  return byKeyspace.get(keyspace)?.all ?? [];
 }
 
 class OpenCursors {
@@ -62,9 +63,9 @@ class OpenCursors {
     this.#server = server;
   }
 
-  get indexNames(): readonly string[] {
+  get all(): readonly Cursor[] {
     this.#dropIdle();
-    return Array.from(this.#open.values(), ({ cursor }) => cursor.indexName);
+    return Array.from(this.#open.values(), ({ cursor }) => cursor);
   }
 
   /** The new cursor's id, or the error reply. */

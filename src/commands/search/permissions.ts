@@ -4,7 +4,6 @@
 import { rulesAt } from "../../base/level-rules.ts";
 import { errors } from "../../resp/errors.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
-import { resolveName } from "../../search/indexes.ts";
 import { SearchError } from "../../search/limits.ts";
 import { type Schema, schemaOf } from "../../search/schema.ts";
 import { selectorsAllowing } from "../../engine/permissions/permission.ts";
@@ -14,8 +13,9 @@ import { restrictedUser, usersOf } from "../../engine/permissions/users.ts";
 import { indirectDenial } from "../../engine/call-report.ts";
 import type { DataContext, LocalContext } from "../../engine/context.ts";
 import type { DataCommand } from "../../engine/command.ts";
+import { resolveName } from "../../search/index-names.ts";
 
-type Asker = Pick<DataContext, "commands" | "isLogged" | "keyspace" | "user">;
+type Asker = Pick<DataContext, "commands" | "dbIndex" | "isLogged" | "keyspace" | "user">;
 
 /** Throws SearchError unless the caller may read the index's keys with that command. */
 export function checkQuery(context: DataContext, call: readonly string[], schema: Schema): void {
@@ -43,9 +43,12 @@ export function checkChange(
 }
 
 /** Throws SearchError unless the client could still run the aggregation that its cursor is from. */
-export function checkCursor({ client, cluster, commands, server }: LocalContext, indexName: string): void {
+export function checkCursor(
+  { client, cluster, commands, server }: LocalContext,
+  { dbIndex, indexName }: { readonly dbIndex: number; readonly indexName: string },
+): void {
   const definitions = cluster.keyspace?.definitions;
-  const name = definitions && resolveName(definitions, indexName);
+  const name = definitions && resolveName(definitions, dbIndex, indexName);
   const schema = name === undefined ? null : schemaOf(definitions!.get("index", name)!);
   const user = server.access.user(client.user);
   const selectors = user === undefined ? [] : selectorsAllowing(user, commands, ["ft.aggregate", indexName]);
@@ -68,7 +71,9 @@ export function deniedIndexOf(
   };
   if (command.namedIndexes === "new") return isDenied(JSON.stringify([args.slice(2)])) ? args[1] : undefined;
   const names = command.namedIndexes?.(args) ?? args.slice(1, 2);
-  return names.find((given) => isDenied(definitions.get("index", resolveName(definitions, given) ?? given)));
+  return names.find((given) =>
+    isDenied(definitions.get("index", resolveName(definitions, asker.dbIndex, given) ?? given)),
+  );
 }
 
 /** Whether the caller may read all keys with the index's prefixes with that command, and with `writes` change them. */

@@ -19,6 +19,7 @@ import { limitQueryTime, SearchError, unslicedTimeoutMs } from "../../search/lim
 import { JsonError } from "../../values/json/json.ts";
 import { catchUp, findIndex, type SearchCommand, searchCommand } from "./access.ts";
 import type { QueryDefaults } from "../../engine/query-defaults.ts";
+import { givenName } from "../../search/index-names.ts";
 
 /** One shard's answer. Where the command has a head, such as a total, that is the first record. */
 export type Records = readonly (readonly Cell[])[];
@@ -112,7 +113,7 @@ export function runQuery(
   const index = findIndex(context, args, searchErrors.noSuchIndex(name));
   catchUp(context, index, continuation === null ? unslicedTimeoutMs : catchUpMs);
   if (!index.isCurrent || hasFencedSlots(keyspace)) {
-    const obstacle = obstacleOf(name);
+    const obstacle = obstacleOf(context.dbIndex, name);
     if (continuation === null) throw new SearchError(obstacle.errorOf(keyspace));
     return continuation.postpone(obstacle);
   }
@@ -165,19 +166,19 @@ export function writeTexts(
   });
 }
 
-function obstacleOf(name: string): ReadObstacle {
+function obstacleOf(dbIndex: number, name: string): ReadObstacle {
   return {
     waitMsOf(keyspace: Keyspace): number | null {
-      const index = indexesOf(keyspace).find(name);
+      const index = indexesOf(keyspace).find(dbIndex, name);
       if (hasFencedSlots(keyspace)) return Infinity;
       if (index === undefined) return 0;
       return index.suspension === null ? index.backlogMs : null;
     },
     errorOf(keyspace: Keyspace): string {
-      const index = indexesOf(keyspace).find(name);
+      const index = indexesOf(keyspace).find(dbIndex, name);
       if (hasFencedSlots(keyspace)) return shardErrors.slotWaits;
-      if (index?.suspension != null) return searchErrors.suspended(index.name, index.suspension);
-      return searchErrors.notCurrent(index?.name ?? name, index?.progress ?? 0);
+      if (index?.suspension != null) return searchErrors.suspended(givenName(index.name), index.suspension);
+      return searchErrors.notCurrent(givenName(index?.name ?? name), index?.progress ?? 0);
     },
   };
 }

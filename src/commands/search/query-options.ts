@@ -1,10 +1,13 @@
 // The options that all commands with a query have.
 
 import type { QueryDefaults } from "../../engine/query-defaults.ts";
+import { orNull } from "../../base/or-null.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { type Arguments, shown } from "../../search/arguments.ts";
 import { notSupported, SearchError, timeoutMsMax } from "../../search/limits.ts";
 import type { QueryOptions } from "../../search/query/executor.ts";
+import { parseQuery } from "../../search/query/parser.ts";
+import type { Query } from "../../search/query/syntax.ts";
 import { expanders } from "../../search/query/expansion.ts";
 import { type ScorerName, scorerNames } from "../../search/scoring/scorers.ts";
 import { languageNamed } from "../../search/text/languages.ts";
@@ -49,6 +52,22 @@ export class CommonQueryOptions {
 
   get isStrict(): boolean {
     return this.matching.isStrict === true;
+  }
+
+  /** Without DIALECT, a query that is an error in dialect 1 is read in dialect 2, which then is the request's. Throws SearchError. */
+  parse(text: string): Query {
+    try {
+      return parseQuery(text, this);
+    } catch (error) {
+      if (this.#hasDialect || this.dialect !== 1 || this.isStrict || !(error instanceof SearchError))
+        throw error;
+      this.matching.dialect = 2;
+      // Only dialect 2 has parameters and KNN, so its error says more about them.
+      if (/\$|=>\s*\[/.test(text)) return parseQuery(text, this);
+      const query = orNull(() => parseQuery(text, this), SearchError);
+      if (query === null) throw error;
+      return query;
+    }
   }
 
   /** For a command that uses no scores, any SCORER will do. Throws SearchError. */

@@ -4,7 +4,6 @@ import { Arguments, numberOf, shown } from "../../search/arguments.ts";
 import { fieldCountMax, queryClausesMax, SearchError } from "../../search/limits.ts";
 import type { QueryOptions } from "../../search/query/executor.ts";
 import { circleOf } from "../../search/query/field-clauses.ts";
-import { parseQuery } from "../../search/query/parser.ts";
 import type { Query, QueryNode } from "../../search/query/syntax.ts";
 import { Excerpts } from "./excerpt-options.ts";
 import { CommonQueryOptions } from "./query-options.ts";
@@ -75,7 +74,7 @@ export function parseSearch(list: readonly string[], defaults: QueryDefaults): S
   const { dialect, matching, timeoutMs } = common;
   options.hasCount = options.count === 0 || (options.hasCount ?? dialect < 4);
   options.count = Math.min(options.count, rowsMax - options.offset);
-  const { filter, knn } = parseQuery(list[2]!, common);
+  const { filter, knn } = common.parse(list[2]!);
   if (knn !== null)
     options.sortBy ??= { name: knn.distanceName!, isDescending: false, isThenByScore: filter.kind !== "all" };
   const query: Query = {

@@ -14,7 +14,6 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { encodeRows } from "../../search/aggregation/resources.ts";
 import { decodeCells } from "../../search/aggregation/values.ts";
 import { hasFencedSlots, slotFlagsOf } from "../../search/index-view.ts";
-import { resolveName } from "../../search/indexes.ts";
 import { formatSlots, parseSlots, type SlotRange } from "../../sharding/state/slots.ts";
 import { dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
@@ -29,6 +28,7 @@ import {
 import { answeringErrors } from "./access.ts";
 import { type Records, writeTexts } from "./queries.ts";
 import { type PartWriter, shardReadOf } from "./shard-reads.ts";
+import { resolveName } from "../../search/index-names.ts";
 
 export interface SearchPart {
   readonly slots: readonly SlotRange[];
@@ -130,7 +130,7 @@ function intersection(one: readonly SlotRange[], other: readonly SlotRange[]): r
   return ranges;
 }
 
-function versionOf({ keyspace: { definitions } }: DataContext, given: string | undefined): string {
-  const name = given === undefined ? undefined : resolveName(definitions, given);
+function versionOf({ dbIndex, keyspace: { definitions } }: DataContext, given: string | undefined): string {
+  const name = given === undefined ? undefined : resolveName(definitions, dbIndex, given);
   return name === undefined ? "" : `${name} ${definitions.get("index", name)}`;
 }

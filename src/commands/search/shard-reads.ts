@@ -14,6 +14,7 @@ import { figuresOf, indexNamesFor } from "./inspection.ts";
 import { queryParsers, type Records, type ReplyContext, runQuery } from "./queries.ts";
 import { writeUnion } from "./tag-values.ts";
 import { dictionaryRecords } from "./word-lists.ts";
+import { givenName } from "../../search/index-names.ts";
 
 export interface MergeContext extends ReplyContext {
   readonly defaults: QueryDefaults;
@@ -71,7 +72,7 @@ const info: ShardRead = {
       fieldFailures,
       ([name, each]) => [name, each.count, each.key, each.message] as const,
     );
-    const head: InfoHead = [index.name, index.definition, last?.key, last?.message, ofFields];
+    const head: InfoHead = [givenName(index.name), index.definition, last?.key, last?.message, ofFields];
     return [head, ...Object.entries<number>({ ...figures })];
   },
   merge({ defaults, reply }, _args, parts) {

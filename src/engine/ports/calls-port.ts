@@ -6,6 +6,7 @@ import type { ReplyValue } from "../../resp/reply-parser.ts";
 /** A command with `queriedIndex` that a client has sent to another node. */
 export interface DelegatedQuery {
   readonly args: readonly string[];
+  readonly dbIndex: number;
   readonly user: string;
   readonly protocol: 2 | 3;
 }

@@ -43,7 +43,7 @@ export class FollowerQueries {
   }
 
   /** As `OpenQueriesOptions.askFollowers`. */
-  ask({ args, requester }: Request, done: (encoded: Uint8Array | null) => void): boolean {
+  ask({ args, dbIndex, requester }: Request, done: (encoded: Uint8Array | null) => void): boolean {
     const { clock, clusterId, member } = this.#options;
     const { raft } = member;
     if (raft.role !== "leader" || !member.rules.delegatesQueries) return false;
@@ -58,20 +58,25 @@ export class FollowerQueries {
     if (ids.length === 0) return false;
     this.#askEach(
       ids,
-      queryArgs(clusterId, { args, user: requester.user, protocol: requester.reply.protocol }),
+      queryArgs(clusterId, {
+        args,
+        dbIndex: member.rules.indexesAllDatabases ? dbIndex : 0,
+        user: requester.user,
+        protocol: requester.reply.protocol,
+      }),
       done,
     );
     return true;
   }
 
   /** As `CallsPort.answerQuery`. */
-  answer({ args, protocol, user }: DelegatedQuery, done: (encoded: string | null) => void): void {
+  answer({ args, dbIndex, protocol, user }: DelegatedQuery, done: (encoded: string | null) => void): void {
     const { clock, commands, member } = this.#options;
     const found = commands.lookup(args);
     const command = found.kind === "command" && found.command.scope === "data" ? found.command : null;
     if (command?.queriedIndex === undefined) return done(null);
     const requester = new DelegatedCall(user, done);
-    const request = new Request(requester, command, args, 0, false);
+    const request = new Request(requester, command, args, dbIndex, false);
     requester.reply.protocol = protocol;
     if (command.runsOthers === true) request.caller = callerOf(user, request, false);
     const canAnswer = (): boolean =>

@@ -4,7 +4,6 @@
 // there, by the versions of the keys. A file whose entry is not in this node's log may have versions that were given to other changes
 // since, and is not used.
 
-import { escapedBytes } from "../../base/byte-strings.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import { type RunningTask, startTask, type Task } from "../../base/task.ts";
@@ -16,6 +15,8 @@ import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";
 import type { Replica } from "../replica/replica.ts";
 import { fileNameOf, IndexStore } from "./index-store.ts";
+import { escapedBytes } from "../../base/byte-strings.ts";
+import { describedName } from "../../search/index-names.ts";
 
 export interface IndexFilesOptions {
   readonly clock: Clock;
@@ -278,5 +279,5 @@ function* thenCall(task: Task<void>, ended: () => void): Task<void> {
 }
 
 function quoted(name: string): string {
-  return `"${escapedBytes(name, 128)}"`;
+  return `"${escapedBytes(describedName(name), 128)}"`;
 }

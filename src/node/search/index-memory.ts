@@ -3,13 +3,14 @@
 // machine has left; it is lowered after two consecutive crashes during a build.
 
 import type { Logger } from "../../base/logger.ts";
-import { escapedBytes } from "../../base/byte-strings.ts";
 import type { Config } from "../../config/config.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { type Indexes, indexesOf } from "../../search/indexes.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import type { IndexMarkerFile } from "../../storage/notes/index-marker.ts";
 import { searchErrors } from "../../resp/search-errors.ts";
+import { escapedBytes } from "../../base/byte-strings.ts";
+import { describedName } from "../../search/index-names.ts";
 
 export interface IndexMemoryOptions {
   readonly config: Config;
@@ -122,7 +123,7 @@ export class IndexMemory {
     if (this.#reported.has(index)) return;
     this.#reported.add(index);
     this.#options.logger.warning(
-      `Suspended the search index "${escapedBytes(index.name, 128)}": ${index.suspension}. ` +
+      `Suspended the search index "${escapedBytes(describedName(index.name), 128)}": ${index.suspension}. ` +
         "It is built again when another index is dropped, when search-max-memory changes, and after a restart.",
     );
   }

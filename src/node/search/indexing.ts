@@ -7,7 +7,7 @@
 import { argumentsOf, givenIn } from "../../base/argument-views.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { type Invocation, refusalOfCalls } from "../../engine/call-refusal.ts";
-import { foundCalls, isTransaction } from "../../engine/slots/footprint.ts";
+import { type FoundCall, foundCalls, isTransaction } from "../../engine/slots/footprint.ts";
 import { keysOf } from "../../engine/keys-of.ts";
 import { keysTouched, specifiesAllKeys } from "../../engine/slots/ownership.ts";
 import type { CommandTable } from "../../engine/table.ts";
@@ -48,7 +48,12 @@ const longBuildMs = 2000;
 const largeWriteBytes = 16 * 1024;
 /** Of the indexes that need more temporary memory for a document, only one works at a time. */
 const largeUpdateBytes = 1024 * 1024;
-const none: readonly string[] = [];
+const none: readonly QueriedIndex[] = [];
+
+interface QueriedIndex {
+  readonly dbIndex: number;
+  readonly name: string;
+}
 
 /** One for each member. */
 export class Indexing {
@@ -127,30 +132,30 @@ export class Indexing {
     needsMemory(call) && this.#changesIndex(call, ({ suspension }) => suspension === null);
 
   /** Whether a follower has to leave the read to the leader. */
-  isBehindFor(read: Invocation): boolean {
+  isBehindFor(read: FoundCall): boolean {
     if (!this.isActive && read.command.queriedIndex === undefined) return false;
     return this.#isBehindForRead(read, false) || this.#queriedNames(read).some(this.#isForLeader);
   }
 
-  readonly #isForLeader = (name: string): boolean => {
-    const index = indexesOf(this.#options.keyspace()).find(name);
+  readonly #isForLeader = ({ dbIndex, name }: QueriedIndex): boolean => {
+    const index = indexesOf(this.#options.keyspace()).find(dbIndex, name);
     return index !== undefined && (index.suspension !== null || index.schema.idleSecondsMax !== null);
   };
 
-  #queriedNames(read: Invocation): readonly string[] {
+  #queriedNames(read: FoundCall): readonly QueriedIndex[] {
     if (!isTransaction(read)) return read.command.queriedIndex === undefined ? none : namesIn([read]);
     return namesIn(foundCalls(this.#options.commands, transactionOf(read.args)?.calls ?? []));
   }
 
   /** `followsWrites`: open writes of the same requester may create the index, or change many keys. */
-  #isBehindForRead(read: Invocation, followsWrites: boolean): boolean {
+  #isBehindForRead(read: FoundCall, followsWrites: boolean): boolean {
     const names = this.#queriedNames(read);
     return names.length > 0 && (followsWrites || names.some(this.#isBehindForQuery));
   }
 
-  readonly #isBehindForQuery = (name: string): boolean => {
+  readonly #isBehindForQuery = ({ dbIndex, name }: QueriedIndex): boolean => {
     const keyspace = this.#options.keyspace();
-    const index = indexesOf(keyspace).find(name);
+    const index = indexesOf(keyspace).find(dbIndex, name);
     return (
       index !== undefined &&
       (index.isBuilding || index.backlogMs > indexingBacklogMsMax || hasFencedSlots(keyspace))
@@ -183,9 +188,13 @@ export class Indexing {
   }
 
   /** Whether the write would give the index another large document. Steady writes of that kind would keep all queries waiting. */
-  #delaysFurther({ args }: Invocation, { isBuilding, unfinishedKey }: SearchIndex, key: string): boolean {
+  #delaysFurther(
+    { args }: Invocation,
+    { dbIndex, isBuilding, unfinishedKey }: SearchIndex,
+    key: string,
+  ): boolean {
     if (isBuilding) return false;
-    const storedBytes = this.#options.keyspace().db(0).peekStored(key, true)?.recordBytes ?? 0;
+    const storedBytes = this.#options.keyspace().db(dbIndex).peekStored(key, true)?.recordBytes ?? 0;
     return (
       key === unfinishedKey ||
       args.reduce((bytes, { length }) => bytes + length, storedBytes) > largeWriteBytes
@@ -193,14 +202,15 @@ export class Indexing {
   }
 
   /** A TEMPORARY index must not be dropped while a command that may define it again is under way. */
-  #recordUse(write: Invocation): void {
+  #recordUse(write: FoundCall): void {
     const { commands, keyspace } = this.#options;
     if (write.command.usesAllKeys === undefined && !isTransaction(write)) return;
     const calls = isTransaction(write)
       ? foundCalls(commands, transactionOf(write.args)?.calls ?? [])
       : [write];
-    for (const { args, command } of calls) {
-      const index = command.group === "search" ? indexesOf(keyspace()).find(args[1] ?? "") : undefined;
+    for (const { args, command, dbIndex } of calls) {
+      const index =
+        command.group === "search" ? indexesOf(keyspace()).find(dbIndex, args[1] ?? "") : undefined;
       if (index !== undefined) index.activity++;
     }
   }
@@ -283,8 +293,11 @@ export class Indexing {
   };
 }
 
-function namesIn(calls: readonly Invocation[]): readonly string[] {
-  return calls.flatMap(({ command, args }) => command.queriedIndex?.(args) ?? []);
+function namesIn(calls: readonly FoundCall[]): readonly QueriedIndex[] {
+  return calls.flatMap(({ command, args, dbIndex }) => {
+    const name = command.queriedIndex?.(args);
+    return name === undefined ? [] : [{ dbIndex, name }];
+  });
 }
 
 function withOneLargeUpdate(indexes: readonly SearchIndex[]): readonly SearchIndex[] {

@@ -1,7 +1,6 @@
 // Drops a TEMPORARY index with its documents when it has not been used for its time. Only the leader decides that, so followers pass the
 // queries of such an index to it, and a new leader starts the time again. With several shards no leader sees all uses, and nothing is dropped.
 
-import { escapedBytes } from "../../base/byte-strings.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { CommandTable } from "../../engine/table.ts";
@@ -10,6 +9,8 @@ import type { SearchIndex } from "../../search/search-index.ts";
 import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import { type LeadingMember, ownClientOf, writeAs } from "../requests/own-call.ts";
+import { escapedBytes } from "../../base/byte-strings.ts";
+import { describedName } from "../../search/index-names.ts";
 
 export interface TemporaryIndexesOptions {
   readonly clock: Clock;
@@ -86,7 +87,7 @@ export class TemporaryIndexes {
     writeAs(ownClientOf(member), commands, ["FT.DROPINDEX", name, "DD"], (error) => {
       if (error !== null)
         logger.warning(
-          `Could not drop the temporary search index "${escapedBytes(name, 128)}", and will try again: ${error}`,
+          `Could not drop the temporary search index "${escapedBytes(describedName(name), 128)}", and will try again: ${error}`,
         );
     });
   }

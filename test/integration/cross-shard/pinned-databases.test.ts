@@ -216,3 +216,34 @@ long(scenario)(
     expect(new Set(await clusters[1]!.digests()).size).toBe(1);
   },
 );
+
+scenario("indexes cover their own database, pinned or not, also after a migration", 60, async (place) => {
+  const shards = await StandaloneShards.form(place, [1, 2]);
+  const [first, , follower] = shards.nodes as [VlotProcess, VlotProcess, VlotProcess];
+  await changePins(follower, "PINDB", "3");
+  const databases = [0, 3, 5];
+  const clients = await Promise.all(databases.map((dbIndex) => clientOf(follower, dbIndex)));
+  for (const [at, client] of clients.entries()) {
+    expect(await client.ask("FT.CREATE", "i", "SCHEMA", "n", "NUMERIC")).toBe("OK");
+    await client.askAll(names.slice(at * 10).map((name) => ["HSET", name, "n", String(databases[at])]));
+  }
+  const sums = ["FT.AGGREGATE", "i", "*", "GROUPBY", "1", "@n", "REDUCE", "COUNT", "0", "AS", "c"];
+  const expectOwnDocuments = async (): Promise<void> => {
+    for (const [at, dbIndex] of databases.entries()) {
+      const client = await clientOf(first, dbIndex);
+      expect(await client.ask(...sums)).toEqual([1, ["n", String(dbIndex), "c", String(30 - at * 10)]]);
+      expect(await client.ask("FT._LIST")).toEqual(["i"]);
+      expect(((await client.ask("FT.INFO", "i")) as string[]).slice(0, 2)).toEqual(["index_name", "i"]);
+    }
+  };
+  await expectOwnDocuments();
+  await shards.migrate([slot, slot], 0, 1);
+  await expectOwnDocuments();
+
+  const [zero, pinned, spread] = clients as [RespClient, RespClient, RespClient];
+  expect(await pinned.ask("FT.DROPINDEX", "i", "DD")).toBe("OK");
+  expect(await Promise.all(clients.map((client) => client.ask("DBSIZE")))).toEqual([30, 0, 10]);
+  expect(await spread.ask("FLUSHDB")).toBe("OK");
+  for (const client of [pinned, spread, zero])
+    expect(await client.ask(...sums)).toEqual([1, ["n", "0", "c", "30"]]);
+});

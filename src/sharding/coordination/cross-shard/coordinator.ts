@@ -303,9 +303,7 @@ function* runOne(session: Session, { args, command, dbIndex }: Request, blocking
   const reader = command.readsEachSlot && allKeysReaders[command.readsEachSlot];
   const isOnOneShard = pinnedDatabaseOf({ watched: [], calls: [call] }, session.layout().pins) !== null;
   if (reader !== undefined && !isOnOneShard) return yield* reader(session, call);
-  return isScript(call)
-    ? yield* runScript(session, call)
-    : yield* runBlocking(session, call, blocking);
+  return isScript(call) ? yield* runScript(session, call) : yield* runBlocking(session, call, blocking);
 }
 
 function* execute(session: Session, { args, report }: Request): Task<string> {

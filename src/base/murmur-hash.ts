@@ -1,6 +1,8 @@
 // MurmurHash64A and MurmurHash2, by Austin Appleby, of byte strings. 64 bits are computed in halves, in 20 to 40 ns where bigints take a
 // microsecond.
 
+import type { ByteString } from "./byte-range.ts";
+
 /** The multiplier of the 64-bit hash. Its lower half is that of the 32-bit one. */
 const factorHigh = 0xc6a4_a793;
 const factorLow = 0x5bd1_e995;
@@ -12,7 +14,7 @@ export interface Halves {
 }
 
 /** Writes the hash of `text` into `result`, which may be `seed`. O(length). */
-export function murmurHash64(text: string, seed: Readonly<Halves>, result: Halves): void {
+export function murmurHash64(text: ByteString, seed: Readonly<Halves>, result: Halves): void {
   const { length } = text;
   let high = productHigh(0, length) ^ seed.high;
   let low = Math.imul(length, factorLow) ^ seed.low;
@@ -40,7 +42,7 @@ export function murmurHash64(text: string, seed: Readonly<Halves>, result: Halve
 }
 
 /** The 32-bit hash of `text`, signed. O(length). */
-export function murmurHash32(text: string, seed: number): number {
+export function murmurHash32(text: ByteString, seed: number): number {
   const { length } = text;
   const tail = length - (length % 4);
   let hash = seed ^ length;
@@ -54,9 +56,11 @@ export function murmurHash32(text: string, seed: number): number {
 }
 
 /** `count` chars from `at` on as a number, the first one lowest; 0 if `count` is not positive. */
-function wordAt(text: string, at: number, count: number): number {
+function wordAt(text: ByteString, at: number, count: number): number {
   let word = 0;
-  for (let index = 0; index < count; index++) word |= text.charCodeAt(at + index) << (index * 8);
+  if (typeof text === "string")
+    for (let index = 0; index < count; index++) word |= text.charCodeAt(at + index) << (index * 8);
+  else for (let index = 0; index < count; index++) word |= text.bytes[text.from + at + index]! << (index * 8);
   return word;
 }
 

@@ -12,6 +12,15 @@ import { singleBitCommands } from "./bitmaps/single-bits.ts";
 import { bloomAddingCommands } from "./bloom/adding.ts";
 import { bloomReadingCommands } from "./bloom/reading.ts";
 import { bloomTransferCommands } from "./bloom/transfer.ts";
+import { countMinCountingCommands } from "./count-min/counting.ts";
+import { countMinCreationCommands } from "./count-min/creation.ts";
+import { cuckooChangingCommands } from "./cuckoo/changing.ts";
+import { cuckooReadingCommands } from "./cuckoo/reading.ts";
+import { cuckooTransferCommands } from "./cuckoo/transfer.ts";
+import { tDigestChangingCommands } from "./t-digest/changing.ts";
+import { tDigestEstimateCommands } from "./t-digest/estimates.ts";
+import { topKAddingCommands } from "./top-k/adding.ts";
+import { topKReadingCommands } from "./top-k/reading.ts";
 import { clientCommands } from "./client/container.ts";
 import { clusterCommands } from "./cluster/container.ts";
 import { clusterScanCommands } from "./cluster/scan.ts";
@@ -165,6 +174,15 @@ export const allCommands: readonly Command[] = [
   ...bloomAddingCommands,
   ...bloomReadingCommands,
   ...bloomTransferCommands,
+  ...cuckooChangingCommands,
+  ...cuckooReadingCommands,
+  ...cuckooTransferCommands,
+  ...countMinCreationCommands,
+  ...countMinCountingCommands,
+  ...topKAddingCommands,
+  ...topKReadingCommands,
+  ...tDigestChangingCommands,
+  ...tDigestEstimateCommands,
   ...suggestionCommands,
   ...searchDefinitionCommands,
   ftSearchCommand,

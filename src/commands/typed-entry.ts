@@ -13,7 +13,7 @@ import type { Packable, PackableClass } from "../values/collections/packed-colle
 export type TypedEntry<Value> = KeyEntry & { readonly value: Value };
 
 /** One of the classes in keyspace/collections. */
-type CollectionClass<Value extends Collection> = new () => Value;
+type CollectionClass<Value extends Collection> = new (...args: never[]) => Value;
 
 /**
  * For a command that changes the key: its entry; undefined without the key; null after WRONGTYPE was answered, when the

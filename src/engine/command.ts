@@ -42,7 +42,9 @@ export type CommandFlag = (typeof commandFlags)[number];
 export type CommandGroup =
   | "bf"
   | "bitmap"
+  | "cf"
   | "cluster"
+  | "cms"
   | "connection"
   | "generic"
   | "geo"
@@ -61,6 +63,8 @@ export type CommandGroup =
   | "stream"
   | "string"
   | "suggestion"
+  | "tdigest"
+  | "topk"
   | "transactions";
 
 export interface CommandFacts {

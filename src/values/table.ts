@@ -2,6 +2,8 @@
 
 import { type Value, type ValueType, valueType } from "./value.ts";
 import { bloomType } from "./bloom/record.ts";
+import { countMinType } from "./count-min/record.ts";
+import { cuckooType } from "./cuckoo/record.ts";
 import { hashType } from "./hash/record.ts";
 import { jsonType } from "./json/record.ts";
 import { listType } from "./list/record.ts";
@@ -10,11 +12,24 @@ import { sortedSetType } from "./sorted-set/record.ts";
 import { streamType } from "./stream/record.ts";
 import { stringType } from "./string/record.ts";
 import { suggestionsType } from "./suggestions/record.ts";
+import { tDigestType } from "./t-digest/record.ts";
+import { topKType } from "./top-k/record.ts";
 import type { CollectionRecord, SnapshotCodec, TypeRecord } from "./value-type.ts";
 
 /** As TYPE spells them, in lower case. */
 export type CollectionType =
-  "list" | "set" | "hash" | "zset" | "stream" | "rejson-rl" | "mbbloom--" | "trietype0";
+  | "list"
+  | "set"
+  | "hash"
+  | "zset"
+  | "stream"
+  | "rejson-rl"
+  | "mbbloom--"
+  | "trietype0"
+  | "mbbloomcf"
+  | "cmsk-type"
+  | "topk-type"
+  | "tdis-type";
 
 /** Add new types at the end: snapshots identify the type that a blocked client waits for by its position. */
 export const collectionTypes: Readonly<Record<CollectionType, CollectionRecord>> = {
@@ -26,6 +41,10 @@ export const collectionTypes: Readonly<Record<CollectionType, CollectionRecord>>
   "rejson-rl": jsonType,
   "mbbloom--": bloomType,
   trietype0: suggestionsType,
+  mbbloomcf: cuckooType,
+  "cmsk-type": countMinType,
+  "topk-type": topKType,
+  "tdis-type": tDigestType,
 };
 
 export const valueTypes: Readonly<Record<ValueType, TypeRecord>> = { string: stringType, ...collectionTypes };

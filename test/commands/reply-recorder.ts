@@ -28,10 +28,10 @@ export class ReplyRecorder implements Reply {
 
   readonly #needsErrorCodes: boolean;
 
-  /** `group` is that of the command. As in Redis, many errors of the search and Bloom filter commands have no code. */
+  /** `group` is that of the command. As in Redis, many errors of the commands of modules have no code. */
   constructor(protocol: 2 | 3, group = "") {
     this.protocol = protocol;
-    this.#needsErrorCodes = !["search", "suggestion", "bf"].includes(group);
+    this.#needsErrorCodes = !["search", "suggestion", "bf", "cf", "cms", "topk"].includes(group);
   }
 
   /** The one reply recorded; fails unless the handler gave exactly one whole reply. */

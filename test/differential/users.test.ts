@@ -182,7 +182,17 @@ withRedis(
       ];
       const [ourNames, ourCommands] = (await ours.exchange(calls)).map(textsOf) as [string[], string[]];
       const [theirNames, theirCommands] = (await theirs.exchange(calls)).map(textsOf) as [string[], string[]];
-      expect(ourNames).toEqual([...theirNames, "json", "bloom", "search", "raft"]);
+      expect(ourNames).toEqual([
+        ...theirNames,
+        "json",
+        "bloom",
+        "search",
+        "cuckoo",
+        "cms",
+        "topk",
+        "tdigest",
+        "raft",
+      ]);
       for (const category of theirNames) {
         const ask = [["ACL", "CAT", category]];
         const [our = []] = (await ours.exchange(ask)).map(textsOf);

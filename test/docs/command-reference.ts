@@ -14,6 +14,8 @@ export interface ListedCommand {
   readonly command: Command;
 }
 
+const sketchText =
+  "See also [limits](probabilistic.md#limits) and the [differences from RedisBloom](probabilistic.md#compatibility).";
 const searchText =
   "[Search](search.md) and [text search](text-search.md) describe the options. Each has its differences from Redis: [search](search.md#differences-from-redis), [text search](text-search.md#differences-from-redis).";
 
@@ -33,10 +35,11 @@ const sections: Readonly<Record<CommandGroup, readonly [heading: string, text?: 
     "JSON",
     "See also [paths](json.md#paths), [limits](json.md#limits) and [compatibility](json.md#compatibility).",
   ],
-  bf: [
-    "Bloom filters",
-    "See also [limits](bloom.md#limits) and the [differences from RedisBloom](bloom.md#compatibility).",
-  ],
+  bf: ["Bloom filters", sketchText],
+  cf: ["Cuckoo filters", sketchText],
+  cms: ["Count-min sketches", sketchText],
+  topk: ["Top-K sketches", sketchText],
+  tdigest: ["t-digests", sketchText],
   search: ["Search", searchText],
   suggestion: [
     "Suggestions",

@@ -1,6 +1,10 @@
 // The size of the data, counted from the elements and with the formula's terms spelled out: it shares no counter with the keyspace.
 
 import { BloomFilter } from "../../src/values/bloom/bloom-filter.ts";
+import { CountMinSketch } from "../../src/values/count-min/count-min-sketch.ts";
+import { CuckooFilter } from "../../src/values/cuckoo/cuckoo-filter.ts";
+import { TDigest } from "../../src/values/t-digest/t-digest.ts";
+import { TopK } from "../../src/values/top-k/top-k.ts";
 import { SuggestionDictionary } from "../../src/values/suggestions/dictionary.ts";
 import { HashValue } from "../../src/values/hash/hash-value.ts";
 import { ListValue } from "../../src/values/list/list-value.ts";
@@ -34,6 +38,14 @@ export function recountValue(value: Value): number {
   if (value instanceof StreamValue) return streamBytes(value);
   if (value instanceof BloomFilter)
     return value.subFilters.reduce((sum, { bits }) => sum + 400 + bits.length, 100);
+  if (value instanceof CuckooFilter) return value.rows.reduce((sum, { length }) => sum + 400 + length, 150);
+  if (value instanceof CountMinSketch) return 450 + 4 * value.width * value.depth;
+  if (value instanceof TDigest) return 760 + 96 * value.header.compression;
+  if (value instanceof TopK) {
+    const { depth, k, width } = value.settings;
+    const items = Array.from(value.heap.entries(), ({ item }) => item);
+    return 800 + 8 * width * depth + 32 * k + tableBytes(items, 1);
+  }
   if (value instanceof SuggestionDictionary)
     return value.oldestFirst().reduce((sum, { key, payload }) => sum + 220 + key.length + payload.length, 80);
   if (value instanceof SetValue && value.encoding === "intset") return integerSetBytes(value);

@@ -63,6 +63,22 @@ const kinds = {
     "BF.INSERT k CAPACITY 2 ITEMS a b c",
     "BF.MADD k # x# y#; BF.MEXISTS k a #; BF.INFO k; BF.DEBUG k; BF.SCANDUMP k 0; BF.SCANDUMP k #",
   ],
+  "cuckoo filter": [
+    "CF.INSERT k CAPACITY 4 ITEMS a b c d e",
+    "CF.INSERT k ITEMS # x#; CF.DEL k #; CF.COUNT k a; CF.COMPACT k; CF.INFO k; CF.SCANDUMP k #",
+  ],
+  "count-min sketch": [
+    "CMS.INITBYDIM k 3 2; CMS.INCRBY k a 5",
+    "CMS.INCRBY k # #; CMS.QUERY k a; CMS.MERGE k 2 k k; CMS.INFO k",
+  ],
+  "Top-K sketch": [
+    "TOPK.RESERVE k 3 2 2 0.9; TOPK.ADD k a b",
+    "TOPK.ADD k # a; TOPK.INCRBY k x# 9#; TOPK.LIST k WITHCOUNT; TOPK.COUNT k a",
+  ],
+  "t-digest": [
+    "TDIGEST.CREATE k COMPRESSION 1; TDIGEST.ADD k 1 2 3 4 5",
+    "TDIGEST.ADD k # 1# 2# 3#; TDIGEST.QUANTILE k 0.#; TDIGEST.RANK k #; TDIGEST.BYRANK k #; TDIGEST.MERGE k 1 k; TDIGEST.INFO k",
+  ],
   "suggestion dictionary": [
     "FT.SUGADD k a1 1 PAYLOAD p; FT.SUGADD k A2 2.5; FT.SUGADD k b 3",
     "FT.SUGGET k a FUZZY WITHSCORES WITHPAYLOADS; FT.SUGADD k a# 1 INCR; FT.SUGDEL k a#; FT.SUGLEN k",

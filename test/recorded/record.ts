@@ -29,6 +29,7 @@ import { prefixHistory } from "./prefix-history.ts";
 import { isRecorded, writeRecording } from "./recording.ts";
 import { replay } from "./replay.ts";
 import { roundsHistory } from "./rounds-history.ts";
+import { sketchesHistory } from "./sketches-history.ts";
 import { workload } from "./workload.ts";
 
 /** By feature level. The other levels are recorded from the source, with the level held down. */
@@ -50,6 +51,7 @@ await record("takeover-15", () => logsOfHistory((ended) => runTakeoverSeed(1, en
 await record("prefixes-15", () => logsOfHistory(prefixHistory));
 await record("databases-16", logOfDatabases);
 await record("rounds-16", () => logsOfHistory(roundsHistory));
+await record("sketches-16", () => logsOfHistory(sketchesHistory));
 
 /** `logs` gives the entries of one or more shards. */
 async function record(name, logs) {

@@ -21,7 +21,10 @@ export function workload({ seed, address, stopsScript }) {
   const random = new SeededRandom(seed);
   const generator = new CommandGenerator(
     allCommands.filter(
-      ({ group }) => !["json", "search", "bf", "suggestion", "server", "cluster"].includes(group),
+      ({ group }) =>
+        !["json", "search", "bf", "cf", "cms", "topk", "tdigest", "suggestion", "server", "cluster"].includes(
+          group,
+        ),
     ),
     seed,
   );
@@ -148,7 +151,7 @@ function isRepeatable(args) {
 }
 
 /** A read gets into the log inside a script. */
-function logged(args) {
+export function logged(args) {
   const found = table.lookup(args);
   if (found.kind === "error" || found.isWrite || found.command.flags.includes("noscript")) return args;
   return ["EVAL", "return redis.pcall(unpack(ARGV))", "0", ...args];
@@ -169,7 +172,7 @@ function documents() {
   ];
 }
 
-function callsIn(script, prefix) {
+export function callsIn(script, prefix) {
   const lines = readFileSync(join(import.meta.dir, "../commands", script), "latin1").split("\n");
   return lines
     .filter((line) => line.startsWith(prefix))

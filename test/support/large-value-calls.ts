@@ -91,6 +91,21 @@ const callsByType = {
     (key, { names }) => ["BF.INSERT", key, "CAPACITY", 300, "ITEMS", ...names(9)],
     (key, { below }) => ["BF.MADD", key, ...Array.from({ length: 30 }, () => below(1e6))],
   ],
+  cuckoo: [
+    (key, { names }) => ["CF.INSERTNX", key, "CAPACITY", 200, "ITEMS", ...names(30)],
+    (key, { name }) => ["CF.DEL", key, name()],
+  ],
+  countMin: [
+    (key) => ["CMS.INITBYDIM", key, 300, 3],
+    (key, { name }) => ["CMS.INCRBY", key, name(), 3],
+    (key) => ["CMS.MERGE", key, 2, key, key],
+  ],
+  topK: [(key) => ["TOPK.RESERVE", key, 40, 60, 3, 1], (key, { names }) => ["TOPK.ADD", key, ...names(30)]],
+  tDigest: [
+    (key) => ["TDIGEST.CREATE", key, "COMPRESSION", 30],
+    (key, { below }) => ["TDIGEST.ADD", key, ...Array.from({ length: 40 }, () => below(1000))],
+    (key) => ["TDIGEST.QUANTILE", key, 0.1, 0.5],
+  ],
   string: [
     (key, { below, text }) => ["SETRANGE", key, 4100 + below(3000), text()],
     (key, { below }) => ["SETBIT", key, below(80_000), below(2)],

@@ -4,7 +4,8 @@ import type { DataCommand, Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { Growth } from "../../engine/shard-facts.ts";
 import { BloomFilter } from "../../values/bloom/bloom-filter.ts";
-import { bitBytesOf, filterBytesMax, nextShape, optionBits, type Shape } from "../../values/bloom/sizing.ts";
+import { bitBytesOf, nextShape, optionBits, type Shape } from "../../values/bloom/sizing.ts";
+import { sketchBytesMax } from "../../values/sketches/rows.ts";
 import { findCollection, keepCollection } from "../typed-entry.ts";
 import { defaults, headerOf, type Insertion, readInsertion, readReservation } from "./creation-options.ts";
 import { bloomCommand, checkSize, newFilter } from "./definition.ts";
@@ -122,7 +123,7 @@ function bytesAddedBy({ creation, items }: Insertion, growth: Growth): number {
   if ((header.options & optionBits.nonScaling) !== 0) return bytes;
   const last = header.subFilters.at(-1)!;
   let left = items.length - Math.max(0, last.shape.capacity - last.count);
-  for (let shape: Shape | null = last.shape; left > 0 && bytes <= filterBytesMax; left -= shape.capacity) {
+  for (let shape: Shape | null = last.shape; left > 0 && bytes <= sketchBytesMax; left -= shape.capacity) {
     shape = nextShape(shape, header);
     if (shape === null) break;
     bytes += shape.bytes;

@@ -1,9 +1,9 @@
 // The arguments of BF.RESERVE and BF.INSERT that describe a new filter. They are read as RedisBloom reads them.
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
-import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { firstShape, type Header, optionBits } from "../../values/bloom/sizing.ts";
+import { integerOf } from "../sketches/definition.ts";
 import { bloomErrors } from "./errors.ts";
 
 export interface Creation {
@@ -80,9 +80,4 @@ export function readInsertion(args: readonly string[]): Insertion | string {
     }
   }
   return errorFor.wrongArity("bf.insert");
-}
-
-/** NaN if the text is not a 64-bit integer. */
-export function integerOf(text: string): number {
-  return Number(parseInteger(text) ?? NaN);
 }

@@ -1,6 +1,6 @@
 // Error replies of the Bloom filter commands. All but the last have RedisBloom's texts, some of which have no code.
 
-import { filterMegabytesMax } from "../../values/bloom/sizing.ts";
+import { sketchMegabytesMax } from "../../values/sketches/rows.ts";
 
 export const bloomErrors = {
   notFound: "ERR not found",
@@ -30,5 +30,5 @@ export const bloomErrors = {
   badOffset: "ERR invalid offset - no link found",
   chunkTooLong: "ERR invalid chunk - Too big for current filter",
 
-  tooLarge: `ERR Insufficient memory to create filter: a Bloom filter is limited to ${filterMegabytesMax} MB`,
+  tooLarge: `ERR Insufficient memory to create filter: a Bloom filter is limited to ${sketchMegabytesMax} MB`,
 } as const;

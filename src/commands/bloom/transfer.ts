@@ -1,14 +1,14 @@
-// BF.SCANDUMP and BF.LOADCHUNK: a filter in chunks that vlot and RedisBloom load (values/bloom/chunks.ts).
+// BF.SCANDUMP and BF.LOADCHUNK: a filter in chunks that vlot and RedisBloom load (values/sketches/chunks.ts).
 
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { BloomFilter } from "../../values/bloom/bloom-filter.ts";
-import { chunkAfter, headerIterator, placeOfByte } from "../../values/bloom/chunks.ts";
 import { decodeHeader, encodeHeader } from "../../values/bloom/header.ts";
 import { bitBytesOf, isSound } from "../../values/bloom/sizing.ts";
+import { chunkAfter, headerIterator, placeOfByte } from "../../values/sketches/chunks.ts";
+import { integerOf } from "../sketches/definition.ts";
 import { findCollection } from "../typed-entry.ts";
-import { integerOf } from "./creation-options.ts";
 import { bloomCommand, existingFilter, newFilter } from "./definition.ts";
 import { bloomErrors } from "./errors.ts";
 
@@ -29,7 +29,7 @@ const scanDump = bloomCommand({
     const iterator = integerOf(args[2]!);
     if (Number.isNaN(iterator)) return reply.error(bloomErrors.scanIterator);
     budget.spend(filter.subFilters.length * stepsPerSubFilterInHeader);
-    const chunk = iterator === 0 ? encodeHeader(filter) : chunkAfter(filter, iterator);
+    const chunk = iterator === 0 ? encodeHeader(filter) : chunkAfter(filter.rows, iterator);
     reply.array(2);
     reply.integer(iterator === 0 ? headerIterator : chunk === "" ? 0 : iterator + chunk.length);
     reply.bulk(chunk);
@@ -58,10 +58,10 @@ const loadChunk = bloomCommand({
         : reply.error(bloomErrors.notFound);
     if (iterator <= 0 || iterator < chunk.length) return reply.error(bloomErrors.badData);
     budget.spend(entry.value.subFilters.length);
-    const place = placeOfByte(entry.value, iterator - chunk.length);
+    const place = placeOfByte(entry.value.rows, iterator - chunk.length);
     if (place === null) return reply.error(bloomErrors.badOffset);
-    if (chunk.length > place.bits.length - place.offset) return reply.error(bloomErrors.chunkTooLong);
-    place.bits.write(place.offset, bytesOf(chunk));
+    if (chunk.length > place.row.length - place.offset) return reply.error(bloomErrors.chunkTooLong);
+    place.row.write(place.offset, bytesOf(chunk));
     db.changed(entry);
     reply.ok();
   },

@@ -1,7 +1,6 @@
 // The Bloom filter of a key: a chain of sub-filters (sizing.ts), of which only the last one takes items.
 
 import type { Budget } from "../../base/budget.ts";
-import { bytesOf } from "../../base/byte-strings.ts";
 import {
   type Collection,
   more,
@@ -11,9 +10,10 @@ import {
 } from "../collections/collection.ts";
 import type { PageRequest, SharedPart, TableReader, TableWriter } from "../pages/forkable.ts";
 import { PagedBytes } from "../pages/paged-bytes.ts";
+import { readRows, sketchBytesMax, textCountOf, writeRows } from "../sketches/rows.ts";
 import { decodeHeader, encodeHeader } from "./header.ts";
-import { bitBytesOf, filterBytesMax, type Header, nextShape, optionBits, subFiltersMax } from "./sizing.ts";
-import { ItemHash, SubFilter, textBytes } from "./sub-filter.ts";
+import { bitBytesOf, type Header, nextShape, optionBits, subFiltersMax } from "./sizing.ts";
+import { ItemHash, SubFilter } from "./sub-filter.ts";
 
 /** The objects of a filter and of each sub-filter, as `dataBytes` counts them. */
 const filterObjectBytes = 100;
@@ -64,22 +64,12 @@ export class BloomFilter implements Collection, Header {
 
   /** Reads what `write` wrote. */
   static *read(first: PartReader): PartSteps<BloomFilter> {
-    let reader = yield* more(first);
+    const reader = yield* more(first);
     const header = decodeHeader(reader.text());
-    if (header === null || bitBytesOf(header) > filterBytesMax)
+    if (header === null || bitBytesOf(header) > sketchBytesMax)
       throw reader.damage("a Bloom filter's header");
     const filter = BloomFilter.of(header);
-    reader = yield* more(reader);
-    reader.integer("count of a Bloom filter's pages", filter.size, filter.size);
-    for (const { bits } of filter.subFilters) {
-      for (let at = 0; at < bits.length; at += textBytes) {
-        reader = yield* more(reader, filter);
-        const page = bytesOf(reader.text());
-        if (page.length !== Math.min(textBytes, bits.length - at))
-          throw reader.damage("a Bloom filter's page");
-        bits.write(at, page);
-      }
-    }
+    yield* readRows(reader, filter.rows, filter);
     return filter;
   }
 
@@ -102,7 +92,12 @@ export class BloomFilter implements Collection, Header {
 
   /** The count of the texts with its bits in a snapshot. */
   get size(): number {
-    return this.subFilters.reduce((sum, { shape }) => sum + Math.ceil(shape.bytes / textBytes), 0);
+    return textCountOf(this.rows);
+  }
+
+  /** The bits of each sub-filter. */
+  get rows(): readonly PagedBytes[] {
+    return this.subFilters.map(({ bits }) => bits);
   }
 
   get isSpent(): boolean {
@@ -175,13 +170,7 @@ export class BloomFilter implements Collection, Header {
   /** Its header, and its bits in texts, after their count. */
   *write(writer: PartWriter): Generator<void, void, void> {
     writer.text(encodeHeader(this));
-    writer.number(this.size);
-    for (const each of this.subFilters) {
-      for (const text of each.texts()) {
-        writer.text(text);
-        yield;
-      }
-    }
+    yield* writeRows(writer, this.rows);
   }
 
   writeTables(writer: TableWriter): void {

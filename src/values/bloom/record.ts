@@ -4,9 +4,7 @@
 //   items, sub-filters, options, expansion (from version 4 on)
 //   for each   capacity, error rate, hashes, bits per item, bits, exponent, the bits as a string, items
 
-import { copiedByte, scannedByte } from "../../base/step-costs.ts";
 import { guaranteesLevel } from "../../base/version.ts";
-import type { Args } from "../command-text.ts";
 import { moduleValueFacts } from "../module-value.ts";
 import { PagedBytes } from "../pages/paged-bytes.ts";
 import {
@@ -14,22 +12,21 @@ import {
   readDoublePart,
   readUnsignedPart,
   writeDoublePart,
-  writeStringPart,
   writeUnsignedPart,
 } from "../rdb/module-parts.ts";
 import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
 import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
+import { loadingCommands } from "../sketches/chunks.ts";
+import { filterCosts } from "../sketches/record-facts.ts";
+import { sketchBytesMax, writeRowPart } from "../sketches/rows.ts";
 import type { CollectionRecord } from "../value-type.ts";
 import { BloomFilter } from "./bloom-filter.ts";
-import { chunkAfter, headerIterator } from "./chunks.ts";
 import { encodeHeader, itemCountOf } from "./header.ts";
-import { filterBytesMax, isSound, subFiltersMax } from "./sizing.ts";
+import { isSound, subFiltersMax } from "./sizing.ts";
 import { SubFilter } from "./sub-filter.ts";
 
 const snapshotForm = 36;
 const expansionVersion = 4;
-const stepsPerCopiedSubFilter = 100;
-const stepsPerDumpedSubFilter = 1200;
 
 export const bloomType: CollectionRecord<BloomFilter> = {
   level: guaranteesLevel,
@@ -53,19 +50,8 @@ export const bloomType: CollectionRecord<BloomFilter> = {
       },
     },
   },
-  costs: {
-    copyObjects: ({ subFilters }) => subFilters.length * stepsPerCopiedSubFilter,
-    dump: ({ dataBytes, subFilters }) => dataBytes * copiedByte + subFilters.length * stepsPerDumpedSubFilter,
-    restore: ({ dataBytes, subFilters }) =>
-      dataBytes * scannedByte + subFilters.length * stepsPerDumpedSubFilter,
-  },
-  *elementCommands(key, filter): Iterable<Args> {
-    let iterator = headerIterator;
-    for (let chunk = encodeHeader(filter); chunk !== ""; iterator += chunk.length) {
-      yield ["BF.LOADCHUNK", key, String(iterator), chunk];
-      chunk = chunkAfter(filter, iterator);
-    }
-  },
+  costs: filterCosts,
+  elementCommands: (key, filter) => loadingCommands(["BF.LOADCHUNK", key], encodeHeader(filter), filter.rows),
 };
 
 function* writeFilter(output: RdbOutput, filter: BloomFilter): Chunks {
@@ -79,7 +65,7 @@ function* writeFilter(output: RdbOutput, filter: BloomFilter): Chunks {
     yield* writeDoublePart(output, shape.bitsPerItem);
     yield* writeUnsignedPart(output, 8 * shape.bytes);
     yield* writeUnsignedPart(output, shape.exponent);
-    yield* writeStringPart(output, shape.bytes, subFilter.texts());
+    yield* writeRowPart(output, subFilter.bits);
     yield* writeUnsignedPart(output, count);
   }
 }
@@ -103,7 +89,7 @@ function* readFilter(input: RdbInput, version: number): Steps<BloomFilter | null
       exponent: yield* readUnsignedPart(input),
     };
     bitBytes += shape.bytes;
-    if (bitBytes > filterBytesMax || !isSound({ options, expansion, subFilters: [{ shape, count: 0 }] }))
+    if (bitBytes > sketchBytesMax || !isSound({ options, expansion, subFilters: [{ shape, count: 0 }] }))
       return null;
     input.checkMemory(bitBytes);
     const bytes = yield* readBytesPart(input);

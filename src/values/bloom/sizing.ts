@@ -5,9 +5,6 @@
 
 import { logarithm } from "../../base/numbers/powers.ts";
 
-/** Of all bits of a filter. Its DUMP payload then fits into one argument. */
-export const filterMegabytesMax = 500;
-export const filterBytesMax = filterMegabytesMax * 1024 * 1024;
 /** Of sub-filters, and of the bits of one item in a sub-filter. Commands reach neither: an error rate can be halved only 1,074 times. */
 export const subFiltersMax = 2048;
 const hashesMax = 2048;

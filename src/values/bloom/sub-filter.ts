@@ -12,8 +12,6 @@ const narrowSeed = 0x9747_b28c;
 /** In a large filter, each bit is a cache miss. */
 const stepsPerBit = 6;
 const prefetchedBitsMax = 16;
-/** The bits are written to a snapshot in texts of this size. */
-export const textBytes = 32 * 1024;
 
 /** The two hashes of an item. One object serves one item after the other. */
 export class ItemHash {
@@ -93,12 +91,6 @@ export class SubFilter {
   prefetch(hash: ItemHash, request: PageRequest): void {
     for (let index = 0; index < Math.min(this.shape.hashes, prefetchedBitsMax); index++)
       this.bits.prefetch(hash.bitAt(index, this.#usedBits) >>> 3, request);
-  }
-
-  /** The bytes in `[from, to)`, as byte strings of `textBytes` and a rest. */
-  *texts(from: number = 0, to: number = this.bits.length): Generator<string, void, void> {
-    for (let at = from; at < to; at += textBytes)
-      yield this.bits.bytesIn(at, Math.min(to, at + textBytes)).latin1Slice();
   }
 
   fork(): SubFilter {

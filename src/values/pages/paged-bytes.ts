@@ -1,6 +1,7 @@
-// A row of bytes in pages: the bits of a Bloom filter, or a long string that changes in place. All bytes are 0 at first, and a page is
+// A row of bytes in pages: the bits or counters of a sketch, or a long string that changes in place. All bytes are 0 at first, and a page is
 // allocated when it is first changed.
 
+import { uint32At } from "../../base/byte-range.ts";
 import type { PageRequest, TableReader, TableWriter } from "./forkable.ts";
 import { pageOf } from "./page.ts";
 import { pageBytes, pageShift } from "./page-sizes.ts";
@@ -34,6 +35,24 @@ export class PagedBytes {
 
   setByte(offset: number, value: number): void {
     this.#writable(offset >>> pageShift)[offset & (pageBytes - 1)] = value;
+  }
+
+  /** An unsigned integer of 4 bytes, the lowest first. `offset` is a multiple of the size, here and in the next three methods. */
+  wordAt(offset: number): number {
+    return uint32At(this.#readable(offset >>> pageShift), offset & (pageBytes - 1));
+  }
+
+  setWord(offset: number, value: number): void {
+    const page = this.#writable(offset >>> pageShift);
+    for (let at = 0; at < 4; at++) page[(offset & (pageBytes - 1)) + at] = value >>> (8 * at);
+  }
+
+  doubleAt(offset: number): number {
+    return this.#readable(offset >>> pageShift).readDoubleLE(offset & (pageBytes - 1));
+  }
+
+  setDouble(offset: number, value: number): void {
+    this.#writable(offset >>> pageShift).writeDoubleLE(value, offset & (pageBytes - 1));
   }
 
   /** The bytes in `[from, to)`, cut at the ends of pages. Each piece is valid until the next, and is not to be changed. */

@@ -1,15 +1,16 @@
 // The parts of a module's value (module.ts), for the types that vlot has built in. A reader throws if the next part is of another kind.
 
+import type { Uint64 } from "../../base/numbers/uint64.ts";
 import type { RdbInput, Steps } from "./rdb-input.ts";
 import type { Chunks, RdbOutput } from "./rdb-output.ts";
-import { readBytes, readLength } from "./strings.ts";
+import { readBytes, readLength, readString, readUint64 } from "./strings.ts";
 
 const unsignedPart = 2;
 const doublePart = 4;
 const stringPart = 5;
 
-/** `value` is a safe integer. */
-export function* writeUnsignedPart(output: RdbOutput, value: number): Chunks {
+/** With all 64 bits. */
+export function* writeUnsignedPart(output: RdbOutput, value: Uint64): Chunks {
   yield* output.length(unsignedPart);
   yield* output.uint64(value);
 }
@@ -33,6 +34,12 @@ export function* readUnsignedPart(input: RdbInput): Steps<number> {
   return yield* readLength(input);
 }
 
+/** With all 64 bits. */
+export function* readUint64Part(input: RdbInput): Steps<Uint64> {
+  yield* readKind(input, unsignedPart, "an integer");
+  return yield* readUint64(input);
+}
+
 /** It may be NaN. */
 export function* readDoublePart(input: RdbInput): Steps<number> {
   yield* readKind(input, doublePart, "a float");
@@ -43,6 +50,12 @@ export function* readDoublePart(input: RdbInput): Steps<number> {
 export function* readBytesPart(input: RdbInput): Steps<Buffer> {
   yield* readKind(input, stringPart, "a string");
   return yield* readBytes(input);
+}
+
+/** As a byte string, also if it is written as an integer. */
+export function* readTextPart(input: RdbInput): Steps<string> {
+  yield* readKind(input, stringPart, "a string");
+  return yield* readString(input);
 }
 
 function* readKind(input: RdbInput, kind: number, name: string): Steps<void> {

@@ -50,13 +50,13 @@ test("the user default as servers write him down is none that anybody has define
 
 test("rules about what vlot has not are left out, and told of", () => {
   const users = usersOf([
-    "user ann on nopass ~* +@read +cf.add -@cuckoo (+ts.get +get ~a) (+set ~b +ts.info)",
+    "user ann on nopass ~* +@read +cl.add -@array (+ts.get +get ~a) (+set ~b +ts.info)",
   ]);
   expect(listed(users)).toEqual([
     "ann on nopass sanitize-payload ~* resetchannels -@all +@read (~a resetchannels -@all +get) (~b resetchannels -@all +set)",
   ]);
   expect(users.notes).toEqual([
-    "The rules +cf.add -@cuckoo +ts.get +ts.info of user 'ann' have no effect: vlot has no such commands",
+    "The rules +cl.add -@array +ts.get +ts.info of user 'ann' have no effect: vlot has no such commands",
   ]);
 });
 

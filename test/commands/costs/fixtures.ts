@@ -62,6 +62,20 @@ export const fixtures = {
   "filter:chain": () => [
     ["BF.INSERT", "filter:chain", "CAPACITY", "1", "EXPANSION", "1", "ITEMS", ...members(200)],
   ],
+  cuckoo: () => [["CF.INSERT", "cuckoo", "CAPACITY", `${100 * count}`, "ITEMS", ...members(count)]],
+  "cuckoo:chain": () => [["CF.INSERT", "cuckoo:chain", "CAPACITY", "64", "ITEMS", ...members(1500)]],
+  cms: () => [
+    ["CMS.INITBYDIM", "cms", `${count}`, "5"],
+    ["CMS.INCRBY", "cms", ...range(count, (at) => [`member:${at}`, "1"])],
+  ],
+  topk: () => [
+    ["TOPK.RESERVE", "topk", `${count / 10}`, `${count / 10}`, "5", "0.9"],
+    ["TOPK.ADD", "topk", ...members(count)],
+  ],
+  digest: () => [
+    ["TDIGEST.CREATE", "digest"],
+    ["TDIGEST.ADD", "digest", ...range(count, (at) => `${(at * 7919) % count}`)],
+  ],
   suggestions: () => members(count).map((name, at) => ["FT.SUGADD", "suggestions", name, `${1 + (at % 97)}`]),
   list: () => [["RPUSH", "list", ...range(count, (at) => `${(at * 7919) % count}`)]],
   "list:long": () => [["RPUSH", "list:long", ...members(10 * count)]],

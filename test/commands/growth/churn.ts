@@ -169,6 +169,41 @@ const workloads = {
     thin: (key, all) =>
       most(all).flatMap((each) => [each, each.toUpperCase()].map((name) => ["FT.SUGDEL", key, name])),
   },
+  mbbloomcf: {
+    fill: (key, all, large) => [
+      ["CF.RESERVE", key, "2", "BUCKETSIZE", "1", "EXPANSION", "256"],
+      ["CF.INSERT", key, "ITEMS", large, ...all],
+    ],
+    thin: (key, all) => [...all.map((each) => ["CF.DEL", key, each]), ["CF.COMPACT", key]],
+  },
+  "cmsk-type": {
+    fill: (key, all, large) => [
+      ["CMS.INITBYDIM", key, `${10 * all.length}`, "5"],
+      ["CMS.INCRBY", key, ...[large, ...all].flatMap((each) => [each, "1"])],
+    ],
+    thin: (key) => [
+      ["DEL", key],
+      ["CMS.INITBYDIM", key, "10", "2"],
+    ],
+  },
+  "topk-type": {
+    fill: (key, all, large) => [
+      ["TOPK.RESERVE", key, `${all.length}`, `${4 * all.length}`, "4", "0.9"],
+      ["TOPK.ADD", key, large, ...all, ...all],
+    ],
+    thin: (key) => [
+      ["DEL", key],
+      ["TOPK.RESERVE", key, "3"],
+    ],
+  },
+  "tdis-type": {
+    fill: (key, all) => [
+      ["TDIGEST.CREATE", key, "COMPRESSION", `${all.length}`],
+      ["TDIGEST.ADD", key, ...range(6 * all.length, (at) => `${at}`)],
+      ["TDIGEST.QUANTILE", key, "0.5"],
+    ],
+    thin: (key) => [["TDIGEST.MERGE", key, "1", key, "COMPRESSION", "5"]],
+  },
 } satisfies Record<ValueType, object>;
 
 const target = new InProcessTarget();

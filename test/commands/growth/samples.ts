@@ -160,6 +160,15 @@ export const samples = {
   "bf error": "0.01",
   "bf.loadchunk iterator": "3",
   "bf data": sample("xy", {}),
+  "cf capacity": "100",
+  "cf.loadchunk iterator": "3",
+  "cf data": sample("xy", {}),
+  "cms width": "100",
+  "cms error": "0.01",
+  "cms probability": "0.01",
+  "cms destination": "key",
+  "topk width": "100",
+  "tdigest low_cut_quantile": "0",
   "suggestion score": "1",
   "suggestion prefix": sample("m", {}),
   "suggestion max": all,
@@ -312,7 +321,11 @@ const transaction = {
 
 /** Calls that come before the measured one. `pick` takes the argument {@link picked} from the reply to the first of them. */
 export const preludes = {
-  "bf.reserve": { calls: () => [["FLUSHDB"]] },
+  ...Object.fromEntries(
+    ["bf.reserve", "cf.reserve", "cms.initbydim", "cms.initbyprob", "topk.reserve", "tdigest.create"].map(
+      (command) => [command, { calls: () => [["FLUSHDB"]] }],
+    ),
+  ),
   restore: dump,
   "restore-asking": dump,
   "function|restore": {
@@ -343,6 +356,10 @@ export const kindsByGroup = {
   stream: ["stream"],
   json: ["rejson-rl"],
   bf: ["mbbloom--"],
+  cf: ["mbbloomcf"],
+  cms: ["cmsk-type"],
+  topk: ["topk-type"],
+  tdigest: ["tdis-type"],
   suggestion: ["trietype0"],
   search: ["search"],
   pubsub: ["pubsub"],

@@ -22,6 +22,11 @@ const entries = (key, n, ...fields) => [
   ["XREADGROUP", "GROUP", "group", "consumer", "STREAMS", key, ">"],
 ];
 
+const observations = (key, n, make) => [
+  ["TDIGEST.CREATE", key, "COMPRESSION", `${Math.ceil(n / 5)}`],
+  ["TDIGEST.ADD", key, ...range(n, (at) => `${make(at)}`)],
+];
+
 /** The value of one key. */
 export const values = {
   string: { length: (key, n) => [["SET", key, long(n)]] },
@@ -70,6 +75,39 @@ export const values = {
   trietype0: {
     elements: (key, n) => members(n).map((name, at) => ["FT.SUGADD", key, name, `${1 + (at % 7)}`]),
     "element length": (key, n) => [["FT.SUGADD", key, "m0", "1", "PAYLOAD", long(n)]],
+  },
+  mbbloomcf: {
+    capacity: (key, n) => [["CF.INSERT", key, "CAPACITY", `${20 * n}`, "ITEMS", ...members(n)]],
+    elements: (key, n) => [
+      ["CF.RESERVE", key, "4", "EXPANSION", "2"],
+      ["CF.INSERT", key, "ITEMS", ...members(n)],
+    ],
+    "bucket size": (key, n) => [
+      ["CF.RESERVE", key, "1000", "BUCKETSIZE", `${Math.ceil(n / 20)}`],
+      ["CF.INSERT", key, "ITEMS", ...members(n)],
+    ],
+  },
+  "cmsk-type": {
+    width: (key, n) => [["CMS.INITBYDIM", key, `${n}`, "4"]],
+    depth: (key, n) => [["CMS.INITBYDIM", key, "4", `${n}`]],
+  },
+  "topk-type": {
+    elements: (key, n) => [
+      ["TOPK.RESERVE", key, `${n}`, `${n}`, "3", "0.9"],
+      ["TOPK.ADD", key, ...members(n)],
+    ],
+    "element length": (key, n) => [
+      ["TOPK.RESERVE", key, "3"],
+      ["TOPK.ADD", key, "m0", long(n), long(n, "y")],
+    ],
+    depth: (key, n) => [
+      ["TOPK.RESERVE", key, "3", "2", `${n}`, "0.9"],
+      ["TOPK.ADD", key, ...members(4)],
+    ],
+  },
+  "tdis-type": {
+    compression: (key, n) => observations(key, n, (at) => (at * 7919) % n),
+    "equal values": (key, n) => observations(key, n, (at) => at % 2),
   },
   number: { length: (key) => [["SET", key, "1"]] },
   hyperloglog: {

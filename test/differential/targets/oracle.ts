@@ -16,7 +16,16 @@ const ofValkey: ReadonlySet<string> = new Set([
 ]);
 
 /** Redis has these commands in modules, which none of the servers here is built with. */
-export const moduleGroups: ReadonlySet<string> = new Set(["json", "search", "bf", "suggestion"]);
+export const moduleGroups: ReadonlySet<string> = new Set([
+  "json",
+  "search",
+  "bf",
+  "cf",
+  "cms",
+  "topk",
+  "tdigest",
+  "suggestion",
+]);
 
 /** Whether a version of Redis or Valkey is later than Redis 7.2. */
 export function isAfter72(since: string | undefined): boolean {

@@ -214,6 +214,17 @@ test("a Bloom filter of many chunks is copied while it scales, also beyond the t
   expect(migration.target.keyspace.limits.memoryBytes).toBe(1);
 });
 
+test("the other sketches are copied while they change, with the same random choices", () => {
+  const migration = new Migration(4);
+  const run = (lines) => lines.split(", ").forEach((line) => migration.run(migration.source, line));
+  run("CF.RESERVE Kc 64 EXPANSION 2, CMS.INITBYDIM Ke 9000 2, TOPK.RESERVE Ko 9 3 3 0.9, TDIGEST.CREATE Kq");
+  run("TOPK.ADD Ko a b c d e f g h i, TDIGEST.ADD Kq 1 2 3 4 5 6 7 8 9");
+  migration.finish(() =>
+    run("CF.INSERT Kc ITEMS aN bN, CF.DEL Kc aN, CMS.INCRBY Ke aN N, TOPK.INCRBY Ko aN N, TDIGEST.ADD Kq N"),
+  );
+  expect(migration.target.keyspace.db(0).peek("{a}o").value.heap.size).toBe(9);
+});
+
 test.each([
   ["stepwise", tinyMigrationLimits],
   ["in whole keys", defaultMigrationLimits],

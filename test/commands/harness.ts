@@ -60,7 +60,7 @@ export class CommandHarness {
 
   /** For a command that may wait, and has no reply then. */
   send(args: readonly string[]): ReplyRecorder {
-    const reply = new ReplyRecorder(this.protocol);
+    const reply = new ReplyRecorder(this.protocol, table.find(args[0] ?? "")?.group);
     reply.link = { isEncrypted: this.isEncrypted };
     this.#execution.beginEntry(++this.#index, this.nowMs, 1);
     assert(table.find(args[0] ?? "") !== undefined, `a command that there is: ${args[0]}`);

@@ -164,14 +164,14 @@ const filters = `
   BF.EXISTS filter a | BF.EXISTS filter:chain a | BF.MEXISTS filter <members> | BF.CARD filter:chain | BF.INFO filter:chain | BF.DEBUG filter:chain
   BF.SCANDUMP filter:chain 0 | BF.SCANDUMP filter 1 | BF.LOADCHUNK filter 9 abcdefgh
   COPY filter:chain new REPLACE | DUMP filter | DUMP filter:chain | RESTORE new 0 <dump:filter> REPLACE | RESTORE new 0 <dump:filter:chain> REPLACE
-  CF.ADD cuckoo a; CF.DEL cuckoo a | CF.ADDNX cuckoo <bytes> | DEL new; CF.INSERT new CAPACITY 100000 ITEMS <members> | CF.INSERTNX cuckoo ITEMS <members>
+  CF.ADD cuckoo a; CF.DEL cuckoo a | CF.DEL cuckoo a; CF.ADD cuckoo a | CF.ADDNX cuckoo <bytes> | DEL new; CF.INSERT new CAPACITY 100000 ITEMS <members> | CF.INSERTNX cuckoo ITEMS <members>
   DEL new; CF.RESERVE new 100 | CF.EXISTS cuckoo:chain a | CF.MEXISTS cuckoo <members> | CF.COUNT cuckoo:chain a | CF.INFO cuckoo | CF.DEBUG cuckoo
   CF.COMPACT cuckoo:chain | CF.SCANDUMP cuckoo 1 | CF.LOADCHUNK cuckoo 9 abcdefgh | DUMP cuckoo:chain | RESTORE new 0 <dump:cuckoo> REPLACE
   DEL new; CMS.INITBYDIM new 100 5 | DEL new; CMS.INITBYPROB new 0.1 0.01 | CMS.INCRBY cms a 1 | CMS.QUERY cms <members> | CMS.QUERY cms <bytes>
   CMS.MERGE cms 1 cms | CMS.MERGE cms 2 cms cms WEIGHTS 5000001 -5000000 | CMS.INFO cms | DUMP cms | RESTORE new 0 <dump:cms> REPLACE
   DEL new; TOPK.RESERVE new 10 | TOPK.ADD topk <members> | TOPK.INCRBY topk a 1000 | TOPK.QUERY topk <members> | TOPK.COUNT topk <members>
   TOPK.LIST topk WITHCOUNT | TOPK.INFO topk | DUMP topk | RESTORE new 0 <dump:topk> REPLACE
-  DEL new; TDIGEST.CREATE new; TDIGEST.RESET new | TDIGEST.ADD digest 1.5 | TDIGEST.MERGE new 2 digest digest OVERRIDE | TDIGEST.INFO digest
+  DEL new; TDIGEST.CREATE new | TDIGEST.RESET digest | TDIGEST.ADD digest 1.5 | TDIGEST.MERGE new 2 digest digest OVERRIDE | TDIGEST.INFO digest
   TDIGEST.ADD digest 1; TDIGEST.QUANTILE digest 0.5 | TDIGEST.ADD digest 1; TDIGEST.CDF digest 5 | TDIGEST.ADD digest 1; TDIGEST.TRIMMED_MEAN digest 0 1
   TDIGEST.ADD digest 1; TDIGEST.RANK digest 5 | TDIGEST.ADD digest 1; TDIGEST.REVRANK digest 5 | TDIGEST.MIN digest | TDIGEST.MAX digest
   TDIGEST.ADD digest 1; TDIGEST.BYRANK digest 5 | TDIGEST.ADD digest 1; TDIGEST.BYREVRANK digest 5 | RESTORE new 0 <dump:digest> REPLACE

@@ -1,7 +1,7 @@
 // Pipelined commands on the probabilistic types: one vlot node beside Redis 8.8 with RedisBloom and `appendfsync always`. The servers take
 // turns; the ratio of the medians counts.
 //
-//     REDIS_88_SERVER=<program> REDISBLOOM_MODULE=<library> bun test/bench/sketches.ts [--rounds 5] [--requests 1000000]
+//     REDIS_88_SERVER=<program> REDISBLOOM_MODULE=<library> bun test/bench/sketches.ts [--rounds 5] [--requests 1000000] [--only CF.ADD]
 //
 // Ends with status 1 when CF.ADD has less than 0.7 of the throughput of Redis.
 
@@ -17,7 +17,11 @@ import { digits, table } from "./parts/table.ts";
 import { cpuUsOf } from "./parts/usage.ts";
 
 const { values: flags } = parseArgs({
-  options: { rounds: { type: "string", default: "5" }, requests: { type: "string", default: "1000000" } },
+  options: {
+    only: { type: "string", default: "" },
+    rounds: { type: "string", default: "5" },
+    requests: { type: "string", default: "1000000" },
+  },
 });
 const requests = Number(flags.requests);
 const ratioMin = 0.7;
@@ -34,7 +38,7 @@ const works = [
   "CMS.INCRBY cms item:@ 1",
   "TOPK.ADD topk item:@",
   "TDIGEST.ADD digest 1@",
-];
+].filter((work) => work.startsWith(flags.only));
 
 const program = realServers["redis-8.8"].path;
 const library = process.env["REDISBLOOM_MODULE"];
@@ -69,7 +73,7 @@ const rows = works.map((work, at) => [
   ...[rates[at][0] / rates[at][1], ...rates[at], ...times[at]].map((each) => digits(each)),
 ]);
 console.log(table(["command", "ratio", "vlot /s", "Redis /s", "vlot, us of CPU", "Redis, us of CPU"], rows));
-process.exit(rates[0][0] / rates[0][1] >= ratioMin ? 0 : 1);
+process.exit(works[0].startsWith("CF.ADD") && !(rates[0][0] / rates[0][1] >= ratioMin) ? 1 : 0);
 
 async function measure(server, work) {
   const load = [

@@ -114,7 +114,7 @@ test.each([
         all.map((item) => [item, 50]),
         { budget, random: new SeededRandom(1) },
       ),
-    1_350_000,
+    1_800_000,
   ],
   ["tdigest", (value, all, budget) => value.addAll(all.map(Number), budget), 30_000],
 ])("adding to %s stops at the budget, and takes back what it has added", (kind, add, stepsMax) => {

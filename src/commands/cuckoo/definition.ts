@@ -2,8 +2,8 @@
 
 import { sketchesLevel } from "../../base/version.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { CuckooFilter, stepsPerSubFilter } from "../../values/cuckoo/cuckoo-filter.ts";
-import { dataBytesFor, type Header } from "../../values/cuckoo/header.ts";
+import { CuckooFilter } from "../../values/cuckoo/cuckoo-filter.ts";
+import { dataBytesFor, type Header, subFiltersMax } from "../../values/cuckoo/header.ts";
 import { sketchMegabytesMax } from "../../values/sketches/rows.ts";
 import { checkSketchSize, sketchCommands } from "../sketches/definition.ts";
 
@@ -11,7 +11,10 @@ export const cuckooCommand = sketchCommands({ group: "cf", since: "1.0.0", level
 
 export const perItem = "O(S) per item, with S sub-filters";
 
-/** All but the last have RedisBloom's texts, most of which have no code. */
+const stepsPerSubFilter = 200;
+const limits = `limited to ${sketchMegabytesMax} MB and ${subFiltersMax} sub-filters`;
+
+/** All but the last two have RedisBloom's texts, most of which have no code. */
 export const cuckooErrors = {
   notFound: "ERR not found",
   exists: "ERR item exists",
@@ -33,12 +36,17 @@ export const cuckooErrors = {
   badHeader: "Couldn't create filter!",
   badChunk: "Couldn't load chunk!",
 
-  tooLarge: `ERR Insufficient memory to create filter: a cuckoo filter is limited to ${sketchMegabytesMax} MB and 65535 sub-filters`,
+  tooLarge: `ERR Insufficient memory to create filter: a cuckoo filter is ${limits}`,
+  tooLargeToLoad: `Couldn't create filter! A cuckoo filter is ${limits}`,
 } as const;
 
 /** A filter that is not stored yet. `header` is sound. Throws BudgetError if the filter would be too large. */
-export function newFilter(context: DataContext, header: Header): CuckooFilter {
-  checkSketchSize(context, cuckooErrors.tooLarge, dataBytesFor(header.settings, header.subFilterCount));
+export function newFilter(
+  context: DataContext,
+  header: Header,
+  tooLargeError: string = cuckooErrors.tooLarge,
+): CuckooFilter {
+  checkSketchSize(context, tooLargeError, dataBytesFor(header.settings, header.subFilterCount));
   context.budget.spend(header.subFilterCount * stepsPerSubFilter);
   return new CuckooFilter(header);
 }

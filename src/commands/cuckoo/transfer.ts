@@ -82,6 +82,6 @@ function loadHeader(context: DataContext, key: string, chunk: string): void {
   if (chunk.length !== headerBytes) return reply.error(cuckooErrors.headerLength);
   const header = decodeHeader(chunk);
   if (header === null) return reply.error(cuckooErrors.badHeader);
-  db.set(key, newFilter(context, header));
+  db.set(key, newFilter(context, header, cuckooErrors.tooLargeToLoad));
   reply.ok();
 }

@@ -18,6 +18,9 @@ import type { TypedEntry } from "../typed-entry.ts";
 type OwnFacts = Pick<Declaration<DataCommand>, "name" | "run" | "summary"> &
   Partial<Declaration<DataCommand>>;
 
+/** For the objects of a new sketch or sub-filter. */
+const stepsPerAllocation = 800;
+
 /** An item is hashed, and what it visits is counted by the budget. New bytes are charged as if they were allocated at once. */
 const work: Work = plainWith({
   perCall: 200,
@@ -62,7 +65,7 @@ export function existing<Sketch extends Collection>(
   return found ?? null;
 }
 
-/** Throws BudgetError unless a sketch of `dataBytes` is within the limit, and the `addedBytes` of them that are new fit into maxmemory. */
+/** To be called before an allocation, which it charges. Throws BudgetError unless a sketch of `dataBytes` is within the limit, and the `addedBytes` of them that are new fit into maxmemory. */
 export function checkSketchSize(
   context: DataContext,
   tooLargeError: string,
@@ -71,6 +74,7 @@ export function checkSketchSize(
 ): void {
   if (dataBytes > sketchBytesMax) throw new BudgetError(tooLargeError);
   checkMemoryFor(context, addedBytes, dataBytes);
+  context.budget.spend(stepsPerAllocation);
 }
 
 /** For `ShardFacts.addedBytes`. A sketch beyond the limit adds nothing, because its command refuses it. */

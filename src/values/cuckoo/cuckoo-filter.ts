@@ -25,8 +25,7 @@ import {
 } from "./header.ts";
 import { emptySlot, Probe, stepsPerSearch, SubFilter } from "./sub-filter.ts";
 
-/** For the objects of a new sub-filter. */
-export const stepsPerSubFilter = 200;
+const stepsPerUndo = 30;
 /** A deletion compacts the filter when there have been more deletions than this share of the items. */
 const deletedShareMax = 0.1;
 const undoBytesPerSlot = 64;
@@ -213,6 +212,7 @@ export class CuckooFilter implements Collection, Header {
     if (target === undefined && kicks === null && this.settings.expansion === 0) return false;
     target ??= kicks === null ? this.#grow(adding) : last;
     for (const [slot, content] of kicks ?? [[target.find(probe, emptySlot), probe.fingerprint] as const]) {
+      budget.spend(stepsPerUndo);
       budget.reserve(undoBytesPerSlot);
       undos.push([target.slots, slot, target.slots.byteAt(slot)]);
       target.slots.setByte(slot, content);
@@ -226,7 +226,6 @@ export class CuckooFilter implements Collection, Header {
     const { settings, subFilters } = this;
     const dataBytes = dataBytesFor(settings, subFilters.length + 1);
     adding.checkGrowth(dataBytes);
-    adding.budget.spend(stepsPerSubFilter);
     const slots = new PagedBytes(subFilters.at(-1)!.slots.length * settings.expansion);
     subFilters.push(new SubFilter(slots, settings.bucketSize));
     this.dataBytes = dataBytes;

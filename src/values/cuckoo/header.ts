@@ -12,7 +12,7 @@ export const headerBytes = 38;
 export const bucketSizeMax = 255;
 export const kickLimitMax = 65_535;
 export const expansionMax = 32_768;
-const subFiltersMax = 65_535;
+export const subFiltersMax = 65_535;
 /** The objects of a filter and of each sub-filter, as `dataBytes` counts them. */
 export const filterObjectBytes = 150;
 export const subFilterObjectBytes = 400;

@@ -18,7 +18,7 @@ import { dataBytesFor, TDigest } from "./t-digest.ts";
 
 const snapshotForm = 56;
 const headerSteps = 4000;
-const stepsPerNode = 100;
+const stepsPerNode = 200;
 
 export const tDigestType: CollectionRecord<TDigest> = {
   level: sketchesLevel,

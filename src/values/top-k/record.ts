@@ -27,7 +27,7 @@ const placeBytes = 24;
 const countOffset = 16;
 const placesPerPiece = 1024;
 const headerSteps = 1500;
-const stepsPerPlace = 150;
+const stepsPerPlace = 500;
 
 export const topKType: CollectionRecord<TopK> = {
   level: sketchesLevel,

@@ -34,7 +34,7 @@ export const bucketBytes = 8;
 const objectBytes = 800;
 const placeBytes = 32;
 const fingerprintSeed = 1919;
-const stepsPerOffer = 60;
+const stepsPerOffer = 150;
 const stepsPerHeapLevel = 12;
 
 export interface Settings extends Grid {

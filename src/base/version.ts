@@ -37,7 +37,7 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *   16   permissions that are checked again when a command is applied, followers that report that they are loading, more temporary memory
  *        for JSON, the options of search that restore the results of level 14, scripts that are rolled back and run in rounds,
  *        transactions that commit together, reservations for commands that block on several shards, checkpoints,
- *        followers that catch up by a difference, cuckoo filters, count-min sketches, Top-K sketches, t-digests
+ *        followers that catch up by a difference, cuckoo filters, count-min sketches, Top-K sketches, t-digests, time series
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
  * entries, their results or frames gets a rule in level-rules.ts.
@@ -94,6 +94,9 @@ export const sketchesLevel = 16;
 
 /** The first level at which a command that blocks on several shards has a place among the blocked clients of each key. */
 export const reservationsLevel = 16;
+
+/** The first level with time series. */
+export const timeSeriesLevel = 16;
 
 /** The first level with CL.THROTTLE. */
 export const throttleLevel = 16;

@@ -147,6 +147,10 @@ import { lcsCommands } from "./strings/lcs.ts";
 import { multiKeyCommands } from "./strings/multi-key.ts";
 import { rangeCommands } from "./strings/ranges.ts";
 import { setCommands } from "./strings/set.ts";
+import { seriesAddingCommands } from "./time-series/adding.ts";
+import { seriesLabelCommands } from "./time-series/label-queries.ts";
+import { seriesManagementCommands } from "./time-series/management.ts";
+import { seriesReadingCommands } from "./time-series/reading.ts";
 
 /** Every family. */
 export const allCommands: readonly Command[] = [
@@ -183,6 +187,10 @@ export const allCommands: readonly Command[] = [
   ...topKReadingCommands,
   ...tDigestChangingCommands,
   ...tDigestEstimateCommands,
+  ...seriesManagementCommands,
+  ...seriesAddingCommands,
+  ...seriesReadingCommands,
+  ...seriesLabelCommands,
   ...suggestionCommands,
   ...searchDefinitionCommands,
   ftSearchCommand,

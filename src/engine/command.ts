@@ -64,6 +64,7 @@ export type CommandGroup =
   | "string"
   | "suggestion"
   | "tdigest"
+  | "timeseries"
   | "topk"
   | "transactions";
 
@@ -409,6 +410,7 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   changesAllShards: undefined,
   readsEachSlot: undefined,
   namesInSlots: undefined,
+  mergeSlots: undefined,
   namePattern: undefined,
   pop: undefined,
   movedEnds: undefined,
@@ -416,6 +418,7 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   addedBytes: undefined,
   storedType: undefined,
   replayOn: undefined,
+  readsLinkedKeys: undefined,
   drawsRandom: undefined,
   syntax: undefined,
   keys: undefined,

@@ -13,6 +13,7 @@ import type { PopForm } from "./slots/pops.ts";
 import type { Splitter } from "./slots/splits.ts";
 import type { NamedKey } from "./slots/text-lists.ts";
 import type { DataContext } from "./context.ts";
+import type { Reply } from "../resp/reply.ts";
 
 /** The part of `DataCommand` that only a sharded cluster looks at. */
 export interface ShardFacts {
@@ -43,15 +44,17 @@ export interface ShardFacts {
   readonly conditional?: Planner;
   /** It changes what all shards must agree on. In every follower-mode, its `conditional` runs on all shards that own slots. */
   readonly changesAllShards?: true;
-  /** Outside MULTI the coordinator reads the shards without locks: it continues a cursor, adds up counts, or picks a random key. */
-  readonly readsEachSlot?: "cursor" | "count" | "draw";
-  /** For a command that lists keys: the names that it finds in some of the shard's slots. */
+  /** Outside MULTI the coordinator reads the shards without locks: it continues a cursor, adds up counts, picks a random key, or calls `mergeSlots`. */
+  readonly readsEachSlot?: "cursor" | "count" | "draw" | "merge";
+  /** For a command that lists keys: the names that it finds in some of the shard's slots. With `mergeSlots`, any texts. */
   namesInSlots?(
     context: DataContext,
     args: readonly string[],
     coversSlot: (slot: number) => boolean,
   ): readonly string[];
-  /** For the same commands: the pattern of the names that the call may find; undefined if its arguments are wrong. */
+  /** Writes the reply from the texts of all shards, one shard after the other. The command covers all shards in every follower-mode. */
+  mergeSlots?(reply: Reply, args: readonly string[], texts: readonly string[]): void;
+  /** For a command that lists keys: the pattern of the names that the call may find; undefined if its arguments are wrong. */
   namePattern?(args: readonly string[]): string | undefined;
   /** It pops from the first of its keys that exists. */
   readonly pop?: PopForm;
@@ -70,6 +73,8 @@ export interface ShardFacts {
    * the command. Null if the change depends on other keys.
    */
   replayOn?(call: Invocation, key: string, value: Value): readonly string[] | null;
+  /** Its change of a value that names other keys depends on those (slots/linked-keys.ts), so it cannot be replayed on that value alone. */
+  readonly readsLinkedKeys?: true;
   /** Its change of a collection depends on random numbers, so a replay needs the state of the generator. */
   readonly drawsRandom?: true;
 }
@@ -83,8 +88,8 @@ export interface Growth {
 }
 
 /** Whether the coordinator runs the command in every follower-mode: it changes all shards, or reads an index. */
-export function usesAllShards({ changesAllShards, group }: DataCommand): boolean {
-  return group === "search" || changesAllShards === true;
+export function usesAllShards({ changesAllShards, group, mergeSlots }: DataCommand): boolean {
+  return group === "search" || changesAllShards === true || mergeSlots !== undefined;
 }
 
 /** The keys that an internal request uses. In its arguments they come right after the clock. */

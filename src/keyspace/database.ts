@@ -25,6 +25,7 @@ import type { Forkable } from "../values/pages/forkable.ts";
 import type { ColdValue } from "./records/cold-records.ts";
 import type { Tier } from "./tier/tier.ts";
 import type { TieredKeys } from "./tier/tiered-keys.ts";
+import type { LabelIndex } from "./table/label-index.ts";
 
 /** Smaller databases are in the processor's cache anyway. */
 const lookAheadSizeMin = 5000;
@@ -193,6 +194,7 @@ export class Database {
     }
     if (!isPlain || this.#keys.hasExpiry(row) || this.#keys.hashExpiries.size > 0)
       return this.set(key, value).packText();
+    this.#keys.labels.remove(row);
     records.replacePacked(row, value);
     rows.setAccessedMs(row, accessMs);
     this.#renew(row);
@@ -223,7 +225,9 @@ export class Database {
     if (this.#isReadLater) this.#keep(entry);
     this.release(entry);
     const { accessMs, frequency } = this.#timeline;
+    this.#keys.labels.remove(entry.row);
     this.#keys.records.replace(entry.row, value);
+    if (typeof value === "object") this.#keys.labels.add(entry.row);
     // A frequency was noted when the key was found.
     if (frequency === null) entry.accessedMs = accessMs;
     this.changed(entry, event);
@@ -285,6 +289,11 @@ export class Database {
   /** For commands that walk over keys, or draw some. */
   get listing(): KeyListing {
     return new KeyListing(this.#keys, this.#timeline, this.index);
+  }
+
+  /** The keys by their labels. It does not follow a flush or a swap. */
+  get labels(): LabelIndex {
+    return this.#keys.labels;
   }
 
   /** To be called when the keyspace's pinned prefixes have changed. */

@@ -110,7 +110,9 @@ export class Staging {
         else {
           const { expireAtMs, rawEncoded } = entry;
           storeKey(database, { key: name, value: 0, expireAtMs, rawEncoded });
-          database.peekStored(name)?.shareColdValue(entry);
+          const stored = database.peekStored(name);
+          stored?.shareColdValue(entry);
+          if (stored !== undefined) database.labels.add(stored.row);
         }
       }
     }

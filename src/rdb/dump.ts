@@ -29,19 +29,20 @@ const unpackedBytesMax = 2 * stringBytesMax;
 /** What bounds the reading of a payload in a command. */
 export type PayloadLimits = Pick<RdbInput, "budget" | "checkMemory">;
 
-/** The payload for `value`; null when it would be longer than any argument may be, so that nobody could restore it. */
-export function dumpOf(value: Value, level: number = featureLevel): string | null {
+/** The payload for `value`; null when it would be longer than any argument may be, so that nobody could restore it. See `RdbOutput.keepsLinks`. */
+export function dumpOf(value: Value, level: number = featureLevel, keepsLinks: boolean = true): string | null {
   let payload = "";
-  for (const chunk of chunksOf(value, level)) {
+  for (const chunk of chunksOf(value, level, keepsLinks)) {
     payload += chunk.latin1Slice();
     if (payload.length > stringBytesMax) return null;
   }
   return payload;
 }
 
-function* chunksOf(value: Value, level: number): Generator<Buffer, void, void> {
+function* chunksOf(value: Value, level: number, keepsLinks: boolean): Generator<Buffer, void, void> {
   const output = new RdbOutput();
   output.level = level;
+  output.keepsLinks = keepsLinks;
   const { rdb } = recordOf(value);
   yield* output.byte(rdb.formatOf(value));
   yield* rdb.write(output, value);

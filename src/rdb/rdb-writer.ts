@@ -156,6 +156,7 @@ function* writeKey(output: RdbOutput, entry: WrittenKey): Chunks {
     }
     yield* output.byte(recordOf(value).rdb.formatOf(value));
     yield* output.string(key);
+    output.key = key;
     yield* recordOf(value).rdb.write(output, value);
   } finally {
     freeValue(value);

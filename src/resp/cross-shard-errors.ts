@@ -9,6 +9,10 @@ export const scriptNeedsKeyMark =
   "ERR Script attempted to access a non local key in a cluster node, and was not executed: ";
 
 export const crossShardErrors = {
+  linksNeedOneSlot:
+    "CROSSSLOT The source and the destination of a compaction rule must be in one slot. Give them the same {hash tag}",
+  linkOnOtherShard: (key: string) =>
+    `ERR The key ${quoted(key.slice(0, shownKeyBytesMax))} of a compaction rule is not on this shard. Remove the rule with TS.DELETERULE, and create it between keys with the same {hash tag}`,
   keysLocked: "TRYAGAIN The command was not executed: its keys are locked by a cross-shard transaction",
   keyReserved:
     "TRYAGAIN The command was not executed: an element of its keys is reserved for a blocked client",

@@ -15,6 +15,7 @@ import { suggestionsType } from "./suggestions/record.ts";
 import { tDigestType } from "./t-digest/record.ts";
 import { topKType } from "./top-k/record.ts";
 import type { CollectionRecord, SnapshotCodec, TypeRecord } from "./value-type.ts";
+import { timeSeriesType } from "./time-series/record.ts";
 
 /** As TYPE spells them, in lower case. */
 export type CollectionType =
@@ -29,7 +30,8 @@ export type CollectionType =
   | "mbbloomcf"
   | "cmsk-type"
   | "topk-type"
-  | "tdis-type";
+  | "tdis-type"
+  | "tsdb-type";
 
 /** Add new types at the end: snapshots identify the type that a blocked client waits for by its position. */
 export const collectionTypes: Readonly<Record<CollectionType, CollectionRecord>> = {
@@ -45,6 +47,7 @@ export const collectionTypes: Readonly<Record<CollectionType, CollectionRecord>>
   "cmsk-type": countMinType,
   "topk-type": topKType,
   "tdis-type": tDigestType,
+  "tsdb-type": timeSeriesType,
 };
 
 export const valueTypes: Readonly<Record<ValueType, TypeRecord>> = { string: stringType, ...collectionTypes };

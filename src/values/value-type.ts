@@ -1,6 +1,6 @@
 // The record that describes a value type to the code that handles all types alike. `table.ts` has one for each type.
 
-import type { Collection, PartReader, PartSteps } from "./collections/collection.ts";
+import type { Collection, Labels, PartReader, PartSteps } from "./collections/collection.ts";
 import type { RawValue } from "./collections/raw-value.ts";
 import type { TableReader } from "./pages/forkable.ts";
 import type { Value } from "./value.ts";
@@ -42,6 +42,19 @@ export interface CollectionRecord<Typed extends Collection = Collection> extends
   elementCommands?(key: string, value: Typed, level: number, dumpOf: Dump): Iterable<Args>;
   /** Whether `count` more texts with `bytes` in all stay within the size limit (collections/text-limits.ts). Left out if the type has none. */
   canGrowBy?(value: Typed, count: number, bytes: number): boolean;
+  /** For a type whose keys are in their database's index of labels. The result never changes; a command that replaces it tells the index. */
+  labelsOf?(value: Typed): Labels;
+  /** For a type whose values name other keys of their database. */
+  readonly links?: Links<Typed>;
+}
+
+/** See engine/slots/linked-keys.ts. */
+export interface Links<Typed> {
+  of(value: Typed): readonly string[];
+  /** The key `from` has the name `to` now; with null the link is dropped. */
+  replace(value: Typed, from: string, to: string | null): void;
+  /** For a copy, which no other value names. */
+  clear(value: Typed): void;
 }
 
 /** Returns the DUMP payload of a value at a feature level, or null if it would be too long. */

@@ -13,7 +13,8 @@ test("HELLO answers as Redis does, an array in RESP2 and a map in RESP3", async 
     "$4\r\nmode\r\n$7\r\ncluster\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*3\r\n" +
     moduleFields(proto, "search", 21_000) +
     moduleFields(proto, "ReJSON", 20_800) +
-    moduleFields(proto, "bf", 20_800);
+    moduleFields(proto, "bf", 20_800) +
+    moduleFields(proto, "timeseries", 11_200);
   expect(await bytes("HELLO", fields(2, "*14\r\n"))).toBe(fields(2, "*14\r\n"));
   expect(await bytes("HELLO 3", fields(3, "%7\r\n"))).toBe(fields(3, "%7\r\n"));
   expect(await bytes("HELLO", fields(3, "%7\r\n"))).toBe(fields(3, "%7\r\n"));

@@ -78,6 +78,7 @@ test("MODULE says what there is instead", async () => {
     ["name", "search", "ver", 21_000, "path", "", "args", []],
     ["name", "ReJSON", "ver", 20_800, "path", "", "args", []],
     ["name", "bf", "ver", 20_800, "path", "", "args", []],
+    ["name", "timeseries", "ver", 11_200, "path", "", "args", []],
   ]);
   for (const args of [
     ["LOAD", "/x.so"],

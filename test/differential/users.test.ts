@@ -191,6 +191,7 @@ withRedis(
         "cms",
         "topk",
         "tdigest",
+        "timeseries",
         "raft",
       ]);
       for (const category of theirNames) {

@@ -17,6 +17,7 @@ import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { stringOf } from "../../src/values/string/string-value.ts";
 import { isString, type Value } from "../../src/values/value.ts";
 import { partsOf } from "../values/collections/parts.ts";
+import { TimeSeries } from "../../src/values/time-series/time-series.ts";
 
 export function recount({ databases, definitions }: Keyspace): number {
   let bytes = 0;
@@ -39,6 +40,12 @@ export function recountValue(value: Value): number {
   if (value instanceof BloomFilter)
     return value.subFilters.reduce((sum, { bits }) => sum + 400 + bits.length, 100);
   if (value instanceof CuckooFilter) return value.rows.reduce((sum, { length }) => sum + 400 + length, 150);
+  if (value instanceof TimeSeries)
+    return [
+      ...Array.from(value.chunks.all.from(), (chunk) => 350 + chunk.allocatedBytes),
+      ...value.labels.map((label) => 200 + 2 * label.join("").length),
+      ...value.rules.map(({ destination }) => 200 + destination.length),
+    ].reduce((sum, bytes) => sum + bytes, 450 + (value.source?.length ?? 0));
   if (value instanceof CountMinSketch) return 450 + 4 * value.width * value.depth;
   if (value instanceof TDigest) return 760 + 96 * value.header.compression;
   if (value instanceof TopK) {

@@ -75,6 +75,10 @@ const kinds = {
     "TOPK.RESERVE k 3 2 2 0.9; TOPK.ADD k a b",
     "TOPK.ADD k # a; TOPK.INCRBY k x# 9#; TOPK.LIST k WITHCOUNT; TOPK.COUNT k a",
   ],
+  "time series": [
+    "TS.CREATE k CHUNK_SIZE 48 RETENTION 900 LABELS a b; TS.MADD k 1 1 k 5 0.1 k 7 3 k 90 0.7 k 91 0.3 k 99 0.9 k 120 0.11 k 300 1",
+    "TS.ADD k # 1 ON_DUPLICATE SUM; TS.INCRBY k #; TS.DEL k 5 #; TS.RANGE k - + AGGREGATION twa 9; TS.INFO k DEBUG; TS.MGET FILTER a=b",
+  ],
   "t-digest": [
     "TDIGEST.CREATE k COMPRESSION 1; TDIGEST.ADD k 1 2 3 4 5",
     "TDIGEST.ADD k # 1# 2# 3#; TDIGEST.QUANTILE k 0.#; TDIGEST.RANK k #; TDIGEST.BYRANK k #; TDIGEST.MERGE k 1 k; TDIGEST.INFO k",

@@ -30,7 +30,8 @@ import { isRecorded, writeRecording } from "./recording.ts";
 import { replay } from "./replay.ts";
 import { roundsHistory } from "./rounds-history.ts";
 import { sketchesHistory } from "./sketches-history.ts";
-import { workload } from "./workload.ts";
+import { logged, workload } from "./workload.ts";
+import { seriesRound } from "../differential/generator/series-calls.ts";
 
 /** By feature level. The other levels are recorded from the source, with the level held down. */
 const releases = { 4: "dfa6065", 8: "37b9cdc", 14: "b293d9dc" };
@@ -51,6 +52,7 @@ await record("takeover-15", () => logsOfHistory((ended) => runTakeoverSeed(1, en
 await record("prefixes-15", () => logsOfHistory(prefixHistory));
 await record("databases-16", logOfDatabases);
 await record("rounds-16", () => logsOfHistory(roundsHistory));
+await record("time-series-16", logOfSeries);
 await record("sketches-16", () => logsOfHistory(sketchesHistory));
 
 /** `logs` gives the entries of one or more shards. */
@@ -80,6 +82,21 @@ function logOfSource(level) {
     for (const args of pipeline ?? []) client.send(args, () => undefined);
     world.runUntil("all replies", () => client.openCount === 0);
     world.run(aside === undefined ? 1 : asideMs);
+  }
+  return logsOf(world);
+}
+
+/** Every time series command, with notifications and a feed of effects. */
+function logOfSeries() {
+  const world = new VirtualWorld({ seed: 16, machines: 1 });
+  world.formCluster();
+  const client = world.connect("n1");
+  const random = new SeededRandom(16);
+  const first = ["CONFIG SET notify-keyspace-events KEA", "CHANGEFEED CREATE f MAXLEN 20 VALUES", "TS.ADD now * 1", "TS.INCRBY now 2"];
+  const calls = [...first.map((line) => line.split(" ")), ...seriesRound(random, 250), ["TS.DELETERULE", "s1", "d2"]];
+  for (let at = 0; at < calls.length; at += 8) {
+    for (const args of calls.slice(at, at + 8)) client.send(logged(args), () => undefined);
+    world.runUntil("all replies", () => client.openCount === 0);
   }
   return logsOf(world);
 }

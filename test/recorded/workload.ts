@@ -22,7 +22,7 @@ export function workload({ seed, address, stopsScript }) {
   const generator = new CommandGenerator(
     allCommands.filter(
       ({ group }) =>
-        !["json", "search", "bf", "cf", "cms", "topk", "tdigest", "suggestion", "server", "cluster"].includes(
+        !["json", "search", "bf", "cf", "cms", "topk", "tdigest", "timeseries", "suggestion", "server", "cluster"].includes(
           group,
         ),
     ),

@@ -95,6 +95,12 @@ const callsByType = {
     (key, { names }) => ["CF.INSERTNX", key, "CAPACITY", 200, "ITEMS", ...names(30)],
     (key, { name }) => ["CF.DEL", key, name()],
   ],
+  series: [
+    (key, { below }) => ["TS.ADD", key, below(900), 1, "CHUNK_SIZE", 64, "DUPLICATE_POLICY", "SUM", "LABELS", "a", "b"],
+    (key, { below }) => ["TS.MADD", ...Array.from({ length: 30 }, () => [key, below(2000), below(99) / 7]).flat()],
+    (key, { below }) => ["TS.DEL", key, 100 * below(9), 100 * below(9)],
+    () => ["TS.MRANGE", "-", "+", "AGGREGATION", "avg", 50, "FILTER", "a=b"],
+  ],
   countMin: [
     (key) => ["CMS.INITBYDIM", key, 300, 3],
     (key, { name }) => ["CMS.INCRBY", key, name(), 3],

@@ -18,6 +18,7 @@ const argumentsPerKey: ReadonlyMap<string, number> = new Map([
   ["unlink", 1],
   ["mset", 2],
   ["msetnx", 2],
+  ["ts.madd", 3],
 ]);
 
 /** Shards pass these on to each other. */

@@ -4,14 +4,15 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
-import { valueTypes } from "../../values/table.ts";
-import { forkOf, type Value } from "../../values/value.ts";
+import { collectionTypes, valueTypes } from "../../values/table.ts";
+import { forkOf, isString, type Value } from "../../values/value.ts";
 import { errors } from "../../resp/errors.ts";
 import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { readDatabaseIndex } from "../database-index.ts";
 import { changesKeys, copiesValue } from "../costs/values.ts";
 import { commandFamily } from "../family.ts";
+import { renameLinks } from "../../engine/slots/linked-keys.ts";
 
 const renamings = commandFamily(
   {
@@ -34,7 +35,7 @@ const renamings = commandFamily(
         const entry = db.find(args[1] ?? "");
         const name = args[2] ?? "";
         if (entry === undefined) return reply.error(errors.noSuchKey);
-        if (entry.key !== name) moveEntry(entry, { from: db, to: db, name, event: "rename" });
+        if (entry.key !== name) rename(context, entry, name);
         reply.ok();
       },
     },
@@ -50,7 +51,7 @@ const renamings = commandFamily(
         const name = args[2] ?? "";
         if (entry === undefined) return reply.error(errors.noSuchKey);
         if (db.find(name) !== undefined) return reply.integer(0);
-        moveEntry(entry, { from: db, to: db, name, event: "rename" });
+        rename(context, entry, name);
         reply.integer(1);
       },
     },
@@ -89,7 +90,9 @@ const copy = dataCommand({
     const entry = db.read(args[1] ?? "");
     if (entry === undefined) return reply.integer(0);
     if (options.target.find(name) !== undefined && !options.replace) return reply.integer(0);
-    store(options.target, name, forkOf(entry.value), entry);
+    const value = forkOf(entry.value);
+    if (!isString(value)) collectionTypes[value.type].links?.clear(value);
+    store(options.target, name, value, entry);
     options.target.notice(name, "copy_to");
     reply.integer(1);
   },
@@ -137,6 +140,11 @@ interface Relocation {
   readonly name: string;
   /** Notifications tell of `<event>_from` and `<event>_to`. */
   readonly event: "rename" | "move";
+}
+
+function rename(context: DataContext, entry: KeyEntry, name: string): void {
+  renameLinks(context, entry, name);
+  moveEntry(entry, { from: context.db, to: context.db, name, event: "rename" });
 }
 
 function moveEntry(entry: KeyEntry, { from, to, name, event }: Relocation): void {

@@ -31,7 +31,7 @@ const dump = dataCommand({
   run({ db, keyspace, reply }, args) {
     const entry = db.read(args[1] ?? "");
     if (entry === undefined) return reply.nil();
-    const payload = dumpOf(entry.value, keyspace.level);
+    const payload = dumpOf(entry.value, keyspace.level, false);
     if (payload === null) reply.error(errors.stringTooLong);
     else reply.bulk(payload);
   },

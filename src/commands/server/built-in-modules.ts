@@ -1,4 +1,4 @@
-// Libraries look for Redis' JSON, search and Bloom filter modules before they use their commands. vlot has those commands built in, and lists them with
+// Libraries look for Redis' JSON, search, Bloom filter and time series modules before they use their commands. vlot has those commands built in, and lists them with
 // the versions that belong to the Redis release that it reports.
 
 import type { Reply } from "../../resp/reply.ts";
@@ -8,6 +8,7 @@ export const builtInModules = [
   { name: "search", version: 21_000 },
   { name: "ReJSON", version: 20_800 },
   { name: "bf", version: 20_800 },
+  { name: "timeseries", version: 11_200 },
 ] as const;
 
 /** As MODULE LIST and HELLO have them. */

@@ -68,6 +68,8 @@ export interface PartScope {
   readonly seed?: readonly [number, number];
   /** Set if all shards are locked, and commands on all keys cover them. */
   readonly allShards?: AllShardsView | undefined;
+  /** A slot migration repeats a call on its copy of one key, so the call must leave the keys that are linked to it alone. */
+  readonly isReplay?: true;
   /** The part is the whole transaction, and has one command. */
   readonly isOneCommand: boolean;
   /** The part is one SORT, and all keys that its patterns name are locked and present on this shard. */

@@ -7,7 +7,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { attachValue, freeValue } from "../../values/pages/forkable.ts";
 import { streamSettingValues } from "../../values/stream/stream-settings.ts";
-import { collectionTypeOfGroup } from "../../values/table.ts";
+import { collectionTypeOfGroup, collectionTypes } from "../../values/table.ts";
 import { isString, type Value } from "../../values/value.ts";
 import type { DataCommand } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
@@ -132,6 +132,8 @@ export function replayedCall(
   value: Value,
 ): readonly string[] | null {
   const places = keysOf(command, args);
+  const links = isString(value) ? undefined : collectionTypes[value.type].links?.of(value);
+  if (command.readsLinkedKeys === true && links !== undefined && links.length > 0) return null;
   if (places.length > 0 && places.every((at) => args[at] === key)) return args;
   return command.replayOn?.({ command, args }, key, value) ?? null;
 }

@@ -7,7 +7,7 @@
 // Unused memory is freed by `defragment`, which is to be called repeatedly between commands: it moves records and rows.
 // Only `HashExpiries` may keep the number of a row across that call.
 
-import type { ByteString } from "../../base/byte-range.ts";
+import { ByteRange, type ByteString } from "../../base/byte-range.ts";
 import { expiryBytes } from "../../values/collections/data-size.ts";
 import type { ColdValue } from "../records/cold-records.ts";
 import type { KeyRows } from "../records/key-rows.ts";
@@ -21,6 +21,7 @@ import { KeyTable } from "./key-table.ts";
 import type { NewValue } from "../../values/value.ts";
 import type { KeysFork } from "../snapshots/keys-fork.ts";
 import type { TieredKeys } from "../tier/tiered-keys.ts";
+import { LabelIndex } from "./label-index.ts";
 
 /** INFO's average time to live looks at fewer than twice this many keys of a database. */
 const ttlSamplesMax = 1000;
@@ -36,6 +37,7 @@ export class KeyStore {
   readonly order: KeyOrder;
   readonly deadlines: DeadlineHeap;
   readonly hashExpiries: HashExpiries;
+  readonly labels: LabelIndex;
   /** Null until a tier looks at these keys. */
   tiered: TieredKeys | null = null;
   /** The readers of an earlier state of these keys. Each is notified before a change. */
@@ -52,6 +54,7 @@ export class KeyStore {
     this.order = new KeyOrder(this.rows);
     this.deadlines = new DeadlineHeap(this.rows);
     this.hashExpiries = new HashExpiries(this.records);
+    this.labels = new LabelIndex(this.records, this.table);
   }
 
   /** See `Keyspace.dataBytes`. */
@@ -97,6 +100,7 @@ export class KeyStore {
     this.records.create(row, key, value, mayPack);
     this.table.add(key, row);
     this.order.append(row);
+    if (typeof value === "object" && !(value instanceof ByteRange)) this.labels.add(row);
   }
 
   /** As `place`, for a value that the tier of this store has. */
@@ -105,10 +109,12 @@ export class KeyStore {
     this.records.createCold(row, key, cold);
     this.table.add(key, row);
     this.order.append(row);
+    this.labels.add(row);
   }
 
   /** Takes out a key without a deadline. */
   delete(row: number, key: ByteString): void {
+    this.labels.remove(row);
     this.table.delete(key, row);
     this.order.delete(row);
     this.records.delete(row);

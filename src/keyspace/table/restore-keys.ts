@@ -33,6 +33,7 @@ export function restoreKeys(
     // As `KeptKeys.store` says.
     if (old.accessedMs !== 0) keys.deadlines.push(row, old.accessedMs);
     keys.hashExpiries.update(entry);
+    keys.labels.add(row);
   }
 }
 

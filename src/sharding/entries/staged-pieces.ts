@@ -148,7 +148,7 @@ function replayChange(
   const { command } = found;
   if (random.length === 4) execution.random.state = random as readonly number[] as RandomState;
   execution.within(
-    { atMs, caller: nobody, refusalOf: null, isOneCommand: false, hasPatternKeys: false },
+    { atMs, caller: nobody, refusalOf: null, isOneCommand: false, hasPatternKeys: false, isReplay: true },
     () => execution.execute(command, args, databaseCount + dbIndex, noReply),
   );
 }

@@ -12,6 +12,9 @@ export type CollectionEncoding =
 export type PackedForm = number;
 export const packedForms = { list: 1, set: 2, integers: 3, hash: 4, zset: 5 } as const;
 
+/** Names with their values, by which a key can be found. A name may occur twice. */
+export type Labels = readonly (readonly [name: string, value: string])[];
+
 /** A value with elements. It knows no key: whoever changes one tells the database (`Database.changed`). */
 export interface Collection extends Forkable {
   /** As TYPE names it, in lower case. */

@@ -20,6 +20,10 @@ const int32CharsMax = 11;
 export class RdbOutput {
   /** The feature level whose rules apply: that of the log entry for DUMP in a script. */
   level = featureLevel;
+  /** The key of the value that is being written to a file, for a format that repeats it. */
+  key = "";
+  /** False for a payload that a client may restore under any name: the value then names no other keys. */
+  keepsLinks = true;
   readonly #checksum = new Crc64();
   #chunk = Buffer.allocUnsafeSlow(firstChunkBytes);
   #position = 0;

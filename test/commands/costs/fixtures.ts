@@ -62,6 +62,11 @@ export const fixtures = {
   "filter:chain": () => [
     ["BF.INSERT", "filter:chain", "CAPACITY", "1", "EXPANSION", "1", "ITEMS", ...members(200)],
   ],
+  series: () => [
+    ["TS.CREATE", "series", "DUPLICATE_POLICY", "LAST", "LABELS", "a", "b"],
+    ["TS.MADD", ...range(count, (at) => ["series", `${10 * at}`, `${at / 7}`])],
+  ],
+  "series:other": () => [["TS.CREATE", "series:other"]],
   cuckoo: () => [["CF.INSERT", "cuckoo", "CAPACITY", `${100 * count}`, "ITEMS", ...members(count)]],
   "cuckoo:chain": () => [["CF.INSERT", "cuckoo:chain", "CAPACITY", "64", "ITEMS", ...members(1500)]],
   cms: () => [

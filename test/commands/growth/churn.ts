@@ -160,6 +160,14 @@ const workloads = {
       ["COPY", "small", key, "REPLACE"],
     ],
   },
+  "tsdb-type": {
+    fill: (key, all, large) => [
+      ["TS.CREATE", key, "LABELS", "large", large],
+      ["TS.MADD", ...range(4 * all.length, (at) => [key, `${10 * at}`, `${random.below(1000) / 7}`]).flat()],
+      ["TS.ALTER", key, "LABELS", "id", key, "kind", all[0]],
+    ],
+    thin: (key, all) => [["TS.DEL", key, "15", `${38 * all.length}`]],
+  },
   trietype0: {
     fill: (key, all, large) => [
       ["FT.SUGADD", key, "large", "1", "PAYLOAD", large],

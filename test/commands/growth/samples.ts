@@ -169,6 +169,21 @@ export const samples = {
   "cms destination": "key",
   "topk width": "100",
   "tdigest low_cut_quantile": "0",
+  "timeseries from": "0",
+  "timeseries to": "9000000",
+  "timeseries timestamp": sample((at) => `${at + 1}`),
+  "timeseries size": "128",
+  "timeseries min": "0",
+  "timeseries max": "9000000",
+  "timeseries align": "0",
+  "timeseries position": "mid",
+  "timeseries aggregator": "avg",
+  "timeseries aggregators": sample("avg", { length: (n) => joined(n, () => "twa", ",") }),
+  "timeseries reducer": "max",
+  "timeseries condition": sample((at) => (at === 0 ? "a=b" : `c${at}!=d`), {
+    length: (n) => `a=${long(n)}`,
+    values: (n) => `a=(b,${joined(n, (at) => `v${at}`, ",")})`,
+  }),
   "suggestion score": "1",
   "suggestion prefix": sample("m", {}),
   "suggestion max": all,
@@ -322,7 +337,7 @@ const transaction = {
 /** Calls that come before the measured one. `pick` takes the argument {@link picked} from the reply to the first of them. */
 export const preludes = {
   ...Object.fromEntries(
-    ["bf.reserve", "cf.reserve", "cms.initbydim", "cms.initbyprob", "topk.reserve", "tdigest.create"].map(
+    ["bf.reserve", "cf.reserve", "cms.initbydim", "cms.initbyprob", "topk.reserve", "tdigest.create", "ts.create"].map(
       (command) => [command, { calls: () => [["FLUSHDB"]] }],
     ),
   ),
@@ -356,6 +371,7 @@ export const kindsByGroup = {
   stream: ["stream"],
   json: ["rejson-rl"],
   bf: ["mbbloom--"],
+  timeseries: ["tsdb-type"],
   cf: ["mbbloomcf"],
   cms: ["cmsk-type"],
   topk: ["topk-type"],
@@ -367,6 +383,7 @@ export const kindsByGroup = {
 };
 
 export const kindsByCommand = {
+  ...Object.fromEntries(["ts.queryindex", "ts.mget", "ts.mrange", "ts.mrevrange"].map((command) => [command, ["series"]])),
   acl: ["acl"],
   auth: ["acl"],
   hello: ["acl"],

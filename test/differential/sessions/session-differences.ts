@@ -64,7 +64,7 @@ function namesOf([name = "", subname = ""]: Args): string[] {
 }
 
 /** The servers here are built without these modules. */
-const builtInModules = /modules\r\n\*3\r\n[^]*?\nbf\r[^]*?args\r\n\*0\r\n/g;
+const builtInModules = /modules\r\n\*4\r\n[^]*?\ntimeseries\r[^]*?args\r\n\*0\r\n/g;
 
 /** Who answers HELLO is no secret. */
 function plain(text: string): string {

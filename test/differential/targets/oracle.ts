@@ -24,6 +24,7 @@ export const moduleGroups: ReadonlySet<string> = new Set([
   "cms",
   "topk",
   "tdigest",
+  "timeseries",
   "suggestion",
 ]);
 

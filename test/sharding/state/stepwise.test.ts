@@ -214,6 +214,18 @@ test("a Bloom filter of many chunks is copied while it scales, also beyond the t
   expect(migration.target.keyspace.limits.memoryBytes).toBe(1);
 });
 
+test("a time series and the destination of its rule are copied while they change", () => {
+  const migration = new Migration(4);
+  const run = (line) => migration.run(migration.source, line);
+  for (const line of ["TS.CREATE Ks CHUNK_SIZE 48 LABELS a b", "TS.CREATE Kd", "TS.CREATERULE Ks Kd AGGREGATION avg 50"]) run(line);
+  let time = 0;
+  const add = () => run(`TS.MADD Ks ${(time += 3)} ${time / 7} Ks ${time - 1} 1`);
+  while (time < 300) add();
+  migration.finish(add);
+  expect(migration.target.keyspace.db(0).peek("{a}s").value.rules).toHaveLength(1);
+  expect([...migration.target.keyspace.db(0).labels.keysWith("a", "b")]).toEqual(["{a}s"]);
+});
+
 test("the other sketches are copied while they change, with the same random choices", () => {
   const migration = new Migration(4);
   const run = (lines) => lines.split(", ").forEach((line) => migration.run(migration.source, line));

@@ -1,4 +1,4 @@
-// SCAN, DBSIZE and RANDOMKEY over all shards, outside transactions: without locks or log entries. Each slot is read once, linearizably,
+// SCAN, DBSIZE, RANDOMKEY and the queries by label over all shards, outside transactions: without locks or log entries. Each slot is read once, linearizably,
 // at whichever shard serves it then. Different slots are read at different moments, which is why KEYS is a transaction instead.
 
 import type { Task } from "../../../base/task.ts";
@@ -24,6 +24,9 @@ import type { Pins } from "../../state/pins.ts";
 import { rangesOf, slotCount } from "../../state/slots.ts";
 import { afterRefusal } from "./attempt.ts";
 import { ask, askAll, timeoutAtOf, pause, type Session } from "./session.ts";
+import { byteStringOf } from "../../../base/byte-strings.ts";
+import { foundCalls } from "../../../engine/slots/named-keys.ts";
+import { ReplyBuffer } from "../../../resp/reply-buffer.ts";
 
 /** How a shard is asked about some slots, and how its reply is decoded. */
 interface SlotRequests<Result> {
@@ -40,6 +43,7 @@ export const allKeysReaders = {
   cursor: scan,
   count: merging((results) => integerReply(totalOf(results))),
   draw: merging(drawKey),
+  merge: merging(mergeTexts),
 } as const;
 
 function* scan(session: Session, { args, dbIndex }: InnerCall): Task<string> {
@@ -84,11 +88,11 @@ function* scan(session: Session, { args, dbIndex }: InnerCall): Task<string> {
 }
 
 function merging(
-  merge: (results: readonly KeysResult[], session: Session) => string,
+  merge: (results: readonly KeysResult[], session: Session, call: InnerCall) => string,
 ): (session: Session, call: InnerCall) => Task<string> {
   return function* (session, call) {
     const results = yield* readEachSlot(session, call, { argsOf: keysArgs, resultOf: keysResultOf });
-    return typeof results === "string" ? results : merge(results, session);
+    return typeof results === "string" ? results : merge(results, session, call);
   };
 }
 
@@ -144,4 +148,12 @@ function drawKey(results: readonly KeysResult[], { random, requester }: Session)
   if (drawn.length === 0) return requester.reply.protocol === 3 ? "_\r\n" : "$-1\r\n";
   let left = random.below(totalOf(drawn));
   return bulkReply(drawn.find(({ count }) => (left -= count) < 0)!.names[0]!);
+}
+
+function mergeTexts(results: readonly KeysResult[], { commands, requester }: Session, call: InnerCall): string {
+  const reply = new ReplyBuffer();
+  reply.protocol = requester.reply.protocol;
+  const texts = results.flatMap(({ names }) => names);
+  foundCalls(commands, [call])[0]!.command.mergeSlots!(reply, call.args, texts);
+  return byteStringOf(reply.takeAll());
 }

@@ -19,6 +19,7 @@ import type { Request } from "../../../node/requests/request.ts";
 import { roundOf, type Transactions } from "../../state/transactions.ts";
 import type { ShardEnvironment } from "../member.ts";
 import type { LockWaits } from "./status.ts";
+import { withLinkedKeys } from "../../../engine/slots/linked-keys.ts";
 
 export interface LockQueueOptions extends Pick<ShardEnvironment, "clock" | "commands" | "config"> {
   readonly keyspace: () => Keyspace;
@@ -176,7 +177,8 @@ export class LockQueue {
   #holdsPrepare(request: Request, footprint: Footprint, isLocked: boolean): boolean {
     const id = request.args.at(-1)!;
     const { keys, isWhole } = prepareCommand.usedKeys!(request.args);
-    const taken = { keys: lockedNamesOf(this.#options.keyspace().pins, keys), isWhole };
+    const keyspace = this.#options.keyspace();
+    const taken = { keys: lockedNamesOf(keyspace.pins, withLinkedKeys(keyspace, keys)), isWhole };
     const isFirstRound = (roundOf(id)?.number ?? 0) === 0;
     const isBehind = (): boolean => this.#wanted.overlaps(taken) || this.#isBehind(id, footprint);
     if (isLocked || this.#isOthersTurn || (isFirstRound && isBehind())) {

@@ -30,6 +30,7 @@ import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKey
 import { type NamedKey, TextWriter } from "../../../engine/slots/text-lists.ts";
 import { storedPartOf, tryPart } from "./stored-parts.ts";
 import { piecesOf, refusalOfTypes, sizeOfKeys, typesOfKeys } from "./travelling-values.ts";
+import { withLinkedKeys } from "../../../engine/slots/linked-keys.ts";
 
 export const prepareCommand = dataCommand({
   ...entryFacts,
@@ -109,7 +110,7 @@ function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
   const probes = runCalls(context, prepare.probes, 2);
   const part = new TextWriter().text(caller.user).flag(caller.noMemory);
   const { texts } = writePartCalls(part, prepare);
-  const names = lockedNamesOf(keyspace.pins, keys);
+  const names = lockedNamesOf(keyspace.pins, withLinkedKeys(keyspace, keys));
   // A part that only publishes has a lock too, for which subscribers wait (message-waits.ts).
   if (prepare.isPipeline && names.length === 0) names.push("");
   const earlier = shard.transactions.earlierRoundOf(id);

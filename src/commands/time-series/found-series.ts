@@ -1,0 +1,44 @@
+// What a query by label has found in one series, and the texts in which a shard sends that to the client's node:
+//
+//   key, "labels width", a name and a value for each label, the times and the values as doubles
+
+import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
+import type { Labels } from "../../values/collections/collection.ts";
+import type { Rows } from "./rows.ts";
+
+export interface FoundSeries {
+  readonly key: string;
+  /** Empty if the reply needs none. */
+  readonly labels: Labels;
+  readonly rows: Rows;
+}
+
+export function encodeFound(found: readonly FoundSeries[]): readonly string[] {
+  return found.flatMap(({ key, labels, rows }) => [
+    key,
+    `${labels.length} ${rows.width}`,
+    ...labels.flat(),
+    textOfDoubles(rows.times),
+    textOfDoubles(rows.values),
+  ]);
+}
+
+/** Reads the texts of any number of shards. The result is sorted by key. */
+export function decodeFound(texts: readonly string[]): readonly FoundSeries[] {
+  const found: FoundSeries[] = [];
+  for (let at = 0; at < texts.length; ) {
+    const key = texts[at++]!;
+    const [labelCount = 0, width = 1] = texts[at++]!.split(" ").map(Number);
+    const labels = Array.from({ length: labelCount }, () => [texts[at++]!, texts[at++]!] as const);
+    found.push({ key, labels, rows: { width, times: doublesIn(texts[at++]!), values: doublesIn(texts[at++]!) } });
+  }
+  return found.sort((one, other) => (one.key < other.key ? -1 : 1));
+}
+
+function textOfDoubles(numbers: readonly number[]): string {
+  return byteStringOf(new Uint8Array(Float64Array.from(numbers).buffer));
+}
+
+function doublesIn(text: string): number[] {
+  return Array.from(new Float64Array(new Uint8Array(bytesOf(text)).buffer));
+}

@@ -1,0 +1,80 @@
+// The conditions on labels after FILTER, and the series that meet them.
+
+import { depthOf, lookup, scannedByte } from "../../base/step-costs.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { slotOfKey } from "../../sharding/state/pins.ts";
+import type { Labels } from "../../values/collections/collection.ts";
+import { refuse, seriesErrors } from "./errors.ts";
+
+/** It holds if the series has a label of this name with one of the values, or with `isNegated` if it has none. */
+export interface Condition {
+  readonly name: string;
+  /** Null for any value. */
+  readonly values: ReadonlySet<string> | null;
+  readonly isNegated: boolean;
+}
+
+/** In the order in which they are tried, each with the characters that separate the name from the value. */
+const operators: readonly (readonly [operator: string, separators: RegExp])[] = [
+  ["!=(", /[!=(]+/],
+  ["!=", /[!=]+/],
+  ["=(", /[=(]+/],
+  ["=", /=+/],
+];
+
+/** Throws the error reply unless the texts are conditions, and one of them requires a value. */
+export function readConditions(texts: readonly string[]): readonly Condition[] {
+  const conditions = texts.map(readCondition);
+  return conditions.some(requiresValue) ? conditions : refuse(seriesErrors.noMatcher);
+}
+
+/**
+ * The sorted keys of the series that meet all conditions, in the slots for which `coversSlot` holds. It looks only at the series that meet
+ * the most selective one. Throws BudgetError.
+ */
+export function matchingKeys(
+  { budget, db, dbIndex, keyspace }: DataContext,
+  conditions: readonly Condition[],
+  coversSlot: ((slot: number) => boolean) | null,
+): readonly string[] {
+  const index = db.labels;
+  const counted = conditions.filter(requiresValue).map(({ name, values }) => {
+    const all = [...values!];
+    budget.spend(all.length * name.length * scannedByte);
+    return { name, all, count: all.reduce((sum, value) => sum + index.countWith(name, value), 0) };
+  });
+  const { all, count, name } = counted.reduce((best, each) => (each.count < best.count ? each : best));
+  budget.spend(count * (6 * lookup + 4 * depthOf(count)));
+  const candidates = [...new Set(all.flatMap((value) => [...index.keysWith(name, value)]))];
+  // The order of the candidates differs between nodes, so all their work is drawn at once.
+  budget.spend(conditions.length * candidates.reduce((sum, key) => sum + 2 * index.labelsOf(key).length, 0));
+  const isCovered = (key: string): boolean => coversSlot?.(slotOfKey(keyspace.pins, dbIndex, key)) ?? true;
+  return candidates
+    .filter((key) => conditions.every((condition) => isMet(condition, index.labelsOf(key))))
+    .filter((key) => db.peek(key, true) !== undefined && isCovered(key))
+    .sort();
+}
+
+function readCondition(text: string): Condition {
+  const [operator, separators] = operators.find(([each]) => text.includes(each)) ?? refuse(seriesErrors.filter);
+  const [name = refuse(seriesErrors.filter), value] = text.split(separators, 3).filter((part) => part !== "");
+  const isNegated = operator.startsWith("!");
+  if (operator.endsWith("(")) return { name, values: readList(value ?? ""), isNegated };
+  return value === undefined
+    ? { name, values: null, isNegated: !isNegated }
+    : { name, values: new Set([value]), isNegated };
+}
+
+/** `text` is what follows the opening parenthesis. */
+function readList(text: string): ReadonlySet<string> {
+  const values = new Set(text === ")" ? [] : text.slice(0, -1).split(","));
+  return text.endsWith(")") && !values.has("") ? values : refuse(seriesErrors.filter);
+}
+
+function requiresValue({ isNegated, values }: Condition): boolean {
+  return values !== null && !isNegated;
+}
+
+function isMet({ isNegated, name, values }: Condition, labels: Labels): boolean {
+  return labels.some(([each, value]) => each === name && (values?.has(value) ?? true)) !== isNegated;
+}

@@ -30,7 +30,11 @@ const unpackedBytesMax = 2 * stringBytesMax;
 export type PayloadLimits = Pick<RdbInput, "budget" | "checkMemory">;
 
 /** The payload for `value`; null when it would be longer than any argument may be, so that nobody could restore it. See `RdbOutput.keepsLinks`. */
-export function dumpOf(value: Value, level: number = featureLevel, keepsLinks: boolean = true): string | null {
+export function dumpOf(
+  value: Value,
+  level: number = featureLevel,
+  keepsLinks: boolean = true,
+): string | null {
   let payload = "";
   for (const chunk of chunksOf(value, level, keepsLinks)) {
     payload += chunk.latin1Slice();

@@ -10,7 +10,7 @@ test("HELLO answers as Redis does, an array in RESP2 and a map in RESP3", async 
     `${proto === 3 ? "%4" : "*8"}\r\n$4\r\nname\r\n$${name.length}\r\n${name}\r\n$3\r\nver\r\n:${version}\r\n$4\r\npath\r\n$0\r\n\r\n$4\r\nargs\r\n*0\r\n`;
   const fields = (proto: number, header: string): string =>
     `${header}$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.4.0\r\n$5\r\nproto\r\n:${proto}\r\n$2\r\nid\r\n:${id}\r\n` +
-    "$4\r\nmode\r\n$7\r\ncluster\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*3\r\n" +
+    "$4\r\nmode\r\n$7\r\ncluster\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*4\r\n" +
     moduleFields(proto, "search", 21_000) +
     moduleFields(proto, "ReJSON", 20_800) +
     moduleFields(proto, "bf", 20_800) +

@@ -31,7 +31,9 @@ export class ReplyRecorder implements Reply {
   /** `group` is that of the command. As in Redis, many errors of the commands of modules have no code. */
   constructor(protocol: 2 | 3, group = "") {
     this.protocol = protocol;
-    this.#needsErrorCodes = !["search", "suggestion", "bf", "cf", "cms", "topk", "timeseries"].includes(group);
+    this.#needsErrorCodes = !["search", "suggestion", "bf", "cf", "cms", "topk", "timeseries"].includes(
+      group,
+    );
   }
 
   /** The one reply recorded; fails unless the handler gave exactly one whole reply. */

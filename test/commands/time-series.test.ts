@@ -17,7 +17,13 @@ const samplesOf = (h, key) => h.run(`TS.RANGE ${key} - +`);
 
 function withRule() {
   const h = new CommandHarness();
-  for (const line of ["TS.CREATE s LABELS a b", "TS.CREATE d", "TS.CREATERULE s d AGGREGATION sum 10", "TS.ADD s 1 1"]) h.run(line);
+  for (const line of [
+    "TS.CREATE s LABELS a b",
+    "TS.CREATE d",
+    "TS.CREATERULE s d AGGREGATION sum 10",
+    "TS.ADD s 1 1",
+  ])
+    h.run(line);
   return h;
 }
 
@@ -33,11 +39,16 @@ test("samples of any distance and value come back exactly, in whatever order the
   h.run("TS.CREATE k CHUNK_SIZE 128 DUPLICATE_POLICY LAST");
   for (let left = 1500; left > 0; left--) {
     const time = Math.floor(2 ** random.below(53) * (1 + random.below(50) / 51));
-    const value = [random.below(3), random.below(1e9) / 7, -(2 ** (random.below(2000) - 1000))][random.below(3)];
+    const value = [random.below(3), random.below(1e9) / 7, -(2 ** (random.below(2000) - 1000))][
+      random.below(3)
+    ];
     model.set(time, value);
     h.run(`TS.ADD k ${time} ${value}`);
   }
-  const texts = samplesOf(h, "k").replaceAll(/\d+\) |\(integer\) /g, "").trim().split(/\s+/);
+  const texts = samplesOf(h, "k")
+    .replaceAll(/\d+\) |\(integer\) /g, "")
+    .trim()
+    .split(/\s+/);
   expect(texts.map(Number)).toEqual([...model].sort(([one], [other]) => one - other).flat());
 });
 
@@ -48,9 +59,12 @@ test("random series survive a snapshot, are counted exactly, and are rebuilt by 
   for (const args of seriesRound(new SeededRandom(2), 600)) h.runArgs(args);
   const loaded = reloaded(h.keyspace);
   expect([stateDigest(loaded), loaded.dataBytes]).toEqual([stateDigest(h.keyspace), recount(h.keyspace)]);
-  expect([...loaded.db(0).labels.keysWith("e", "1")].sort()).toEqual([...h.keyspace.db(0).labels.keysWith("e", "1")].sort());
+  expect([...loaded.db(0).labels.keysWith("e", "1")].sort()).toEqual(
+    [...h.keyspace.db(0).labels.keysWith("e", "1")].sort(),
+  );
   for (const { args } of effects) replica.runArgs(args);
-  for (const key of ["s0", "s1", "d0", "d2", "d3", "p0", "p1"]) expect(samplesOf(replica, key)).toBe(samplesOf(h, key));
+  for (const key of ["s0", "s1", "d0", "d2", "d3", "p0", "p1"])
+    expect(samplesOf(replica, key)).toBe(samplesOf(h, key));
 });
 
 test("the effects of a write have the entry's time, and the bucket that a rule has written", () => {
@@ -76,7 +90,8 @@ test("a copy and a DUMP payload have no rules and are independent; an import's p
   const before = samplesOf(h, "s");
   const payloads = ["s", "d"].map((key) => [key, "0", dumpOf(valueOf(h, key))]);
   h.run("TS.ADD s 2 5");
-  for (const key of ["copy", "restored", "rebuilt"]) expect([samplesOf(h, key), valueOf(h, key).rules]).toEqual([before, []]);
+  for (const key of ["copy", "restored", "rebuilt"])
+    expect([samplesOf(h, key), valueOf(h, key).rules]).toEqual([before, []]);
   expect(h.run("TS.QUERYINDEX a=b").split("\n")).toHaveLength(4);
   h.run("FLUSHALL");
   for (const payload of payloads) h.runArgs(["RESTORE", ...payload]);
@@ -84,14 +99,18 @@ test("a copy and a DUMP payload have no rules and are independent; an import's p
   expect(valueOf(h, "d").lastValue).toBe(1);
 });
 
-test.each(["DEL d", "PEXPIRE d 1", "SET d v", "MOVE d 1"])("a rule ends with %s, and writes no new key of that name", (line) => {
-  const h = withRule();
-  h.run(line);
-  h.nowMs += 5;
-  for (const next of ["TS.ADD s 15 1", "DEL d", "TS.CREATE d", "TS.ADD s 25 1"]) expect(h.run(next)).not.toContain("error");
-  expect(valueOf(h, "d").size).toBe(0);
-  expect(h.run("TS.CREATERULE s d AGGREGATION max 5")).toBe("OK");
-});
+test.each(["DEL d", "PEXPIRE d 1", "SET d v", "MOVE d 1"])(
+  "a rule ends with %s, and writes no new key of that name",
+  (line) => {
+    const h = withRule();
+    h.run(line);
+    h.nowMs += 5;
+    for (const next of ["TS.ADD s 15 1", "DEL d", "TS.CREATE d", "TS.ADD s 25 1"])
+      expect(h.run(next)).not.toContain("error");
+    expect(valueOf(h, "d").size).toBe(0);
+    expect(h.run("TS.CREATERULE s d AGGREGATION max 5")).toBe("OK");
+  },
+);
 
 test("the index of labels follows expiry, a swap and a rollback", () => {
   const h = withRule();

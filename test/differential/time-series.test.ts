@@ -21,7 +21,9 @@ else withRedis(title, defineTests, { release: "redis-8.8", args: ["--loadmodule"
 
 /** The memory is each server's own. A double of RESP3 must be the same number, for which Redis sometimes has other digits (format-double.ts). */
 const comparable = (reply) =>
-  reply.replace(/memoryUsage\r\n:\d+/, "memoryUsage").replaceAll(/^,-?\d[\d.e+-]{15,}/gm, (text) => `,${Number(text.slice(1))}`);
+  reply
+    .replace(/memoryUsage\r\n:\d+/, "memoryUsage")
+    .replaceAll(/^,-?\d[\d.e+-]{15,}/gm, (text) => `,${Number(text.slice(1))}`);
 
 function defineTests(redis) {
   const connect = () => SocketTarget.connect("redis", { path: redis().socketPath });
@@ -33,7 +35,10 @@ function defineTests(redis) {
     const lines = async (target, protocol) => {
       await target.exchange([["FLUSHALL"]]);
       const other = new InProcessTarget();
-      return await replay(script, protocol === 2 ? { resp2: target, resp3: other } : { resp2: other, resp3: target });
+      return await replay(
+        script,
+        protocol === 2 ? { resp2: target, resp3: other } : { resp2: other, resp3: target },
+      );
     };
     expect(await lines(resp2, 2)).toBe(script);
     expect(await lines(resp3, 3)).toBe(script);
@@ -46,7 +51,12 @@ function defineTests(redis) {
       const ask = async (args) => [ours.run(args), ...(await theirs.exchange([args]))];
       const compare = async (args, round) => {
         const [reply, expected] = (await ask(args)).map(comparable);
-        if (reply !== expected) expect({ round, call: args.join(" "), reply }).toEqual({ round, call: args.join(" "), reply: expected });
+        if (reply !== expected)
+          expect({ round, call: args.join(" "), reply }).toEqual({
+            round,
+            call: args.join(" "),
+            reply: expected,
+          });
       };
       await ask(["HELLO", `${protocol}`]);
       for (let round = 0; round < roundCount; round++) {
@@ -72,7 +82,12 @@ function defineTests(redis) {
 /** When a late sample fills a bucket after the last one of a destination, Redis stores it and keeps the old one as the latest. */
 async function hasLostLatest(redis) {
   const replies = await redis.exchange(
-    ["d0", "d1", "d2", "d3"].flatMap((key) => [["TS.GET", key], ["TS.REVRANGE", key, "-", "+", "COUNT", "1"]]),
+    ["d0", "d1", "d2", "d3"].flatMap((key) => [
+      ["TS.GET", key],
+      ["TS.REVRANGE", key, "-", "+", "COUNT", "1"],
+    ]),
   );
-  return replies.some((reply, at) => at % 2 === 1 && (elementsOf(reply)?.[0] ?? replies[at - 1]) !== replies[at - 1]);
+  return replies.some(
+    (reply, at) => at % 2 === 1 && (elementsOf(reply)?.[0] ?? replies[at - 1]) !== replies[at - 1],
+  );
 }

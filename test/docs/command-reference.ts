@@ -40,7 +40,10 @@ const sections: Readonly<Record<CommandGroup, readonly [heading: string, text?: 
   cms: ["Count-min sketches", sketchText],
   topk: ["Top-K sketches", sketchText],
   tdigest: ["t-digests", sketchText],
-  timeseries: ["Time series", "See also [limits](time-series.md#limits) and the [differences from RedisTimeSeries](time-series.md#compatibility)."],
+  timeseries: [
+    "Time series",
+    "See also [limits](time-series.md#limits) and the [differences from RedisTimeSeries](time-series.md#compatibility).",
+  ],
   search: ["Search", searchText],
   suggestion: [
     "Suggestions",

@@ -92,8 +92,17 @@ function logOfSeries() {
   world.formCluster();
   const client = world.connect("n1");
   const random = new SeededRandom(16);
-  const first = ["CONFIG SET notify-keyspace-events KEA", "CHANGEFEED CREATE f MAXLEN 20 VALUES", "TS.ADD now * 1", "TS.INCRBY now 2"];
-  const calls = [...first.map((line) => line.split(" ")), ...seriesRound(random, 250), ["TS.DELETERULE", "s1", "d2"]];
+  const first = [
+    "CONFIG SET notify-keyspace-events KEA",
+    "CHANGEFEED CREATE f MAXLEN 20 VALUES",
+    "TS.ADD now * 1",
+    "TS.INCRBY now 2",
+  ];
+  const calls = [
+    ...first.map((line) => line.split(" ")),
+    ...seriesRound(random, 250),
+    ["TS.DELETERULE", "s1", "d2"],
+  ];
   for (let at = 0; at < calls.length; at += 8) {
     for (const args of calls.slice(at, at + 8)) client.send(logged(args), () => undefined);
     world.runUntil("all replies", () => client.openCount === 0);

@@ -22,9 +22,19 @@ export function workload({ seed, address, stopsScript }) {
   const generator = new CommandGenerator(
     allCommands.filter(
       ({ group }) =>
-        !["json", "search", "bf", "cf", "cms", "topk", "tdigest", "timeseries", "suggestion", "server", "cluster"].includes(
-          group,
-        ),
+        ![
+          "json",
+          "search",
+          "bf",
+          "cf",
+          "cms",
+          "topk",
+          "tdigest",
+          "timeseries",
+          "suggestion",
+          "server",
+          "cluster",
+        ].includes(group),
     ),
     seed,
   );

@@ -44,7 +44,8 @@ export function keysResultOf(reply: string): KeysResult {
 export const keysCommand = dataCommand({
   ...readFacts,
   name: "raft.keys",
-  summary: "Internal: runs DBSIZE, KEYS, RANDOMKEY or a query by label on those of the given slots that the shard serves.",
+  summary:
+    "Internal: runs DBSIZE, KEYS, RANDOMKEY or a query by label on those of the given slots that the shard serves.",
   arity: -4,
   complexity: "As the command in it.",
   runsOthers: true,

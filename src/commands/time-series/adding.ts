@@ -93,7 +93,10 @@ const addMany = seriesCommand({
   split: splitBySeries,
   replayOn({ args }, key, value) {
     if (!(value instanceof TimeSeries) || value.source !== null) return null;
-    return [args[0]!, ...args.flatMap((arg, at) => (at % 3 === 1 && arg === key ? args.slice(at, at + 3) : []))];
+    return [
+      args[0]!,
+      ...args.flatMap((arg, at) => (at % 3 === 1 && arg === key ? args.slice(at, at + 3) : [])),
+    ];
   },
   run: addAll,
 });
@@ -123,7 +126,8 @@ function addOne(context: DataContext, args: Arguments): void {
   const series = entry === undefined ? newSeries(new Words(args.map(asString))) : entry.value;
   const given = entry && args.length > 4 ? readPolicy(new Words(args.map(asString)), "on_duplicate") : null;
   const policy = given ?? series.settings.duplicatePolicy;
-  const compactions = series.rules.length === 0 ? noCompactions : compactionsOf(context, "ts.add", asString(key), series);
+  const compactions =
+    series.rules.length === 0 ? noCompactions : compactionsOf(context, "ts.add", asString(key), series);
   const effect = effects.isOn ? args.map(asString).with(2, String(time)) : null;
   if (compactions === noCompactions && policy !== "last" && effect === null && series.isAfterLast(time)) {
     series.put(time, value, policy);

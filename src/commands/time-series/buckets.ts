@@ -57,7 +57,7 @@ export class Buckets {
     const { aggregations, durationMs } = this.#bucketing;
     const { times } = samples;
     this.#budget.spend((to - from) * aggregations.length);
-    for (let at = from; at < to && this.#spareCount > 0; ) {
+    for (let at = from; at < to && this.#spareCount > 0;) {
       const time = times[at]!;
       if (this.#start === null || time < this.#start || time >= this.#start + durationMs)
         this.#open({ time, value: samples.values[at]! });

@@ -91,7 +91,11 @@ export function drawForChange(
 }
 
 /** To be called when the source has got a new latest sample. */
-export function compactAppended(context: DataContext, compactions: readonly Compaction[], sample: Sample): void {
+export function compactAppended(
+  context: DataContext,
+  compactions: readonly Compaction[],
+  sample: Sample,
+): void {
   for (const compaction of compactions) {
     const { destination, rule } = compaction;
     const closed = rule.add(sample.time, sample.value);
@@ -167,7 +171,8 @@ function aggregateOf(
   const found = { state: [...aggregation.initial], count: 0, isEmpty: true };
   const neighbours = aggregation === timeWeighted ? new Neighbours(series, prepaid) : null;
   const previous = neighbours?.sampleFrom(first - 1, -1) ?? null;
-  if (neighbours !== null) enterBucket(found.state, first, end, Number.isNaN(previous?.value) ? null : previous);
+  if (neighbours !== null)
+    enterBucket(found.state, first, end, Number.isNaN(previous?.value) ? null : previous);
   walkSamples(series, { first, last: end - 1, isReversed: false }, prepaid, (samples, from, to) => {
     found.count += aggregation.add(found.state, samples, from, to);
     found.isEmpty = false;

@@ -39,11 +39,15 @@ export function newSeries(words: Words): TimeSeries {
   return TimeSeries.create({ ...defaultSettings, ...settings }, labels ?? []);
 }
 
+/** An option that is not given is left out, except for the encoding. */
 export function readCreationOptions(words: Words): CreationOptions {
   const labels = readLabels(words);
   const sizes = { ...readRetention(words), ...readChunkSize(words), ...readEncoding(words) };
   const duplicatePolicy = readPolicy(words, "duplicate_policy");
-  return { labels, settings: { ...sizes, ...(duplicatePolicy && { duplicatePolicy }), ...readIgnore(words) } };
+  return {
+    labels,
+    settings: { ...sizes, ...(duplicatePolicy && { duplicatePolicy }), ...readIgnore(words) },
+  };
 }
 
 /** Null if `option` is not given. */
@@ -51,7 +55,9 @@ export function readPolicy(words: Words, option: string): DuplicatePolicy | null
   const at = words.find(option);
   if (at < 0) return null;
   const word = words.lower[at + 1] ?? refuse(seriesErrors.noPolicy);
-  return duplicatePolicies.find((policy) => policy === word && word !== "none") ?? refuse(seriesErrors.policy);
+  return (
+    duplicatePolicies.find((policy) => policy === word && word !== "none") ?? refuse(seriesErrors.policy)
+  );
 }
 
 function readLabels(words: Words): Labels | null {

@@ -13,6 +13,7 @@ export interface FoundSeries {
   readonly rows: Rows;
 }
 
+/** The texts of one shard. */
 export function encodeFound(found: readonly FoundSeries[]): readonly string[] {
   return found.flatMap(({ key, labels, rows }) => [
     key,
@@ -26,11 +27,15 @@ export function encodeFound(found: readonly FoundSeries[]): readonly string[] {
 /** Reads the texts of any number of shards. The result is sorted by key. */
 export function decodeFound(texts: readonly string[]): readonly FoundSeries[] {
   const found: FoundSeries[] = [];
-  for (let at = 0; at < texts.length; ) {
+  for (let at = 0; at < texts.length;) {
     const key = texts[at++]!;
     const [labelCount = 0, width = 1] = texts[at++]!.split(" ").map(Number);
     const labels = Array.from({ length: labelCount }, () => [texts[at++]!, texts[at++]!] as const);
-    found.push({ key, labels, rows: { width, times: doublesIn(texts[at++]!), values: doublesIn(texts[at++]!) } });
+    found.push({
+      key,
+      labels,
+      rows: { width, times: doublesIn(texts[at++]!), values: doublesIn(texts[at++]!) },
+    });
   }
   return found.sort((one, other) => (one.key < other.key ? -1 : 1));
 }

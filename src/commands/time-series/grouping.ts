@@ -58,7 +58,8 @@ function reduced(members: readonly FoundSeries[], reducer: Aggregation, budget: 
   const total = members.reduce((sum, { rows }) => sum + rows.times.length, 0);
   const counts = new Map<number, number>();
   budget.spend(total * 10);
-  for (const { rows } of members) for (const time of rows.times) counts.set(time, (counts.get(time) ?? 0) + 1);
+  for (const { rows } of members)
+    for (const time of rows.times) counts.set(time, (counts.get(time) ?? 0) + 1);
   budget.spend(counts.size * depthOf(counts.size));
   const times = Float64Array.from(counts.keys()).sort();
   // From here on, where the next value of each time goes.

@@ -56,7 +56,8 @@ export function matchingKeys(
 }
 
 function readCondition(text: string): Condition {
-  const [operator, separators] = operators.find(([each]) => text.includes(each)) ?? refuse(seriesErrors.filter);
+  const [operator, separators] =
+    operators.find(([each]) => text.includes(each)) ?? refuse(seriesErrors.filter);
   const [name = refuse(seriesErrors.filter), value] = text.split(separators, 3).filter((part) => part !== "");
   const isNegated = operator.startsWith("!");
   if (operator.endsWith("(")) return { name, values: readList(value ?? ""), isNegated };

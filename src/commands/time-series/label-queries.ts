@@ -100,7 +100,9 @@ function labelCommand(
 function ownSlotsOf({ dbIndex, keyspace }: DataContext): ((slot: number) => boolean) | null {
   const { pins, shard } = keyspace;
   if (shard === null) return null;
-  const hasAll = isPinned(pins, dbIndex) ? shard.standingOf(pinnedSlot(dbIndex)) === "served" : shard.servesAllSlots;
+  const hasAll = isPinned(pins, dbIndex)
+    ? shard.standingOf(pinnedSlot(dbIndex)) === "served"
+    : shard.servesAllSlots;
   if (hasOtherShards(keyspace) && !hasAll) refuse(seriesLimitErrors.otherShards);
   return (slot) => shard.table.isOwn(slot);
 }
@@ -203,12 +205,19 @@ function shownGroups(
 ): readonly Shown[] {
   const { label, reducer } = grouping;
   return groupsOf(found, grouping, range, budget).map(({ keys, rows, value }) => {
-    const all = [[label, value], ["__reducer__", reducer.name], ["__source__", keys.join(",")]] as const;
+    const all = [
+      [label, value],
+      ["__reducer__", reducer.name],
+      ["__source__", keys.join(",")],
+    ] as const;
     const labels = selectedLabels(all, selection, budget);
     return {
       name: `${label}=${value}`,
       labels: protocol === 3 && selection === "all" ? labels.slice(0, 1) : labels,
-      facts: [["reducers", [reducer.name]], ["sources", keys]],
+      facts: [
+        ["reducers", [reducer.name]],
+        ["sources", keys],
+      ],
       rows,
     };
   });

@@ -39,7 +39,10 @@ export function selectedLabels(labels: Labels, selection: LabelSelection, budget
   drawForLabels(budget, labels);
   if (selection === "all") return labels;
   const byName = new Map(labels.toReversed().map((label) => [lowerCase(label[0]), label]));
-  drawForLabels(budget, selection.map((name) => [name, null]));
+  drawForLabels(
+    budget,
+    selection.map((name) => [name, null]),
+  );
   const shown: ShownLabels = selection.map((name) => byName.get(lowerCase(name)) ?? [name, null]);
   drawForLabels(budget, shown);
   return shown;
@@ -52,6 +55,7 @@ export function drawForLabels(budget: Budget, labels: ShownLabels): void {
   budget.reserve(labels.length * stepsPerLabel + bytes);
 }
 
+/** A map in RESP3, and an array of pairs in RESP2. */
 export function writeLabels(reply: Reply, labels: ShownLabels): void {
   if (reply.protocol === 3) reply.map(labels.length);
   else reply.array(labels.length);

@@ -130,7 +130,13 @@ const deleteRule = seriesCommand({
   },
 });
 
-export const seriesManagementCommands: readonly DataCommand[] = [create, alter, remove, createRule, deleteRule];
+export const seriesManagementCommands: readonly DataCommand[] = [
+  create,
+  alter,
+  remove,
+  createRule,
+  deleteRule,
+];
 
 function deleteSamples(context: DataContext, args: readonly string[]): void {
   const { budget, db, dbIndex, effects, reply } = context;
@@ -143,7 +149,9 @@ function deleteSamples(context: DataContext, args: readonly string[]): void {
     refuse(seriesErrors.deletesExpired);
   if (first > last) return reply.integer(0);
   // The buckets at both ends, the open one, and the one before it.
-  const previous = compactions.map(({ destination }) => destination?.chunks.chunkFor(first - 1).end.time ?? 0);
+  const previous = compactions.map(
+    ({ destination }) => destination?.chunks.chunkFor(first - 1).end.time ?? 0,
+  );
   for (const time of [first, last, latest]) drawForChange(budget, { compactions, series }, time, noBacklog);
   for (const [at, compaction] of compactions.entries()) {
     drawForChange(budget, { compactions: [compaction], series }, previous[at]!, noBacklog);
@@ -153,7 +161,8 @@ function deleteSamples(context: DataContext, args: readonly string[]): void {
   const count = series.deleteRange(first, last);
   if (count > 0) {
     effects.add(dbIndex, args);
-    for (const compaction of compactions) compactDeleted(context, compaction, series, { first, last, latest });
+    for (const compaction of compactions)
+      compactDeleted(context, compaction, series, { first, last, latest });
     db.changed(entry);
   }
   reply.integer(count);

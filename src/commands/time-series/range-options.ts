@@ -55,6 +55,7 @@ export function readRangeQuery(words: Words, at: number, isReversed: boolean): R
   };
 }
 
+/** The arguments `at` and `at + 1`. A time beyond `timeMax` is lowered, which selects the same samples. */
 export function readTimeRange(words: Words, at: number): Pick<TimeRange, "first" | "last"> {
   const first = words.args[at] === "-" ? 0 : (words.timeAt(at) ?? refuse(seriesErrors.from));
   const last = words.args[at + 1] === "+" ? int64Max : (words.timeAt(at + 1) ?? refuse(seriesErrors.to));
@@ -128,7 +129,10 @@ function readValueRange(words: Words): RangeQuery["valueRange"] {
   const at = words.find("filter_by_value");
   if (at < 0) return null;
   if (at + 2 >= words.args.length) refuse(seriesErrors.valueFilter);
-  return [words.doubleAt(at + 1) ?? refuse(seriesErrors.min), words.doubleAt(at + 2) ?? refuse(seriesErrors.max)];
+  return [
+    words.doubleAt(at + 1) ?? refuse(seriesErrors.min),
+    words.doubleAt(at + 2) ?? refuse(seriesErrors.max),
+  ];
 }
 
 function readTimes(words: Words): RangeQuery["times"] {

@@ -18,6 +18,7 @@ const bytesPerNumber = 40;
 const wholeMin = 2 ** 52;
 const exponentialMin = 2 ** 56;
 
+/** `width` is the count of aggregations. */
 export function emptyRows(width: number = 1): Rows {
   return { width, times: [], values: [] };
 }

@@ -136,7 +136,7 @@ export function decodeSamples(bytes: Buffer, length: number, coder: Coder, sampl
   const { count, times, valueWords } = samples;
   let { time, high, low } = coder;
   let [at, distance, width, shift] = [0, 0, 0, 32];
-  for (let index = 0; ; ) {
+  for (let index = 0; ;) {
     times[index] = time;
     valueWords[2 * index] = low;
     valueWords[2 * index + 1] = high;
@@ -174,7 +174,15 @@ export function decodeSamples(bytes: Buffer, length: number, coder: Coder, sampl
     }
     at += width;
   }
-  Object.assign(coder, { bitCount: at, time, distance, high, low, leading: 64 - width - shift, trailing: shift });
+  Object.assign(coder, {
+    bitCount: at,
+    time,
+    distance,
+    high,
+    low,
+    leading: 64 - width - shift,
+    trailing: shift,
+  });
 }
 
 /** The 32 bits from bit `at` on. Shifts count modulo 32. */

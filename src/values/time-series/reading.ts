@@ -22,7 +22,12 @@ const walked = new Samples();
 const nearby = new Samples();
 
 /** Calls `visit` for each chunk. Walks do not nest. Throws BudgetError. */
-export function walkSamples(series: TimeSeries, range: TimeRange, budget: Budget, visit: SampleVisitor): void {
+export function walkSamples(
+  series: TimeSeries,
+  range: TimeRange,
+  budget: Budget,
+  visit: SampleVisitor,
+): void {
   const { isReversed, last } = range;
   const first = Math.max(range.first, series.retainedFrom);
   for (const chunk of chunksIn(series, { first, last, isReversed })) {

@@ -41,7 +41,10 @@ export const timeSeriesType: CollectionRecord<TimeSeries> = {
   },
   labelsOf: ({ labels }) => labels,
   links: {
-    of: ({ rules, source }) => [...rules.map((rule) => rule.destination), ...(source === null ? [] : [source])],
+    of: ({ rules, source }) => [
+      ...rules.map((rule) => rule.destination),
+      ...(source === null ? [] : [source]),
+    ],
     replace(series, from, to) {
       const rules = series.rules.flatMap((rule) => {
         if (rule.destination === from) return to === null ? [] : [rule.copy(to)];
@@ -82,5 +85,13 @@ function* rebuildingCommands(key: string, { chunks, labels, rules, settings }: T
     ...["CHUNK_SIZE", String(settings.chunkBytes), "LABELS", ...labels.flat()],
   ];
   for (const { aggregation, alignment, destination, durationMs } of rules)
-    yield ["TS.CREATERULE", key, destination, "AGGREGATION", aggregation.name, `${durationMs}`, `${alignment}`];
+    yield [
+      "TS.CREATERULE",
+      key,
+      destination,
+      "AGGREGATION",
+      aggregation.name,
+      `${durationMs}`,
+      `${alignment}`,
+    ];
 }

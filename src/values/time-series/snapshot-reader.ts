@@ -18,6 +18,7 @@ type PageReader = (reader: PartReader, chunk: Chunk) => void;
 
 const int32Max = 0x7fff_ffff;
 
+/** Reads what `TimeSeries.write` wrote. */
 export function readSeries(reader: PartReader): PartSteps<TimeSeries> {
   return readParts(reader, (source, chunk) => {
     const codes = bytesOf(source.text());
@@ -26,6 +27,7 @@ export function readSeries(reader: PartReader): PartSteps<TimeSeries> {
   });
 }
 
+/** Reads what `TimeSeries.writeTables` wrote. */
 export function readSeriesTables(reader: TableReader): TimeSeries {
   return readParts(reader, (_, chunk) => void (chunk.page = reader.page())).next().value as TimeSeries;
 }

@@ -46,7 +46,12 @@ export const timeWeighted: Aggregation = {
 };
 
 /** To be called on a state that was reset. `previous` is the neighbour at the entry. */
-export function enterBucket(state: number[], entryTime: number, exitTime: number, previous: Sample | null): void {
+export function enterBucket(
+  state: number[],
+  entryTime: number,
+  exitTime: number,
+  previous: Sample | null,
+): void {
   state[entry] = entryTime;
   state[exit] = exitTime;
   if (previous === null) return;
@@ -69,7 +74,9 @@ export function lastSampleOf(state: readonly number[]): Sample {
 
 /** The value at `time` on the line through two samples. */
 export function interpolated(earlier: Sample, later: Sample, time: number): number {
-  return earlier.value + ((time - earlier.time) * (later.value - earlier.value)) / (later.time - earlier.time);
+  return (
+    earlier.value + ((time - earlier.time) * (later.value - earlier.value)) / (later.time - earlier.time)
+  );
 }
 
 function areaToEdge(inside: Sample, outside: Sample, edge: number): number {

@@ -337,9 +337,15 @@ const transaction = {
 /** Calls that come before the measured one. `pick` takes the argument {@link picked} from the reply to the first of them. */
 export const preludes = {
   ...Object.fromEntries(
-    ["bf.reserve", "cf.reserve", "cms.initbydim", "cms.initbyprob", "topk.reserve", "tdigest.create", "ts.create"].map(
-      (command) => [command, { calls: () => [["FLUSHDB"]] }],
-    ),
+    [
+      "bf.reserve",
+      "cf.reserve",
+      "cms.initbydim",
+      "cms.initbyprob",
+      "topk.reserve",
+      "tdigest.create",
+      "ts.create",
+    ].map((command) => [command, { calls: () => [["FLUSHDB"]] }]),
   ),
   restore: dump,
   "restore-asking": dump,
@@ -383,7 +389,9 @@ export const kindsByGroup = {
 };
 
 export const kindsByCommand = {
-  ...Object.fromEntries(["ts.queryindex", "ts.mget", "ts.mrange", "ts.mrevrange"].map((command) => [command, ["series"]])),
+  ...Object.fromEntries(
+    ["ts.queryindex", "ts.mget", "ts.mrange", "ts.mrevrange"].map((command) => [command, ["series"]]),
+  ),
   acl: ["acl"],
   auth: ["acl"],
   hello: ["acl"],

@@ -73,11 +73,19 @@ export const values = {
     elements: (key, n) => [["BF.INSERT", key, "CAPACITY", "4", "ITEMS", ...members(n)]],
   },
   "tsdb-type": {
-    elements: (key, n) => [["TS.CREATE", key, "CHUNK_SIZE", "48", "DUPLICATE_POLICY", "LAST", "LABELS", "a", "b"], ["TS.MADD", ...range(n, (at) => [key, `${3 * at}`, `${at / 7}`]).flat()]],
-    labels: (key, n) => [["TS.ADD", key, "0", "1", "DUPLICATE_POLICY", "LAST", "LABELS", "a", "b", ...members(2 * n)]],
+    elements: (key, n) => [
+      ["TS.CREATE", key, "CHUNK_SIZE", "48", "DUPLICATE_POLICY", "LAST", "LABELS", "a", "b"],
+      ["TS.MADD", ...range(n, (at) => [key, `${3 * at}`, `${at / 7}`]).flat()],
+    ],
+    labels: (key, n) => [
+      ["TS.ADD", key, "0", "1", "DUPLICATE_POLICY", "LAST", "LABELS", "a", "b", ...members(2 * n)],
+    ],
     rules: (key, n) => [
       ["TS.ADD", key, "0", "1", "DUPLICATE_POLICY", "LAST"],
-      ...range(Math.min(n / 2, 900), (at) => [["TS.CREATE", `${key}${at}`], ["TS.CREATERULE", key, `${key}${at}`, "AGGREGATION", "avg", "2"]]).flat(),
+      ...range(Math.min(n / 2, 900), (at) => [
+        ["TS.CREATE", `${key}${at}`],
+        ["TS.CREATERULE", key, `${key}${at}`, "AGGREGATION", "avg", "2"],
+      ]).flat(),
     ],
   },
   trietype0: {
@@ -162,7 +170,8 @@ export const states = {
     "document length": (n) => indexed(2, () => range(n, (at) => `word w${at}`).join(" ")),
   },
   series: {
-    series: (n) => range(n / 2, (at) => ["TS.ADD", `s${at}`, "1", "1", "LABELS", "a", "b", "m0", `${at % 3}`]),
+    series: (n) =>
+      range(n / 2, (at) => ["TS.ADD", `s${at}`, "1", "1", "LABELS", "a", "b", "m0", `${at % 3}`]),
     samples: (n) => values["tsdb-type"].elements("s", n),
     labels: (n) => values["tsdb-type"].labels("s", n),
   },

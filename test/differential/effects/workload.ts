@@ -21,7 +21,16 @@ const startMs = 4_102_444_800_000;
 const callsPerStream = 150;
 
 /** The servers that replay the effects have no modules. */
-const leftOut: ReadonlySet<string> = new Set(["cluster", "bf", "cf", "cms", "topk", "tdigest", "timeseries", "suggestion"]);
+const leftOut: ReadonlySet<string> = new Set([
+  "cluster",
+  "bf",
+  "cf",
+  "cms",
+  "topk",
+  "tdigest",
+  "timeseries",
+  "suggestion",
+]);
 const writes = allCommands.filter(({ group }) => !leftOut.has(group)).flatMap(writesOf);
 
 function writesOf(command: Command): Command[] {

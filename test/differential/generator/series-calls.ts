@@ -3,7 +3,22 @@
 
 const exact = ["min", "max", "sum", "count", "first", "last", "range", "countnan", "countall"];
 const plain = [...exact, "avg", "std.p", "std.s", "var.p", "var.s"];
-const malformed = ["-1", "0", "1.5", "x", "", "01", "1.", "+1", "1e999", "COUNT", "a=(", "=", "sum,", "EMPTY"];
+const malformed = [
+  "-1",
+  "0",
+  "1.5",
+  "x",
+  "",
+  "01",
+  "1.",
+  "+1",
+  "1e999",
+  "COUNT",
+  "a=(",
+  "=",
+  "sum,",
+  "EMPTY",
+];
 const conditions = ["a=1", "a=2", "a=(1,2)", "b=x", "b!=x", "b=", "b!=", "a!=(1,3)", "b=(x,y)", "a=()"];
 
 /** The calls that set up some series on an empty server, and `count` random ones. */
@@ -15,7 +30,8 @@ export function seriesRound(random, count) {
   const past = () => base + random.below(now - base + 20);
   const time = () => (random.below(4) === 0 ? past() : (now += pick([0, 1, 1, 2, 3, 7, 7, 40])));
   const number = () => pick([`${random.below(9)}`, `${(random.below(4000) - 900) / 4}`, "2.5e2"]);
-  const anyValue = () => pick([number(), number(), "nan", `${random.below(1e6) / 977}e${random.below(36) - 16}`]);
+  const anyValue = () =>
+    pick([number(), number(), "nan", `${random.below(1e6) / 977}e${random.below(36) - 16}`]);
   const labels = () => `LABELS a ${1 + random.below(2)} ${maybe(`b ${pick(["x", "y"])}`)}`;
   const policy = () => pick(["LAST", "last", "FIRST", "MIN", "MAX", "SUM", "BLOCK"]);
   const sizes = () => `${maybe(`CHUNK_SIZE ${pick([48, 64, 128])}`)} ${maybe("ENCODING UNCOMPRESSED", 3)}`;
@@ -38,17 +54,34 @@ export function seriesRound(random, count) {
   const filter = () => `FILTER ${pick(conditions.slice(0, 3))} ${maybe(pick(conditions))}`;
   const makers = [
     ...Array(6).fill(() => `TS.ADD ${source()} ${time()} ${number()}`),
-    ...Array(5).fill(() => `TS.ADD ${free()} ${time()} ${anyValue()} ${maybe(`ON_DUPLICATE ${policy()}`)} ${options()} LABELS c 1`),
-    () => `TS.MADD ${free()} ${time()} ${anyValue()} ${source()} ${time()} ${number()} ${source()} ${(now += 1)} 1`,
+    ...Array(5).fill(
+      () =>
+        `TS.ADD ${free()} ${time()} ${anyValue()} ${maybe(`ON_DUPLICATE ${policy()}`)} ${options()} LABELS c 1`,
+    ),
+    () =>
+      `TS.MADD ${free()} ${time()} ${anyValue()} ${source()} ${time()} ${number()} ${source()} ${(now += 1)} 1`,
     () => `TS.${pick(["INCRBY", "DECRBY"])} ${pick([source(), free()])} ${number()} TIMESTAMP ${time()}`,
     () => `TS.DEL ${pick(["s0", free()])} ${past()} ${pick([past(), past(), now, "+"])}`,
-    () => pick([`TS.CREATE ${free()} ${options()}`, `TS.ALTER ${free()} ${options()}`, `TS.ALTER ${source()} ${labels()}`]),
-    () => maybe(pick([`DEL ${free()}`, `COPY ${anyKey()} p2 REPLACE`, "RENAME p1 p2", "SET p2 v", "DEL d1"]), 3) || "TYPE p0",
+    () =>
+      pick([
+        `TS.CREATE ${free()} ${options()}`,
+        `TS.ALTER ${free()} ${options()}`,
+        `TS.ALTER ${source()} ${labels()}`,
+      ]),
+    () =>
+      maybe(
+        pick([`DEL ${free()}`, `COPY ${anyKey()} p2 REPLACE`, "RENAMENX p1 p2", "SET p2 v", "DEL d1"]),
+        3,
+      ) || "TYPE p0",
     () => pick([`TS.GET ${anyKey()} ${maybe("LATEST")}`, `TS.INFO ${anyKey()} ${maybe("DEBUG")}`]),
     () => `TS.RANGE ${anyKey()} ${range(false)}`,
     () => `TS.RANGE ${anyKey()} ${range(false)}`,
     () => `TS.REVRANGE ${anyKey()} ${range(true)}`,
-    () => pick([`TS.QUERYINDEX ${pick(conditions)} ${pick(conditions)}`, `TS.MGET ${maybe("LATEST")} ${shown()} ${filter()}`]),
+    () =>
+      pick([
+        `TS.QUERYINDEX ${pick(conditions)} ${pick(conditions)}`,
+        `TS.MGET ${maybe("LATEST")} ${shown()} ${filter()}`,
+      ]),
     () => pick([`TS.MRANGE ${range(false)}`, `TS.MREVRANGE ${range(true)}`]) + ` ${shown()} ${filter()}`,
     () =>
       `TS.${pick(["MRANGE", "MREVRANGE"])} ${range(false, pick(exact))} ${shown()} FILTER a=(1,2) e= GROUPBY ${pick(["a", "b"])} REDUCE ${pick(plain)}`,
@@ -57,9 +90,14 @@ export function seriesRound(random, count) {
     ...["s0", "s1"].map((key) => `TS.CREATE ${key} ${sizes()} DUPLICATE_POLICY ${policy()} ${labels()}`),
     ...[0, 1, 2, 3].map((at) => `TS.CREATE d${at} ${sizes()} ${labels()} e 1`),
     ...[0, 1, 2, 3].map(
-      (at) => `TS.CREATERULE s${at >> 1} d${at} AGGREGATION ${at === 3 ? "twa" : pick(plain.filter((name) => name !== "countnan"))} ${pick([10, 25, 60])} ${maybe("7")}`,
+      (at) =>
+        `TS.CREATERULE s${at >> 1} d${at} AGGREGATION ${at === 3 ? "twa" : pick(plain.filter((name) => name !== "countnan"))} ${pick([10, 25, 60])} ${maybe("7")}`,
     ),
-    ...["TS.CREATERULE d0 d1 AGGREGATION sum 5", "TS.CREATERULE s0 s1 AGGREGATION sum 5", "TS.DELETERULE s0 d2"],
+    ...[
+      "TS.CREATERULE d0 d1 AGGREGATION sum 5",
+      "TS.CREATERULE s0 s1 AGGREGATION sum 5",
+      "TS.DELETERULE s0 d2",
+    ],
     ...["TS.CREATERULE s0 d2 AGGREGATION sum 5", "RENAME s0 moved", "TS.INFO d0", "RENAME moved s0"],
   ];
   const lines = [...setup, ...Array.from({ length: count }, () => pick(makers)())];

@@ -217,7 +217,12 @@ test("a Bloom filter of many chunks is copied while it scales, also beyond the t
 test("a time series and the destination of its rule are copied while they change", () => {
   const migration = new Migration(4);
   const run = (line) => migration.run(migration.source, line);
-  for (const line of ["TS.CREATE Ks CHUNK_SIZE 48 LABELS a b", "TS.CREATE Kd", "TS.CREATERULE Ks Kd AGGREGATION avg 50"]) run(line);
+  for (const line of [
+    "TS.CREATE Ks CHUNK_SIZE 48 LABELS a b",
+    "TS.CREATE Kd",
+    "TS.CREATERULE Ks Kd AGGREGATION avg 50",
+  ])
+    run(line);
   let time = 0;
   const add = () => run(`TS.MADD Ks ${(time += 3)} ${time / 7} Ks ${time - 1} 1`);
   while (time < 300) add();

@@ -7,44 +7,57 @@ import { MoveMaker } from "../shards/move-maker.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
 
-test.each(["standalone", "redirect"])("rules and queries by label work on two shards in follower-mode %s", (mode) => {
-  const whole = new VirtualWorld({ seed: 1, machines: 0 });
-  const settings = { "follower-mode": mode };
-  const shards = ["a", "b"].map((prefix, seed) => new VirtualWorld({ seed, machines: 1, within: { world: whole, prefix }, settings }));
-  for (const shard of shards) shard.formCluster();
-  const mover = new MoveMaker(shards, new SeededRandom(1), []);
-  const [one, other] = [new Talk(whole, "an1"), new Talk(whole, "bn1")];
-  const text = (talk, ...lines) => JSON.stringify(talk.ask(...lines));
-  for (const tag of ["a", "b"])
-    one.ask(`TS.CREATE {${tag}}s LABELS k v`, `TS.CREATE {${tag}}d`, `TS.CREATERULE {${tag}}s {${tag}}d AGGREGATION sum 10`, `TS.ADD {${tag}}s 1 21`);
-  one.ask("TS.CREATE {a}far", "TS.CREATE {b}far", "TS.CREATERULE {a}far {b}far AGGREGATION sum 10");
-  const query = "TS.MRANGE - + WITHLABELS FILTER k=v GROUPBY k REDUCE sum";
-  const before = text(one, query);
-  mover.uniteWithFirst();
-  mover.move(shards[0], shards[1], [keySlot("b")]);
-  whole.runUntil("the migration has ended", () => mover.isIdle);
-  whole.run(2000);
-  expect(before).toContain("42");
-  expect([text(one, query), text(other, query)]).toEqual([before, before]);
-  other.ask("TS.ADD {b}s 11 33");
-  expect(text(other, "TS.GET {b}d")).toContain("21");
-  expect(text(one, "TS.ADD {a}far 1 1")).toContain("is not on this shard");
-  expect(text(one, "MULTI", query, "EXEC")).toContain("cannot cover several shards");
-  if (mode === "redirect") return;
+test.each(["standalone", "redirect"])(
+  "rules and queries by label work on two shards in follower-mode %s",
+  (mode) => {
+    const whole = new VirtualWorld({ seed: 1, machines: 0 });
+    const settings = { "follower-mode": mode };
+    const shards = ["a", "b"].map(
+      (prefix, seed) => new VirtualWorld({ seed, machines: 1, within: { world: whole, prefix }, settings }),
+    );
+    for (const shard of shards) shard.formCluster();
+    const mover = new MoveMaker(shards, new SeededRandom(1), []);
+    const [one, other] = [new Talk(whole, "an1"), new Talk(whole, "bn1")];
+    const text = (talk, ...lines) => JSON.stringify(talk.ask(...lines));
+    for (const tag of ["a", "b"])
+      one.ask(
+        `TS.CREATE {${tag}}s LABELS k v`,
+        `TS.CREATE {${tag}}d`,
+        `TS.CREATERULE {${tag}}s {${tag}}d AGGREGATION sum 10`,
+        `TS.ADD {${tag}}s 1 21`,
+      );
+    one.ask("TS.CREATE {a}far", "TS.CREATE {b}far", "TS.CREATERULE {a}far {b}far AGGREGATION sum 10");
+    const query = "TS.MRANGE - + WITHLABELS FILTER k=v GROUPBY k REDUCE sum";
+    const before = text(one, query);
+    mover.uniteWithFirst();
+    mover.move(shards[0], shards[1], [keySlot("b")]);
+    whole.runUntil("the migration has ended", () => mover.isIdle);
+    whole.run(2000);
+    expect(before).toContain("42");
+    expect([text(one, query), text(other, query)]).toEqual([before, before]);
+    other.ask("TS.ADD {b}s 11 33");
+    expect(text(other, "TS.GET {b}d")).toContain("21");
+    expect(text(one, "TS.ADD {a}far 1 1")).toContain("is not on this shard");
+    expect(text(one, "MULTI", query, "EXEC")).toContain("cannot cover several shards");
+    if (mode === "redirect") return;
 
-  one.ask("TS.DELETERULE {a}far {b}far");
-  expect(text(one, "TS.ADD {a}far 1 1")).not.toContain("ERR");
-  expect(text(one, "TS.CREATERULE {a}far {b}far AGGREGATION sum 10")).toContain("CROSSSLOT");
-  expect(text(one, "RENAME {b}s {a}moved")).toContain("CROSSSLOT");
-  one.ask("TS.MADD {a}s 21 1 {b}s 21 44");
-  expect(text(one, "TS.GET {b}d")).toContain("33");
-  // One of the sources travels to the other shard, and its destination has to follow.
-  one.ask("MULTI", "COPY {a}far {b}copy", "TS.ADD {a}s 31 1", "TS.ADD {b}s 31 55", "EXEC");
-  expect([text(one, "TS.GET {a}d"), text(one, "TS.GET {b}d")]).toEqual([expect.stringContaining("20"), expect.stringContaining("44")]);
+    one.ask("TS.DELETERULE {a}far {b}far");
+    expect(text(one, "TS.ADD {a}far 1 1")).not.toContain("ERR");
+    expect(text(one, "TS.CREATERULE {a}far {b}far AGGREGATION sum 10")).toContain("CROSSSLOT");
+    expect(text(one, "RENAME {b}s {a}moved")).toContain("CROSSSLOT");
+    one.ask("TS.MADD {a}s 21 1 {b}s 21 44");
+    expect(text(one, "TS.GET {b}d")).toContain("33");
+    // One of the sources travels to the other shard, and its destination has to follow.
+    one.ask("MULTI", "COPY {a}far {b}copy", "TS.ADD {a}s 31 1", "TS.ADD {b}s 31 55", "EXEC");
+    expect([text(one, "TS.GET {a}d"), text(one, "TS.GET {b}d")]).toEqual([
+      expect.stringContaining("20"),
+      expect.stringContaining("44"),
+    ]);
 
-  one.ask("ACL SETUSER u on nopass +@all ~{a}s");
-  whole.run(2000);
-  one.ask("AUTH u x");
-  for (const line of ["TS.ADD {a}s 32 1", query]) expect(text(one, line)).toContain("NOPERM");
-  expect(text(one, "TS.QUERYINDEX k=v")).toContain("{b}s");
-});
+    one.ask("ACL SETUSER u on nopass +@all ~{a}s");
+    whole.run(2000);
+    one.ask("AUTH u x");
+    for (const line of ["TS.ADD {a}s 32 1", query]) expect(text(one, line)).toContain("NOPERM");
+    expect(text(one, "TS.QUERYINDEX k=v")).toContain("{b}s");
+  },
+);

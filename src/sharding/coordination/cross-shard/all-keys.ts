@@ -150,7 +150,11 @@ function drawKey(results: readonly KeysResult[], { random, requester }: Session)
   return bulkReply(drawn.find(({ count }) => (left -= count) < 0)!.names[0]!);
 }
 
-function mergeTexts(results: readonly KeysResult[], { commands, requester }: Session, call: InnerCall): string {
+function mergeTexts(
+  results: readonly KeysResult[],
+  { commands, requester }: Session,
+  call: InnerCall,
+): string {
   const reply = new ReplyBuffer();
   reply.protocol = requester.reply.protocol;
   const texts = results.flatMap(({ names }) => names);

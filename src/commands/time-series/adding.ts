@@ -129,7 +129,8 @@ function addOne(context: DataContext, args: Arguments): void {
   const compactions =
     series.rules.length === 0 ? noCompactions : compactionsOf(context, "ts.add", asString(key), series);
   const effect = effects.isOn ? args.map(asString).with(2, String(time)) : null;
-  if (compactions === noCompactions && policy !== "last" && effect === null && series.isAfterLast(time)) {
+  const isPlain = compactions === noCompactions && effect === null && series.isAfterLast(time);
+  if (isPlain && !series.ignores(time, value, policy)) {
     series.put(time, value, policy);
     reply.integer(time);
   } else {

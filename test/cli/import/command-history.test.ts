@@ -82,9 +82,9 @@ describe("CommandHistory", () => {
   });
 
   test("notes what vlot does not have, and what did not work", () => {
-    const { history } = after("TS.ADD a 1 1", "TS.ADD b 1 1", "SET s x", "RPUSH s 1", "CONFIG SET a b");
+    const { history } = after("VADD a 1 1", "VADD b 1 1", "SET s x", "RPUSH s 1", "CONFIG SET a b");
     expect([...history.missing]).toEqual([
-      ["TS.ADD", 2],
+      ["VADD", 2],
       ["RPUSH (WRONGTYPE Operation against a key holding the wrong kind of value)", 1],
       ["CONFIG", 1],
     ]);

@@ -83,7 +83,7 @@ scenario(
   async (place) => {
     const path = fileOf(place, "vlot.conf", [
       guarded,
-      "user ann on >a ~app:* +@all +ts.get",
+      "user ann on >a ~app:* +@all +vsim",
       'rename-command FLUSHALL ""',
     ]);
     const [port = 0, secondPort = 0] = freePorts(2);

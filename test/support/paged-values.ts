@@ -15,15 +15,8 @@ export const pagedWrites = [
   ["XGROUP", "CREATE", "stream", "group", "0"],
   ["XREADGROUP", "GROUP", "group", "consumer", "COUNT", "200", "STREAMS", "stream", ">"],
   ["BF.INSERT", "bloom", "CAPACITY", "40000", "ITEMS", ...names],
-  ["CF.INSERT", "cuckoo", "CAPACITY", "40000", "ITEMS", ...names],
   ["TS.CREATE", "series", "LABELS", "a", "b"],
   ["TS.MADD", ...Array.from({ length: 5000 }, (_, at) => ["series", `${2 * at}`, `${at / 7}`]).flat()],
-  ["CMS.INITBYDIM", "cms", "3000", "3"],
-  ["CMS.INCRBY", "cms", ...names.flatMap((name) => [name, "2"])],
-  ["TOPK.RESERVE", "topk", "400", "1000", "3", "1"],
-  ["TOPK.ADD", "topk", ...names],
-  ["TDIGEST.CREATE", "tdigest", "COMPRESSION", "300"],
-  ["TDIGEST.ADD", "tdigest", ...names.map((_, at) => String(at))],
   ["SETRANGE", "bitmap", "50000", "bits"],
   ["JSON.SET", "json", "$", JSON.stringify(names)],
   ["FT.SUGADD", "suggestions", names[0], "1"],
@@ -49,11 +42,7 @@ export const pagedCalls = [
   ["XPENDING", "stream", "group"],
   ["XACK", "stream", "group", "100-1", "300-1"],
   ["BF.MEXISTS", "bloom", names[9], "other"],
-  ["CF.DEL", "cuckoo", names[9]],
   ["TS.ADD", "series", "2001", "1", "ON_DUPLICATE", "SUM"],
-  ["CMS.INCRBY", "cms", names[9], "1"],
-  ["TOPK.INCRBY", "topk", names[9], "5", "other", "7"],
-  ["TDIGEST.QUANTILE", "tdigest", "0.3"],
   ["GETRANGE", "bitmap", "49999", "50010"],
   ["JSON.GET", "json", "$[599]"],
   ["FT.SUGGET", "suggestions", "name"],
@@ -61,4 +50,23 @@ export const pagedCalls = [
   ["PEXPIRETIME", "string:19"],
   ["HGETALL", "small:4"],
   ...["list", "set", "zset", "hash", "expiring"].map((key) => ["DEBUG", "DIGEST-VALUE", key]),
+];
+
+/** The same for the probabilistic types of feature level 16. */
+export const sketchWrites = [
+  ["CF.INSERT", "cuckoo", "CAPACITY", "40000", "ITEMS", ...names],
+  ["CMS.INITBYDIM", "cms", "3000", "3"],
+  ["CMS.INCRBY", "cms", ...names.flatMap((name) => [name, "2"])],
+  ["TOPK.RESERVE", "topk", "400", "1000", "3", "1"],
+  ["TOPK.ADD", "topk", ...names],
+  ["TDIGEST.CREATE", "tdigest", "COMPRESSION", "300"],
+  ["TDIGEST.ADD", "tdigest", ...names.map((_, at) => String(at))],
+];
+
+export const sketchCalls = [
+  ["CF.DEL", "cuckoo", names[9]],
+  ["CMS.INCRBY", "cms", names[9], "1"],
+  ["TOPK.INCRBY", "topk", names[9], "5", "other", "7"],
+  ["TDIGEST.QUANTILE", "tdigest", "0.3"],
+  ...["cuckoo", "cms", "topk", "tdigest"].map((key) => ["DUMP", key]),
 ];

@@ -1,10 +1,14 @@
-// Arguments for the commands on Bloom filters and suggestion dictionaries, which no redis-server here has.
+// Arguments for the commands on probabilistic types and suggestion dictionaries, which no redis-server here has.
 
 import type { SeededRandom } from "../../../src/base/random.ts";
 import type { CommandGroup } from "../../../src/engine/command.ts";
 
 const rates = ["0.01", "0.1", "0.5", "1e-9", "1e-322"];
 const texts = ["a", "ab", "Ab", "abc", "b", "\xc3\xa9", "\xc3\x89a", "\xc3\xa8", "\xff", "a\0b", "m1", "m12"];
+
+const sizes = ["1", "2", "7"];
+const shares = ["0.01", "0.5", "0.9"];
+const keysOf = (prefix: string): string[] => [`${prefix}1`, `${prefix}2`];
 
 /** By group and argument. Capacities are small, so that filters scale. */
 const choices: Readonly<Partial<Record<CommandGroup, Readonly<Record<string, readonly string[]>>>>> = {
@@ -16,6 +20,33 @@ const choices: Readonly<Partial<Record<CommandGroup, Readonly<Record<string, rea
     error_rate: rates,
     iterator: ["0", "1", "2", "4", "9", "17"],
     item: Array.from({ length: 300 }, (_, at) => `item${at}`),
+  },
+  cf: {
+    key: keysOf("cf"),
+    capacity: ["4", "16", "40"],
+    bucketsize: ["1", "2"],
+    expansion: ["0", "1", "2"],
+    item: texts,
+  },
+  cms: {
+    ...{ key: keysOf("cms"), source: keysOf("cms"), destination: keysOf("cms") },
+    ...{ width: ["7"], depth: ["2"], error: shares, probability: shares, increment: sizes, weight: sizes },
+  },
+  topk: {
+    key: keysOf("topk"),
+    topk: sizes,
+    width: sizes,
+    depth: sizes,
+    decay: shares,
+    increment: sizes,
+    item: texts,
+  },
+  tdigest: {
+    key: keysOf("td"),
+    source: keysOf("td"),
+    destination: keysOf("td"),
+    compression: sizes,
+    quantile: shares,
   },
   suggestion: { key: ["sug1", "sug2"], string: texts, prefix: texts, max: ["1", "3", "100"] },
 };

@@ -10,27 +10,25 @@ import { foundedNode } from "../../support/founded-node.ts";
 import { releasedCommits } from "../../support/history.ts";
 import { long } from "../../support/long-tests.ts";
 import { checkMixed, inBatches, tierFigure, writeMixed } from "../../support/mixed-values.ts";
-import { pagedCalls, pagedWrites } from "../../support/paged-values.ts";
+import { pagedCalls, pagedWrites, sketchCalls, sketchWrites } from "../../support/paged-values.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { scenarioFrom } from "../../support/upgrade-scenario.ts";
 
-/** The directory of a node with `pagedWrites` in a checkpoint of format 2. It is written if it is missing, and never again. */
-const storedPath = join(import.meta.dir, "../../recorded/checkpoint-2.json.zst");
 const tier = ["--tier-memory", "16kb"];
 
-async function filledNode(place, prefix, flags, nodeCount = 1) {
+async function filledNode(place, prefix, flags, { nodeCount = 1, writes = pagedWrites } = {}) {
   const node = await (await Cluster.form(place, nodeCount, { flags, prefix })).leader();
   const client = await node.connect();
-  await client.askAll(pagedWrites);
+  await client.askAll(writes);
   await until("a snapshot", async () => (await client.ask("SAVE")) === "OK");
   return node;
 }
 
-async function answersOf(node) {
+async function answersOf(node, calls = pagedCalls) {
   await until("its data", async () => (await node.field("state")) === "up");
-  return (await node.connect()).askAll(pagedCalls);
+  return (await node.connect()).askAll(calls);
 }
 
 function filesBelow(directory) {
@@ -41,38 +39,46 @@ function filesBelow(directory) {
 scenario(
   "values of every type work after a start from a new checkpoint, and from a stored one",
   60,
-  async (place) => {
-    const expected = await answersOf(await filledNode(place, "plain", []));
-    expect(expected.filter((answer) => answer instanceof Error)).toEqual([]);
-    const node = await filledNode(place, "tiered", tier);
-    expect(node.log).toContain("the checkpoint at index");
-    await node.kill();
-    if (!existsSync(storedPath)) {
-      const files = filesBelow(`${node.directory}/node`).map((name) => [
-        name,
-        readFileSync(`${node.directory}/node/${name}`, "latin1"),
-      ]);
-      writeFileSync(storedPath, Bun.zstdCompressSync(JSON.stringify(files), { level: 19 }));
-    }
-    await node.start();
-    expect(await answersOf(node)).toEqual(expected);
-
-    const [stored] = (await Cluster.start(place, 1, { flags: tier, prefix: "stored" })).nodes;
-    await stored.kill();
-    for (const [name, text] of JSON.parse(Bun.zstdDecompressSync(readFileSync(storedPath)).toString())) {
-      mkdirSync(dirname(`${stored.directory}/node/${name}`), { recursive: true });
-      writeFileSync(`${stored.directory}/node/${name}`, text, "latin1");
-    }
-    await stored.start();
-    expect(await answersOf(stored)).toEqual(expected);
-  },
+  (place) => startsFromCheckpoints(place, "checkpoint-2", pagedWrites, pagedCalls),
 );
+
+long(scenario)("so do cuckoo filters, count-min sketches, Top-K sketches and t-digests", 60, (place) =>
+  startsFromCheckpoints(place, "checkpoint-2-sketches", sketchWrites, sketchCalls),
+);
+
+/** The file `storedName` has the directory of a node with `writes` in a checkpoint of format 2. It is written if it is missing, and never again. */
+async function startsFromCheckpoints(place, storedName, writes, calls) {
+  const storedPath = join(import.meta.dir, `../../recorded/${storedName}.json.zst`);
+  const expected = await answersOf(await filledNode(place, "plain", [], { writes }), calls);
+  expect(expected.filter((answer) => answer instanceof Error)).toEqual([]);
+  const node = await filledNode(place, "tiered", tier, { writes });
+  expect(node.log).toContain("the checkpoint at index");
+  await node.kill();
+  if (!existsSync(storedPath)) {
+    const files = filesBelow(`${node.directory}/node`).map((name) => [
+      name,
+      readFileSync(`${node.directory}/node/${name}`, "latin1"),
+    ]);
+    writeFileSync(storedPath, Bun.zstdCompressSync(JSON.stringify(files), { level: 19 }));
+  }
+  await node.start();
+  expect(await answersOf(node, calls)).toEqual(expected);
+
+  const [stored] = (await Cluster.start(place, 1, { flags: tier, prefix: "stored" })).nodes;
+  await stored.kill();
+  for (const [name, text] of JSON.parse(Bun.zstdDecompressSync(readFileSync(storedPath)).toString())) {
+    mkdirSync(dirname(`${stored.directory}/node/${name}`), { recursive: true });
+    writeFileSync(`${stored.directory}/node/${name}`, text, "latin1");
+  }
+  await stored.start();
+  expect(await answersOf(stored, calls)).toEqual(expected);
+}
 
 long(scenario)(
   "backup, check, restore and recover read a checkpoint, and check names a corrupt key",
   60,
   async (place) => {
-    const node = await filledNode(place, "", tier, 2);
+    const node = await filledNode(place, "", tier, { nodeCount: 2 });
     const digest = await node.ask("DEBUG", "DIGEST");
     expect((await runVlot(place, ["backup", node.address, "all.vlot"])).status).toBe(0);
     const restored = await foundedNode(place, "restored", ["restore", "all.vlot"]);

@@ -75,6 +75,14 @@ function defineTests(redis) {
   });
 }
 
+/** Redis sometimes prints other last digits of the same double (src/base/numbers/format-double.ts). All its bits are still compared. */
+function withShortestDigits(reply) {
+  return reply.replaceAll(
+    /(?:\$\d+\r\n|(,))(-?\d+\.\d+(?:e[+-]\d+)?)\r\n/g,
+    (_, type = "$", digits) => `${type}${Number(digits)}\r\n`,
+  );
+}
+
 class Pair {
   #vlot = new InProcessTarget();
   #redis;
@@ -90,7 +98,11 @@ class Pair {
 
   async compare(args) {
     const [ours, theirs] = await this.ask(args);
-    if (ours !== theirs) expect({ args, reply: ours }).toEqual({ args, reply: theirs });
+    const shown = (reply) => ({
+      args,
+      reply: args[0].startsWith("TDIGEST") ? withShortestDigits(reply) : reply,
+    });
+    if (ours !== theirs) expect(shown(ours)).toEqual(shown(theirs));
     return ours;
   }
 

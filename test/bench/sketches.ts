@@ -68,10 +68,9 @@ await remove(place);
 
 const medians = (name) => figures.map((sides) => sides.map((runs) => median(runs.map((run) => run[name]))));
 const [rates, times] = [medians("rate"), medians("cpuUs")];
-const rows = works.map((work, at) => [
-  work,
-  ...[rates[at][0] / rates[at][1], ...rates[at], ...times[at]].map((each) => digits(each)),
-]);
+const rows = works.map((work, at) =>
+  [work].concat([rates[at][0] / rates[at][1], ...rates[at], ...times[at]].map((each) => digits(each))),
+);
 console.log(table(["command", "ratio", "vlot /s", "Redis /s", "vlot, us of CPU", "Redis, us of CPU"], rows));
 process.exit(works[0].startsWith("CF.ADD") && !(rates[0][0] / rates[0][1] >= ratioMin) ? 1 : 0);
 

@@ -174,6 +174,16 @@ test.each([
   expect(nodes.every((number, at) => at % 2 === 0 || number === nodes[at - 1] + 1)).toBe(true);
 });
 
+test("the largest t-digest is compressed within the budget, also in a bad order", () => {
+  const h = new CommandHarness();
+  h.run("TDIGEST.CREATE k COMPRESSION 100000");
+  valueOf(h, "k").addAll(
+    Array.from({ length: 600_009 }, (_, at) => Math.min(at, 600_000 - at)),
+    new Budget(),
+  );
+  expect(h.run("TDIGEST.ADD k 1")).toBe("OK");
+});
+
 test("reading a t-digest does not change it, and one observation or extreme ones have estimates", () => {
   const h = new CommandHarness();
   const read = (line) => h.run(line).replace("1) ", "");

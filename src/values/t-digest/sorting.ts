@@ -7,7 +7,8 @@ import { depthOf } from "../../base/step-costs.ts";
 
 /** Enough for any order of the nodes at the default compression. */
 const freeComparisons = 200_000;
-const comparisonsPerLevelMax = 6;
+/** Random nodes need 1.4. With more, the worst order at the highest compression would exceed the budget of a command. */
+const comparisonsPerLevelMax = 3;
 const stepsPerComparison = 1;
 const stepsPerPivot = 4;
 /** For each node and level of the stable sort. */

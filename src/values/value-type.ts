@@ -64,6 +64,8 @@ export type Dump = (value: Value, level: number) => string | null;
 export interface CollectionCosts<Typed> {
   /** COPY, for the parts that are objects of their own. Bytes are charged alike for all types. */
   copyObjects?(value: Typed): number;
+  /** RENAME and MOVE, for a type with labels or links. */
+  rename?(value: Typed): number;
   /** DUMP, without the bytes of the payload. */
   dump(value: Typed): number;
   restore(value: Typed): number;

@@ -69,7 +69,7 @@ await remove(place);
 
 const medians = (name) => figures.map((sides) => sides.map((runs) => median(runs.map((run) => run[name]))));
 const [rates, times] = [medians("rate"), medians("cpuUs")];
-const rows = works.map(({ line }, at) => [
+const rows = Array.from(works, ({ line }, at) => [
   line,
   ...[rates[at][0] / rates[at][1], ...rates[at], ...times[at]].map((each) => digits(each)),
 ]);

@@ -128,6 +128,12 @@ test("the index of labels follows expiry, a swap and a rollback", () => {
   expect(h.run("TS.QUERYINDEX a=b")).toBe("(empty array)");
 });
 
+test("an average is finite when the sum is not", () => {
+  const h = new CommandHarness();
+  for (const time of [1, 2, 3]) h.run(`TS.ADD k ${time} ${Number.MAX_VALUE}`);
+  expect(h.run("TS.RANGE k - + AGGREGATION avg 5")).toContain("1.7976931348623157E308");
+});
+
 test("a command beyond a limit gets an error, and changes nothing", () => {
   const h = new CommandHarness();
   h.run("TS.ADD k 0 1");

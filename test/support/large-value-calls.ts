@@ -114,7 +114,7 @@ const callsByType = {
       ...Array.from({ length: 30 }, () => [key, below(2000), below(99) / 7]).flat(),
     ],
     (key, { below }) => ["TS.DEL", key, 100 * below(9), 100 * below(9)],
-    () => ["TS.MRANGE", "-", "+", "AGGREGATION", "avg", 50, "FILTER", "a=b"],
+    (key) => ["TS.RANGE", key, "-", "+", "AGGREGATION", "avg", 50],
   ],
   countMin: [
     (key) => ["CMS.INITBYDIM", key, 300, 3],

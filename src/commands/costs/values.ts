@@ -1,4 +1,4 @@
-// The work of commands on whole values and databases, whatever the type. Deleting and renaming take constant time.
+// The work of commands on whole values and databases, whatever the type. Deleting takes constant time.
 
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { globCost, globSteps } from "./glob.ts";
@@ -13,6 +13,15 @@ const expansionMax = 88;
 
 /** A key is created or removed, or its expiry time changed. */
 export const changesKeys = plainWith({ perCall: 60, perArgument: 15 });
+
+/** RENAME and MOVE, which take constant time unless the value's type says otherwise. */
+export const renamesKey = plainWith({
+  ...changesKeys,
+  before(call) {
+    const type = call.db.peek(call.args[1]!, true)?.type ?? "string";
+    return type === "string" ? 0 : (collectionTypes[type].costs.rename?.(call.collectionAt(1)!) ?? 0);
+  },
+});
 
 /** FLUSHDB and FLUSHALL, which set up empty databases. */
 export const emptiesDatabase = plainWith({ perCall: stepsPerEmptyDatabase });

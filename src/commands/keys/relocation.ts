@@ -10,7 +10,7 @@ import { errors } from "../../resp/errors.ts";
 import { type Command, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { readDatabaseIndex } from "../database-index.ts";
-import { changesKeys, copiesValue } from "../costs/values.ts";
+import { copiesValue, renamesKey } from "../costs/values.ts";
 import { commandFamily } from "../family.ts";
 import { renameLinks } from "../../engine/slots/linked-keys.ts";
 
@@ -20,7 +20,7 @@ const renamings = commandFamily(
     group: "generic",
     complexity: "O(log N) with N keys in the database",
     effects: "as-called",
-    work: changesKeys,
+    work: renamesKey,
     syntax: "key newkey:key",
     stores: "move",
   },
@@ -106,7 +106,7 @@ const move = dataCommand({
   complexity: "O(log N) with N keys in the database",
   flags: ["write", "fast"],
   effects: "as-called",
-  work: changesKeys,
+  work: renamesKey,
   targetDatabase: (args) => Number(args[2]),
   keys: ["RW access update"],
   syntax: "key db:int",

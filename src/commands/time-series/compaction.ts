@@ -79,7 +79,9 @@ export function drawForChange(
   time: number,
   backlog: Backlog,
 ): void {
-  budget.spend(rewriteSteps(series.chunks.chunkFor(time).count + backlog.source));
+  // The latest sample is replaced in place.
+  const isLatest = backlog.source === 0 && time === series.lastTime;
+  budget.spend(isLatest ? stepsPerChunk : rewriteSteps(series.chunks.chunkFor(time).count + backlog.source));
   for (const { destination, rule } of compactions) {
     const start = rule.startOf(time);
     const stored = destination?.chunks.chunkFor(start).count ?? 0;

@@ -45,7 +45,7 @@ export function matchingKeys(
   });
   const { all, count, name } = counted.reduce((best, each) => (each.count < best.count ? each : best));
   budget.spend(count * (6 * lookup + 4 * depthOf(count)));
-  const candidates = [...new Set(all.flatMap((value) => [...index.keysWith(name, value)]))];
+  const candidates = [...new Set(all.flatMap((value) => Array.from(index.keysWith(name, value))))];
   // The order of the candidates differs between nodes, so all their work is drawn at once.
   budget.spend(conditions.length * candidates.reduce((sum, key) => sum + 2 * index.labelsOf(key).length, 0));
   const isCovered = (key: string): boolean => coversSlot?.(slotOfKey(keyspace.pins, dbIndex, key)) ?? true;

@@ -158,6 +158,7 @@ function deleteSamples(context: DataContext, args: readonly string[]): void {
     for (const _ of compaction.destination?.chunks.between(first, last) ?? []) budget.spend(stepsPerChunk);
   }
   for (const _ of series.chunks.between(first, last)) budget.spend(stepsPerChunk);
+  if (last >= latest) drawForChange(budget, { compactions: [], series }, latest + 1, noBacklog);
   const count = series.deleteRange(first, last);
   if (count > 0) {
     effects.add(dbIndex, args);

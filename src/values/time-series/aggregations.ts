@@ -61,9 +61,7 @@ const addToMean: Adder = (state, samples, from, to) => {
     if (state[2] === 0 && Number.isFinite(state[0]! + value)) state[0]! += value;
     else {
       const mean = state[2] === 0 ? state[0]! / Math.max(1, count - 1) : state[0]!;
-      state[0] = Number.isFinite(mean + value / count - mean / count)
-        ? mean + (value / count - mean / count)
-        : mean / count + value;
+      state[0] = Number.isFinite(mean) ? mean + (value / count - mean / count) : mean + value;
       state[2] = 1;
     }
   }

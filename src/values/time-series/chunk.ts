@@ -82,6 +82,7 @@ export class Chunk {
     copy.firstHigh = this.firstHigh;
     copy.firstLow = this.firstLow;
     copy.end.copyFrom(this.end);
+    copy.#beforeLast = this.#beforeLast && new Coder().copyFrom(this.#beforeLast);
     return copy;
   }
 

@@ -1,7 +1,7 @@
 // The time series type's record in the table of value types.
 
 import { formatDouble } from "../../base/numbers/format-double.ts";
-import { copiedByte } from "../../base/step-costs.ts";
+import { copiedByte, scannedByte } from "../../base/step-costs.ts";
 import { timeSeriesLevel } from "../../base/version.ts";
 import type { Args } from "../command-text.ts";
 import { moduleValueFacts } from "../module-value.ts";
@@ -11,6 +11,7 @@ import { writeRdbSeries } from "./rdb-writer.ts";
 import { Samples } from "./samples.ts";
 import { readSeries, readSeriesTables, seriesLayout } from "./snapshot-reader.ts";
 import type { TimeSeries } from "./time-series.ts";
+import { rulesMax } from "./rule.ts";
 
 const snapshotForm = 60;
 const stepsPerDumpedPart = 200;
@@ -36,6 +37,7 @@ export const timeSeriesType: CollectionRecord<TimeSeries> = {
   },
   costs: {
     copyObjects: ({ labels, rules }) => (labels.length + rules.length) * stepsPerDumpedPart,
+    rename: renameSteps,
     dump: dumpSteps,
     restore: (series) => dumpSteps(series) + 2 * series.size,
   },
@@ -56,6 +58,13 @@ export const timeSeriesType: CollectionRecord<TimeSeries> = {
   },
   elementCommands: rebuildingCommands,
 };
+
+/** The labels are indexed again, and a source's rules are searched for the name. */
+function renameSteps({ labels, rules, source }: TimeSeries): number {
+  const labelBytes = labels.reduce((sum, [name, value]) => sum + name.length + value.length, 0);
+  const linkSteps = rules.length * stepsPerDumpedPart + (source === null ? 0 : 4 * rulesMax);
+  return labels.length * stepsPerDumpedPart + labelBytes * scannedByte + linkSteps;
+}
 
 function dumpSteps({ chunks, dataBytes, labels, rules, settings, size }: TimeSeries): number {
   return (

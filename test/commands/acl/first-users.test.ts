@@ -50,13 +50,13 @@ test("the user default as servers write him down is none that anybody has define
 
 test("rules about what vlot has not are left out, and told of", () => {
   const users = usersOf([
-    "user ann on nopass ~* +@read +cl.add -@array (+ts.get +get ~a) (+set ~b +ts.info)",
+    "user ann on nopass ~* +@read +cl.add -@array (+graph.get +get ~a) (+set ~b +graph.info)",
   ]);
   expect(listed(users)).toEqual([
     "ann on nopass sanitize-payload ~* resetchannels -@all +@read (~a resetchannels -@all +get) (~b resetchannels -@all +set)",
   ]);
   expect(users.notes).toEqual([
-    "The rules +cl.add -@array +ts.get +ts.info of user 'ann' have no effect: vlot has no such commands",
+    "The rules +cl.add -@array +graph.get +graph.info of user 'ann' have no effect: vlot has no such commands",
   ]);
 });
 
@@ -83,7 +83,7 @@ test("a name that no server knows is a mistake, for it could mean to close somet
 });
 
 test("a renamed command is closed to all who could use it, and default keeps the password of each node", () => {
-  const lines = ["rename-command flushall ", "rename-command config secret", "rename-command ts.get "];
+  const lines = ["rename-command flushall ", "rename-command config secret", "rename-command graph.get "];
   const users = usersOf([
     ...lines,
     "user ann on nopass ~* +@all",

@@ -165,8 +165,9 @@ const filters = `
   BF.SCANDUMP filter:chain 0 | BF.SCANDUMP filter 1 | BF.LOADCHUNK filter 9 abcdefgh
   COPY filter:chain new REPLACE | DUMP filter | DUMP filter:chain | RESTORE new 0 <dump:filter> REPLACE | RESTORE new 0 <dump:filter:chain> REPLACE
   DEL new; TS.CREATE new LABELS a b | DEL new; TS.ADD new 1 1 | TS.ADD series 7 1 | TS.MADD series 7 1 series 9 2 | TS.ALTER series LABELS a b
-  TS.INCRBY series 1 TIMESTAMP 99999999 | TS.DECRBY series 1 TIMESTAMP 99999999 | TS.DEL series 7 7; TS.ADD series 7 1 | TS.GET series | TS.INFO series DEBUG
-  TS.CREATERULE series series:other AGGREGATION avg 10; TS.DELETERULE series series:other | TS.RANGE series - + | TS.REVRANGE series - + AGGREGATION avg 1000
+  TS.INCRBY series 1 TIMESTAMP 99999999 | TS.DECRBY series 1 TIMESTAMP 99999999 | TS.ADD series 7 1; TS.DEL series 7 7 | RENAME series new; RENAME new series | TS.GET series | TS.INFO series DEBUG
+  TS.CREATERULE series series:other AGGREGATION avg 10; TS.DELETERULE series series:other
+  TS.CREATERULE series series:other AGGREGATION avg 10; TS.DELETERULE series series:other; ! TS.CREATERULE series series AGGREGATION avg 10 | TS.RANGE series - + | TS.REVRANGE series - + AGGREGATION avg 1000
   TS.QUERYINDEX a=b | TS.MGET FILTER a=b | TS.MRANGE - + FILTER a=b GROUPBY a REDUCE sum | TS.MREVRANGE - + FILTER a=b | DUMP series | RESTORE new 0 <dump:series> REPLACE
   CF.ADD cuckoo a; CF.DEL cuckoo a | CF.DEL cuckoo a; CF.ADD cuckoo a | CF.ADDNX cuckoo <bytes> | DEL new; CF.INSERT new CAPACITY 100000 ITEMS <members> | CF.INSERTNX cuckoo ITEMS <members>
   DEL new; CF.RESERVE new 100 | CF.EXISTS cuckoo:chain a | CF.MEXISTS cuckoo <members> | CF.COUNT cuckoo:chain a | CF.INFO cuckoo | CF.DEBUG cuckoo

@@ -347,6 +347,13 @@ export const preludes = {
       "ts.create",
     ].map((command) => [command, { calls: () => [["FLUSHDB"]] }]),
   ),
+  "ts.createrule": { calls: () => [["TS.CREATE", "new"]] },
+  "ts.deleterule": {
+    calls: () => [
+      ["TS.CREATE", "new"],
+      ["TS.CREATERULE", "key", "new", "AGGREGATION", "avg", "5"],
+    ],
+  },
   restore: dump,
   "restore-asking": dump,
   "function|restore": {

@@ -7,6 +7,8 @@ import { MoveMaker } from "../shards/move-maker.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
 
+const text = (talk, ...lines) => JSON.stringify(talk.ask(...lines));
+
 test.each(["standalone", "redirect"])(
   "rules and queries by label work on two shards in follower-mode %s",
   (mode) => {
@@ -18,7 +20,6 @@ test.each(["standalone", "redirect"])(
     for (const shard of shards) shard.formCluster();
     const mover = new MoveMaker(shards, new SeededRandom(1), []);
     const [one, other] = [new Talk(whole, "an1"), new Talk(whole, "bn1")];
-    const text = (talk, ...lines) => JSON.stringify(talk.ask(...lines));
     for (const tag of ["a", "b"])
       one.ask(
         `TS.CREATE {${tag}}s LABELS k v`,

@@ -128,7 +128,7 @@ async function tokensOf(client) {
 withRedis(
   "on three shards without pins",
   () => {
-    scenario("BullMQ flows", 200, comparing(flows));
+    long(scenario)("BullMQ flows", 200, comparing(flows));
     if (Bun.which("sidekiq") !== null) {
       const worker = ["sidekiq", "-r", "./sidekiq_jobs.rb", "-q", "critical", "-q", "default"];
       long(scenario)("Sidekiq", 200, comparing(jobs(worker, ["ruby", "sidekiq_jobs.rb"])));

@@ -1,7 +1,8 @@
-// Frequent commands allocate nothing, on the leader or on a follower. What is left is for each run and each entry.
+// Frequent commands allocate nothing, on the leader or on a follower. What is left is for each chunk and each entry.
 
 import { expect, test } from "bun:test";
 import { join } from "node:path";
+import { sized } from "../../support/long-tests.ts";
 
 /** Objects of one type for each command. */
 const limit = 0.25;
@@ -16,6 +17,6 @@ test("pipelined commands on small values allocate no object each, on three nodes
   expect(stderr.toString()).toBe("");
   const { BITCOUNT: withStrings, ...perCommand } = JSON.parse(stdout.toString());
   expect(withStrings).toBeGreaterThanOrEqual(1);
-  expect(Object.keys(perCommand)).toHaveLength(18);
+  expect(Object.keys(perCommand)).toHaveLength(sized({ quick: 7, long: 18 }));
   expect(Object.entries(perCommand).filter(([, count]) => count >= limit)).toEqual([]);
 }, 180_000);

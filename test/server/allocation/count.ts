@@ -4,6 +4,7 @@
 import { connectDirectly } from "../../sim/world/direct-connection.ts";
 import { heapStats } from "bun:jsc";
 import { encodeRequests } from "../../../src/resp/request-encoder.ts";
+import { sized } from "../../support/long-tests.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
 
 /** A follower forwards at most 256 commands of a client at a time. */
@@ -44,6 +45,20 @@ const loads = {
   BITCOUNT: (n) => [["BITCOUNT", `c:${n}`]],
 };
 
+const names = sized({
+  quick: [
+    "SET",
+    "INCR",
+    "GET on a follower",
+    "SET by a restricted user on a follower",
+    "SET and DEL",
+    "EXPIRE",
+    "HSET beside an index",
+    "BITCOUNT",
+  ],
+  long: Object.keys(loads),
+});
+
 const settings = { "log-max-file-size": "4gb", "follower-mode": "proxy", "slowlog-log-slower-than": "-1" };
 const world = new VirtualWorld({ seed: 1, machines: 3, isWatched: false, settings });
 world.formCluster();
@@ -51,7 +66,8 @@ world.formCluster();
 call(connect(world.leader.process), "ACL SETUSER app on >secret ~other:* ~s:* +@all -@dangerous");
 
 const result = {};
-for (const [name, commandsFor] of Object.entries(loads)) {
+for (const name of names) {
+  const commandsFor = loads[name];
   const machine = name.endsWith("follower")
     ? world.machines.find((each) => each !== world.leader)
     : world.leader;

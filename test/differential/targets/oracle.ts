@@ -35,7 +35,7 @@ export function isAfter72(since: string | undefined): boolean {
 
 /** The commands of Redis 7.2 with the options that they have there; not SENTINEL, which only a Sentinel has (../sentinel.test.ts). */
 export const comparableCommands: readonly Command[] = allCommands
-  .filter(({ name, since, group }) => !isAfter72(since) && group !== "sentinel" && name !== "changefeed")
+  .filter((command) => !isAfter72(command.since) && command.group !== "sentinel" && !isOwn(command))
   .filter(({ group }) => !moduleGroups.has(group))
   .map(commandIn72);
 
@@ -62,8 +62,8 @@ function withoutValkeyOptions(command: Command): Command {
   return { ...command, arguments: command.arguments.filter(({ since }) => since?.startsWith("9.") !== true) };
 }
 
-/** One that vlot has added to a command of Redis. */
-function isOwnSubcommand({ group, since }: CommandFacts): boolean {
+/** A command or subcommand that no Redis has, outside the group `raft`. */
+function isOwn({ group, since }: CommandFacts): boolean {
   return since.startsWith("0.") && group !== "raft";
 }
 
@@ -72,7 +72,7 @@ function commandIn72(command: Command): Command {
   return {
     ...command,
     subcommands: command.subcommands
-      .filter((inner) => !isAfter72(inner.since) && !isOwnSubcommand(inner))
+      .filter((inner) => !isAfter72(inner.since) && !isOwn(inner))
       .map(asIn72),
   };
 }

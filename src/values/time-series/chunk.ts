@@ -61,7 +61,11 @@ export class Chunk {
 
   /** A coder at the first sample. */
   start(): Coder {
-    return Object.assign(new Coder(), { time: this.firstTime, high: this.firstHigh, low: this.firstLow });
+    const coder = new Coder();
+    coder.time = this.firstTime;
+    coder.high = this.firstHigh;
+    coder.low = this.firstLow;
+    return coder;
   }
 
   /** Copies the `end.bitCount` bits of a new chunk from `bytes`. */

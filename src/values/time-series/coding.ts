@@ -134,8 +134,14 @@ export function decodeSamples(bytes: Buffer, length: number, coder: Coder, sampl
   bytes.copy(codeBytes, 0, 0, length);
   const words = codeWords;
   const { count, times, valueWords } = samples;
-  let { time, high, low } = coder;
-  let [at, distance, width, shift] = [0, 0, 0, 32];
+  // Destructuring an array here keeps these out of registers.
+  let time = coder.time;
+  let high = coder.high | 0;
+  let low = coder.low | 0;
+  let at = 0;
+  let distance = 0;
+  let width = 0;
+  let shift = 32;
   for (let index = 0; ;) {
     times[index] = time;
     valueWords[2 * index] = low;
@@ -174,15 +180,13 @@ export function decodeSamples(bytes: Buffer, length: number, coder: Coder, sampl
     }
     at += width;
   }
-  Object.assign(coder, {
-    bitCount: at,
-    time,
-    distance,
-    high,
-    low,
-    leading: 64 - width - shift,
-    trailing: shift,
-  });
+  coder.bitCount = at;
+  coder.time = time;
+  coder.distance = distance;
+  coder.high = high;
+  coder.low = low;
+  coder.leading = 64 - width - shift;
+  coder.trailing = shift;
 }
 
 /** The 32 bits from bit `at` on. Shifts count modulo 32. */

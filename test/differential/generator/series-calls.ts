@@ -1,5 +1,6 @@
 // Random calls of the time series commands, to which vlot's replies are meant to be RedisTimeSeries'. They avoid the differences in
-// docs/time-series.md: rules are created on empty sources without NaN, and a time-weighted average has no filter.
+// docs/time-series.md: rules are created on empty sources without NaN, and a time-weighted average has no filter. They also avoid two
+// faults of the module: its index is wrong after RENAME or COPY onto a key, and it loses samples when it splits a chunk that has only one.
 
 const exact = ["min", "max", "sum", "count", "first", "last", "range", "countnan", "countall"];
 const plain = [...exact, "avg", "std.p", "std.s", "var.p", "var.s"];
@@ -65,14 +66,12 @@ export function seriesRound(random, count) {
     () =>
       pick([
         `TS.CREATE ${free()} ${options()}`,
-        `TS.ALTER ${free()} ${options()}`,
+        `TS.ALTER ${free()} ${options().replace(/CHUNK_SIZE \d+/, "")}`,
         `TS.ALTER ${source()} ${labels()}`,
       ]),
     () =>
-      maybe(
-        pick([`DEL ${free()}`, `COPY ${anyKey()} p2 REPLACE`, "RENAMENX p1 p2", "SET p2 v", "DEL d1"]),
-        3,
-      ) || "TYPE p0",
+      maybe(pick([`DEL ${free()}`, `COPY ${anyKey()} p2`, "RENAMENX p1 p2", "SET p2 v", "DEL d1"]), 3) ||
+      "TYPE p0",
     () => pick([`TS.GET ${anyKey()} ${maybe("LATEST")}`, `TS.INFO ${anyKey()} ${maybe("DEBUG")}`]),
     () => `TS.RANGE ${anyKey()} ${range(false)}`,
     () => `TS.RANGE ${anyKey()} ${range(false)}`,

@@ -71,9 +71,7 @@ function commandIn72(command: Command): Command {
   if (command.scope !== "container") return asIn72(command);
   return {
     ...command,
-    subcommands: command.subcommands
-      .filter((inner) => !isAfter72(inner.since) && !isOwn(inner))
-      .map(asIn72),
+    subcommands: command.subcommands.filter((inner) => !isAfter72(inner.since) && !isOwn(inner)).map(asIn72),
   };
 }
 

@@ -1,4 +1,4 @@
-// Time series on two shards: rules, permissions, queries by label, and a migration of their slot.
+// Time series in a cluster: rules, permissions, queries by label, a migration of their slot, and a failover.
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
@@ -62,3 +62,25 @@ test.each(["standalone", "redirect"])(
     expect(text(one, "TS.QUERYINDEX k=v")).toContain("{b}s");
   },
 );
+
+test("an open bucket and the index of labels survive a failover and a power cut", () => {
+  const world = new VirtualWorld({ seed: 1, machines: 3 });
+  world.formCluster();
+  const ask = (...lines) => new Talk(world, world.leader.name).ask(...lines).at(-1);
+  ask(
+    "TS.CREATE s",
+    "TS.CREATE d LABELS k v",
+    "TS.CREATERULE s d AGGREGATION sum 10",
+    "TS.ADD s 1 100",
+    "TS.ADD now * 1",
+  );
+  const before = ask("TS.GET now");
+  world.leader.kill();
+  world.runUntil("another leader", () => world.leader !== undefined);
+  ask("TS.ADD s 2 20");
+  for (const machine of world.running) machine.cutPower();
+  for (const machine of world.machines) machine.start();
+  world.runUntil("a leader", () => world.leader !== undefined);
+  expect(ask("TS.ADD s 3 3", "TS.ADD s 11 0", "TS.MGET FILTER k=v")).toContain("123");
+  expect(ask("TS.GET now")).toBe(before);
+});

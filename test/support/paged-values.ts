@@ -70,3 +70,25 @@ export const sketchCalls = [
   ["TDIGEST.QUANTILE", "tdigest", "0.3"],
   ...["cuckoo", "cms", "topk", "tdigest"].map((key) => ["DUMP", key]),
 ];
+
+/** Many chunks in both encodings, all settings, and rules with open buckets. */
+export const seriesWrites = [
+  "TS.CREATE source CHUNK_SIZE 512 RETENTION 900000 DUPLICATE_POLICY LAST IGNORE 2 0.5 LABELS kind raw",
+  "TS.CREATE plain ENCODING UNCOMPRESSED LABELS kind raw",
+  ...["avg", "twa", "std.s", "last"].flatMap((name) => [
+    `TS.CREATE ${name} LABELS kind bucket`,
+    `TS.CREATERULE source ${name} AGGREGATION ${name} 70 3`,
+  ]),
+  ...["source", "plain"].map(
+    (key) => `TS.MADD ${Array.from({ length: 4000 }, (_, at) => `${key} ${5 * at} ${at / 7}`).join(" ")}`,
+  ),
+].map((line) => line.split(" "));
+
+export const seriesCalls = [
+  "TS.ADD source 19996 571.3",
+  "TS.ADD source 1001 5",
+  "TS.ADD source 30000 1",
+  "TS.DEL plain 100 9000",
+  "TS.MRANGE - + LATEST WITHLABELS FILTER kind=(raw,bucket)",
+  ...["source", "plain", "twa"].map((key) => `DUMP ${key}`),
+].map((line) => line.split(" "));

@@ -10,7 +10,14 @@ import { foundedNode } from "../../support/founded-node.ts";
 import { releasedCommits } from "../../support/history.ts";
 import { long } from "../../support/long-tests.ts";
 import { checkMixed, inBatches, tierFigure, writeMixed } from "../../support/mixed-values.ts";
-import { pagedCalls, pagedWrites, sketchCalls, sketchWrites } from "../../support/paged-values.ts";
+import {
+  pagedCalls,
+  pagedWrites,
+  seriesCalls,
+  seriesWrites,
+  sketchCalls,
+  sketchWrites,
+} from "../../support/paged-values.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -44,6 +51,10 @@ scenario(
 
 long(scenario)("so do cuckoo filters, count-min sketches, Top-K sketches and t-digests", 60, (place) =>
   startsFromCheckpoints(place, "checkpoint-2-sketches", sketchWrites, sketchCalls),
+);
+
+long(scenario)("so do time series with their rules", 60, (place) =>
+  startsFromCheckpoints(place, "checkpoint-2-time-series", seriesWrites, seriesCalls),
 );
 
 /** The file `storedName` has the directory of a node with `writes` in a checkpoint of format 2. It is written if it is missing, and never again. */

@@ -198,6 +198,8 @@ export const ruleLevels = {
   namesLargeSlots: 16,
   /** Every database can have search indexes. */
   indexesAllDatabases: 16,
+  /** The leader writes its `ts-*` options to the log, and a slot migration replays changes under `ts-duplicate-policy`. */
+  replicatesSeriesOptions: 16,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

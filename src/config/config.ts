@@ -151,6 +151,11 @@ export class Config {
     return this.#setting(name).text;
   }
 
+  /** As `text`, but the node's own value, even if a cluster-wide one overrides it. */
+  ownText(name: OptionName): string {
+    return this.#setting(name).own.text;
+  }
+
   origin(name: OptionName): Origin {
     return this.#setting(name).origin;
   }

@@ -357,19 +357,6 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
     settings: { "bf-error-rate": "0.01", "bf-initial-size": "100", "bf-expansion-factor": "2" },
   },
   {
-    kind: "fixed",
-    why: "all nodes must create the same time series: give its options to TS.CREATE or TS.ADD, and its rules to TS.CREATERULE",
-    settings: {
-      "ts-chunk-size-bytes": "4096",
-      "ts-compaction-policy": "",
-      "ts-duplicate-policy": "block",
-      "ts-encoding": "compressed",
-      "ts-ignore-max-time-diff": "0",
-      "ts-ignore-max-val-diff": "0",
-      "ts-retention-policy": "0",
-    },
-  },
-  {
     kind: "ignored",
     why: "queries on time series use no threads of their own",
     settings: { "ts-num-threads": "3" },

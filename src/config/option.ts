@@ -8,6 +8,7 @@ export const optionGroups = [
   "encryption",
   "process",
   "clients",
+  "time series",
   "cluster start",
   "raft timing",
   "replication",
@@ -63,6 +64,7 @@ interface NumberRow extends RowBase {
   readonly min: number;
   readonly max: number | bigint;
   readonly unit?: "ms" | "s";
+  readonly multipleOf?: number;
   /** Redis takes more, which counts as `max`. */
   readonly isCapped?: true;
 }

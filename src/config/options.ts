@@ -4,11 +4,19 @@ import { archiveOptions } from "./archive-options.ts";
 import type { OptionRow, ValueOf } from "./option.ts";
 import { raftOptions } from "./raft-options.ts";
 import { redisOptions } from "./redis-options.ts";
+import { timeSeriesOptions } from "./time-series-options.ts";
 import { tlsOptions } from "./tls-options.ts";
 import { vlotOptions } from "./vlot-options.ts";
 
 const raftRows = raftOptions.map((row) => ({ raft: true as const, ...row }));
-const table = [...redisOptions, ...tlsOptions, ...raftRows, ...vlotOptions, ...archiveOptions] as const;
+const table = [
+  ...redisOptions,
+  ...tlsOptions,
+  ...raftRows,
+  ...vlotOptions,
+  ...timeSeriesOptions,
+  ...archiveOptions,
+] as const;
 
 type Row = (typeof table)[number];
 /** The name of an option, as in `config.get("election-timeout")`. */

@@ -90,6 +90,8 @@ function parseNumber(row: Extract<OptionRow, { type: "integer" | "memory" }>, te
   if (value < row.min || value > row.max) {
     return { error: `argument must be between ${row.min} and ${row.max} inclusive` };
   }
+  if (row.multipleOf !== undefined && Number(value) % row.multipleOf !== 0)
+    return { error: `argument must be a multiple of ${row.multipleOf}` };
   return { text: value.toString(), value: Number(value) };
 }
 

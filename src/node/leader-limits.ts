@@ -7,6 +7,7 @@ import type { Config } from "../config/config.ts";
 import { areSameLimits, type Limits } from "../keyspace/limits.ts";
 import { isOutOfMemory, usedMemory } from "../keyspace/memory-limit.ts";
 import { Eviction, type EvictionOptions } from "./eviction.ts";
+import { LeaderSeriesOptions } from "./leader-series-options.ts";
 import { LeaderStreamSettings } from "./leader-stream-settings.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { OwnCall } from "./requests/own-call.ts";
@@ -22,6 +23,7 @@ export class LeaderLimits {
   readonly #options: LeaderLimitsOptions;
   readonly #eviction: Eviction;
   readonly #streamSettings: LeaderStreamSettings;
+  readonly #seriesOptions: LeaderSeriesOptions;
   #configured: Limits;
   /** The newest limits that are proposed but not yet applied; null if there are none. */
   #proposed: Limits | null = null;
@@ -34,6 +36,7 @@ export class LeaderLimits {
     this.#options = options;
     this.#eviction = new Eviction(options);
     this.#streamSettings = new LeaderStreamSettings(options);
+    this.#seriesOptions = new LeaderSeriesOptions(options);
     this.#configured = configuredLimits(config);
     for (const name of ["maxmemory", "maxmemory-policy", "script-max-steps"] as const) {
       config.onChange(name, () => {
@@ -85,6 +88,7 @@ export class LeaderLimits {
 
   #replicateLimits(): void {
     this.#streamSettings.replicate();
+    this.#seriesOptions.replicate();
     const { member } = this.#options;
     const limits = this.#configured;
     if (areSameLimits(limits, this.#proposed ?? member.replica.stateMachine.keyspace.limits)) return;

@@ -11,6 +11,8 @@ import { InProcessTarget } from "../differential/targets/in-process-target.ts";
 import { recount } from "../keyspace/recount.ts";
 import { reloaded } from "../keyspace/reloaded.ts";
 import { CommandHarness, startMs } from "./harness.ts";
+import { parseCompactionPolicy } from "../../src/config/time-series-options.ts";
+import { aggregations } from "../../src/values/time-series/aggregations.ts";
 
 const valueOf = (h, key) => h.keyspace.db(0).peek(key).value;
 const samplesOf = (h, key) => h.run(`TS.RANGE ${key} - +`);
@@ -144,4 +146,59 @@ test("a command beyond a limit gets an error, and changes nothing", () => {
   const late = Array.from({ length: 12_000 }, (_, at) => ["k", `${20_000 - at}`, "1"]).flat();
   expect(h.runArgs(["TS.MADD", ...late])).toContain("more work than one command may do");
   expect(valueOf(h, "k").size).toBe(2);
+});
+
+test("ts-compaction-policy takes every aggregation, and no malformed rule", () => {
+  const all = aggregations.map(({ name }) => `${name.toUpperCase()}:2M:0:5m`).join(";");
+  expect(parseCompactionPolicy(all)).toEqual(
+    aggregations.map(({ name }) => ({
+      aggregation: name,
+      durationMs: 120_000,
+      retentionMs: 0,
+      alignmentMs: 5,
+    })),
+  );
+  const malformed = [
+    "max:1s",
+    "max:0:0",
+    "max:5:0",
+    "top:1s:0",
+    "max:1S:0",
+    "max:1s:0:0:0",
+    "max:999999999999d:0",
+  ];
+  for (const text of [...malformed, "max:1s:0;".repeat(1001)]) expect(parseCompactionPolicy(text)).toBeNull();
+});
+
+test("effects give the same series on a server that has the default options", () => {
+  const [h, replica] = [new CommandHarness(), new CommandHarness()];
+  h.effects.consumers.push({
+    wantsEffects: true,
+    stepEnded: (step) => step.forEach(({ args }) => expect(replica.runArgs(args)).not.toContain("error")),
+  });
+  h.run("RAFT.SETTINGS SET ts-duplicate-policy sum ts-retention-policy 99 ts-compaction-policy max:10m:0");
+  for (const line of [
+    "TS.CREATE c",
+    "TS.ADD c 1 1",
+    "TS.ADD c 1 2",
+    "TS.ADD s 1 4",
+    "TS.ADD s 1 3",
+    "TS.ADD s 11 1",
+  ])
+    h.run(line);
+  h.run("TS.MADD s_MAX_10 0 10");
+  expect([valueOf(h, "c").lastValue, valueOf(h, "s_MAX_10").lastValue]).toEqual([3, 17]);
+  for (const key of ["c", "s"]) expect(replica.run(`TS.INFO ${key}`)).toBe(h.run(`TS.INFO ${key}`));
+  for (const key of ["c", "s", "s_MAX_10"]) expect(samplesOf(replica, key)).toBe(samplesOf(h, key));
+  expect(h.keyspace.dataBytes).toBe(recount(h.keyspace));
+});
+
+test("automatic rules beyond maxmemory or the budget create nothing", () => {
+  const h = new CommandHarness();
+  const policy = Array.from({ length: 1000 }, (_, at) => `max:${at + 1}s:0`).join(";");
+  h.run(`RAFT.SETTINGS SET ts-compaction-policy ${policy}`);
+  expect(h.run(`TS.ADD s 1 1 LABELS ${"a b ".repeat(5000)}`)).toContain("has changed nothing");
+  h.keyspace.limits = { ...h.keyspace.limits, memoryBytes: 200_000 };
+  expect(h.run("TS.INCRBY s 1")).toContain("OOM");
+  expect(h.run("DBSIZE")).toBe("(integer) 0");
 });

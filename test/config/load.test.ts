@@ -229,7 +229,7 @@ test("a setting as servers have it when nobody says anything needs no word", () 
     "oom-score-adj-values 0 200 801",
   ].join("\n");
   expect(served(["v.conf"], { "v.conf": text }).warnings).toEqual([
-    "no effect: ts-num-threads (vlot has no such option, and loads no modules)",
+    "no effect: ts-num-threads (queries on time series use no threads of their own)",
     "no effect: oom-score-adj-values (vlot's process model differs from that of Redis)",
   ]);
 });

@@ -3,6 +3,7 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
+import { timeSeriesOptions } from "../../src/config/time-series-options.ts";
 import { sized } from "../support/long-tests.ts";
 import { bulkOf, elementsOf } from "./comparison/reply-text.ts";
 import { seriesRound } from "./generator/series-calls.ts";
@@ -42,6 +43,48 @@ function defineTests(redis) {
     };
     expect(await lines(resp2, 2)).toBe(script);
     expect(await lines(resp3, 3)).toBe(script);
+  });
+
+  test("the ts-* options give the same series and rules", async () => {
+    const [theirs, ours] = [await connect(), new InProcessTarget()];
+    const values = {
+      "ts-retention-policy": "5000",
+      "ts-duplicate-policy": "last",
+      "ts-chunk-size-bytes": "128",
+      "ts-encoding": "uncompressed",
+      "ts-ignore-max-time-diff": "3",
+      "ts-ignore-max-val-diff": "1.5",
+      "ts-compaction-policy": "avg:10m:1s;TWA:20m:0:7m;;avg:10m:2d;std.p:1M:1h",
+    };
+    const pairs = Object.entries(values).flat();
+    await theirs.exchange([["FLUSHALL"], ["CONFIG", "SET", ...pairs]]);
+    ours.run(["RAFT.SETTINGS", "SET", ...pairs]);
+    const random = new SeededRandom(seed);
+    const keys = ["a", "b", "c", "d"];
+    const lines = [
+      "SET b_AVG_10 taken",
+      "TS.ADD a 1 1 LABELS x y",
+      "TS.INCRBY b 2 TIMESTAMP 1 RETENTION 0 CHUNK_SIZE 256 IGNORE 0 0 DUPLICATE_POLICY MAX",
+      "TS.CREATE c",
+      "TS.DECRBY d 1 TIMESTAMP 1",
+      ...Array.from(
+        { length: 600 },
+        (_, at) => `TS.ADD ${keys[random.below(4)]} ${2 + at} ${random.below(5)}`,
+      ),
+      "TS.ADD a_AVG_10 10 77",
+      "TS.MADD d_AVG_10 10 78",
+      "DBSIZE",
+      "TS.QUERYINDEX aggregation=TWA time_bucket=20",
+      ...keys
+        .flatMap((key) => ["", "_AVG_10", "_TWA_20_7", "_STD.P_60000"].map((suffix) => key + suffix))
+        .flatMap((key) => [`TS.INFO ${key}`, `TS.RANGE ${key} - +`]),
+    ].map((line) => line.split(" "));
+    const expected = await theirs.exchange(lines);
+    await theirs.exchange([
+      ["CONFIG", "SET", ...timeSeriesOptions.flatMap((row) => [row.name, row.default])],
+    ]);
+    for (const [at, args] of lines.entries())
+      expect([args, comparable(ours.run(args))]).toEqual([args, comparable(expected[at])]);
   });
 
   test.each([2, 3])(

@@ -168,7 +168,7 @@ export const changedResults: readonly ChangedResult[] = [
     commands: /^config\|(set|get)$/,
     note: "`CONFIG SET` accepts any value again for an option of a Redis module that has [no effect](configuration.md#options-without-effect).",
     setting: strict,
-    example: ["CONFIG SET ts-retention-policy 5"],
+    example: ["CONFIG SET bf-error-rate 0.5"],
     accepts: (before, now, { args }) =>
       /^(search|ts|bf|cf)-/.test(args[2]) &&
       !isError(now) &&

@@ -15,6 +15,7 @@ import { Follower } from "./follower.ts";
 import { type ImportSettings, Loader } from "./loader.ts";
 import { promote } from "./promotion.ts";
 import { redisAddress } from "./redis-address.ts";
+import { checkSeriesOptions } from "./series-options.ts";
 import { missingCommands, SourceClient } from "./source-client.ts";
 import { SourceLayout } from "./source-layout.ts";
 
@@ -105,7 +106,9 @@ async function follow(target: FedShards, layout: SourceLayout, settings: ImportS
     if (error instanceof RedisSourceError) return null;
     throw error;
   });
-  for (const server of servers) server.close();
+  await checkSeriesOptions(target, servers, settings).finally(() => {
+    for (const server of servers) server.close();
+  });
   if (missing !== null) say(`WARNING: ${missing}`);
   try {
     await new Follower(target, layout, settings).run();

@@ -6,13 +6,15 @@ import { parseShortDecimal } from "../../base/numbers/parse-double.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { type DataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
+import { defaultDuplicatePolicy } from "../../engine/series-options.ts";
 import { arrayReply, elementsIn, errorReply, isErrorReply } from "../../engine/slots/encoded-replies.ts";
 import { keysByShard, type Splitter, stepsByShard } from "../../engine/slots/splits.ts";
 import { errorFor } from "../../resp/errors.ts";
-import { timeMax } from "../../values/time-series/samples.ts";
+import { type Sample, timeMax } from "../../values/time-series/samples.ts";
 import type { DuplicatePolicy } from "../../values/time-series/settings.ts";
 import { TimeSeries } from "../../values/time-series/time-series.ts";
 import { holds } from "../typed-entry.ts";
+import { addAutomaticRules } from "./automatic-rules.ts";
 import {
   type Backlog,
   compactAppended,
@@ -24,7 +26,7 @@ import {
   noCompactions,
   stepsOfAppend,
 } from "./compaction.ts";
-import { creationSyntax, newSeries, readPolicy } from "./creation-options.ts";
+import { addCreationEffects, creationSyntax, newSeries, readPolicy } from "./creation-options.ts";
 import { seriesCommand, type SeriesEntry, seriesIn } from "./definition.ts";
 import { refuse, seriesErrors, seriesLimitErrors } from "./errors.ts";
 import { Words } from "./words.ts";
@@ -123,12 +125,17 @@ function addOne(context: DataContext, args: Arguments): void {
   if (typeof time === "string") return reply.error(time);
   const entry = db.find(key);
   if (entry !== undefined && !holds(entry, TimeSeries)) return reply.error(seriesErrors.notSeries);
-  const series = entry === undefined ? newSeries(new Words(args.map(asString))) : entry.value;
-  const given = entry && args.length > 4 ? readPolicy(new Words(args.map(asString)), "on_duplicate") : null;
-  const policy = given ?? series.settings.duplicatePolicy;
+  if (entry === undefined) {
+    const texts = args.map(asString);
+    const series = newSeries(context, new Words(texts));
+    return create(context, texts.with(2, String(time)), series, { time, value });
+  }
+  const series = entry.value;
+  const given = args.length > 4 ? readPolicy(new Words(args.map(asString)), "on_duplicate") : null;
+  const policy = given ?? policyOf(context, series);
   const compactions =
     series.rules.length === 0 ? noCompactions : compactionsOf(context, "ts.add", asString(key), series);
-  const effect = effects.isOn ? args.map(asString).with(2, String(time)) : null;
+  const effect = effects.isOn ? effectOf(args.map(asString).with(2, String(time)), series, policy) : null;
   const isPlain = compactions === noCompactions && effect === null && series.isAfterLast(time);
   if (isPlain && !series.ignores(time, value, policy)) {
     series.put(time, value, policy);
@@ -138,8 +145,31 @@ function addOne(context: DataContext, args: Arguments): void {
     draw(context, addition, series.isAfterLast(time), noBacklog);
     if (!store(context, addition)) return;
   }
-  if (entry === undefined) db.set(key, series);
-  else db.changed(entry);
+  db.changed(entry);
+}
+
+/** Stores a new series with its first sample and its automatic rules, and replies. `args` is the call, with the sample's time. */
+function create(context: DataContext, args: readonly string[], series: TimeSeries, sample: Sample): void {
+  const { db, effects } = context;
+  const [command, key] = [args[0]!.toLowerCase(), args[1]!];
+  const compactions = addAutomaticRules(context, command, key, series);
+  const addition: Addition = { series, compactions, ...sample, policy: "block", effect: null };
+  draw(context, addition, true, noBacklog);
+  for (const { destination, rule } of compactions) db.set(rule.destination, destination!, "");
+  // For a key that exists, TS.ADD reads other options.
+  const effect = addCreationEffects(context, key, addition) && command === "ts.add" ? args.slice(0, 4) : args;
+  store(context, { ...addition, effect: effects.isOn ? effect : null });
+  db.set(key, series);
+}
+
+function policyOf({ keyspace }: DataContext, { settings }: TimeSeries): DuplicatePolicy {
+  return settings.duplicatePolicy === "none" ? defaultDuplicatePolicy(keyspace) : settings.duplicatePolicy;
+}
+
+/** `call` adds one sample. Another server cannot know a policy that comes from `ts-duplicate-policy`. */
+function effectOf(call: readonly string[], series: TimeSeries, policy: DuplicatePolicy): readonly string[] {
+  if (series.settings.duplicatePolicy !== "none") return call;
+  return ["TS.ADD", ...call.slice(1, 4), "ON_DUPLICATE", policy.toUpperCase()];
 }
 
 /** All work is drawn from the budget first, so that a call beyond the limit stores none of its samples. */
@@ -160,8 +190,11 @@ function addAll(context: DataContext, args: readonly string[]): void {
       planned.push(typeof time === "string" ? time : seriesErrors.notSeries);
     else {
       const { compactions, series } = batch;
-      const effect = context.effects.isOn ? ["TS.MADD", args[at]!, String(time), args[at + 2]!] : null;
-      const addition = { series, compactions, time, value, policy: series.settings.duplicatePolicy, effect };
+      const policy = policyOf(context, series);
+      const effect = context.effects.isOn
+        ? effectOf(["TS.MADD", args[at]!, String(time), args[at + 2]!], series, policy)
+        : null;
+      const addition = { series, compactions, time, value, policy, effect };
       // A rule may have written a later sample to a destination by then.
       const isAppended = time > batch.lastTime && (series.source === null || !batches.has(series.source));
       const destination = namesDestination ? planned.length : 0;
@@ -197,24 +230,24 @@ function increment(context: DataContext, args: readonly string[], sign: 1 | -1):
   const timeText = timeAt === 0 ? "*" : (args[timeAt] ?? "");
   const given = readTime(context, timeText);
   if (typeof given === "string") refuse(given === seriesErrors.negativeTime ? seriesErrors.time : given);
-  const series = entry === undefined ? newSeries(words) : entry.value;
+  const series = entry === undefined ? newSeries(context, words) : entry.value;
   // Redis replicates this command without the time that it has used.
   const time = context.isImported && timeText === "*" ? Math.max(given, series.lastTime) : given;
   if (time < series.lastTime) refuse(seriesErrors.incrementTime);
   if (Number.isNaN(series.lastValue)) refuse(seriesErrors.incrementNaN);
   const timed = timeAt === 0 ? args.toSpliced(3, 0, "TIMESTAMP", `${time}`) : args.with(timeAt, `${time}`);
+  const value = series.lastValue + sign * amount;
+  if (entry === undefined) return create(context, timed, series, { time, value });
   const addition: Addition = {
     series,
     compactions: compactionsOf(context, words.lower[0]!, key, series),
     time,
-    value: series.lastValue + sign * amount,
+    value,
     policy: "last",
     effect: effects.isOn ? timed : null,
   };
   draw(context, addition, series.isAfterLast(time), noBacklog);
-  if (!store(context, addition)) return;
-  if (entry === undefined) db.set(key, series);
-  else db.changed(entry);
+  if (store(context, addition)) db.changed(entry);
 }
 
 /** Throws BudgetError. */

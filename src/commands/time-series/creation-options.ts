@@ -1,6 +1,18 @@
-// The options of the commands that create or alter a series.
+// The options of the commands that create or alter a series, and their configured defaults.
 
 import { flatCopyOf } from "../../base/byte-strings.ts";
+import { parseDouble } from "../../base/numbers/parse-double.ts";
+import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import type { Uint64 } from "../../base/numbers/uint64.ts";
+import type { SeriesOptionName } from "../../config/time-series-options.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { elementCommands } from "../../engine/effects/rebuilding.ts";
+import {
+  defaultDuplicatePolicy,
+  hasDefaultSeriesOptions,
+  seriesOption,
+} from "../../engine/series-options.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Labels } from "../../values/collections/collection.ts";
 import {
   chunkBytesMax,
@@ -11,6 +23,7 @@ import {
   type Settings,
 } from "../../values/time-series/settings.ts";
 import { TimeSeries } from "../../values/time-series/time-series.ts";
+import type { Compaction } from "./compaction.ts";
 import { refuse, seriesErrors } from "./errors.ts";
 import type { Words } from "./words.ts";
 
@@ -34,9 +47,42 @@ export function creationSyntax(more: { readonly encoding: boolean; readonly onDu
 }
 
 /** A series that is not stored yet. Throws the error reply for a bad option, here and below. */
-export function newSeries(words: Words): TimeSeries {
+export function newSeries({ keyspace }: DataContext, words: Words): TimeSeries {
   const { labels, settings } = readCreationOptions(words);
-  return TimeSeries.create({ ...defaultSettings, ...settings }, labels ?? []);
+  return TimeSeries.create({ ...configuredSettings(keyspace), ...settings }, labels ?? []);
+}
+
+/** The settings of a series that is created without options. */
+export function configuredSettings(keyspace: Keyspace): Settings {
+  const count = (name: SeriesOptionName): Uint64 => {
+    const value = parseInteger(seriesOption(keyspace, name)) ?? 0;
+    return value < 0 ? 0 : value;
+  };
+  const chunkBytes = Number(count("ts-chunk-size-bytes"));
+  return {
+    retentionMs: count("ts-retention-policy"),
+    chunkBytes: isChunkSize(chunkBytes) ? chunkBytes : defaultSettings.chunkBytes,
+    isUncompressed: false,
+    duplicatePolicy: defaultDuplicatePolicy(keyspace),
+    ignoredMs: count("ts-ignore-max-time-diff"),
+    ignoredDifference: Math.max(0, parseDouble(seriesOption(keyspace, "ts-ignore-max-val-diff")) ?? 0),
+  };
+}
+
+/**
+ * Adds the effects that create `series` in `key`, and the destinations of its rules, on a server with the default options.
+ * False if the command itself does that.
+ */
+export function addCreationEffects(
+  { dbIndex, effects, keyspace }: DataContext,
+  key: string,
+  { compactions, series }: { readonly compactions: readonly Compaction[]; readonly series: TimeSeries },
+): boolean {
+  if (!effects.isOn || hasDefaultSeriesOptions(keyspace)) return false;
+  const destinations = compactions.map(({ destination, rule }) => [rule.destination, destination!] as const);
+  for (const [name, value] of [...destinations, [key, series] as const])
+    for (const args of elementCommands(name, value, keyspace.level)) effects.add(dbIndex, args);
+  return true;
 }
 
 /** An option that is not given is left out, except for the encoding. */
@@ -81,8 +127,11 @@ function readRetention(words: Words): Partial<Settings> {
 function readChunkSize(words: Words): Partial<Settings> {
   if (!words.has("chunk_size")) return {};
   const chunkBytes = Number(words.integerAt(words.find("chunk_size") + 1) ?? refuse(seriesErrors.chunkSize));
-  const isValid = chunkBytes >= chunkBytesMin && chunkBytes <= chunkBytesMax && chunkBytes % 8 === 0;
-  return isValid ? { chunkBytes } : refuse(seriesErrors.chunkSizeRange);
+  return isChunkSize(chunkBytes) ? { chunkBytes } : refuse(seriesErrors.chunkSizeRange);
+}
+
+function isChunkSize(bytes: number): boolean {
+  return bytes >= chunkBytesMin && bytes <= chunkBytesMax && bytes % 8 === 0;
 }
 
 /** Older clients send UNCOMPRESSED alone. */

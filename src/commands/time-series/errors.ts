@@ -92,6 +92,8 @@ export const seriesLimitErrors = {
     "ERR TSDB: EMPTY would return more than 1000000 empty buckets. Use larger buckets, a shorter range or COUNT",
   unwritable:
     "NOPERM TSDB: this user may not write the destination of one of the series' compaction rules. Allow that key with ACL SETUSER",
+  policyAcrossSlots:
+    "CROSSSLOT TSDB: the destinations of ts-compaction-policy would be in other slots than the new series. Give its key a {hash tag}, or create it with TS.CREATE",
   otherShards:
     "ERR TSDB: a query by label cannot cover several shards inside MULTI or a script. Send it on its own, or pin the database",
 } as const;

@@ -9,7 +9,7 @@ import { stepsPerChunk } from "../../values/time-series/reading.ts";
 import { Rule, rulesMax } from "../../values/time-series/rule.ts";
 import { timeMax } from "../../values/time-series/samples.ts";
 import { compactDeleted, compactionsOf, drawForChange, isDestinationOf, noBacklog } from "./compaction.ts";
-import { creationSyntax, newSeries, readCreationOptions } from "./creation-options.ts";
+import { addCreationEffects, creationSyntax, newSeries, readCreationOptions } from "./creation-options.ts";
 import { findSeries, seriesCommand, seriesIn } from "./definition.ts";
 import { refuse, seriesErrors, seriesLimitErrors } from "./errors.ts";
 import { rulesInForce, sourceRuleOf } from "./links.ts";
@@ -24,11 +24,12 @@ const create = seriesCommand({
   complexity: "O(L) with L labels",
   keys: ["RW insert"],
   syntax: `key ${creationSyntax({ encoding: true })}`,
-  effects: "as-called",
-  run({ db, reply }, args) {
-    const series = newSeries(new Words(args));
+  run(context, args) {
+    const { db, dbIndex, effects, reply } = context;
+    const series = newSeries(context, new Words(args));
     if (db.find(args[1]!) !== undefined) return reply.error(seriesErrors.exists);
     db.set(args[1]!, series);
+    if (!addCreationEffects(context, args[1]!, { compactions: [], series })) effects.add(dbIndex, args);
     reply.ok();
   },
 });

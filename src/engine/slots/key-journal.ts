@@ -11,6 +11,8 @@ import { collectionTypeOfGroup, collectionTypes } from "../../values/table.ts";
 import { isString, type Value } from "../../values/value.ts";
 import type { DataCommand } from "../command.ts";
 import { keysOf } from "../keys-of.ts";
+import { duplicatePolicies } from "../../values/time-series/settings.ts";
+import { defaultDuplicatePolicy } from "../series-options.ts";
 
 /** One change. Without arguments it is a change of the key's TTL, or with `isFieldExpiry` the expiry of the earliest hash field. */
 export interface JournalEntry {
@@ -112,8 +114,11 @@ function bytesOfEntry(args: readonly string[]): number {
 }
 
 /** The replicated state, apart from the key, on which a command's effect depends. */
-function rulesOf({ level, streamSettings }: Keyspace): string {
-  return `${level} ${streamSettingValues(streamSettings).join(" ")}`;
+function rulesOf(keyspace: Keyspace): string {
+  const { level, rules, streamSettings } = keyspace;
+  const policy = rules.replicatesSeriesOptions ? defaultDuplicatePolicy(keyspace) : "block";
+  const last = policy === "block" ? "" : ` ${duplicatePolicies.indexOf(policy)}`;
+  return `${level} ${streamSettingValues(streamSettings).join(" ")}${last}`;
 }
 
 /** Whether the command's effect follows from its keys, its arguments, the time and the random numbers. */

@@ -10,6 +10,8 @@ import { slotOfKey } from "../../sharding/state/pins.ts";
 import type { Collection } from "../../values/collections/collection.ts";
 import { collectionTypes } from "../../values/table.ts";
 import type { DataContext } from "../context.ts";
+import { lockedKeyOf } from "./footprint.ts";
+import { foundCalls } from "./named-keys.ts";
 import { hasOtherShards } from "./ownership.ts";
 import type { NamedKey } from "./text-lists.ts";
 
@@ -44,6 +46,16 @@ export function reachLink(context: DataContext, key: string, link: string): KeyE
 export function requireLink(context: DataContext, key: string, link: string): KeyEntry | undefined {
   const entry = reachLink(context, key, link);
   if (entry === null) throw new BudgetError(crossShardErrors.linkOnOtherShard(link));
+  return entry;
+}
+
+/** As `requireLink`, for a key that the value does not name yet, so that it is not locked together with `key`. */
+export function requireNewLink(context: DataContext, key: string, link: string): KeyEntry | undefined {
+  const { commands, dbIndex, keyspace, part } = context;
+  const entry = requireLink(context, key, link);
+  if (keyspace.shard === null || part !== null) return entry;
+  const [call] = foundCalls(commands, [{ dbIndex, args: ["del", link] }]);
+  if (lockedKeyOf(keyspace, call!) !== null) throw new BudgetError(crossShardErrors.keysLocked);
   return entry;
 }
 

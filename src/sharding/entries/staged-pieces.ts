@@ -3,7 +3,8 @@
 //
 //   keys      a piece of key-copies.ts: small keys, and deleted keys
 //   chunks    how many came before, 1 if these are the last, chunks of a snapshot with one large key
-//   replay    key, "database fromVersion toVersion size dataBytes expireAtMs", "level streamSettings…", then changes (key-journal.ts)
+//   replay    key, "database fromVersion toVersion size dataBytes expireAtMs", "level streamSettings… [duplicatePolicy]", then changes
+//             (key-journal.ts)
 //   emptied   database
 //
 // A section that does not fit is not applied, or removes its key. The digest then differs, and the target refuses the migration.
@@ -20,7 +21,8 @@ import type { Staging } from "../../keyspace/staging.ts";
 import { isString } from "../../values/value.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
-import { streamSettingsOf } from "../../values/stream/stream-settings.ts";
+import { streamSettingsOf, streamSettingValues } from "../../values/stream/stream-settings.ts";
+import { duplicatePolicies } from "../../values/time-series/settings.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { nobody } from "../../engine/call.ts";
 import { Execution } from "../../engine/execution.ts";
@@ -111,6 +113,8 @@ function applyReplay({ keyspace, commands }: DataContext, staging: Staging, text
   const { store } = staging;
   const own = { level: store.level, streamSettings: store.streamSettings };
   Object.assign(store, { level, streamSettings });
+  const policy = duplicatePolicies[settings[streamSettingValues(streamSettings).length] ?? -1];
+  if (policy !== undefined) store.settings.set("ts-duplicate-policy", policy);
   // The source has run these calls, perhaps with a raised limit on their work.
   store.limits = store.rules.budgetsWrites ? replayLimits : defaultLimits;
   const execution = new Execution(store, commands);
@@ -121,6 +125,7 @@ function applyReplay({ keyspace, commands }: DataContext, staging: Staging, text
     at = end;
   }
   Object.assign(store, own);
+  store.settings.delete("ts-duplicate-policy");
   const entry = large.peek(key);
   const value = entry?.value ?? "";
   if (entry === undefined || isString(value) || value.size !== size || value.dataBytes !== dataBytes)

@@ -2,7 +2,7 @@
 
 import type { Uint64 } from "../../base/numbers/uint64.ts";
 
-/** RDB files and snapshots have a policy's position. "none" occurs in old files only, and acts as "block". */
+/** RDB files and snapshots have a policy's position. "none" stands for the present value of `ts-duplicate-policy`. */
 export const duplicatePolicies = ["none", "block", "last", "first", "min", "max", "sum"] as const;
 export type DuplicatePolicy = (typeof duplicatePolicies)[number];
 

@@ -40,7 +40,16 @@ test.each(["standalone", "redirect"])(
     expect(text(other, "TS.GET {b}d")).toContain("21");
     expect(text(one, "TS.ADD {a}far 1 1")).toContain("is not on this shard");
     expect(text(one, "MULTI", query, "EXEC")).toContain("cannot cover several shards");
+    one.ask("CONFIG SET ts-compaction-policy max:1s:0", "TS.ADD {a}auto 1 1");
+    expect(text(one, "TS.INFO {a}auto")).toContain("{a}auto_MAX_1000");
+    expect(text(one, "TS.ADD untagged 1 7")).toContain("CROSSSLOT");
+    expect(text(one, "TS.QUERYINDEX aggregation=MAX")).not.toContain("untagged");
     if (mode === "redirect") return;
+
+    one.ask("MULTI", "COPY {a}auto {b}other", "TS.ADD {a}new 1 1", "TS.ADD {b}new 1 1", "EXEC");
+    one.ask("TS.MADD {a}new 1000 1 {b}new 1000 1");
+    for (const tag of ["a", "b"]) expect(text(one, `TS.GET {${tag}}new_MAX_1000`)).toContain("1");
+    expect(text(one, "TS.QUERYINDEX aggregation=MAX").match(/new_MAX/g)).toHaveLength(2);
 
     one.ask("TS.DELETERULE {a}far {b}far");
     expect(text(one, "TS.ADD {a}far 1 1")).not.toContain("ERR");
@@ -55,10 +64,11 @@ test.each(["standalone", "redirect"])(
       expect.stringContaining("44"),
     ]);
 
-    one.ask("ACL SETUSER u on nopass +@all ~{a}s");
+    one.ask("ACL SETUSER u on nopass +@all ~{a}s ~{a}mine");
     whole.run(2000);
     one.ask("AUTH u x");
-    for (const line of ["TS.ADD {a}s 32 1", query]) expect(text(one, line)).toContain("NOPERM");
+    for (const line of ["TS.ADD {a}s 32 1", "TS.ADD {a}mine 1 1", query])
+      expect(text(one, line)).toContain("NOPERM");
     expect(text(one, "TS.QUERYINDEX k=v")).toContain("{b}s");
   },
 );
@@ -83,4 +93,23 @@ test("an open bucket and the index of labels survive a failover and a power cut"
   world.runUntil("a leader", () => world.leader !== undefined);
   expect(ask("TS.ADD s 3 3", "TS.ADD s 11 0", "TS.MGET FILTER k=v")).toContain("123");
   expect(ask("TS.GET now")).toBe(before);
+});
+
+test("all replicas create series with the leader's options, until CONFIG SET overrides them", () => {
+  const world = new VirtualWorld({
+    seed: 1,
+    machines: 3,
+    settingsOf: (name) => ({ "ts-retention-policy": `700${name.at(-1)}` }),
+  });
+  world.formCluster();
+  const ask = (...lines) => JSON.stringify(new Talk(world, world.leader.name).ask(...lines).at(-1));
+  const own = () => `700${world.leader.name.at(-1)}`;
+  const first = own();
+  expect(ask("TS.ADD a 1 1", "TS.INFO a")).toContain(first);
+  world.leader.kill();
+  world.runUntil("another leader", () => world.leader !== undefined);
+  expect(ask("TS.ADD b 1 1", "TS.INFO b")).toContain(own());
+  expect(ask("TS.INFO a")).toContain(first);
+  expect(ask("CONFIG SET ts-retention-policy 9009", "TS.ADD c 1 1", "TS.INFO c")).toContain("9009");
+  expect(ask("RAFT.CONFIG RESET ts-retention-policy", "TS.ADD d 1 1", "TS.INFO d")).toContain(own());
 });

@@ -218,17 +218,27 @@ test("a time series and the destination of its rule are copied while they change
   const migration = new Migration(4);
   const run = (line) => migration.run(migration.source, line);
   for (const line of [
-    "TS.CREATE Ks CHUNK_SIZE 48 LABELS a b",
-    "TS.CREATE Kd",
-    "TS.CREATERULE Ks Kd AGGREGATION avg 50",
+    "TS.CREATE Ku CHUNK_SIZE 48 LABELS a b",
+    "TS.CREATE Kv",
+    "TS.CREATERULE Ku Kv AGGREGATION avg 50",
   ])
     run(line);
   let time = 0;
-  const add = () => run(`TS.MADD Ks ${(time += 3)} ${time / 7} Ks ${time - 1} 1`);
+  const add = () => run(`TS.MADD Ku ${(time += 3)} ${time / 7} Ku ${time - 1} 1`);
   while (time < 300) add();
   migration.finish(add);
-  expect(migration.target.keyspace.db(0).peek("{a}s").value.rules).toHaveLength(1);
-  expect([...migration.target.keyspace.db(0).labels.keysWith("a", "b")]).toEqual(["{a}s"]);
+  expect(migration.target.keyspace.db(0).peek("{a}u").value.rules).toHaveLength(1);
+  expect([...migration.target.keyspace.db(0).labels.keysWith("a", "b")]).toEqual(["{a}u"]);
+});
+
+test("changes of an automatic destination are replayed under the source's ts-duplicate-policy", () => {
+  const migration = new Migration(4);
+  const run = (line) => migration.run(migration.source, line);
+  run("RAFT.SETTINGS SET ts-duplicate-policy sum ts-compaction-policy max:1s:0");
+  run("TS.ADD Ku 1 1");
+  for (let time = 1; time <= 100; time++) run(`TS.ADD Ku_MAX_1000 ${time} 1000000`);
+  migration.finish(() => run("TS.ADD Ku_MAX_1000 100 1"));
+  expect(migration.target.keyspace.db(0).peek("{a}u_MAX_1000").value.lastValue).toBeGreaterThan(1_000_000);
 });
 
 test("the other sketches are copied while they change, with the same random choices", () => {

@@ -103,6 +103,11 @@ export interface ModuleCodec<Typed> {
   write(output: RdbOutput, value: Typed): Chunks;
   /** Null for a value that is malformed or beyond the limits. It may stop after any part. */
   read(input: RdbInput, version: number): Steps<Typed | null>;
+  /**
+   * What a live import compares with its source, since Redis' digest ignores the contents: the DUMP payload, or these texts. Left out
+   * where the same commands need not give the same value.
+   */
+  readonly compared?: "payload" | { textsOf(value: Typed): Iterable<string> };
 }
 
 /** Where a value is read from. Replicas must read the same from a payload, so accepting another format there needs a feature level. */

@@ -5,6 +5,9 @@ import { digestOfValue } from "../../commands/debug/redis-digest.ts";
 import { infoFields } from "../../health/reply-values.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
+import { featureLevel } from "../../base/version.ts";
+import { dumpOf } from "../../rdb/dump.ts";
+import { recordOf } from "../../values/table.ts";
 import type { Value } from "../../values/value.ts";
 import { systemRandom } from "../../platform/system-random.ts";
 import { shownKey } from "../../values/rdb/rdb-error.ts";
@@ -155,7 +158,7 @@ function keyDifference(
 ): string | null {
   const value = valueIn(dump);
   if (value === null) return "missing in the cluster";
-  if (digestOf(value) !== digestOf(expected.value!)) return "the values differ";
+  if (contentsOf(value) !== contentsOf(expected.value!)) return "the values differ";
   const expireAtMs = expiry?.kind === "integer" && expiry.value >= 0 ? Number(expiry.value) : null;
   if (expireAtMs === null || expected.expireAtMs === null)
     return expireAtMs === expected.expireAtMs
@@ -169,7 +172,10 @@ function keyDifference(
 const scratch = new Keyspace(1).db(0);
 
 /** Equal for equal contents, whatever their encoding. */
-function digestOf(value: Value): string {
+export function contentsOf(value: Value): string {
+  const compared = recordOf(value).module?.compared;
+  if (compared === "payload") return dumpOf(value, featureLevel) ?? "";
+  if (compared !== undefined) return [...compared.textsOf(value)].join("\n");
   const digest = digestOfValue(scratch.set("", value));
   scratch.clear();
   return digest;

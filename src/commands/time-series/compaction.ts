@@ -6,7 +6,7 @@ import { Budget } from "../../base/budget.ts";
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { requireLink } from "../../engine/slots/linked-keys.ts";
-import { Neighbours, stepsPerChunk, walkSamples } from "../../values/time-series/reading.ts";
+import { Neighbours, stepsPerChunk, stepsPerSample, walkSamples } from "../../values/time-series/reading.ts";
 import { noBucket, type Rule } from "../../values/time-series/rule.ts";
 import { type Sample, timeMax } from "../../values/time-series/samples.ts";
 import { chunkSamplesMax, type TimeSeries } from "../../values/time-series/time-series.ts";
@@ -30,7 +30,7 @@ export const noBacklog: Backlog = { source: 0, destination: 0 };
 export const noCompactions: readonly Compaction[] = [];
 
 const stepsPerRule = 100;
-const stepsPerRewrittenSample = 3;
+const stepsPerRewrittenSample = 2 * stepsPerSample;
 /** The work of a write is drawn from the command's budget before its first change. */
 const prepaid = new Budget();
 
@@ -86,9 +86,12 @@ export function drawForChange(
     const start = rule.startOf(time);
     const stored = destination?.chunks.chunkFor(start).count ?? 0;
     const neighbours = rule.aggregation === timeWeighted ? 2 * Math.min(series.size, chunkSamplesMax) : 0;
-    budget.spend(neighbours + backlog.source + rewriteSteps(stored + backlog.source + backlog.destination));
+    budget.spend(
+      stepsPerSample * (neighbours + backlog.source) +
+        rewriteSteps(stored + backlog.source + backlog.destination),
+    );
     for (const { count } of series.chunks.between(start, rule.endOf(time) - 1))
-      budget.spend(stepsPerChunk + count);
+      budget.spend(stepsPerChunk + stepsPerSample * count);
   }
 }
 

@@ -112,20 +112,24 @@ const deleteRule = seriesCommand({
   run(context, args) {
     const { budget, db, dbIndex, effects, reply } = context;
     const [, key = "", destinationKey = ""] = args;
-    const source = findSeries(context, key);
-    const { rules } = source.value;
+    const [source, destination] = [db.find(key), db.find(destinationKey)];
+    const [from, to] = [seriesIn(source), seriesIn(destination)];
+    const rules = from?.rules ?? [];
     budget.spend(rules.length);
     const others = rules.filter((rule) => rule.destination !== destinationKey);
-    if (others.length === rules.length) refuse(seriesErrors.noRule);
-    const destination = db.find(destinationKey);
-    const series = seriesIn(destination);
-    const isInForce = isDestinationOf(key, series);
-    source.value.setLinks(others, source.value.source);
-    db.changed(source, isInForce ? "ts.deleterule:src" : "");
-    // A rule that is not in force is dropped too, because its destination may be a key of another shard.
+    const isInForce = others.length < rules.length && isDestinationOf(key, to);
+    // Either half of a rule is removed without the other too: on another shard, its series cannot see that the rule has ended.
+    if (others.length < rules.length) {
+      from!.setLinks(others, from!.source);
+      db.changed(source!, isInForce ? "ts.deleterule:src" : "");
+    }
+    if (to?.source === key) {
+      to.setLinks(to.rules, null);
+      db.changed(destination!, isInForce ? "ts.deleterule:dest" : "");
+    }
+    if (from === undefined)
+      return reply.error(source === undefined ? seriesErrors.noKey : seriesErrors.wrongType);
     if (!isInForce) return reply.error(seriesErrors.noRule);
-    series.setLinks([], null);
-    db.changed(destination!, "ts.deleterule:dest");
     effects.add(dbIndex, args);
     reply.ok();
   },

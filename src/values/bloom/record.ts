@@ -36,6 +36,7 @@ export const bloomType: CollectionRecord<BloomFilter> = {
     name: "MBbloom--",
     versions: { oldest: 2, written: expansionVersion, newest: expansionVersion },
     lacksCopy: true,
+    compared: "payload",
     write: writeFilter,
     read: readFilter,
   }),

@@ -24,6 +24,7 @@ export const countMinType: CollectionRecord<CountMinSketch> = {
     name: "CMSk-TYPE",
     versions: { oldest: 0, written: 0, newest: 0 },
     lacksCopy: true,
+    compared: "payload",
     write: writeSketch,
     read: readSketch,
   }),

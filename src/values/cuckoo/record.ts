@@ -27,6 +27,7 @@ export const cuckooType: CollectionRecord<CuckooFilter> = {
     name: "MBbloomCF",
     versions: { oldest: 4, written: 4, newest: 4 },
     lacksCopy: true,
+    compared: "payload",
     write: writeFilter,
     read: readFilter,
   }),

@@ -41,6 +41,7 @@ export const jsonType: CollectionRecord<JsonValue> = {
   ...moduleValueFacts({
     name: "ReJSON-RL",
     versions: { oldest: 2, written: textVersion, newest: cborVersion },
+    compared: { textsOf: ({ text }) => [text] },
     write: writeDocument,
     read: readDocument,
   }),

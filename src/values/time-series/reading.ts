@@ -15,8 +15,10 @@ export interface TimeRange {
 /** Gets the samples in `[from, to)`, in the order of the walk, and may change them. Returns whether the walk is to continue. */
 export type SampleVisitor = (samples: Samples, from: number, to: number) => boolean;
 
-/** For finding and decoding a chunk, beside a step for each sample. */
+/** For finding a chunk. */
 export const stepsPerChunk = 100;
+/** For decoding a sample and aggregating it. */
+export const stepsPerSample = 4;
 
 const walked = new Samples();
 const nearby = new Samples();
@@ -31,7 +33,7 @@ export function walkSamples(
   const { isReversed, last } = range;
   const first = Math.max(range.first, series.retainedFrom);
   for (const chunk of chunksIn(series, { first, last, isReversed })) {
-    budget.spend(stepsPerChunk + chunk.count);
+    budget.spend(stepsPerChunk + stepsPerSample * chunk.count);
     chunk.decode(walked);
     const from = walked.indexOf(first);
     const to = walked.indexOf(last + 1);
@@ -67,7 +69,7 @@ export class Neighbours {
     const first = step === 1 ? Math.max(time, retainedFrom) : retainedFrom;
     const last = step === 1 ? timeMax : time;
     for (const chunk of chunksIn(this.#series, { first, last, isReversed: step === -1 })) {
-      this.#budget.spend(stepsPerChunk + (chunk === this.#decoded ? 0 : chunk.count));
+      this.#budget.spend(stepsPerChunk + (chunk === this.#decoded ? 0 : stepsPerSample * chunk.count));
       if (chunk !== this.#decoded) (this.#decoded = chunk).decode(nearby);
       const from = nearby.indexOf(first);
       const to = nearby.indexOf(last + 1);

@@ -28,6 +28,7 @@ export const timeSeriesType: CollectionRecord<TimeSeries> = {
     versions: { oldest: rdbVersions.oldest, written: rdbVersions.nan, newest: rdbVersions.nan },
     write: writeRdbSeries,
     read: readRdbSeries,
+    compared: { textsOf: labelsAndSamples },
   }),
   snapshot: {
     formOf: () => snapshotForm,
@@ -58,6 +59,17 @@ export const timeSeriesType: CollectionRecord<TimeSeries> = {
   },
   elementCommands: rebuildingCommands,
 };
+
+/** They do not depend on how the samples are divided into chunks, or on when those beyond the retention are dropped. */
+function* labelsAndSamples({ chunks, labels, retainedFrom }: TimeSeries): Iterable<string> {
+  const samples = new Samples();
+  yield JSON.stringify(labels);
+  for (const chunk of chunks.all.from()) {
+    chunk.decode(samples);
+    for (let at = samples.indexOf(retainedFrom); at < samples.count; at++)
+      yield `${samples.times[at]} ${samples.values[at]}`;
+  }
+}
 
 /** The labels are indexed again, and a source's rules are searched for the name. */
 function renameSteps({ labels, rules, source }: TimeSeries): number {

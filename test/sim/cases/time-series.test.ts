@@ -28,6 +28,7 @@ test.each(["standalone", "redirect"])(
         `TS.ADD {${tag}}s 1 21`,
       );
     one.ask("TS.CREATE {a}far", "TS.CREATE {b}far", "TS.CREATERULE {a}far {b}far AGGREGATION sum 10");
+    one.ask("TS.CREATE {a}gone", "TS.CREATE {b}left", "TS.CREATERULE {a}gone {b}left AGGREGATION sum 10");
     const query = "TS.MRANGE - + WITHLABELS FILTER k=v GROUPBY k REDUCE sum";
     const before = text(one, query);
     mover.uniteWithFirst();
@@ -51,6 +52,10 @@ test.each(["standalone", "redirect"])(
     for (const tag of ["a", "b"]) expect(text(one, `TS.GET {${tag}}new_MAX_1000`)).toContain("1");
     expect(text(one, "TS.QUERYINDEX aggregation=MAX").match(/new_MAX/g)).toHaveLength(2);
 
+    one.ask("DEL {a}gone");
+    expect(text(one, "TS.GET {b}left LATEST")).toContain("is not on this shard");
+    expect(text(one, "TS.DELETERULE {a}gone {b}left")).toContain("the key does not exist");
+    expect(text(one, "TS.GET {b}left LATEST")).not.toContain("ERR");
     one.ask("TS.DELETERULE {a}far {b}far");
     expect(text(one, "TS.ADD {a}far 1 1")).not.toContain("ERR");
     expect(text(one, "TS.CREATERULE {a}far {b}far AGGREGATION sum 10")).toContain("CROSSSLOT");

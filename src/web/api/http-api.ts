@@ -16,7 +16,7 @@ import { HttpListener, type HttpServer, isPathAsSent, targetOf } from "../http-l
 import { EventStream, isEventName } from "./event-stream.ts";
 import { execute, findCommand, isBlocking, isForEvents, leavesNoState, mayChange } from "./execution.ts";
 import { IdleClients } from "./idle-clients.ts";
-import { type Encoding, errorJson, ReplyJson } from "./reply-json.ts";
+import { type Encoding, errorJson, type Refusals, ReplyJson } from "./reply-json.ts";
 import { type Body, bodyBytesMax, bodyMegabytesMax, readBody } from "./request-body.ts";
 import { type ApiServer, type Endpoint, RequestClient } from "./request-client.ts";
 import { type Query, readCommands, readQuery, type RequestCommands } from "./request-commands.ts";
@@ -173,7 +173,6 @@ export class HttpApi {
       this.#requestEnded();
       if (call?.ending === "keep") this.#idleClients.keep(call.client);
       else if (call?.ending !== "stream") client?.close();
-      head.http.timeout(head.request, idleSecondsMax);
     }
   }
 
@@ -215,10 +214,8 @@ export class HttpApi {
 
   #run(call: Call, commands: RequestCommands): Response | Promise<Response> {
     const { client } = call;
-    const { http, request } = call.head;
+    const { request } = call.head;
     const { table } = this.#options;
-    // A command may wait for longer than a connection may be idle.
-    http.timeout(request, idleSeconds.node);
     const found = commands.commands.map((command) => findCommand(table, command));
     const [first = ""] = commands.commands;
     if (commands.kind === "single" && typeof first !== "string" && isForEvents(found[0] ?? null)) {
@@ -233,10 +230,9 @@ export class HttpApi {
     if (found.every(leavesNoState)) call.ending = "keep";
     if (!this.#hasWarnedOfRetries && found.some(mayChange)) this.#warnOfUnmarkedRetries(call.head);
     const isRetry = request.headers.has("upstash-telemetry-retry");
-    return this.#respondWithJson(
-      call,
-      execute(commands, { client, found, isRetry }),
-      commands.kind !== "single",
+    const isArray = commands.kind !== "single";
+    return afterNode(call.head, execute(commands, { client, found, isRetry }), (refusals) =>
+      this.#respondWithJson(call, refusals, isArray),
     );
   }
 
@@ -253,32 +249,29 @@ export class HttpApi {
     );
   }
 
-  async #respondWithJson(
-    call: Call,
-    executed: ReturnType<typeof execute>,
-    isArray: boolean,
-  ): Promise<Response> {
-    const refusals = executed instanceof Promise ? await executed : executed;
+  #respondWithJson(call: Call, refusals: Refusals | string, isArray: boolean): Response | Promise<Response> {
     if (typeof refusals === "string") return failure(refusals === httpErrors.notSent ? 503 : 400, refusals);
     const json = new ReplyJson(refusals, call.head.encoding, isArray);
     const body = this.#bodyOf(call, json);
-    await body.begin();
-    const whole = body.takeWhole();
-    const headers = this.#options.isShuttingDown() ? lastHeaders : resultHeaders;
-    const status = json.isError && !isArray ? 400 : 200;
-    if (whole !== null) return new Response(whole, { status, headers });
-    this.#openCount++;
-    const chunks = streamOf(call, body, () => this.#requestEnded());
-    return new Response(chunks, { status, headers });
+    return afterNode(call.head, body.begin(), () => {
+      const whole = body.takeWhole();
+      const headers = this.#options.isShuttingDown() ? lastHeaders : resultHeaders;
+      const status = json.isError && !isArray ? 400 : 200;
+      if (whole !== null) return new Response(whole, { status, headers });
+      this.#openCount++;
+      const chunks = streamOf(call, body, () => this.#requestEnded());
+      return new Response(chunks, { status, headers });
+    });
   }
 
-  async #respondWithEvents(call: Call): Promise<Response> {
+  #respondWithEvents(call: Call): Response | Promise<Response> {
     const events = new EventStream();
     const body = this.#bodyOf(call, events);
-    await body.begin();
-    if (events.refusal !== null) return failure(400, events.refusal);
-    events.keepOpen(body, this.#options.clock);
-    return new Response(streamOf(call, body), { headers: eventHeaders });
+    return afterNode(call.head, body.begin(), () => {
+      if (events.refusal !== null) return failure(400, events.refusal);
+      events.keepOpen(body, this.#options.clock);
+      return new Response(streamOf(call, body), { headers: eventHeaders });
+    });
   }
 
   #bodyOf({ client, head }: Call, format: BodyFormat): ResponseBody {
@@ -290,6 +283,20 @@ export class HttpApi {
       waitsFor: (whom) => head.http.timeout(head.request, idleSeconds[whom]),
     });
   }
+}
+
+/** Continues at once if the node has answered already. A command may wait for longer than a connection may be idle. */
+function afterNode<Value>(
+  { http, request }: Head,
+  value: Value | Promise<Value>,
+  respond: (value: Value) => Response | Promise<Response>,
+): Response | Promise<Response> {
+  if (!(value instanceof Promise)) return respond(value);
+  http.timeout(request, idleSeconds.node);
+  return value.then((each) => {
+    http.timeout(request, idleSecondsMax);
+    return respond(each);
+  });
 }
 
 function streamOf(call: Call, body: ResponseBody, done?: () => void): ReadableStream<Uint8Array> {

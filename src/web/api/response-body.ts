@@ -60,13 +60,12 @@ export class ResponseBody implements ReplyReader {
     return format.heldBytes + format.output.capacityBytes + this.#sendingBytes;
   }
 
-  /** Takes the client's replies from now on. Resolves when the response can begin. */
-  async begin(): Promise<void> {
+  /** Takes the client's replies from now on. Returns a promise unless the response can begin at once. */
+  begin(): Promise<void> | undefined {
     const { client, format } = this.#options;
     format.encode(noBytes);
     client.readWith(this);
-    while (!format.canBegin(client.isOutputFull)) await this.#progress();
-    client.holdInput(0);
+    return this.#whenReady();
   }
 
   /** Null if the body is longer than a chunk. */
@@ -154,6 +153,13 @@ export class ResponseBody implements ReplyReader {
     if (!format.isComplete) return;
     controller.close();
     this.cancel();
+  }
+
+  #whenReady(): Promise<void> | undefined {
+    const { client, format } = this.#options;
+    if (!format.canBegin(client.isOutputFull)) return this.#progress().then(() => this.#whenReady());
+    client.holdInput(0);
+    return undefined;
   }
 
   #progress(): Promise<void> {

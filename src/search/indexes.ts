@@ -127,8 +127,7 @@ export class Indexes implements ChangeSubscriber {
   }
 
   keyChanged(event: ChangeEvent): void {
-    if (!this.mayCover(event.name)) return;
-    this.someCovering(event.key, (index, key) => index.dbIndex === event.dbIndex && this.#record(index, key));
+    if (this.mayCover(event.name)) this.#record(event.dbIndex, event.key);
   }
 
   databaseChanged(dbIndex: number): void {
@@ -141,11 +140,14 @@ export class Indexes implements ChangeSubscriber {
     });
   }
 
-  #record(index: SearchIndex, key: string): false {
-    index.keyChanged(key);
-    index.activity++;
-    this.working.add(index);
-    return false;
+  #record(dbIndex: number, key: string): void {
+    this.someCovering(key, (index) => {
+      if (index.dbIndex !== dbIndex) return false;
+      index.keyChanged(key);
+      index.activity++;
+      this.working.add(index);
+      return false;
+    });
   }
 
   #isDefined({ definition, name, schema, skippedVersion }: SearchIndex): boolean {

@@ -101,7 +101,7 @@ scenario(
     const closed = "-NOPERM User ann has no permissions to run the 'flushall' command";
     const logIn = (): Promise<RespClient> => place.connect(port, { user: "ann", password: "a" });
     expect(await (await logIn()).ask("FLUSHALL")).toBe(closed);
-    expect(warningsOf(node).filter((text) => /ts\.get|-flushall/.test(text))).toHaveLength(2);
+    expect(warningsOf(node).filter((text) => /vsim|-flushall/.test(text))).toHaveLength(2);
 
     expect(await node.ask("ACL", "DELUSER", "ann")).toBe(1);
     await node.kill();

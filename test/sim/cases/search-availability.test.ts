@@ -124,11 +124,13 @@ test("the default dialect and timeout are set on all nodes, and in strict mode s
   const world = newWorld();
   const [second, third] = ["n2", "n3"].map((name) => new Talk(world, name));
   const query = "FT.SEARCH i @n>=$p PARAMS 2 p 300 NOCONTENT";
-  expect(third.ask(query)[0]).toContain("Syntax error");
+  const ofUnknownField = "FT.SEARCH i @unknown:{a}";
+  expect(third.ask(ofUnknownField)).toEqual(["[0]"]);
   expect(second.ask("CONFIG SET search-default-dialect 2", "FT.CONFIG SET timeout 700")).toEqual([
     "OK",
     "OK",
   ]);
+  expect(third.ask(ofUnknownField)[0]).toContain("Unknown field");
   expect(
     third.ask(query, "CONFIG GET search-timeout", "FT.CONFIG GET DEFAULT_DIALECT", "FT.CONFIG GET minprefix"),
   ).toEqual(["[1, k300]", "[search-timeout, 700]", "[[DEFAULT_DIALECT, 2]]", "[[MINPREFIX, 1]]"]);

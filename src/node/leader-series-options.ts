@@ -16,6 +16,8 @@ export class LeaderSeriesOptions {
   #configured: Pairs;
   /** The newest values that are proposed but not yet applied; null if there are none. */
   #proposed: Pairs | null = null;
+  /** The applied index at which the replicated values were last found equal to `#configured`, so that not every write compares them. */
+  #equalAtIndex = -1;
 
   constructor({ config, member }: Pick<EvictionOptions, "config" | "member">) {
     this.#member = member;
@@ -23,6 +25,7 @@ export class LeaderSeriesOptions {
     for (const { name } of timeSeriesOptions) {
       config.onChange(name, () => {
         this.#configured = configuredPairs(config);
+        this.#equalAtIndex = -1;
       });
     }
   }
@@ -36,8 +39,11 @@ export class LeaderSeriesOptions {
   }
 
   get #isReplicated(): boolean {
-    const { settings } = this.#member.replica.stateMachine.keyspace;
+    const { appliedIndex, keyspace } = this.#member.replica.stateMachine;
+    if (appliedIndex === this.#equalAtIndex) return true;
+    const { settings } = keyspace;
     for (const pair of this.#configured) if ((settings.get(pair[0]) ?? "") !== pair[1]) return false;
+    this.#equalAtIndex = appliedIndex;
     return true;
   }
 

@@ -12,6 +12,7 @@ import { Follower } from "./follower.ts";
 import { type ImportSettings, Loader } from "./loader.ts";
 import { shownAddress } from "./redis-address.ts";
 import type { StreamPlace } from "./replica-conversation.ts";
+import { untimedSamples } from "./series-options.ts";
 import { missingCommands, SourceClient } from "./source-client.ts";
 import { layoutPollMs, type SourceLayout } from "./source-layout.ts";
 import { masterOf, noOffset, placeOf } from "./source-masters.ts";
@@ -137,7 +138,11 @@ class Promotion {
     const replicas = layout.servers.filter((server, at) => this.#masters[at]!.source !== server);
     const servers = [...this.#masters, ...replicas.map((replica) => new SourceClient(replica))];
     const missing = await missingCommands(servers).catch(asFinding);
-    this.#refuse(missing === null ? findings : [...findings, missing], "");
+    const untimed = await untimedSamples(servers).catch(asFinding);
+    this.#refuse(
+      [...new Set([...findings, missing, untimed])].filter((finding) => finding !== null),
+      "",
+    );
   }
 
   /** Whether the cluster has nearly caught up. If it lags at all, the import must first be seen to make progress. */

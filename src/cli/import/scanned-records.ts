@@ -9,7 +9,8 @@ import { isIntact, restoredValue } from "../../rdb/dump.ts";
 import type { RdbRecord } from "../../rdb/rdb-reader.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { LeftOut } from "../../values/rdb/value-format.ts";
-import type { Value } from "../../values/value.ts";
+import { collectionTypes } from "../../values/table.ts";
+import { isString, type Value } from "../../values/value.ts";
 import type { Progress } from "../progress.ts";
 import { counted } from "../terminal.ts";
 import { type RedisAddress, shownAddress } from "./redis-address.ts";
@@ -30,6 +31,7 @@ export async function* scannedRecords(
 ): AsyncGenerator<readonly RdbRecord[], void, void> {
   const client = new SourceClient(source);
   let count = 0;
+  let hasWarnedOfLinks = false;
   try {
     yield await libraries(client, warn);
     for (const database of source.database === null ? await databases(client, warn) : [source.database]) {
@@ -37,7 +39,14 @@ export async function* scannedRecords(
       let cursor = "0";
       do {
         const step = await client.scan(cursor, keysPerStep);
-        yield await keyRecords(client, database, step.keys);
+        const records = await keyRecords(client, database, step.keys);
+        if (!hasWarnedOfLinks && records.some(mayHaveLinks)) {
+          hasWarnedOfLinks = true;
+          warn(
+            "WARNING: DUMP leaves out the compaction rules of time series. Create them again with TS.CREATERULE.",
+          );
+        }
+        yield records;
         cursor = step.cursor;
         count += step.keys.length;
         progress.showText(counted(count, "key", "keys"));
@@ -83,6 +92,11 @@ async function keyRecords(
     records.push({ kind: "key", database, key, value: known, expireAtMs, idleSeconds: null });
   }
   return records;
+}
+
+function mayHaveLinks(record: RdbRecord): boolean {
+  if (record.kind !== "key" || record.value instanceof LeftOut || isString(record.value)) return false;
+  return collectionTypes[record.value.type].links !== undefined;
 }
 
 export interface DumpedKey {

@@ -1,4 +1,4 @@
-// A source replicates time series commands as its clients have sent them, so their results depend on the `ts-*` options of the cluster.
+// A source replicates time series commands as its clients have sent them, so their results depend on the `ts-*` options and the clock of the cluster.
 
 import { isSameSeriesOption, timeSeriesOptions } from "../../config/time-series-options.ts";
 import { optionsIn } from "../../health/reply-values.ts";
@@ -35,6 +35,14 @@ export async function checkSeriesOptions(
     warnings.add(text);
   }
   for (const text of warnings) say(`WARNING: ${text}`);
+}
+
+/** A finding for the promotion if clients of the source have called a command that it may replicate without its time. Throws RedisSourceError. */
+export async function untimedSamples(servers: readonly SourceClient[]): Promise<string | null> {
+  for (const server of servers)
+    if ((await server.info("commandstats")).keys().some((field) => /^cmdstat_ts\.(in|de)crby$/i.test(field)))
+      return "clients of the source use TS.INCRBY or TS.DECRBY. Without TIMESTAMP, their samples get other times here, and may be merged";
+  return null;
 }
 
 /** The source's name and value of each option that some shard has otherwise. Null if the source shows none of them. */

@@ -59,6 +59,8 @@ const hashes = [
   "HSET d:1 t cat u run n 2.50",
   "HSET d:2 t 'cat cat fly' n 2.5",
 ];
+/** FT.INFO does not wait until the index is complete, and a query does. */
+const information = [...hashes, "FT.SEARCH i * LIMIT 0 0", "FT.INFO i"];
 const documents = ["FT.CREATE i ON JSON SCHEMA $..n AS n NUMERIC", `JSON.SET d:1 $ '{"n":[1,2]}'`];
 const vectors = [
   "FT.CREATE i SCHEMA v VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2 n NUMERIC",
@@ -133,7 +135,7 @@ export const changedResults: readonly ChangedResult[] = [
     commands: /^ft\.info$/,
     note: "`FT.INFO` has `stopwords_list` again for an index with the default stop words.",
     setting: strict,
-    example: [...hashes, "FT.INFO i"],
+    example: information,
     without: (info, call) =>
       definitionOf(call).includes("STOPWORDS") ? info : omitted(info, /^stopwords_list$/),
   },
@@ -316,7 +318,7 @@ export const changedResults: readonly ChangedResult[] = [
     from: [14],
     commands: /^ft\.info$/,
     note: "`FT.INFO` has more fields and options, the flags of a field in Redis' order, and Redis' texts for indexing failures.",
-    example: [...hashes, "FT.INFO i"],
+    example: information,
     accepts: (before, now) => isWithin(comparableInfo(before), comparableInfo(now)),
   },
   {

@@ -34,7 +34,7 @@ const descriptions = commandFamily(
         ["6.0.0", "Knows `FULL`."],
         ["7.0.0", "Tells what was deleted and added, and how far groups have come."],
         ["7.2.0", "Tells when a consumer last got something."],
-        ["8.6.0", "Tells of idempotent adding, for a stream that uses it."],
+        ["8.6.0", "Adds the idempotency fields, for a stream that uses them."],
         ["8.8.0", "With `FULL`, tells how many entries `XNACK` has released, for a stream that has any."],
       ],
       complexity: "O(log N) with N entries of the stream; with `FULL`, O(M) with M things to return",

@@ -77,8 +77,8 @@ function nameOf(key: string, { aggregation, alignmentMs, durationMs }: PolicyRul
 }
 
 /**
- * The destinations that are in the slot of `key`. Redis Cluster leaves out the others, and its client does not learn of it.
- * Here a client gets an error; only a command of a live import, which cannot be refused any more, goes on without them.
+ * The destinations that are in the slot of `key`. Redis Cluster leaves out the others, without an error.
+ * Here a client gets an error; only a command of a live import, which cannot be refused any more, runs without those rules.
  */
 function inSlotOf(context: DataContext, key: string, names: readonly string[]): readonly string[] {
   const usable = names.filter((name) => mayBeLinked(context, key, name));

@@ -8,6 +8,7 @@ import type { DataCommand } from "../../engine/command.ts";
 import { type Call, nobody, type Returnable } from "../../engine/call.ts";
 import type { CallSlot } from "../../engine/slots/ownership.ts";
 import type { FoundCommand } from "../../engine/table.ts";
+import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
 import type { FetchWait } from "../../keyspace/tier/tier-store.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import type { NodeId } from "../../raft/types.ts";
@@ -89,6 +90,10 @@ export class Request implements Call {
   tookMs = 0;
   /** What the write waited for before that, if it was for long. */
   longWait: LongWait | null = null;
+  /** For a client's transaction: its commands. This and `deferred` belong to server/client/pipelined-transactions.ts. */
+  queued: readonly QueuedCommand[] | null = null;
+  /** The MULTI and the queued commands whose replies follow this request's. */
+  deferred: GivenArguments[] | null = null;
   #args: readonly string[] | null = null;
   /** Reused for `origin`. */
   #origin: { node: NodeId; requestId: number } | null = null;

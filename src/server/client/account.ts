@@ -41,7 +41,7 @@ export class Account {
   /** The same, for a command on data. */
   answered(request: Request): void {
     const { tookMs, longWait } = request;
-    if (this.#client.pipelined.commandsOf(request) !== undefined) {
+    if (request.queued !== null) {
       const failed = this.#out.countErrors() && !this.#host.innerCalls.hasRun;
       return this.ranInstead(sentExec, request, { isFromHere: true, failed });
     }
@@ -51,15 +51,13 @@ export class Account {
 
   /** The reply to `request`, which was written to another buffer, is an error. */
   failed(request: Request): void {
-    const isExec = this.#client.pipelined.commandsOf(request) !== undefined;
-    this.#host.statistics.commands.of(isExec ? exec : request.command).failedCalls++;
+    this.#host.statistics.commands.of(request.queued === null ? request.command : exec).failedCalls++;
   }
 
   /** The leader has run the command. Only the leader knows how long that took. */
   ranElsewhere(request: Request, failed: boolean): void {
-    const { command } = request;
-    const queued = this.#client.pipelined.commandsOf(request);
-    if (queued !== undefined) {
+    const { command, queued } = request;
+    if (queued !== null) {
       this.#client.inbox.recordTransaction(queued);
       return this.ranInstead(sentExec, request, { isFromHere: false, failed });
     }

@@ -9,7 +9,7 @@
 // connection's transaction is then put back as it was before that request, and the commands are dispatched again.
 
 import { type GivenArguments, releaseArguments, stringsOf } from "../../base/argument-views.ts";
-import type { QueuedCommand, Transaction } from "../../engine/transactions/transaction.ts";
+import type { Transaction } from "../../engine/transactions/transaction.ts";
 import type { Request } from "../../node/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 
@@ -22,10 +22,6 @@ export const execArgs: Args = ["EXEC"];
 export class PipelinedTransactions {
   readonly #transaction: Transaction;
   #newest: Request | null = null;
-  /** The MULTI and the queued commands that came right after an open request. */
-  #deferred: Map<Request, GivenArguments[]> | null = null;
-  /** The commands of each open request that is a transaction. */
-  #sent: Map<Request, readonly QueuedCommand[]> | null = null;
 
   constructor(transaction: Transaction) {
     this.#transaction = transaction;
@@ -40,34 +36,23 @@ export class PipelinedTransactions {
   began(request: Request): void {
     this.#newest = request;
     if (!this.#transaction.isOpen) return;
-    (this.#sent ??= new Map()).set(request, this.#transaction.queued);
+    request.queued = this.#transaction.queued;
     this.#transaction.end();
   }
 
   /** Records that the reply to MULTI, or to a queued command, is owed. Only if `canDefer`. Views must be held by the transaction. */
   defer(args: GivenArguments): void {
-    const deferred = (this.#deferred ??= new Map<Request, GivenArguments[]>());
-    const known = deferred.get(this.#newest!);
-    if (known === undefined) deferred.set(this.#newest!, [args]);
-    else known.push(args);
-  }
-
-  /** The commands of the transaction that the open `request` is; undefined for other requests. */
-  commandsOf(request: Request): readonly QueuedCommand[] | undefined {
-    return request.command.isTransaction === true ? this.#sent?.get(request) : undefined;
+    (this.#newest!.deferred ??= []).push(args);
   }
 
   /** The reply to `request` has been written: writes those that waited for it. True if there were any, the first being that to MULTI. */
   answered(request: Request, reply: Reply): boolean {
+    const { deferred, queued } = request;
     if (request === this.#newest) this.#newest = null;
-    const queued = this.commandsOf(request);
-    if (queued !== undefined) {
-      this.#sent!.delete(request);
-      for (const { sent } of queued) releaseArguments(sent);
-    }
-    const deferred = this.#deferred?.get(request);
-    if (deferred === undefined) return false;
-    this.#deferred!.delete(request);
+    if (queued === null && deferred === null) return false;
+    request.deferred = request.queued = null;
+    if (queued !== null) for (let at = 0; at < queued.length; at++) releaseArguments(queued[at]!.sent);
+    if (deferred === null) return false;
     reply.ok();
     for (let left = deferred.length - 1; left > 0; left--) answerQueued(reply);
     return true;
@@ -75,14 +60,11 @@ export class PipelinedTransactions {
 
   /** The commands to dispatch again for `request`. `isOldest`: no request before it has come back with it. */
   cameBack(request: Request, isOldest: boolean): readonly Args[] {
-    const queued = this.commandsOf(request);
-    const deferred = this.#deferred?.get(request) ?? [];
-    this.#sent?.delete(request);
-    this.#deferred?.delete(request);
-    this.#newest = null;
+    const { deferred, queued } = request;
+    request.deferred = request.queued = this.#newest = null;
     if (isOldest && this.#transaction.isOpen) this.#transaction.end();
-    if (isOldest && queued !== undefined) this.#transaction.reopen(queued);
-    return [queued === undefined ? request.args : execArgs, ...deferred.map(stringsOf)];
+    if (isOldest && queued !== null) this.#transaction.reopen(queued);
+    return [queued === null ? request.args : execArgs, ...(deferred ?? []).map(stringsOf)];
   }
 }
 

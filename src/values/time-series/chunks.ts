@@ -25,6 +25,8 @@ export class Chunks implements SharedPart {
   allocatedBytes = 0;
   readonly #chunks: OrderedItems<ChunkKey, Chunk>;
   #pager: Pager | null = null;
+  /** The result of `ownLast`, until the chunks change or are forked. Finding it takes several cache misses. */
+  #ownLast: Chunk | null = null;
 
   constructor(chunks: OrderedItems<ChunkKey, Chunk> = new OrderedItems(chunkKind)) {
     this.#chunks = chunks;
@@ -35,7 +37,7 @@ export class Chunks implements SharedPart {
   }
 
   get last(): Chunk {
-    return this.#chunks.last!;
+    return this.#ownLast ?? this.#chunks.last!;
   }
 
   /** The chunk where `time` belongs: the last that begins at or before it, or the first. */
@@ -60,10 +62,12 @@ export class Chunks implements SharedPart {
 
   /** The last chunk, or a copy that takes its place if a fork shares it. */
   ownLast(): Chunk {
-    return this.#chunks.replaceLast(ownChunk);
+    if (this.#ownLast?.page.holders !== 1) this.#ownLast = this.#chunks.replaceLast(ownChunk);
+    return this.#ownLast;
   }
 
   add(chunk: Chunk): void {
+    this.#ownLast = null;
     this.sampleCount += chunk.count;
     this.allocatedBytes += chunk.allocatedBytes;
     chunk.page.attach(this.#pager);
@@ -72,12 +76,14 @@ export class Chunks implements SharedPart {
 
   /** The chunk's samples cannot be read afterwards. */
   delete(chunk: Chunk): void {
+    this.#ownLast = null;
     this.sampleCount -= chunk.count;
     this.allocatedBytes -= chunk.allocatedBytes;
     this.#chunks.delete(chunk);
   }
 
   fork(): Chunks {
+    this.#ownLast = null;
     const fork = new Chunks(this.#chunks.fork());
     fork.sampleCount = this.sampleCount;
     fork.allocatedBytes = this.allocatedBytes;

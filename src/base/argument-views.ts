@@ -34,6 +34,7 @@ export class ArgumentViews {
   /** For views from `take`: how many users have yet to call `release`, and the large buffers that the ranges refer to. */
   #userCount = 0;
   #buffers: SharedBytes[] | null = null;
+  #isReused = true;
 
   /**
    * Views that have begun a command of `count` arguments, and stay valid until the caller and each caller of `hold` have called `release`.
@@ -53,6 +54,25 @@ export class ArgumentViews {
     return views;
   }
 
+  /**
+   * Views of the same bytes, which the caller releases and which are never reused. For many commands that wait together, new objects are
+   * cheaper than reused ones, which are scattered in memory.
+   */
+  copy(): ArgumentViews {
+    const copy = new ArgumentViews();
+    const all = this.#all;
+    copy.#all = new Array<ByteString>(all.length);
+    for (let at = 0; at < all.length; at++) {
+      const text = all[at]!;
+      copy.#all[at] =
+        typeof text === "string" ? text : new ByteRange().set(text.bytes, text.from, text.length);
+    }
+    copy.#userCount = 1;
+    copy.#isReused = false;
+    if (this.#buffers !== null) for (const buffer of this.#buffers) copy.keep(buffer);
+    return copy;
+  }
+
   hold(): this {
     this.#userCount++;
     return this;
@@ -61,8 +81,9 @@ export class ArgumentViews {
   release(): void {
     assert(this.#userCount > 0, "views that are released once for each user");
     if (--this.#userCount > 0) return;
-    this.clear();
     while (this.#buffers !== null && this.#buffers.length > 0) this.#buffers.pop()!.release();
+    if (!this.#isReused) return;
+    this.clear();
     spareViews[this.#ranges.length]!.put(this);
   }
 

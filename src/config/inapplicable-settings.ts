@@ -352,11 +352,6 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
     settings: { "bf-error-rate": "0.01", "bf-expansion-factor": "2", "bf-initial-size": "100" },
   },
   {
-    kind: "fixed",
-    why: "all nodes must create the same Bloom filter: give its parameters to BF.RESERVE or BF.INSERT",
-    settings: { "bf-error-rate": "0.01", "bf-initial-size": "100", "bf-expansion-factor": "2" },
-  },
-  {
     kind: "ignored",
     why: "queries on time series use no threads of their own",
     settings: { "ts-num-threads": "3" },

@@ -25,6 +25,12 @@ test("a burst is allowed at once, and then one action for each interval", () => 
   expect([ask(node, "EXISTS k"), take(1)]).toEqual([0, [0, 3, 2, -1, 2]]);
 });
 
+test("a time below a millisecond is not rounded up to a second", () => {
+  const node = new NodeState();
+  expect(ask(node, "CL.THROTTLE k 5 2000 1")).toEqual([0, 6, 5, -1, 0]);
+  expect(ask(node, "CL.THROTTLE k 5 2000 1")).toEqual([0, 6, 4, -1, 1]);
+});
+
 test("it allows what a token bucket allows, also with intervals below a millisecond", () => {
   const random = new SeededRandom(1);
   for (const perSecond of [2, 250, 8000]) {

@@ -78,8 +78,8 @@ function take(context: DataContext, name: string, { limit, intervalNs, quantity 
   reply.integer(limit);
   reply.integer(atLeastZero(burstNs - resetNs) / intervalNs);
   // More than the limit is never allowed, so there is no time to wait for.
-  reply.integer(isRefused && quantity <= limit ? roundedUp(neededNs - burstNs, nsPerSecond) : -1);
-  reply.integer(roundedUp(resetNs, nsPerSecond));
+  reply.integer(isRefused && quantity <= limit ? secondsOf(neededNs - burstNs) : -1);
+  reply.integer(secondsOf(resetNs));
   if (isRefused || quantity === 0n) return null;
   const change = { name, value: String(nowNs + resetNs), event: "set" };
   storeWithExpiry(context, entry, change, Number(roundedUp(nowNs + resetNs, nsPerMs)));
@@ -88,6 +88,11 @@ function take(context: DataContext, name: string, { limit, intervalNs, quantity 
 
 function atLeastZero(value: bigint): bigint {
   return value < 0n ? 0n : value;
+}
+
+/** As in redis-cell, whole milliseconds are rounded up, and a smaller rest is dropped. */
+function secondsOf(durationNs: bigint): bigint {
+  return roundedUp(durationNs / nsPerMs, 1000n);
 }
 
 function roundedUp(value: bigint, unit: bigint): bigint {

@@ -10,7 +10,7 @@ import { slotOfKey } from "../../sharding/state/pins.ts";
 import type { Collection } from "../../values/collections/collection.ts";
 import { collectionTypes } from "../../values/table.ts";
 import type { DataContext } from "../context.ts";
-import { lockedKeyOf } from "./footprint.ts";
+import { idOfKey, lockedKeyOf } from "./footprint.ts";
 import { foundCalls } from "./named-keys.ts";
 import { hasOtherShards } from "./ownership.ts";
 import type { NamedKey } from "./text-lists.ts";
@@ -21,12 +21,22 @@ export function linksOf(entry: KeyEntry | undefined): readonly string[] {
   return type === "string" ? [] : (collectionTypes[type].links?.of(entry!.value as Collection) ?? []);
 }
 
-/** `keys`, and the keys that their values name. */
+/** `keys`, the keys that their values name, and those that these name in turn: renaming one of the last changes a value in between. */
 export function withLinkedKeys(keyspace: Keyspace, keys: readonly NamedKey[]): readonly NamedKey[] {
-  const linked = keys.flatMap(({ dbIndex, key }) =>
-    linksOf(keyspace.db(dbIndex).peek(key)).map((link) => ({ dbIndex, key: link })),
-  );
-  return linked.length === 0 ? keys : [...keys, ...linked];
+  const linked = keysNamedBy(keyspace, keys);
+  return linked.length === 0 ? keys : [...keys, ...linked, ...keysNamedBy(keyspace, linked)];
+}
+
+/** Each once. */
+function keysNamedBy(keyspace: Keyspace, keys: readonly NamedKey[]): readonly NamedKey[] {
+  const named = new Map<string, NamedKey>();
+  for (const { dbIndex, key } of keys) {
+    for (const link of linksOf(keyspace.db(dbIndex).peek(key))) {
+      const linked = { dbIndex, key: link };
+      named.set(idOfKey(linked), linked);
+    }
+  }
+  return [...named.values()];
 }
 
 /** The entry of `link`, which the value of `key` names; undefined if there is none, and null if it is on another shard. */

@@ -57,7 +57,7 @@ export class Transaction {
   queue(command: RunnableCommand, args: GivenArguments, isWrite: boolean): GivenArguments {
     if (this.isDoomed) return stringsOf(args);
     const staysBytes = args instanceof ArgumentViews && this.queued.length < viewedCommandsMax;
-    const sent = staysBytes ? args.hold() : stringsOf(args);
+    const sent = staysBytes ? args.copy() : stringsOf(args);
     this.queued.push({ command, sent, isWrite, dbIndex: this.#dbIndex });
     const all = argumentsOf(sent);
     for (let at = 0; at < all.length; at++) this.#queuedBytes += all[at]!.length;

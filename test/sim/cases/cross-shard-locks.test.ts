@@ -19,7 +19,7 @@ function stepUntil({ whole }, condition) {
 }
 
 /** Three shards of one node. The third coordinates an MSET on the other two, which both have locked their keys. */
-function lockedWorld() {
+function lockedWorld(linesFor = (key) => [`SET ${key} old`]) {
   const world = new StandaloneWorld([1, 1, 1], { settings });
   const [home, participant, coordinator] = ["a", "b", "c"]
     .map((tag) => ({
@@ -30,7 +30,7 @@ function lockedWorld() {
       transactions: () => world.keyspaceOf(`${tag}n1`).shard.transactions,
     }))
     .sort((one, other) => (one.id < other.id ? -1 : 1));
-  const writer = world.connect(coordinator.name, `SET ${home.key} old`, `SET ${participant.key} old`);
+  const writer = world.connect(coordinator.name, ...linesFor(home.key), ...linesFor(participant.key));
   writer.send(`MSET ${home.key} new ${participant.key} new`);
   stepUntil(world, () => [home, participant].every(({ transactions }) => transactions().prepared.size === 1));
   return { world, home, participant, coordinator, writer };
@@ -80,6 +80,28 @@ test("while the home is down, a script waits for election-timeout, and then fail
   expect(run("redis.pcall('GET', ARGV[1]) return redis.call('INCR', KEYS[1])")).toBe(refused);
   expect(run("redis.call('INCR', KEYS[1]) return redis.call('SET', ARGV[1], 'x')")).toBe(refused);
   expect(talk.ask(`GET ${key}2`)).toEqual(["1"]);
+});
+
+test("a lock on the destination of a compaction rule covers its source and the source's other destinations", () => {
+  const { world, home, participant, coordinator } = lockedWorld((key) => [
+    ...["", ":source", ":other", ":free"].map((suffix) => `TS.CREATE ${key}${suffix}`),
+    ...["", ":other"].map((suffix) => `TS.CREATERULE ${key}:source ${key}${suffix} AGGREGATION sum 10`),
+    `TS.ADD ${key}:source 1 7`,
+  ]);
+  for (const { machine } of [coordinator, home]) machine.kill();
+  const { key, name } = participant;
+  const ask = (line) => world.connect(name).ask(line)[0];
+  const writes = [`TS.ADD ${key}:source 11 1`, `RENAME ${key}:other ${key}:renamed`];
+  expect(writes.map(ask)).toEqual(writes.map(() => `-${crossShardErrors.keysLocked}`));
+  expect(ask(`TS.ADD ${key}:free 11 1`)).toBe("11");
+  home.machine.start();
+  world.whole.runUntil("the abort", () => participant.transactions().prepared.size === 0);
+  expect([...writes, `TS.GET ${key}`, `TS.GET ${key}:renamed`].map(ask)).toEqual([
+    "11",
+    "OK",
+    "[0, 7]",
+    "[0, 7]",
+  ]);
 });
 
 test("a script in a pinned database or prefix waits only for locks there", () => {

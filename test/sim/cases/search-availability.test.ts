@@ -1,6 +1,7 @@
 // Search through restarts and failovers: index files, followers that answer for their leader, long queries, and settings.
 
 import { expect, test } from "bun:test";
+import { storedName } from "../../../src/search/index-names.ts";
 import { indexesOf } from "../../../src/search/indexes.ts";
 import { dataPath } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
@@ -25,12 +26,13 @@ function newWorld(settings = {}) {
   return world;
 }
 
-const indexOn = (world, name) => indexesOf(world.machine(name).process.node.keyspace).named("i");
+const indexOn = (world, name, index = "i") =>
+  indexesOf(world.machine(name).process.node.keyspace).named(index);
 
 /** Keeps the node's index from being built, as if that took very long. */
-function stall(world, name) {
-  indexOn(world, name).awaitsContents = true;
-  indexesOf(world.machine(name).process.node.keyspace).working.add(indexOn(world, name));
+function stall(world, name, index = "i") {
+  indexOn(world, name, index).awaitsContents = true;
+  indexesOf(world.machine(name).process.node.keyspace).working.add(indexOn(world, name, index));
 }
 
 test("after a restart, only the keys that have changed since the file are indexed", () => {
@@ -79,6 +81,17 @@ test("a follower answers for a leader that is still building, with the client's 
   }
   stall(world, "n3");
   expect(new Talk(world, "n2").ask(count)[0]).toStartWith("-TRYAGAIN the index i is still being built");
+});
+
+test("a follower answers for its leader in the client's database", () => {
+  const world = newWorld();
+  new Talk(world, "n1").ask("SELECT 3", "FT.CREATE i PREFIX 1 k SCHEMA n NUMERIC", "HSET k1 n 1");
+  world.run(500);
+  for (const name of ["n1", "n2"]) stall(world, name, storedName(3, "i"));
+  for (const name of ["n1", "n2"]) expect(new Talk(world, name, "SELECT 3").ask(count)).toEqual(["[1]"]);
+  stall(world, "n3", storedName(3, "i"));
+  expect(new Talk(world, "n1", "SELECT 3").ask(count)[0]).toStartWith("-TRYAGAIN the index i");
+  expect(new Talk(world, "n1").ask(count)).toEqual(["[300]"]);
 });
 
 test.each([

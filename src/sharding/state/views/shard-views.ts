@@ -81,10 +81,7 @@ interface ReportedCluster extends ViewedCluster {
   stateError(): string | null;
 }
 
-/**
- * The state of the whole cluster in the terms of Redis Cluster, for CLUSTER INFO and the metrics.
- * The fields of CLUSTER INFO.
- */
+/** The fields of CLUSTER INFO, which the metrics show too. */
 export function clusterFields(cluster: ReportedCluster): readonly (readonly [string, string | number])[] {
   const members = cluster.clusterId === "" ? [] : cluster.slots();
   const shards = members.length === 0 ? [] : shardsAround(cluster, members, {});

@@ -2,6 +2,7 @@
 
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
+import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 
@@ -55,16 +56,20 @@ scenario(
   },
 );
 
-scenario("DEBUG POPULATE covers the shards that the client's other commands cover", 60, async (place) => {
-  const shards = await StandaloneShards.form(place, [1, 1]);
-  const [plain, ofCluster, other] = await Promise.all([0, 0, 1].map((at) => shards.nodes[at].connect()));
-  const migrated = shards.migrate([0, 4000], 0, 1);
-  expect(await plain.ask("DEBUG", "POPULATE", "5000")).toBe("OK");
-  await migrated;
-  expect([await plain.ask("DBSIZE"), await other.ask("GET", "key:4999")]).toEqual([5000, "value:4999"]);
-  await plain.ask("FLUSHALL");
-  await ofCluster.ask("CLUSTER", "SLOTS");
-  expect(await ofCluster.ask("DEBUG", "POPULATE", "1000")).toBe("OK");
-  const count = await ofCluster.ask("DBSIZE");
-  expect([count > 200 && count < 300, await plain.ask("DBSIZE")]).toEqual([true, count]);
-});
+long(scenario)(
+  "DEBUG POPULATE covers the shards that the client's other commands cover",
+  60,
+  async (place) => {
+    const shards = await StandaloneShards.form(place, [1, 1]);
+    const [plain, ofCluster, other] = await Promise.all([0, 0, 1].map((at) => shards.nodes[at].connect()));
+    const migrated = shards.migrate([0, 4000], 0, 1);
+    expect(await plain.ask("DEBUG", "POPULATE", "5000")).toBe("OK");
+    await migrated;
+    expect([await plain.ask("DBSIZE"), await other.ask("GET", "key:4999")]).toEqual([5000, "value:4999"]);
+    await plain.ask("FLUSHALL");
+    await ofCluster.ask("CLUSTER", "SLOTS");
+    expect(await ofCluster.ask("DEBUG", "POPULATE", "1000")).toBe("OK");
+    const count = await ofCluster.ask("DBSIZE");
+    expect([count > 200 && count < 300, await plain.ask("DBSIZE")]).toEqual([true, count]);
+  },
+);

@@ -6,6 +6,7 @@ import { count } from "../../applications/clients/client-drill.ts";
 import { plainClients } from "../../applications/clients/plain-clients.ts";
 import { JobQueue } from "../../applications/job-queue.ts";
 import { Cluster } from "../../support/cluster.ts";
+import { long } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -38,7 +39,7 @@ async function expectChat(users, text) {
   await until("the broadcast", () => users.every(({ chat }) => chat.received.includes(text)));
 }
 
-scenario(
+long(scenario)(
   "plain clients work on every node, and those of followers miss nothing when the leader dies",
   90,
   async (place) => {

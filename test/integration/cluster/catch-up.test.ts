@@ -46,7 +46,7 @@ long(scenario)(
   },
 );
 
-scenario(
+long(scenario)(
   "values far larger than a file of the log are kept by all nodes, also when these are killed",
   60,
   async (place) => {

@@ -60,7 +60,7 @@ async function expectTruth(node: VlotProcess, truth: readonly string[]): Promise
   }
 }
 
-scenario("a node that starts tells nothing of its data before it has them", 40, async (place) => {
+long(scenario)("a node that starts tells nothing of its data before it has them", 40, async (place) => {
   const [port = 0] = freePorts(1);
   // Who does not serve says so at once.
   const flags = ["--init", "--leader-wait-timeout", "0"];

@@ -9,7 +9,7 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { CounterLoad } from "../../support/counter-load.ts";
 import { FollowingClient } from "../../support/following-client.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
@@ -117,7 +117,7 @@ scenario(
   },
 );
 
-scenario(
+long(scenario)(
   `killed at any moment while snapshots are made, sent and put in force, nodes start and lose nothing (SEED=${seed})`,
   60 + 3 * kills,
   async (place) => {

@@ -4,6 +4,7 @@
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
 import { executableOf } from "../../support/executable.ts";
+import { long } from "../../support/long-tests.ts";
 import { until } from "../../support/until.ts";
 import { makeLeader, untilRisen, upgrade } from "../../support/upgrade-steps.ts";
 import { releasedCommits } from "../../support/history.ts";
@@ -43,23 +44,27 @@ async function evictWith(cluster, node) {
   return [...replies];
 }
 
-scenario("replicas stay equal, and scripts change their integers on all nodes at once", 90, async (place) => {
-  const flags = ["--follower-mode", "proxy"];
-  const cluster = await Cluster.form(place, 3, { executable: executableOf(releasedCommit), flags });
-  const [first, second, third] = cluster.nodes;
-  await upgrade(second);
-  const popped = (await second.connect(80_000)).ask("BLPOP", "queue", "0");
-  expect(await evictWith(cluster, first)).toEqual(["2147483647"]);
-  expect(await evictWith(cluster, second)).toEqual(["2147483647"]);
-  await upgrade(first);
-  const lastUpgraded = upgrade(third).then(() => untilRisen(cluster.nodes));
-  const client = await second.connect();
-  await until(
-    "the new level",
-    async () => (await client.ask("EVAL", script, "1", "k", "v")) === "1099511627776",
-  );
-  await lastUpgraded;
-  expect(await evictWith(cluster, third)).toEqual(["1099511627776"]);
-  await first.ask("RPUSH", "queue", "job");
-  expect(await popped).toEqual(["queue", "job"]);
-});
+long(scenario)(
+  "replicas stay equal, and scripts change their integers on all nodes at once",
+  90,
+  async (place) => {
+    const flags = ["--follower-mode", "proxy"];
+    const cluster = await Cluster.form(place, 3, { executable: executableOf(releasedCommit), flags });
+    const [first, second, third] = cluster.nodes;
+    await upgrade(second);
+    const popped = (await second.connect(80_000)).ask("BLPOP", "queue", "0");
+    expect(await evictWith(cluster, first)).toEqual(["2147483647"]);
+    expect(await evictWith(cluster, second)).toEqual(["2147483647"]);
+    await upgrade(first);
+    const lastUpgraded = upgrade(third).then(() => untilRisen(cluster.nodes));
+    const client = await second.connect();
+    await until(
+      "the new level",
+      async () => (await client.ask("EVAL", script, "1", "k", "v")) === "1099511627776",
+    );
+    await lastUpgraded;
+    expect(await evictWith(cluster, third)).toEqual(["1099511627776"]);
+    await first.ask("RPUSH", "queue", "job");
+    expect(await popped).toEqual(["queue", "job"]);
+  },
+);

@@ -25,7 +25,7 @@ const rounds = sized({ quick: 1, long: 6 });
 const writePauseMs = sized({ quick: 50, long: 3 });
 const keys = Array.from({ length: 8 }, (_, at) => `list:${at}`);
 
-scenario("vlot feed prints each write once, in order for each key", 120, async (place) => {
+long(scenario)("vlot feed prints each write once, in order for each key", 120, async (place) => {
   const flags = ["--follower-mode", "standalone"];
   const [one, other] = await Promise.all([
     Cluster.form(place, 1, { flags, prefix: "a" }),

@@ -2,13 +2,13 @@
 
 import { expect } from "bun:test";
 import { sha1Hex as shaOf } from "../../../src/script/script-engine.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { plain } from "../../server/test-client.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 
-scenario("commands without keys cover all shards", 120, async (place) => {
+long(scenario)("commands without keys cover all shards", 120, async (place) => {
   const shards = await StandaloneShards.form(place, sized({ quick: [1, 2, 1], long: [1, 3, 1] }));
   const clients = await Promise.all(shards.nodes.map((node) => node.connect()));
   await findsScripts(shards, clients);

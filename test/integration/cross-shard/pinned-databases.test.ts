@@ -44,7 +44,7 @@ async function expectWhole(client: RespClient): Promise<void> {
   expect(await client.ask("MGET", ...names)).toEqual(names.map((name) => name.slice(1)));
 }
 
-scenario("a pinned database is one slot, which migrates as a unit", 60, async (place) => {
+long(scenario)("a pinned database is one slot, which migrates as a unit", 60, async (place) => {
   const shards = await StandaloneShards.form(place, [1, 2, 1]);
   const [first, , follower, last] = shards.nodes as [VlotProcess, VlotProcess, VlotProcess, VlotProcess];
   const [client, other, waiter] = await Promise.all([follower, last, last].map((node) => clientOf(node, 3)));

@@ -18,7 +18,7 @@ async function succeeds(place, ...args) {
   return output;
 }
 
-scenario("a cluster grows and shrinks with one command each, while BullMQ runs", 120, async (place) => {
+long(scenario)("a cluster grows and shrinks with one command each, while BullMQ runs", 120, async (place) => {
   const size = sized({ quick: 1, long: 3 });
   const first = await Cluster.form(place, size, { flags: [...flags, "--maxmemory", "1gb"], prefix: "a" });
   const second = await Cluster.start(place, size, { prefix: "b" });

@@ -132,7 +132,7 @@ async function permissionsAndMemoryRefuseAllParts({ shards, client }) {
   expect(await limited.ask("MSET", a, "1", b, "1")).toBe("OK");
 }
 
-scenario("commands on three shards, through a follower", 60, async (place) => {
+long(scenario)("commands on three shards, through a follower", 60, async (place) => {
   const [metricsPort] = freePorts(1);
   const envOf = (name) => (name === "s1-n2" ? { VLOT_METRICS_PORT: String(metricsPort) } : {});
   const shards = await StandaloneShards.form(place, [1, 2, 1], { password: "shared secret", envOf });

@@ -102,7 +102,7 @@ const seconds = 60 + count / 5;
 withRedis(
   "scripts on three shards",
   () =>
-    scenario(
+    long(scenario)(
       `have the replies, data and notifications of one redis-server (SEED=${seed})`,
       seconds,
       comparing(false),

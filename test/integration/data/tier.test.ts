@@ -59,7 +59,7 @@ long(scenario)(
   },
 );
 
-scenario(
+long(scenario)(
   "damaged tier files that no checkpoint names lose nothing, and backups are restored and imported within a budget",
   120,
   async (place) => {

@@ -3,6 +3,7 @@
 
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
+import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
@@ -70,7 +71,7 @@ class Progress {
   }
 }
 
-scenario("walks over keys and elements go on where they were on the next leader", 60, async (place) => {
+long(scenario)("walks over keys and elements go on where they were on the next leader", 60, async (place) => {
   const cluster = await Cluster.form(place, 3);
   const lasting = names("lasting");
   const passing = names("passing");

@@ -116,7 +116,7 @@ async function link(place: Place, node: VlotProcess, command: readonly string[])
   return socket;
 }
 
-scenario(
+long(scenario)(
   `frames of any size, shape and pace cost no more than their link (SEED=${seed})`,
   60,
   async (place) => {

@@ -18,6 +18,9 @@ import { advertisedAddress } from "../node/membership/advertised-address.ts";
 import { segmentSizeOf } from "../node/configured.ts";
 import { newNodeId, placeProblem } from "../node/membership/new-node.ts";
 import { systemRandom } from "../platform/system-random.ts";
+import { linksOf } from "../engine/slots/linked-keys.ts";
+import { slotOfKey } from "../sharding/state/pins.ts";
+import { shownKey } from "../values/rdb/rdb-error.ts";
 import { Shard } from "../sharding/state/shard.ts";
 import { formatSlots, slotCount, type SlotRange } from "../sharding/state/slots.ts";
 import { DataDirectory, nodeName, succeededId } from "../storage/data-directory.ts";
@@ -129,7 +132,11 @@ export function found(
   { keyspace, point, slots }: FoundingData,
 ): void {
   const identity = founderAt(founderAddress(config), config);
-  if (slots !== null) keepSlots(keyspace, Shard.bootstrap(identity.clusterId, slots));
+  if (slots !== null) {
+    const shard = Shard.bootstrap(identity.clusterId, slots);
+    keepSlots(keyspace, shard);
+    warnOfSeparatedKeys(keyspace, shard);
+  }
   const level = checkedBootstrapLevel(config);
   directory.create(identity, level, stateOf(keyspace, point, level));
   directory.close();
@@ -144,6 +151,19 @@ export function found(
     console.log(
       `It owns the slots ${formatSlots(slots)}, with ${counted(sizeOf(keyspace), "key", "keys")}. Use CLUSTER MEET to connect it to the other shards.`,
     );
+}
+
+/** Names the first key of `shard` whose value is linked to a key of another shard. */
+function warnOfSeparatedKeys({ databases, pins }: Keyspace, shard: Shard): void {
+  for (const { index, listing } of databases) {
+    for (const entry of listing.entries()) {
+      const link = linksOf(entry).find((key) => shard.standingOf(slotOfKey(pins, index, key)) !== "served");
+      if (link === undefined) continue;
+      return console.log(
+        `WARNING: compaction rules have their keys in different shards, such as ${shownKey(entry.key)} and ${shownKey(link)}. Writes to their sources fail until TS.DELETERULE removes the rules.`,
+      );
+    }
+  }
 }
 
 /** The flags with which the node listens where it is announced. Without `port`, that is the port of `addr`. */

@@ -130,6 +130,14 @@ test("the index of labels follows expiry, a swap and a rollback", () => {
   expect(h.run("TS.QUERYINDEX a=b")).toBe("(empty array)");
 });
 
+test("TS.DEL computes the buckets in its range again, even if it deletes nothing", () => {
+  const h = new CommandHarness();
+  const lines =
+    "TS.ADD s 1 3, TS.CREATE d, TS.CREATERULE s d AGGREGATION sum 10, TS.ADD s 2 4, TS.DEL s 5 6, TS.ADD s 11 1";
+  for (const line of lines.split(", ")) h.run(line);
+  expect(valueOf(h, "d").lastValue).toBe(7);
+});
+
 test("an average is finite when the sum is not", () => {
   const h = new CommandHarness();
   for (const time of [1, 2, 3]) h.run(`TS.ADD k ${time} ${Number.MAX_VALUE}`);

@@ -59,7 +59,7 @@ export function callsByShard(
 
 function crossShard(name: string, key: string, other: string): CrossShardError {
   return new CrossShardError(
-    `the source ran ${name.toUpperCase()} on ${shownKey(key)} and ${shownKey(other)}, which are in different shards here. A live import cannot divide that command: import into one shard, or give such keys the same {hash tag}. After an import it works in follower-mode standalone, and fails with CROSSSLOT in the other modes. The next import loads all data again.`,
+    `the source ran ${name.toUpperCase()} on ${shownKey(key)} and ${shownKey(other)}, which are in different shards here. A live import cannot divide that command: import into one shard, or give such keys the same {hash tag}. The next import loads all data again.`,
   );
 }
 

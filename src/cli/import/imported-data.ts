@@ -5,11 +5,13 @@ import { featureLevel } from "../../base/version.ts";
 import { dependsOnData, knownCommands } from "../../commands/later-commands.ts";
 import { compiledLibrary } from "../../engine/scripts/programs.ts";
 import { allCommands } from "../../commands/all-commands.ts";
+import { linksOf } from "../../engine/slots/linked-keys.ts";
 import { CommandTable } from "../../engine/table.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
+import { shownKey } from "../../values/rdb/rdb-error.ts";
 import { stringOf } from "../../values/string/string-value.ts";
 import { isString } from "../../values/value.ts";
 import { dumpOf } from "../../rdb/dump.ts";
@@ -30,11 +32,13 @@ export class ImportedFile {
   /** Holds the keys of one chunk until they are converted to commands. */
   readonly #keyspace = new Keyspace(databaseCount);
   readonly #import = new KeyspaceImport(this.#keyspace, { nowMs: 0 });
+  readonly #shardOf: (key: string) => number;
   #librariesSeen = 0;
   #librariesRefused = 0;
 
-  /** `isWanted` tells which keys of a file to take; all without it. */
-  constructor(isWanted?: (key: string) => boolean) {
+  /** `isWanted` tells which keys of a file to take; all without it. `shardOf` gives a key's shard in the target. */
+  constructor(isWanted?: (key: string) => boolean, shardOf: (key: string) => number = () => 0) {
+    this.#shardOf = shardOf;
     if (isWanted !== undefined) this.#import.begin({ isWanted });
   }
 
@@ -73,11 +77,22 @@ export class ImportedFile {
     }
     for (const database of this.#keyspace.databases) {
       if (database.size === 0) continue;
-      for (const entry of database.listing.entries())
+      for (const entry of database.listing.entries()) {
+        this.#checkLinks(entry);
         calls.push({ dbIndex: database.index, args: creationOf(entry) });
+      }
       database.clear();
     }
     return calls;
+  }
+
+  /** The target would refuse every write to the source of a rule whose destination is in another shard. */
+  #checkLinks(entry: KeyEntry): void {
+    const link = linksOf(entry).find((key) => this.#shardOf(key) !== this.#shardOf(entry.key));
+    if (link === undefined) return;
+    throw new FollowError(
+      `a compaction rule links ${shownKey(entry.key)} and ${shownKey(link)}, which are in different shards here. Import into one shard, or give the keys of each rule the same {hash tag}. The data in the cluster is incomplete.`,
+    );
   }
 
   /** To be called at the end of the file; throws RdbError unless it was complete. */

@@ -51,7 +51,7 @@ export class Loader {
     await this.#clear();
     for (const [server, transfer] of transfers.entries()) {
       const spool = transfer.file!;
-      const file = new ImportedFile((key) => this.#layout.owns(server, key));
+      const file = this.#newFile(server);
       while (sources[server]!.transfer === transfer && spool.unreadBytes > 0) {
         const calls = file.take(spool.read(chunkBytes));
         this.#settings.progress.show(spool.appendedBytes - spool.unreadBytes, spool.appendedBytes);
@@ -72,7 +72,7 @@ export class Loader {
     say(scanWarning(servers[0]!));
     await this.#clear();
     for (const [server, source] of servers.entries()) {
-      const file = new ImportedFile((key) => this.#layout.owns(server, key));
+      const file = this.#newFile(server);
       for await (const records of scannedRecords(source, progress, say))
         await this.#store(file, file.takeRecords(records));
       this.#report(server, file);
@@ -81,6 +81,13 @@ export class Loader {
       throw new FollowError("the masters or slots of the source have changed during the copy: import again");
     await this.#target.run(scannedPosition, []);
     await this.#target.settle();
+  }
+
+  #newFile(server: number): ImportedFile {
+    return new ImportedFile(
+      (key) => this.#layout.owns(server, key),
+      (key) => this.#target.shardOf(key),
+    );
   }
 
   /** No shard may keep a position that could be continued once another has lost its keys. */

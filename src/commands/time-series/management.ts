@@ -165,7 +165,8 @@ function deleteSamples(context: DataContext, args: readonly string[]): void {
   for (const _ of series.chunks.between(first, last)) budget.spend(stepsPerChunk);
   if (last >= latest) drawForChange(budget, { compactions: [], series }, latest + 1, noBacklog);
   const count = series.deleteRange(first, last);
-  if (count > 0) {
+  // As in Redis, rules compute the buckets in the range again even if no sample was there. They may then cover samples that are older than the rule.
+  if (count > 0 || compactions.length > 0) {
     effects.add(dbIndex, args);
     for (const compaction of compactions)
       compactDeleted(context, compaction, series, { first, last, latest });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { ImportedCommands, ImportedFile } from "../../../src/cli/import/imported-data.ts";
 import { encodeRequest } from "../../../src/resp/request-encoder.ts";
+import { CommandHarness } from "../../commands/harness.ts";
 import { rdbFile, string } from "../../rdb/rdb-bytes.ts";
 
 /** What lines become, as the bytes of a server that come in chunks. */
@@ -80,4 +81,19 @@ describe("ImportedFile", () => {
     expect(file.leftOut).toBe("1 key in database 20");
     expect(() => file.finish()).toThrow();
   });
+});
+
+test("a compaction rule whose keys are in different shards of the target ends the load", () => {
+  const h = new CommandHarness();
+  for (const line of ["TS.CREATE s", "TS.CREATE d", "TS.CREATERULE s d AGGREGATION sum 10"]) h.run(line);
+  const load = (shardOf) => {
+    const value = h.keyspace.db(0).peek("s").value.fork();
+    return new ImportedFile(undefined, shardOf).takeRecords([
+      { kind: "key", database: 0, key: "s", value, expireAtMs: null, idleSeconds: null },
+    ]);
+  };
+  expect(load(() => 1).map(({ args }) => args[0])).toEqual(["RESTORE"]);
+  expect(() => load((key) => Number(key === "s"))).toThrow(
+    "links 's' and 'd', which are in different shards",
+  );
 });

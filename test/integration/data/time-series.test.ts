@@ -37,6 +37,10 @@ if (library !== undefined)
       const imported = await foundedNode(place, "imported", ["import", "dump.rdb"]);
       expect(await askAll(imported, reads)).toEqual(await redis.askAll(reads));
 
+      // The two keys are in different thirds of the slots.
+      const split = await runVlot(place, ["import", "dump.rdb", "--dir", "split", "--shard", "3/3"]);
+      expect(split.output).toContain("different shards, such as 'd' and 's'");
+
       const [node] = (await Cluster.form(place, 1)).nodes;
       const following = ["import", "--follow", `redis://127.0.0.1:${port}`, "--into", node.address];
       const promotion = [...following, "--promote", "--pause-source"];

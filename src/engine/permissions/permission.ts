@@ -35,8 +35,6 @@ const anyUse: KeyUse = { reads: true, writes: true };
 
 /** Why `user` may not run this command, or null when nothing is against it. For most permitted calls it allocates nothing. */
 export function denialFor(user: User, found: FoundCommand, args: GivenArguments): Denial | null {
-  const hiddenKeys = hasHiddenKeys(found.command) ? hiddenKeysOption(stringsOf(args)) : null;
-  let readsHiddenKeys = false;
   let isAllowed = false;
   let worst = deniedCommand;
   const { selectors } = user;
@@ -47,12 +45,12 @@ export function denialFor(user: User, found: FoundCommand, args: GivenArguments)
       if (isFurther(objection, worst)) worst = objection;
       continue;
     }
-    if (hiddenKeys === null) return null;
+    if (selector.readsAllKeys) return null;
     isAllowed = true;
-    readsHiddenKeys ||= selector.readsAllKeys;
   }
   if (!isAllowed) return { ...worst, text: denialText(user, found, worst.reason) };
-  if (hiddenKeys === null || readsHiddenKeys) return null;
+  const hiddenKeys = hasHiddenKeys(found.command) ? hiddenKeysOption(stringsOf(args)) : null;
+  if (hiddenKeys === null) return null;
   const text = hiddenKeys.option === "by" ? errors.sortByNotPermitted : errors.sortGetNotPermitted;
   return { reason: "pattern", position: hiddenKeys.position, text };
 }

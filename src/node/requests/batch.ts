@@ -197,7 +197,7 @@ function writeCaller(
     (isNode === true ? wasNode : 0);
   buffer[at + 1] = user.length;
   buffer[at + 2] = user.length >>> 8;
-  buffer.latin1Write(user, at + callerHeaderBytes, user.length);
+  writeBytes(buffer, at + callerHeaderBytes, user);
   return at + callerHeaderBytes + user.length;
 }
 

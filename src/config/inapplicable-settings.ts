@@ -348,7 +348,7 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
   ...inapplicableSearchGroups,
   {
     kind: "fixed",
-    why: "a Bloom filter that is created implicitly has Redis' default size on every node: use BF.RESERVE or BF.INSERT for another",
+    why: "all nodes must create the same Bloom filter: give its parameters to BF.RESERVE or BF.INSERT",
     settings: { "bf-error-rate": "0.01", "bf-expansion-factor": "2", "bf-initial-size": "100" },
   },
   {

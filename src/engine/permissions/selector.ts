@@ -132,7 +132,11 @@ export class Selector {
 
   /** Whether all keys there are may be read. */
   get readsAllKeys(): boolean {
-    return this.#allKeys || this.#keys.some(({ pattern, mayRead }) => mayRead && pattern === "*");
+    if (this.#allKeys) return true;
+    for (let at = 0; at < this.#keys.length; at++) {
+      if (this.#keys[at]!.mayRead && this.#keys[at]!.pattern === "*") return true;
+    }
+    return false;
   }
 
   /** A pattern to subscribe to must be one that the rules name; a plain channel matches them. */

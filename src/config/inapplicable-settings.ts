@@ -352,6 +352,17 @@ export const inapplicableGroups: readonly InapplicableGroup[] = [
     settings: { "bf-error-rate": "0.01", "bf-expansion-factor": "2", "bf-initial-size": "100" },
   },
   {
+    kind: "fixed",
+    why: "all nodes must create the same cuckoo filter: give its parameters to CF.RESERVE",
+    settings: {
+      "cf-bucket-size": "2",
+      "cf-expansion-factor": "1",
+      "cf-initial-size": "1024",
+      "cf-max-expansions": "32",
+      "cf-max-iterations": "20",
+    },
+  },
+  {
     kind: "ignored",
     why: "queries on time series use no threads of their own",
     settings: { "ts-num-threads": "3" },

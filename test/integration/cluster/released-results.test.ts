@@ -31,7 +31,7 @@ const moduleOptions = callsOf(
     "search-workers 4",
     "search-multi-text-slop 5",
     "bf-error-rate 0.5",
-    "cf-bucket-size 4",
+    "cf-other 4",
     "search-other 1",
   ].flatMap((setting) => [`CONFIG SET ${setting}`, `CONFIG GET ${setting.split(" ")[0]}`]),
 );

@@ -353,6 +353,7 @@ export class Keyspace {
   defragment(): boolean {
     let hasMore = false;
     for (const database of this.databases) if (database.defragment(defragmentedAtOnceMax)) hasMore = true;
+    for (const { store } of this.stagings.values()) if (store.defragment()) hasMore = true;
     return this.#timeline.discarded.step() || hasMore;
   }
 
@@ -421,6 +422,8 @@ export class Keyspace {
     staging.store.openCollections.close();
     for (const database of staging.store.databases) database.discard();
     this.#timeline.discarded.takeAll(staging.store.#timeline.discarded);
+    // A snapshot that still reads the staging discards what it has kept later.
+    staging.store.#timeline.discarded = this.#timeline.discarded;
   }
 
   clear(): void {

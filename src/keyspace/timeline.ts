@@ -55,7 +55,7 @@ export class Timeline {
   /** Null until it is needed; see `Keyspace.removedKeys`. */
   removedKeys: RemovedKeys | null = null;
   readonly openCollections = new OpenCollections();
-  readonly discarded = new DiscardedKeys();
+  discarded = new DiscardedKeys();
   readonly changes = new ChangeEvents();
   /** Commands that wait for keys. */
   readonly waiters = new Waiters(this.changes);

@@ -15,6 +15,8 @@ import {
 } from "../../../src/sharding/coordination/stepwise-copy.ts";
 import { ListValue } from "../../../src/values/list/list-value.ts";
 import { tinyMigrationLimits } from "../../support/migration-limits.ts";
+import { addMemoryTier } from "../../support/memory-tier.ts";
+import { strayPageCount } from "../../support/page-audit.ts";
 import { EffectLog } from "../../engine/effects/effect-log.ts";
 import { Log } from "./random-moves.ts";
 import { sized } from "../../support/long-tests.ts";
@@ -278,6 +280,26 @@ test("a snapshot has the staged keys as they were when it began", () => {
   loader.finish();
   expect(stateDigest(loaded)).toBe(digest);
 });
+
+test.each(["before", "after"])(
+  "what a snapshot kept of staged keys is freed if it ends %s the migration",
+  (end) => {
+    const migration = new Migration(1);
+    const { keyspace } = migration.target;
+    addMemoryTier(keyspace, 1e9);
+    migration.source.run(["RPUSH", "{a}l", ...new Array(100).fill("e".repeat(1000))], 0);
+    const staged = () => keyspace.stagings.get("m")?.largeKeys(0).peek("{a}l");
+    migration.stepUntil(() => staged() !== undefined);
+    const chunks = keyspaceChunks(keyspace);
+    chunks.next();
+    const { version } = staged();
+    migration.run(migration.source, "LTRIM Kl 0 0");
+    migration.stepUntil(() => staged()?.version !== version);
+    if (end === "after") migration.finish();
+    chunks.return();
+    expect([keyspace.stagings.size, strayPageCount(keyspace)]).toEqual([Number(end === "before"), 0]);
+  },
+);
 
 test("staged keys are hidden, and removed when the migration is cancelled", () => {
   const migration = new Migration(2);

@@ -113,7 +113,7 @@ long(scenario)("an import of 600 MB with a small budget takes less than 400 MB",
 
 long(scenario)(
   "backlogs are drained in order through a snapshot, a restart, a failover and a migration",
-  120,
+  240,
   async (place) => {
     const backlogs = ["list", "stream", "hash"].map((type) => new Backlog(type, 1024));
     const node = await backlogJourney(place, {

@@ -2,12 +2,10 @@
 // test/differential/sketches.test.ts does.
 
 import { expect } from "bun:test";
-import { realServers } from "../../differential/targets/real-servers.ts";
 import { Cluster, leaderAmong } from "../../support/cluster.ts";
 import { foundedNode } from "../../support/founded-node.ts";
-import { freePorts } from "../../support/free-ports.ts";
+import { startRedis } from "../../support/live-import.ts";
 import { long } from "../../support/long-tests.ts";
-import { redisCli } from "../../support/redis-cli.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
@@ -87,11 +85,7 @@ scenario("sketches on several shards are merged", 60, async (place) => {
 
 if (library !== undefined)
   scenario("RedisBloom's sketches are imported from a file, and live", 60, async (place) => {
-    const [port] = freePorts(1);
-    const flags = ["--port", `${port}`, "--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0"];
-    const command = [realServers["redis-8.8"].path, ...flags, "--loadmodule", library];
-    place.adopt(Bun.spawn(command, { cwd: place.folder, stdout: "ignore" }));
-    await until("Redis answers", async () => (await redisCli(port, "PING")) === "PONG");
+    const port = await startRedis(place, ["--dir", place.folder, "--loadmodule", library], "redis-8.8");
     const redis = await place.connect(port);
     await redis.askAll([...creations(1), ...additions(0), ["SAVE"]]);
     const imported = await foundedNode(place, "imported", ["import", "dump.rdb"]);

@@ -1,11 +1,9 @@
 // Importing time series from a real Redis. It needs REDISTIMESERIES_MODULE, as test/differential/time-series.test.ts does.
 
 import { expect } from "bun:test";
-import { realServers } from "../../differential/targets/real-servers.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { foundedNode } from "../../support/founded-node.ts";
-import { freePorts } from "../../support/free-ports.ts";
-import { redisCli } from "../../support/redis-cli.ts";
+import { startRedis } from "../../support/live-import.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
@@ -27,11 +25,7 @@ if (library !== undefined)
     "time series are imported from a file and live, and what cannot be copied is reported",
     60,
     async (place) => {
-      const [port] = freePorts(1);
-      const flags = ["--port", `${port}`, "--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0"];
-      const command = [realServers["redis-8.8"].path, ...flags, "--loadmodule", library];
-      place.adopt(Bun.spawn(command, { cwd: place.folder, stdout: "ignore" }));
-      await until("Redis answers", async () => (await redisCli(port, "PING")) === "PONG");
+      const port = await startRedis(place, ["--dir", place.folder, "--loadmodule", library], "redis-8.8");
       const redis = await place.connect(port);
       await redis.askAll([...creations, ...samples(0), ["SAVE"]]);
       const imported = await foundedNode(place, "imported", ["import", "dump.rdb"]);

@@ -11,6 +11,7 @@ export const releasedCommits = {
   level8: "37b9cdc",
   level14: "b293d9d",
   level15: "3d20673f",
+  level16: "97651443",
 };
 
 export function hasCommit(commit) {

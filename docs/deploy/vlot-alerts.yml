@@ -49,6 +49,22 @@ groups:
           summary: "{{ $labels.instance }} has halted at a command that crashed it twice."
           description: "`vlot doctor` names the command, and `vlot skip` skips it."
 
+      - alert: VlotNodeCannotServe
+        expr: vlot_raft_problem{problem!="wrong-clock"} == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} reports the problem {{ $labels.problem }}."
+          description: "`vlot doctor` names the cause and the remedy."
+
+      - alert: VlotWrongClock
+        expr: vlot_raft_problem{problem="wrong-clock"} == 1
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is not set, or differs from those of the other nodes."
+          description: "Synchronize the clock with NTP."
+
       - alert: VlotNodeDown
         expr: up == 0 and on (job) group(vlot_raft_term) by (job)
         for: 1m

@@ -200,6 +200,9 @@ export const ruleLevels = {
   indexesAllDatabases: 16,
   /** The leader writes its `ts-*` options to the log, and a slot migration replays changes under `ts-duplicate-policy`. */
   replicatesSeriesOptions: 16,
+
+  /** A hello names its process and its cluster, and members exchange reports on their logs and clocks. */
+  comparesMembers: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -14,6 +14,9 @@ import { formatAddress } from "../config/parse-value.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { cellOf, printable, tableOf } from "./terminal.ts";
+import { problemText } from "../base/problems.ts";
+import { strangerIn } from "../health/cluster-poller.ts";
+import { partsOf } from "../health/info-fields.ts";
 
 type SharedField =
   "address" | "id" | "role" | "priority" | "term" | "index" | "appliedIndex" | "lag" | "archive" | "problem";
@@ -29,10 +32,10 @@ export interface NodeStatus extends Pick<NodeView, SharedField> {
   readonly holdsLevel: boolean;
 }
 
-/** Prints the status; exit status 0 when a leader is known and every node answers, 1 otherwise. */
+/** Prints the status; exit status 0 when a leader is known and every node answers without a problem, 1 otherwise. */
 export async function status(args: readonly string[], env: Environment): Promise<number> {
   const about =
-    "Lists the role and log position of each node. Exits with status 1 if a node does not answer or there is no leader.";
+    "Lists the role and log position of each node. Exits with status 1 if there is no leader, or a node does not answer or has a problem.";
   const watched = polledCluster(
     { name: "status", flags: { json: "--json" }, about, readsSettings: false },
     args,
@@ -88,9 +91,22 @@ export async function statusOf(start: Address, login: Credentials | null): Promi
 
 /** Of the nodes of one shard. */
 function nodeStatuses(reports: readonly NodeReport[]): readonly NodeStatus[] {
-  const leader = reports.find(({ fields }) => fields.get("raft_role") === "leader");
+  const members = reports.map((report) => asMember(report, reports));
+  const leader = members.find(({ fields }) => fields.get("raft_role") === "leader");
   const leaderIndex = leader === undefined ? null : numberOf(leader, "raft_current_index");
-  return reports.map((report) => nodeStatus(report, leaderIndex));
+  return members.map((report) => nodeStatus(report, leaderIndex));
+}
+
+/** The report, unless its node is not a member of the cluster that the first node which knows other members is in. */
+function asMember(report: NodeReport, reports: readonly NodeReport[]): NodeReport {
+  const lister = reports.find((each) => otherAddresses(each).length > 0);
+  if (lister === undefined || lister === report || report.problem !== null) return report;
+  const ids = [...lister.fields].flatMap(([name, value]) =>
+    /^raft_node\d+$/.test(name) ? Number(partsOf(value).get("id")) : [],
+  );
+  const who = strangerIn((name) => report.fields.get(name) ?? "", lister.fields.get("raft_dbid") ?? "", ids);
+  if (who === null) return report;
+  return { ...report, problem: `${who} is at this address: see vlot doctor`, fields: new Map() };
 }
 
 function nodeStatus(report: NodeReport, leaderIndex: number | null): NodeStatus {
@@ -118,8 +134,13 @@ function nodeStatus(report: NodeReport, leaderIndex: number | null): NodeStatus 
     problem:
       fields.get("raft_halted") === "yes"
         ? `halted at a ${fields.get("raft_halted_position") === "0" ? "value" : "command"}: see vlot doctor`
-        : problem,
+        : (problem ?? ownProblemsIn(fields)),
   };
+}
+
+function ownProblemsIn(fields: NodeReport["fields"]): string | null {
+  const texts = (fields.get("raft_problems") ?? "").split(",").filter(Boolean).map(problemText);
+  return texts.length === 0 ? null : `${texts.join(", and ")}: see vlot doctor`;
 }
 
 function numberOf(report: NodeReport, field: string): number | null {

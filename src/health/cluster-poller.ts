@@ -88,8 +88,8 @@ export class ClusterPoller {
     );
     const answers = [
       first,
-      ...asked.map((answer) => ofMember(answer, named)),
-      ...hidden.map(() => ofMember(first, hidden)),
+      ...asked.map((answer) => ofMember(answer, named, first)),
+      ...hidden.map(() => ofMember(first, hidden, first)),
     ];
     return this.#compare(answers);
   }
@@ -163,15 +163,28 @@ interface NamedMember {
   readonly isNonVoting: boolean;
 }
 
-/** The answer from a member's address; none, if it is another node's. */
-function ofMember(answer: NodeAnswer, members: readonly NamedMember[]): NodeAnswer {
+/** The answer from the address of a member that `lister` has named; none, if it is another node's. */
+function ofMember(answer: NodeAnswer, members: readonly NamedMember[], lister: NodeAnswer): NodeAnswer {
   const there = members.filter(({ address }) => formatAddress(address) === formatAddress(answer.address));
-  const id = Number(answer.info.get("raft_node_id"));
-  if (answer.problem !== null || there.length === 0 || there.some((member) => member.id === id))
-    return answer;
-  const who = id > 0 ? `node ${id}` : "a node without a cluster";
+  const field = (name: string): string => answer.info.get(name);
+  const ids = there.map(({ id }) => id);
+  const who = answer.problem === null ? strangerIn(field, lister.info.get("raft_dbid"), ids) : null;
+  if (there.length === 0 || who === null) return answer;
   const problem = `${who} is at this address instead of node ${there[0]?.id}`;
   return { ...answer, problem, isRefusal: false, info: new InfoSections(""), settings: null };
+}
+
+/** Who has given this INFO, unless it is one of the members `ids` of that cluster, or a node that does not run under an id at present. */
+export function strangerIn(
+  field: (name: string) => string,
+  clusterId: string,
+  ids: readonly number[],
+): string | null {
+  const id = Number(field("raft_node_id"));
+  if (!(id > 0))
+    return ["uninitialized", "joining"].includes(field("raft_state")) ? "a node without a cluster" : null;
+  if (field("raft_dbid") !== clusterId) return `node ${id} of another cluster`;
+  return ids.includes(id) ? null : `node ${id}`;
 }
 
 function problemOf(reply: Awaited<ReturnType<Ask>>, info: InfoSections): string | null {

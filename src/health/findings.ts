@@ -16,12 +16,14 @@ import { nodeRules, turnsClientsAway } from "./node-rules.ts";
 import type { LongWaitView, NodeAnswer, NodeView } from "./node-view.ts";
 import { differentOptions } from "./option-rules.ts";
 import { addressesOf, cliAddress, durationText } from "./phrases.ts";
+import { agreementFindings } from "./agreement-rules.ts";
 
 /** The worst first. `answers` are those from which `nodes` were made. */
 export function findingsIn(nodes: readonly NodeView[], answers: readonly NodeAnswer[]): readonly Finding[] {
   const access = accessProblem(nodes);
   if (access !== null) return [access];
   return worstFirst([
+    ...agreementFindings(nodes, answers),
     ...clusterRules.flatMap((rule) => rule(nodes)),
     ...nodeRules(nodes, answers),
     ...selfRedirects(answers),
@@ -38,7 +40,6 @@ const clusterRules: readonly ClusterRule[] = [
   nodesRefusing,
   mixedVersions,
   levelHeld,
-  clocksApart,
   followersBehind,
   writesWaiting,
   majorityFull,
@@ -140,32 +141,6 @@ function mixedVersions(nodes: readonly NodeView[]): readonly Finding[] {
       command: "vlot status",
     },
   ];
-}
-
-/** Beyond this, people notice: keys live too long, certificates are not valid yet. */
-const clockOffMsMax = 5000;
-
-function clocksApart(nodes: readonly NodeView[]): readonly Finding[] {
-  const clocks = nodes.flatMap(({ clockOffMs }) => clockOffMs ?? []).sort((a, b) => a - b);
-  // The median clock of the nodes is the reference, not the clock of the polling machine.
-  const middle = clocks[Math.floor(clocks.length / 2)] ?? 0;
-  return nodes.flatMap(({ address, clockOffMs, role }) => {
-    const off = (clockOffMs ?? middle) - middle;
-    if (Math.abs(off) <= clockOffMsMax) return [];
-    const length = durationText(Math.abs(off) / 1000);
-    const effect =
-      role === "leader"
-        ? "This affects key expiry and certificate validation."
-        : "This affects certificate validation, and key expiry if the node becomes leader.";
-    return [
-      {
-        severity: "risk",
-        text: `The clock of ${address} is ${length} ${off > 0 ? "ahead of" : "behind"} the other nodes. ${effect}`,
-        advice: "Synchronize the clock with NTP.",
-        command: "timedatectl set-ntp true",
-      },
-    ];
-  });
 }
 
 /** Under load, a healthy follower can be this many entries behind. */

@@ -63,6 +63,8 @@ import { WriteTrace } from "./requests/write-trace.ts";
 import { queryDefaultsOf } from "../engine/query-defaults.ts";
 import { FollowerQueries } from "./search/follower-queries.ts";
 import type { Tiering } from "./tier/tiering.ts";
+import { MemberReports } from "./agreement/member-reports.ts";
+import { ProgressWatch } from "./agreement/progress-watch.ts";
 
 export class ClusterMember {
   readonly id: NodeId;
@@ -95,6 +97,8 @@ export class ClusterMember {
   readonly ownSettings: OwnSettings;
   readonly blocked: BlockedRequests;
   readonly limits: LeaderLimits;
+  readonly reports: MemberReports;
+  readonly progress: ProgressWatch;
   disposition: MemberDisposition = "wait";
   readonly checkpoint: IdleCheckpoint;
   /** The leader of now, or the last one known. */
@@ -130,6 +134,8 @@ export class ClusterMember {
     const linkOptions = transportOptionsOf(config, formatAddress(identity.address));
     this.#relocation = new Relocation({ ...options, ...files, member: this, links: linkOptions });
     this.exchange = newExchange(this, options);
+    this.reports = new MemberReports({ ...options, member: this, faultFound: options.events.historyFault });
+    this.progress = new ProgressWatch({ ...options, member: this });
     this.transport = newTransport(this, options, linkOptions);
     this.stoppedScripts = new StoppedScripts(options);
     this.followerQueries = new FollowerQueries({ ...options, clusterId, member: this });
@@ -250,6 +256,7 @@ export class ClusterMember {
     this.replica.guard.rest();
     this.tiering.stop();
     this.transport.stop();
+    this.#options.clock.setReadings(null);
   }
 
   get isStopped(): boolean {
@@ -351,6 +358,7 @@ export class ClusterMember {
   }
 
   #send(message: Message): void {
+    if (!this.reports.history.allows(message, message.to)) return;
     if (message.kind === "TimeoutNow") this.#successorId = message.to;
     if (message.kind === "InstallSnapshot") this.exchange.deliver(message);
     else this.transport.send(message);
@@ -388,6 +396,7 @@ export class ClusterMember {
     this.#roleAnnouncer.check();
     this.#noticeMembers();
     this.administration.leaderMayHaveChanged();
+    this.reports.changed();
     this.followerReads.changed();
     this.catchUp.changed();
     this.readIndexService.settle();
@@ -433,6 +442,7 @@ export class ClusterMember {
       // First, as the hello of each link says where this node is.
       this.#relocation.look();
       this.transport.setMembers(members);
+      this.reports.setClock();
       if (members.length > 0)
         this.#options.logger.notice(`Raft: members are ${members.map(describeMember).join(", ")}`);
       this.#options.events.changed();

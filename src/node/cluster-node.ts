@@ -24,7 +24,7 @@ import type { RemoteShardProxy } from "../sharding/coordination/remote-shard-pro
 import { isForOwnSlot, slotRefusal } from "../sharding/coordination/slot-admission.ts";
 import { redirection } from "./requests/redirection.ts";
 import type { Request, Requester } from "./requests/request.ts";
-import type { KeyspaceStatus, NodeState, RaftStatus, StatusSource } from "./status.ts";
+import type { AgreementStatus, KeyspaceStatus, NodeState, RaftStatus, StatusSource } from "./status.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { keyspaceStatusOf, raftStatusOf } from "./status-of.ts";
 import { NodeLife, type Prospect } from "./node-life.ts";
@@ -33,6 +33,9 @@ import { NodeSnapshots } from "./ports/snapshots.ts";
 import { NodeCalls } from "./ports/calls.ts";
 import { NodeDiagnostics } from "./ports/diagnostics.ts";
 import { type ClusterNodeView, viewFor } from "../sharding/state/views/node-view.ts";
+import type { Problem } from "../base/problems.ts";
+import { refusals } from "../peer/hello.ts";
+import { agreementOf } from "./agreement/agreement-status.ts";
 
 /** What becomes of a data command that comes in now; `refuse` while the node is no member. */
 export type Disposition = MemberDisposition | "refuse";
@@ -51,7 +54,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
     this.membership = new NodeMembership(this.life, options, () => this.leaderError());
     this.snapshots = new NodeSnapshots(this.life, options.clock);
     this.calls = new NodeCalls(this, this.life, options);
-    this.diagnostics = new NodeDiagnostics(this.life, options);
+    this.diagnostics = new NodeDiagnostics(this.life, { ...options, clock: this.life.clock });
   }
 
   // ── Its life ────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -256,6 +259,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
     const { state } = this.life;
     if (state === "uninitialized") return errors.noCluster;
     if (state === "replacing") return errors.replacing;
+    if (state === "diverged") return errors.diverged;
     return state === "joining" ? errors.noClusterJoining : null;
   }
 
@@ -314,8 +318,14 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   peerError(hello: PeerHello): string | null {
+    const { life } = this;
+    if (hello.process === life.process) return refusals.sameProcess;
+    life.lostPlace.called(hello);
+    if (life.lostPlace.calls.fromOwnCluster !== null) life.opening?.called();
     if (this.#member === null) return errors.noCluster;
     const { sharding, transport } = this.#member;
+    // Its links are to be checked soon.
+    if (transport.isContested(hello.from)) this.#member.wake();
     return (hello.channel === "neighbour" ? sharding.proxy.links : transport).refusal(hello);
   }
 
@@ -331,15 +341,23 @@ export class ClusterNode implements ClusterPort, StatusSource {
     const { state, clusterId } = this;
     const { leaders } = this.life;
     const status = raftStatusOf(
-      { state, clusterId, leaders },
+      { agreement: this.#agreement(), state, clusterId, leaders },
       this.#member,
       this.#options.clock.monotonicMs(),
     );
     return this.life.opening === null ? status : { ...status, loading: this.life.opening.status };
   }
 
+  get problems(): readonly Problem[] {
+    return this.#agreement().problems;
+  }
+
+  #agreement(): AgreementStatus {
+    return agreementOf(this.life, this.#member);
+  }
+
   keyspaceStatus(): KeyspaceStatus {
-    return keyspaceStatusOf(this.keyspace, this.#options.clock.wallMs(), this.#member?.tiering.status);
+    return keyspaceStatusOf(this.keyspace, this.life.clock.wallMs(), this.#member?.tiering.status);
   }
 
   resetKeyspaceCounters(): void {

@@ -34,7 +34,14 @@ export function transportOptionsOf(config: Config, advertisedAddress: string | n
     credentials: credentialsOf(config),
     advertisedAddress,
     tlsPort: tlsPortOf(config),
+    clusterName: config.get("cluster-name"),
+    claimDelayMs: claimDelayMsOf(config),
   };
+}
+
+/** For how long a member's recorded address must have been silent before the member may be at another one. */
+export function claimDelayMsOf(config: Config): number {
+  return 3 * config.get("election-timeout");
 }
 
 /** Where clients reach this node by TLS; 0 for nowhere. */
@@ -105,7 +112,9 @@ export function followOptions(config: Config, raft: Raft, linkOptions: Transport
   for (const name of tuningOptions) config.onChange(name, () => raft.configure(raftTuningOf(config)));
   for (const name of linkOptionNames) {
     config.onChange(name, () =>
-      Object.assign(linkOptions, transportOptionsOf(config, linkOptions.advertisedAddress)),
+      Object.assign(linkOptions, transportOptionsOf(config, linkOptions.advertisedAddress), {
+        hasMoved: linkOptions.hasMoved,
+      }),
     );
   }
 }
@@ -119,6 +128,7 @@ const tuningOptions = [
 ] as const;
 
 const linkOptionNames = [
+  "election-timeout",
   "connection-timeout",
   "response-timeout",
   "reconnect-interval",

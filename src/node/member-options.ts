@@ -14,6 +14,9 @@ import type { IndexMemoryOptions } from "./search/index-memory.ts";
 import type { Advertised } from "./membership/relocation.ts";
 import type { SliceSchedulerOptions } from "../base/slice-scheduler.ts";
 import type { IndexFilesOptions } from "./search/index-files.ts";
+import type { LinkEnvironment } from "../peer/transport-options.ts";
+import type { ClusterClock } from "./agreement/cluster-clock.ts";
+import type { HistoryFault } from "./membership/history-fault.ts";
 
 export interface ClusterMemberOptions
   extends
@@ -23,6 +26,8 @@ export interface ClusterMemberOptions
     Pick<SliceSchedulerOptions, "sliceStepsMax"> {
   /** Speaks for this node while it is busy; none in a simulated world, where no work takes time. */
   readonly heartbeats?: HeartbeatThread | undefined;
+  readonly clock: ClusterClock;
+  readonly process: LinkEnvironment["process"];
   readonly disk: Disk;
   readonly files: NodeFiles;
   /** Left out where nothing is kept across restarts. */
@@ -51,6 +56,10 @@ export interface MemberEvents {
   usersChanged(definitions: Definitions): void;
   /** This node is a member no longer, and that is committed. */
   removed(): void;
+  /** This node's log shows that a disk has been restored. May come again. */
+  historyFault(fault: HistoryFault): void;
+  /** Another process with this node's id answers at `address`. */
+  duplicateFound(address: string): void;
   /** The disk failed in a way that no node may survive, or a command could not be applied. */
   failed(error: Error): void;
 }

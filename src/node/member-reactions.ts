@@ -135,6 +135,8 @@ export class MemberReactions {
     if (member.raft.canServe)
       for (const requester of member.blocked.takeGone()) member.replica.forget(requester);
     member.lag.update();
+    member.reports.tick();
+    member.progress.tick();
     member.unheard.retry();
     member.copyWaits.check();
     limits.poll();

@@ -11,6 +11,7 @@
 //      replacing ────replaced by a new node                     │
 //   (corrupt files) ──────removed meanwhile─────────────────────┘
 //
+// A member whose disk has been restored goes to `replacing` while it runs, or to `diverged`, from where the operator sends it there.
 // A node that leaves at its own client's request is uninitialized again, once its files are archived.
 
 import type { LifePort } from "../engine/ports/membership-port.ts";
@@ -30,7 +31,13 @@ import { ClusterMember } from "./cluster-member.ts";
 import { credentialsOf, firstSlotsOf } from "./configured.ts";
 import { DirectoryOpening } from "./directory-opening.ts";
 import { formatAddress } from "../config/parse-value.ts";
-import { Joiner, type JoinRequest } from "./membership/join.ts";
+import { rulesAt } from "../base/level-rules.ts";
+import { ClusterClock } from "./agreement/cluster-clock.ts";
+import { copyError, runsAt } from "./membership/address-claim.ts";
+import { drawNodeId } from "./membership/administration.ts";
+import { type HistoryFault, recordHistoryFault } from "./membership/history-fault.ts";
+import { Joiner, type JoinFailure, type JoinRequest } from "./membership/join.ts";
+import { LostPlace, type PlaceTaker } from "./membership/lost-place.ts";
 import { bootstrapLevel } from "./membership/feature-level.ts";
 import { firstState } from "./membership/first-state.ts";
 import { newNodeId, placeProblem, placeRequest } from "./membership/new-node.ts";
@@ -52,7 +59,12 @@ export interface Prospect {
 /** Lives as long as the process; a node is a member of one cluster at a time. */
 export class NodeLife implements LifePort {
   readonly leaders = new LeaderHistory();
+  readonly clock: ClusterClock;
+  readonly lostPlace: LostPlace;
+  readonly process: string;
+
   readonly #options: ClusterNodeOptions;
+  readonly #startedMs: number;
   /** Random for each start, so that this process can recognize a connection to itself. */
   readonly #nonce: string;
   #opening: DirectoryOpening | null = null;
@@ -74,8 +86,26 @@ export class NodeLife implements LifePort {
   #forgetOptions: () => void = () => undefined;
 
   constructor(options: ClusterNodeOptions) {
-    this.#options = options;
+    this.clock = new ClusterClock(options.clock);
+    this.#options = { ...options, clock: this.clock };
     this.#nonce = randomHex(options.random, 32);
+    this.process = rulesAt(options.featureLevel).comparesMembers ? this.#nonce : "";
+    this.#startedMs = options.clock.monotonicMs();
+    const node: PlaceTaker = {
+      standing: () => this.#standing,
+      clusterId: () => this.clusterId,
+      bootstrap: () => void this.#bootstrapCluster(undefined, options.firstSlots),
+      join: ({ address, clusterId, hasSameName, nodeId }, failed) => {
+        // Only ADD has the cluster check the name. It replaces the member at the same address too.
+        const replacedId = hasSameName === null ? noNode : nodeId;
+        this.#join({ addresses: [address], clusterId, replacedId, failed }, () => undefined);
+      },
+      leave: (done) => {
+        this.#left = done;
+        this.#archive();
+      },
+    };
+    this.lostPlace = new LostPlace({ ...options, node });
   }
 
   /** The running member; null before this node joins and after it leaves. */
@@ -104,6 +134,20 @@ export class NodeLife implements LifePort {
     return this.#replacement?.leader ?? null;
   }
 
+  /** Null unless the node has diverged. */
+  get lostWrites(): Replacement["lostWrites"] {
+    return this.#replacement?.lostWrites ?? null;
+  }
+
+  get #standing(): ReturnType<PlaceTaker["standing"]> {
+    const member = this.#member;
+    if (member === null) return this.#state === "uninitialized" ? "empty" : "other";
+    const { databases, shard } = member.replica.stateMachine.keyspace;
+    const isAlone = member.raft.membership.usedIds.length === 1 && (shard?.remoteShards.size ?? 0) === 0;
+    if (!isAlone || member.isLoading || this.isLeaving) return "other";
+    return databases.some(({ size }) => size > 0) ? "alone" : "unused";
+  }
+
   // ── Start and stop ──────────────────────────────────────────────────────────────────────────────────────────────
 
   /**
@@ -112,16 +156,19 @@ export class NodeLife implements LifePort {
    */
   start(done: (error: StorageError | DiskError | null) => void): void {
     this.#state = "loading";
-    this.#opening = new DirectoryOpening(this.#options, (outcome) => {
-      this.#opening = null;
-      this.#state = "uninitialized";
-      done(outcome instanceof Error ? outcome : this.#resumeOrFail(outcome));
-    });
+    this.#opening = new DirectoryOpening(
+      { ...this.#options, process: this.process || undefined },
+      (outcome) => {
+        this.#opening = null;
+        this.#state = "uninitialized";
+        done(outcome instanceof Error ? outcome : this.#resumeOrFail(outcome));
+      },
+    );
     this.#opening.begin();
   }
 
-  /** Null unless the log is still being read; there is no member yet then. */
-  get opening(): Pick<DirectoryOpening, "status"> | null {
+  /** Null once the directory is open; there is no member before. */
+  get opening(): Pick<DirectoryOpening, "called" | "isAwaitingCall" | "status"> | null {
     return this.#opening;
   }
 
@@ -155,7 +202,7 @@ export class NodeLife implements LifePort {
     const joinsOthers = addresses.length > 0 || config.get("bootstrap-expect") > 0;
     const misplaced = placeProblem(this.#options);
     if (misplaced !== null && (config.get("init") || joinsOthers)) throw misplaced;
-    if (config.get("init")) this.#bootstrapCluster(undefined, this.#options.firstSlots);
+    if (config.get("init")) this.lostPlace.begin();
     else if (joinsOthers) this.#startBootstrap(addresses);
     else if (misplaced !== null)
       logger.warning(`No cluster yet, and this node will not create one: ${misplaced.message}`);
@@ -183,6 +230,7 @@ export class NodeLife implements LifePort {
   /** Stops all work and closes all files; the process may exit. */
   stop(): void {
     this.#opening?.cancel();
+    this.lostPlace.stop();
     this.#bootstrap?.stop();
     this.#joiner?.cancel();
     this.#replacement?.stop();
@@ -212,6 +260,8 @@ export class NodeLife implements LifePort {
     const { events } = this.#options;
     return new ClusterMember({
       ...this.#options,
+      clock: this.clock,
+      process: this.process === "" ? undefined : { name: this.process, startedMs: this.#startedMs },
       files,
       checkpoint: (commitIndex) => this.#checkpoint(commitIndex),
       install: (path, size) => void this.#directory?.install(path, size),
@@ -219,6 +269,14 @@ export class NodeLife implements LifePort {
         ...events,
         changed: () => this.#memberChanged(),
         removed: () => this.#leave(),
+        historyFault: (fault) => this.clock.endOfTurn(() => this.#stopForHistory(files, fault)),
+        duplicateFound: (other) => {
+          const { advertised, directory } = this.#options;
+          const listed = this.#member?.memberOf(files.identity.nodeId) ?? files.identity.address;
+          events.failed(
+            copyError({ ...files.identity, directory, address: advertised(listed) }, runsAt(other)),
+          );
+        },
         failed: (error) => {
           if (isDamage(error)) this.#recordCorruption(error);
           events.failed(error);
@@ -260,28 +318,35 @@ export class NodeLife implements LifePort {
   #leave(): void {
     if (this.isLeaving) return;
     this.isLeaving = true;
-    const { clock, logger, events } = this.#options;
+    const { clock, logger } = this.#options;
     const next = this.#left === null ? "it exits" : "it can join another cluster";
     logger.warning(`This node is no longer a member of its cluster: its files are archived, then ${next}`);
     const hasOthers = (this.#member?.members.length ?? 0) > 1;
     // Wait so that the reply to the removing command, and the commit index for the other members, are sent first.
-    clock.after(hasOthers || this.#left === null ? leaveDelayMs : 0, () => {
-      this.#member?.stop();
-      this.#member = null;
-      this.#useDisk(() => {
-        const path = this.#directory?.archive();
-        logger.notice(`Files of the former member are in ${path}`);
-        if (this.#left === null) events.left();
-        else this.#startOver(this.#left);
-      });
+    clock.after(hasOthers || this.#left === null ? leaveDelayMs : 0, () => this.#archive());
+  }
+
+  #archive(): void {
+    const { logger, events } = this.#options;
+    this.#stopMember();
+    this.#useDisk(() => {
+      const path = this.#directory?.archive();
+      logger.notice(`Files of the former member are in ${path}`);
+      if (this.#left === null) events.left();
+      else this.#startOver(this.#left);
     });
+  }
+
+  #stopMember(): void {
+    this.#member?.stop();
+    this.#member = null;
+    this.#forgetOptions();
+    // The old closure would keep the member, and all its data, in memory.
+    this.#forgetOptions = () => undefined;
   }
 
   #startOver(done: Done): void {
     const { config, events } = this.#options;
-    this.#forgetOptions();
-    // The old closure would keep the member, and all its data, in memory.
-    this.#forgetOptions = () => undefined;
     config.markPartOfCluster(false);
     config.follow(new Map());
     this.#left = null;
@@ -308,8 +373,35 @@ export class NodeLife implements LifePort {
         removed: () => this.#options.events.left(),
       },
     });
-    this.#state = "replacing";
+    this.#state = this.lostWrites === null ? "replacing" : "diverged";
     this.#options.events.changed();
+  }
+
+  /** Records the fault, and opens the directory again as a start does. */
+  #stopForHistory(files: NodeFiles, fault: HistoryFault): void {
+    const { events } = this.#options;
+    const directory = this.#directory;
+    if (this.#member === null || directory?.files !== files || this.isLeaving) return;
+    const { membership } = this.#member.raft;
+    this.#stopMember();
+    this.#useDisk(() => {
+      const error = recordHistoryFault({ ...this.#options, directory }, fault, membership);
+      if (error !== null) throw error;
+      this.#directory = null;
+      directory.close();
+      this.#state = "replacing";
+      events.changed();
+      this.start((failure) => failure === null || events.failed(failure));
+    });
+  }
+
+  rejoin(done: Done): void {
+    if (this.#state !== "diverged") return this.lostPlace.rejoin(done);
+    this.#useDisk(() => {
+      this.#replacement?.approve();
+      this.#state = "replacing";
+      done(null);
+    });
   }
 
   #recordCorruption(error: StorageError): void {
@@ -354,25 +446,28 @@ export class NodeLife implements LifePort {
   join(addresses: readonly Address[], replacedId: NodeId, done: Done): void {
     const misplaced = this.#state === "uninitialized" ? placeProblem(this.#options) : null;
     if (misplaced !== null) return done(errorFor.dataNearby(misplaced.message));
-    const failed = (reason: string): void => this.#options.logger.warning(`Joining failed: ${reason}`);
+    const failed = ({ reason }: JoinFailure): void =>
+      this.#options.logger.warning(`Joining failed: ${reason}`);
     this.#join({ addresses, replacedId, failed }, done);
   }
 
-  #join({ addresses, replacedId, failed }: JoinRequest, done: Done): void {
+  #join(wanted: JoinRequest, done: Done): void {
+    const { addresses, failed } = wanted;
     if (this.#state !== "uninitialized") return done(errors.clusterAlreadyMember);
     const { config, clock, logger, network, featureLevel } = this.#options;
-    const nodeId = newNodeId(this.#options);
+    const nodeId =
+      wanted.clusterId === undefined ? newNodeId(this.#options) : drawNodeId(this.#options.random);
     const self = this.#options.advertised(null);
     const credentials = credentialsOf(config);
     const timeoutMs = config.get("join-timeout");
     this.#state = "joining";
-    const request = placeRequest(config, nodeId, self, replacedId);
+    const request = placeRequest(config, nodeId, self, wanted);
     const means = { network, clock, logger, credentials, featureLevel };
     this.#joiner = new Joiner({ ...means, request, nodeId, addresses, timeoutMs }, (result) => {
       this.#joiner = null;
       this.#state = "uninitialized";
       if (result.kind === "failed") {
-        failed(result.reason);
+        failed(result);
         return done(errors.joinFailed);
       }
       logger.notice(`Joined cluster ${result.clusterId} as node ${nodeId} at ${formatAddress(self)}`);
@@ -432,11 +527,16 @@ export class NodeLife implements LifePort {
   /** Retried in every round, so each reason for a failure is logged only once. */
   #joinFromBootstrap(members: readonly Address[]): void {
     if (this.#state !== "uninitialized") return;
-    const failed = (reason: string): void => {
+    const failed = ({ reason }: JoinFailure): void => {
       if (reason !== this.#lastJoinFailure) this.#options.logger.warning(`Not joined yet: ${reason}`);
       this.#lastJoinFailure = reason;
     };
-    this.#join({ addresses: members, replacedId: noNode, failed }, () => undefined);
+    // After its disk has been wiped, a node finds the id of its command line used by the member that is expected here.
+    const call = this.#lastJoinFailure.includes(errors.nodeIdUsed)
+      ? this.lostPlace.calls.fromOwnCluster
+      : null;
+    const request = { addresses: members, replacedId: noNode, failed };
+    this.#join(call === null ? request : { ...request, clusterId: call.clusterId }, () => undefined);
   }
 
   bootstrapFields(): readonly string[] {
@@ -446,7 +546,7 @@ export class NodeLife implements LifePort {
   #bootstrapState(): BootstrapState {
     return {
       // A node that waits to be replaced belongs to a cluster, and must not take part in bootstrapping another.
-      member: this.#member !== null || this.#opening !== null || this.#state === "replacing",
+      member: this.#member !== null || this.#opening !== null || this.#replacement !== null,
       isNonVoting: !this.#options.config.get("voting"),
       address: formatAddress(this.#options.advertised(null)),
       nonce: this.#nonce,

@@ -12,8 +12,8 @@ import type { MemberEvents } from "./member-options.ts";
 export interface PeerListenerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly events: Pick<MemberEvents, "changed" | "removed" | "repliesWritten">;
-  /** Only `trace` has to exist when the listener is made. */
+  readonly events: Pick<MemberEvents, "changed" | "duplicateFound" | "removed" | "repliesWritten">;
+  /** Only `reports` and `trace` have to exist when the listener is made. */
   readonly member: Pick<
     ClusterMember,
     | "catchUp"
@@ -24,6 +24,7 @@ export interface PeerListenerOptions {
     | "raft"
     | "readIndexService"
     | "replica"
+    | "reports"
     | "staleReads"
     | "ticks"
     | "trace"
@@ -38,6 +39,7 @@ export function peerListenerOf(options: PeerListenerOptions): TransportListener 
   let isRemovalLogged = false;
   return {
     message: member.trace.hearing((message, records: Uint8Array | null) => {
+      if (!member.reports.history.allows(message, message.from)) return;
       if (records !== null) member.wake();
       member.replica.receive(message, records);
       if (!member.ticks.isCatchingUp) member.staleReads.heard(message);
@@ -69,6 +71,8 @@ export function peerListenerOf(options: PeerListenerOptions): TransportListener 
       member.proxyOrigin.outcomes.linkLost(id);
       events.repliesWritten();
     },
+    reports: member.reports,
+    duplicateFound: events.duplicateFound,
     removedFromCluster: (by, index) => {
       // Every other member repeats this notice.
       if (!isRemovalLogged)

@@ -5,8 +5,17 @@ import type { Keyspace } from "../keyspace/keyspace.ts";
 import { indexesOf } from "../search/indexes.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { priorityOf } from "./membership/leader-priority.ts";
-import type { KeyspaceStatus, PeerStatus, RaftStatus, SnapshotStatus, TierStatus } from "./status.ts";
+import type {
+  KeyspaceStatus,
+  Mismatch,
+  PeerStatus,
+  RaftStatus,
+  SnapshotStatus,
+  TierStatus,
+} from "./status.ts";
 import { describedName } from "../search/index-names.ts";
+import { refusals } from "../peer/hello.ts";
+import type { NodeId } from "../raft/types.ts";
 
 /** What INFO tells of a member. */
 type ShownMember = Pick<
@@ -23,6 +32,7 @@ type ShownMember = Pick<
   | "proxyOrigin"
   | "raft"
   | "replica"
+  | "reports"
   | "sharding"
   | "snapshots"
   | "tlsPortOf"
@@ -32,7 +42,7 @@ type ShownMember = Pick<
 
 /** `nowMs` is the monotonic clock. */
 export function raftStatusOf(
-  { state, clusterId, leaders }: Pick<RaftStatus, "clusterId" | "leaders" | "state">,
+  { agreement, state, clusterId, leaders }: Pick<RaftStatus, "agreement" | "clusterId" | "leaders" | "state">,
   member: ShownMember | null,
   nowMs: number,
 ): RaftStatus {
@@ -43,6 +53,7 @@ export function raftStatusOf(
   // To the leader, and to other shards.
   const passedOn = member === null ? [] : [member.proxyOrigin, member.sharding.proxy.counts];
   return {
+    agreement,
     clusterId,
     nodeId: member?.id ?? 0,
     state,
@@ -168,9 +179,23 @@ function peersOf(member: ShownMember, nowMs: number): PeerStatus[] {
       connects: link?.connectOks ?? 0,
       matchIndex: member.raft.matchIndexOf(id),
       isFull: full.has(id),
+      mismatch: mismatchOf(member, id),
     });
   });
   return peers;
+}
+
+const mismatches: ReadonlyMap<string | undefined, Mismatch> = new Map([
+  [refusals.cluster, "other-cluster"],
+  [refusals.target, "other-node"],
+  [refusals.name, "other-name"],
+]);
+
+function mismatchOf({ reports, transport }: ShownMember, id: NodeId): Mismatch | null {
+  if (reports.history.contradicts(id)) return "other-history";
+  return transport.hasOtherName(id)
+    ? "other-name"
+    : (mismatches.get(transport.statistics(id)?.failure) ?? null);
 }
 
 /** The databases of a keyspace that hold keys. */

@@ -14,9 +14,32 @@ import type { LinkState } from "../peer/outgoing-link.ts";
 import type { LogIndex, NodeId, Role, Term } from "../raft/types.ts";
 import type { StayingKey } from "../keyspace/tier/replacement.ts";
 import type { TierCounters } from "../storage/tier/tier-directory.ts";
+import type { Problem } from "../base/problems.ts";
+import type { LostWrites } from "../storage/notes/replacement-note.ts";
+import type { ForeignCall } from "./membership/foreign-calls.ts";
 
-/** The life of a node, in RedisRaft's words, and one of ours: `replacing` a node whose files are damaged. */
-export type NodeState = "uninitialized" | "joining" | "replacing" | "loading" | "up";
+/** The life of a node, in RedisRaft's words, and two of ours: `replacing` a node whose files are damaged, and `diverged` from its cluster. */
+export type NodeState = "uninitialized" | "joining" | "replacing" | "diverged" | "loading" | "up";
+
+/** Whether a node has its cluster's identity, history and time. */
+export interface AgreementStatus {
+  readonly problems: readonly Problem[];
+  /** For how long it has made no progress with the log; 0 unless that is a problem. */
+  readonly stalledMs: number;
+  /** As `HistoryCheck.missingIndex`. */
+  readonly missingIndex: LogIndex;
+  /** As `ClusterClock.skewMs`. */
+  readonly clockSkewMs: number;
+  /** By how much the log's time is ahead of a majority of the clocks; 0 if it is not. */
+  readonly timeAheadMs: number;
+  /** Null unless the node has diverged. */
+  readonly lostWrites: (LostWrites & { readonly path: string }) | null;
+  /** Null unless a member of another cluster calls this node. */
+  readonly foreignCall: ForeignCall | null;
+}
+
+/** Why what answers at a member's address is not accepted. */
+export type Mismatch = "other-cluster" | "other-node" | "other-name" | "other-history";
 
 export interface PeerStatus {
   /** Its place in the list of members, this node included; INFO numbers nodes so. */
@@ -42,9 +65,11 @@ export interface PeerStatus {
   readonly matchIndex: LogIndex;
   /** Its log takes no commands, for want of space on its disk; only the leader knows. */
   readonly isFull: boolean;
+  readonly mismatch: Mismatch | null;
 }
 
 export interface RaftStatus {
+  readonly agreement: AgreementStatus;
   /** 32 characters, or "" before INIT and JOIN. */
   readonly clusterId: string;
   /** 0 before INIT and JOIN. */

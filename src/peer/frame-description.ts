@@ -29,6 +29,10 @@ export function describeFrame({ type, fields, body }: FrameParts, requestTerm: T
       return "keepalive";
     case frameType.removed:
       return `removal notice, index ${fields[0]}`;
+    case frameType.reportQuestion:
+      return `report question, committed ${fields[1]}@${fields[2]}`;
+    case frameType.report:
+      return `report, term ${fields[3]}, committed ${fields[5]}`;
     case frameType.proxyRequests:
       return describeRequests(fields, body);
     case frameType.proxyResponses:

@@ -41,6 +41,9 @@ export const frameType = {
   /** A follower asks from which index on it may answer reads, and the leader tells it (`read-index-codec.ts`). */
   readIndexQuestion: 12,
   readIndexAnswer: 13,
+  /** Members compare their logs and clocks (`report-codec.ts`). */
+  reportQuestion: 14,
+  report: 15,
 } as const;
 
 export type FrameType = (typeof frameType)[keyof typeof frameType];

@@ -16,8 +16,8 @@ export interface HandshakeEnvironment extends Pick<LinkEnvironment, "clock" | "n
 export interface HandshakeOwner {
   /** The other side's address is known; the connection is being made. */
   resolved(): void;
-  /** The other side agreed: both speak frames from now on. Answers with who handles the connection's events. */
-  succeeded(connection: Connection): ConnectionHandlers;
+  /** The other side agreed: both speak frames from now on. Answers with who handles the connection's events. `process` is "" if it has named none. */
+  succeeded(connection: Connection, process: string): ConnectionHandlers;
   /** Nothing came of it, and the connection, if there was one, is closed. */
   failed(reason: string): void;
 }
@@ -85,14 +85,14 @@ export class Handshake implements DialHandlers {
     const result = readHelloAnswer(answer, this.#okCount);
     if (result.kind === "incomplete") this.#answer = answer;
     else if (result.kind === "refused") this.failed(result.reason);
-    else this.#succeed(answer.subarray(result.length));
+    else this.#succeed(answer.subarray(result.length), result.process ?? "");
   }
 
-  #succeed(rest: Uint8Array): void {
+  #succeed(rest: Uint8Array, process: string): void {
     this.#over = true;
     this.#timer?.cancel();
     this.#answer = noBytes;
-    this.#successor = this.#owner.succeeded(this.#connection!);
+    this.#successor = this.#owner.succeeded(this.#connection!, process);
     if (rest.length > 0) this.#successor.data(rest);
   }
 

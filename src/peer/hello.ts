@@ -1,7 +1,10 @@
 // How a link begins: the connecting node speaks as a client of the other's one port, until `+OK` answers its
 //
 //   AUTH <user> <password>                                                    (only with a cluster password)
-//   RAFT.PEER <version> <cluster id> <from> <to> <channel> [<host:port where the sender serves>]
+//   RAFT.PEER <version> <cluster id> <from> <to> <channel> [<host:port where the sender serves> [<process> <cluster-name>]]
+//
+// From feature level 17 on, a hello has the last two arguments, and is answered with `+OK <process>`. A process is a random text that is
+// drawn at each start: it tells a member from a copy of its disk (link-admission.ts). Older builds refuse such a hello, and get one without.
 //
 // On the control link that address may be followed by `@` and the port where the sender serves clients by TLS. Builds that do not know
 // this take no such address, and have it from the other two links.
@@ -47,16 +50,29 @@ export interface Hello {
   readonly channel: Channel;
   /** Where the sender serves, `host:port`: it may have moved since the cluster was told. */
   readonly address?: string;
+  /** Both are missing below feature level 17. */
+  readonly process?: string;
+  readonly clusterName?: string;
 }
 
 export type PeerAddress = Pick<Member, "host" | "port">;
+
+/** For messages. */
+export function addressText({ host, port }: PeerAddress): string {
+  return `${host}:${port}`;
+}
+
+/** Compares the texts; host names are not resolved. */
+export function isSameAddress(one: PeerAddress, other: PeerAddress): boolean {
+  return one.host === other.host && one.port === other.port;
+}
 
 export interface Credentials {
   readonly user: string;
   readonly password: string;
 }
 
-/** Why a node lets another not in, without the leading dash. The other side recognises `version` and `removed`. */
+/** Why a node lets another not in, without the leading dash. The other side recognises them. */
 export const refusals = {
   version: (spoken: number): string => `ERR unsupported peer protocol version, this node speaks ${spoken}`,
   cluster: "ERR wrong cluster id",
@@ -65,7 +81,19 @@ export const refusals = {
   level: (level: number, needed: number): string =>
     `ERR this cluster needs a vlot of feature level ${needed}, the node has ${level}: upgrade it`,
   removed: "ERR removed: this node id has been removed from the cluster",
+  name: "ERR this cluster has a different cluster-name",
+  inDoubt: (address: string): string => `TRYAGAIN this node id was recently in use at ${address}`,
+  duplicate: (address: string): string => `ERR another process with this node id answers at ${address}`,
+  sameProcess: "ERR this is the calling process",
+  /** From builds below feature level 17, for a hello that names its process. */
+  arguments: "ERR invalid argument",
 } as const;
+
+/** Where the other process answers, if a node was refused as a duplicate with `reason`; otherwise null. */
+export function duplicateAddress(reason: string): string | null {
+  const prefix = refusals.duplicate("");
+  return reason.startsWith(prefix) ? reason.slice(prefix.length) : null;
+}
 
 /** Where the sender of a hello says that it serves; null when it does not say, or nothing that could be dialled. */
 export function claimedAddress({ address }: Pick<Hello, "address">): PeerAddress | null {
@@ -100,11 +128,16 @@ export function levelDemanded(reason: string): number | null {
 
 /** The commands that open a link, as bytes. All strings are byte strings. */
 export function encodeHello(hello: Hello, credentials: Credentials | null): Uint8Array {
-  const { version, clusterId, from, to, channel, address } = hello;
-  const command = ["RAFT.PEER", String(version), clusterId, String(from), String(to), channel];
-  if (address !== undefined) command.push(address);
   const auth = credentials === null ? "" : encodeCommand(["AUTH", credentials.user, credentials.password]);
-  return bytesOf(auth + encodeCommand(command));
+  return bytesOf(auth + encodeCommand(helloArgs(hello)));
+}
+
+/** The command RAFT.PEER. With the channel `probe` it only asks whether a link would be accepted. */
+export function helloArgs(hello: Omit<Hello, "channel"> & { readonly channel: Channel | "probe" }): string[] {
+  const { version, clusterId, from, to, channel, address, process, clusterName = "" } = hello;
+  const args = ["RAFT.PEER", String(version), clusterId, String(from), String(to), channel];
+  if (process !== undefined) return [...args, address ?? "", process, clusterName];
+  return address === undefined ? args : [...args, address];
 }
 
 function encodeCommand(args: readonly string[]): string {
@@ -115,8 +148,8 @@ function encodeCommand(args: readonly string[]): string {
 
 export type HelloAnswer =
   | { readonly kind: "incomplete" }
-  /** The other side speaks frames from byte `length` of the answer on. */
-  | { readonly kind: "accepted"; readonly length: number }
+  /** The other side speaks frames from byte `length` of the answer on. `process` is missing if it has named none. */
+  | { readonly kind: "accepted"; readonly length: number; readonly process?: string }
   | { readonly kind: "refused"; readonly reason: string };
 
 const incomplete: HelloAnswer = { kind: "incomplete" };
@@ -126,6 +159,7 @@ const answerBytesMax = 1024;
 /** Reads what has arrived so far of the answers to `encodeHello`: `okCount` times `+OK`, or an error before. */
 export function readHelloAnswer(bytes: Uint8Array, okCount: number): HelloAnswer {
   let offset = 0;
+  let process = "";
   for (let line = 0; line < okCount; line++) {
     const end = bytes.indexOf(0x0a, offset);
     if (end < 0 || end >= answerBytesMax) {
@@ -134,9 +168,10 @@ export function readHelloAnswer(bytes: Uint8Array, okCount: number): HelloAnswer
     }
     const text = byteStringOf(bytes.subarray(offset, end)).replace(/\r$/, "");
     if (text.startsWith("-")) return { kind: "refused", reason: text.slice(1) };
-    if (text !== "+OK")
+    process = /^\+OK (\w+)$/.exec(text)?.[1] ?? "";
+    if (text !== "+OK" && process === "")
       return { kind: "refused", reason: `unexpected answer ${JSON.stringify(text.slice(0, 80))}` };
     offset = end + 1;
   }
-  return { kind: "accepted", length: offset };
+  return { kind: "accepted", length: offset, ...(process === "" ? null : { process }) };
 }

@@ -36,6 +36,9 @@ export class IncomingLink implements LinkOwner, ProxySession {
   readonly channel: Channel;
   /** Of the peer protocol. */
   readonly version: number;
+  readonly hello: Hello;
+  /** As in the hello; "" for none. */
+  readonly process: string;
   readonly link: Link;
   /** Sends answers on the proxy channel. */
   readonly sender: ProxySender;
@@ -47,6 +50,8 @@ export class IncomingLink implements LinkOwner, ProxySession {
     this.from = hello.from;
     this.channel = hello.channel;
     this.version = hello.version;
+    this.hello = hello;
+    this.process = environment.process === undefined ? "" : (hello.process ?? "");
     this.#environment = environment;
     this.#links = links;
     const { frameBytesMax } = options;

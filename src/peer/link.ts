@@ -81,6 +81,11 @@ export class Link implements ConnectionHandlers {
     return this.#connection.isEncrypted === true;
   }
 
+  /** On the monotonic clock. */
+  get lastHeardMs(): number {
+    return this.#lastHeardMs;
+  }
+
   get remoteAddress(): string {
     return this.#connection.remoteAddress;
   }

@@ -6,13 +6,12 @@
 //        └─────────────── pause ◄──────────────────────┘
 //
 // It dials where the cluster has listed the other node. One that says in its own hello that it is reached elsewhere is
-// tried there too, in turn: it may have moved, and what the cluster needs to list it anew may have to pass this link. A
-// wrong address does no harm, as whoever answers there must be the node that is meant.
+// tried there too, in turn, while the listed address is silent: it may have moved, and what the cluster needs to list it
+// anew may have to pass this link.
 
 import type { Timer } from "../base/clock.ts";
 import { isIpAddress } from "../base/ip-address.ts";
 import { rulesAt } from "../base/level-rules.ts";
-import type { Member } from "../raft/types.ts";
 import type { Connection, ConnectionHandlers } from "./connection.ts";
 import type { Frame } from "./frame.ts";
 import { Handshake } from "./handshake.ts";
@@ -25,9 +24,13 @@ import {
   peerVersionOf,
   refusals,
   versionSpoken,
+  addressText,
+  duplicateAddress,
+  isSameAddress,
 } from "./hello.ts";
 import type { Channel, Hello, PeerAddress } from "./hello.ts";
 import { Link } from "./link.ts";
+import type { Whereabouts } from "./whereabouts.ts";
 import type { LinkOwner } from "./link.ts";
 import type { PeerTrace } from "./peer-trace.ts";
 import type { LinkEnvironment } from "./transport-options.ts";
@@ -45,17 +48,13 @@ export interface OutgoingOwner {
   frame(link: OutgoingLink, frame: Frame): string | null;
   /** The other node says that this one is no longer a member of the cluster. */
   refusedAsRemoved(link: OutgoingLink): void;
-}
-
-/** Where a member may be found; its links share it. */
-export interface Whereabouts {
-  /** As the cluster has it. */
-  listed: Member;
-  /** As the node itself says; null when it has not said so. */
-  claimed: PeerAddress | null;
+  /** The other node says that another process with this node's id answers at `address`. */
+  refusedAsDuplicate(address: string): void;
 }
 
 const pauseMsMax = 1000;
+/** While nothing listens at the address. An empty node that starts there with `init` waits a little longer for this link's call. */
+export const refusedPauseMsMax = 250;
 /** How a node answers that does not belong to a cluster (yet). */
 const notYetPrefix = "NOCLUSTER";
 
@@ -71,6 +70,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   #handshake: Handshake | null = null;
   /** Of the peer protocol, in the attempt under way. */
   #version = 0;
+  #namesProcess = false;
   /** `#offeredLevel` when that attempt began. */
   #lastOffer = 0;
   /** The level at which the other node has said that the cluster runs; this node may not have that entry yet. */
@@ -82,6 +82,10 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   #failures = 0;
   /** The last one at each address. */
   readonly #lastFailures = new Map<string, string>();
+  /** At the other end of the open link; "" if it has named none. */
+  process = "";
+  /** Why the last attempt has failed; "" once one has succeeded. */
+  lastFailure = "";
   /** Attempts that failed, and that succeeded. */
   connectErrors = 0;
   connectOks = 0;
@@ -111,9 +115,18 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     return this.#link !== null && this.#link.usable ? this.#link : null;
   }
 
+  /** Where the link leads, or the last attempt did. */
+  get address(): PeerAddress {
+    return this.#dialled;
+  }
+
   /** Whether the link is open to the address where the other node is listed. */
   get isWhereListed(): boolean {
-    return this.link !== null && isSame(this.#dialled, this.#whereabouts.listed);
+    return this.link !== null && this.#dialsListed;
+  }
+
+  get #dialsListed(): boolean {
+    return isSameAddress(this.#dialled, this.#whereabouts.listed);
   }
 
   /**
@@ -122,9 +135,9 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
    */
   whereaboutsChanged(): void {
     if (this.#stopped) return;
-    const { listed, claimed } = this.#whereabouts;
-    const isAtClaimed = claimed !== null && isSame(this.#dialled, claimed);
-    if (this.#link !== null && (isAtClaimed || isSame(this.#dialled, listed))) return;
+    const { claimed } = this.#whereabouts;
+    const isAtClaimed = claimed !== null && isSameAddress(this.#dialled, claimed);
+    if (this.#link !== null && (isAtClaimed || this.#dialsListed)) return;
     // An attempt is under way there already.
     if (this.#handshake !== null && isAtClaimed) return;
     this.#link?.discard();
@@ -174,12 +187,15 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     this.#state = "connecting";
   }
 
-  succeeded(connection: Connection): ConnectionHandlers {
+  succeeded(connection: Connection, process: string): ConnectionHandlers {
     const { clock, options, logger, heartbeats } = this.#environment;
     this.#handshake = null;
     this.#state = "connected";
     this.#lastFailures.clear();
     this.connectOks++;
+    this.process = process;
+    this.lastFailure = "";
+    if (this.#dialsListed) this.#whereabouts.answered(clock.monotonicMs());
     this.lastConnectedMs = clock.monotonicMs();
     const { frameBytesMax } = options;
     const { trace } = this.#owner;
@@ -209,6 +225,9 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   failed(reason: string): void {
     this.#handshake = null;
     this.#triesClaimed = !this.#triesClaimed;
+    if (reason === refusals.arguments && this.#namesProcess) return this.#attempt(this.#version, false);
+    this.lastFailure = reason;
+    if (this.#dialsListed) this.#whereabouts.failed();
     if (reason.startsWith(notYetPrefix)) return this.#notYet(reason);
     this.#demandedLevel = Math.max(this.#demandedLevel, levelDemanded(reason) ?? 0);
     if (this.#offeredLevel > this.#lastOffer) return this.#attempt();
@@ -223,7 +242,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     const needed = this.#environment.clusterLevel();
     if (level < needed)
       this.#refused(`its vlot has feature level ${level}, the cluster needs ${needed}: upgrade it`);
-    else this.#attempt(version);
+    else this.#attempt(version, rulesAt(level).comparesMembers);
   }
 
   #refused(reason: string): void {
@@ -237,6 +256,8 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     this.#lastFailures.set(where, reason);
     this.#pause();
     if (reason === refusals.removed) this.#owner.refusedAsRemoved(this);
+    const duplicate = duplicateAddress(reason);
+    if (duplicate !== null) this.#owner.refusedAsDuplicate(duplicate);
   }
 
   /** The other node has been added and is about to take up its place: nothing is wrong. */
@@ -252,6 +273,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   }
 
   closed(reason: string): void {
+    if (this.#link !== null && this.#dialsListed) this.#whereabouts.answered(this.#link.lastHeardMs);
     this.#link = null;
     this.#state = "disconnected";
     this.#environment.logger.notice(`${this.#name} lost: ${reason}`);
@@ -264,9 +286,10 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   }
 
   /** Every attempt begins with the newest version: the other node may have been upgraded since the last one. */
-  #attempt(version = peerVersionOf(this.#offeredLevel)): void {
-    const { listed, claimed } = this.#whereabouts;
-    const { host, port } = this.#triesClaimed && claimed !== null ? claimed : listed;
+  #attempt(version = peerVersionOf(this.#offeredLevel), namesProcess = true): void {
+    const { listed, claimed, isListedSilent } = this.#whereabouts;
+    const { host, port } = this.#triesClaimed && claimed !== null && isListedSilent ? claimed : listed;
+    this.#namesProcess = namesProcess && this.#environment.process !== undefined;
     this.#retry = null;
     this.#dialled = { host, port };
     this.#version = version;
@@ -276,7 +299,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
   }
 
   #helloFor(channel: Channel): Hello {
-    const { clusterId, nodeId, options } = this.#environment;
+    const { clusterId, nodeId, options, process } = this.#environment;
     const address = options.advertisedAddress;
     return {
       version: this.#version,
@@ -285,6 +308,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
       to: this.#whereabouts.listed.id,
       channel,
       ...(address === null ? {} : { address: addressSaid(address, options.tlsPort, channel) }),
+      ...(this.#namesProcess ? { process: process!.name, clusterName: options.clusterName } : {}),
     };
   }
 
@@ -296,16 +320,10 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     if (this.#stopped) return;
     const { clock, random, options } = this.#environment;
     const first = options.reconnectIntervalMs;
-    const longest = Math.min(first * 2 ** Math.min(this.#failures, 20), Math.max(first, pauseMsMax));
+    const isRefused = this.channel === "bulk" && this.lastFailure.includes("ECONNREFUSED");
+    const limit = Math.max(first, isRefused ? refusedPauseMsMax : pauseMsMax);
+    const longest = Math.min(first * 2 ** Math.min(this.#failures, 20), limit);
     this.#failures++;
     this.#retry = clock.after(first + random.below(longest - first + 1), () => this.#attempt());
   }
-}
-
-function isSame(one: PeerAddress, other: PeerAddress): boolean {
-  return one.host === other.host && one.port === other.port;
-}
-
-function addressText({ host, port }: PeerAddress): string {
-  return `${host}:${port}`;
 }

@@ -1,15 +1,17 @@
-// The three links that this node keeps open to one other member.
+// The three links that this node keeps open to one other member, and which process that member is.
 
 import type { Member, NodeId } from "../raft/types.ts";
 import { frameType } from "./frame.ts";
 import type { Frame } from "./frame.ts";
-import type { Channel, PeerAddress } from "./hello.ts";
+import { addressText, claimedAddress, isSameAddress, refusals } from "./hello.ts";
+import type { Channel, Hello, PeerAddress } from "./hello.ts";
 import type { Link } from "./link.ts";
 import { OutgoingLink } from "./outgoing-link.ts";
-import type { LinkState, OutgoingOwner, Whereabouts } from "./outgoing-link.ts";
+import type { LinkState, OutgoingOwner } from "./outgoing-link.ts";
 import { PeerTrace } from "./peer-trace.ts";
 import { ProxySender } from "./proxy-sender.ts";
 import type { LinkEnvironment } from "./transport-options.ts";
+import { Whereabouts } from "./whereabouts.ts";
 
 /** How the control link to a member fares, for INFO. */
 export interface PeerStatistics {
@@ -21,17 +23,22 @@ export interface PeerStatistics {
   readonly connectOks: number;
   /** Bytes that wait on all three links. */
   readonly queuedBytes: number;
+  /** Why the last attempt to open it has failed; "" while it is open. */
+  readonly failure: string;
 }
 
 export interface PeerOwner {
-  opened(id: NodeId, channel: Channel): void;
+  opened(id: NodeId, channel: Channel, process: string): void;
   lost(id: NodeId, channel: Channel): void;
   frame(id: NodeId, channel: Channel, frame: Frame): string | null;
   /** Requests that were accepted and, the link having ended, never were sent. */
   unsent(id: NodeId, requestIds: readonly number[]): void;
   proxyLinkDown(id: NodeId): void;
   refusedAsRemoved(id: NodeId): void;
+  refusedAsDuplicate(address: string): void;
 }
+
+const rivalsMax = 8;
 
 export class OutgoingPeer implements OutgoingOwner {
   readonly control: OutgoingLink;
@@ -42,10 +49,14 @@ export class OutgoingPeer implements OutgoingOwner {
   readonly #whereabouts: Whereabouts;
   readonly #owner: PeerOwner;
   #proxySender: ProxySender | null = null;
+  /** Other processes with this member's id, and when each was first refused. */
+  readonly #rivals = new Map<string, number>();
+  /** The member has answered a question that was sent then, on the monotonic clock. */
+  #provenAliveMs = -Infinity;
 
   constructor(environment: LinkEnvironment, member: Member, owner: PeerOwner) {
     this.#environment = environment;
-    this.#whereabouts = { listed: member, claimed: null };
+    this.#whereabouts = new Whereabouts(environment, member);
     this.#owner = owner;
     this.trace = new PeerTrace(environment.logger, member.id);
     this.control = new OutgoingLink(environment, this.#whereabouts, "control", this);
@@ -60,9 +71,37 @@ export class OutgoingPeer implements OutgoingOwner {
 
   /** The cluster has listed the node anew, perhaps at another address. */
   listedAs(member: Member): void {
-    const { host, port } = this.member;
-    this.#whereabouts.listed = member;
-    if (member.host !== host || member.port !== port) this.#whereaboutsChanged();
+    if (this.#whereabouts.list(member)) this.#whereaboutsChanged();
+  }
+
+  /** Why the sender of `hello` is not taken for this member; null if it is. The rules are in link-admission.ts. */
+  refusalOf(hello: Hello): string | null {
+    const { process = "" } = hello;
+    const open = [this.control, this.bulk, this.#proxy].find(({ link }) => link !== null);
+    if (open?.process === process) return null;
+    if (open === undefined) {
+      if (isSameAddress(claimedAddress(hello) ?? this.member, this.member)) return null;
+      if (this.#whereabouts.isListedSilent) return null;
+      this.heardFrom();
+      return refusals.inDoubt(addressText(this.member));
+    }
+    const refusedMs = this.#rivals.get(process) ?? this.#environment.clock.monotonicMs();
+    if (this.#provenAliveMs > refusedMs) return refusals.duplicate(addressText(open.address));
+    if (this.#rivals.size >= rivalsMax) this.#rivals.clear();
+    this.#rivals.set(process, refusedMs);
+    // If the member's machine has rebooted, it answers with a reset.
+    this.forEachLink((link) => link.showLife());
+    return refusals.inDoubt(addressText(open.address));
+  }
+
+  /** Another process claims to be this member, and the member has not answered a question since. */
+  get isContested(): boolean {
+    return this.#rivals.values().some((refusedMs) => refusedMs >= this.#provenAliveMs);
+  }
+
+  /** The member has answered a question that was sent at `askedMs`. */
+  answeredQuestionOf(askedMs: number): void {
+    this.#provenAliveMs = Math.max(this.#provenAliveMs, askedMs);
   }
 
   /** The node itself says that it is reached at `address`. */
@@ -91,7 +130,14 @@ export class OutgoingPeer implements OutgoingOwner {
     const { state, lastConnectedMs, connectErrors, connectOks } = this.control;
     let queuedBytes = 0;
     for (const { link } of [this.control, this.bulk, this.#proxy]) queuedBytes += link?.queuedBytes ?? 0;
-    return { state, lastConnectedMs, connectErrors, connectOks, queuedBytes };
+    return {
+      state,
+      lastConnectedMs,
+      connectErrors,
+      connectOks,
+      queuedBytes,
+      failure: this.control.lastFailure,
+    };
   }
 
   /** For each link that is open. */
@@ -118,10 +164,13 @@ export class OutgoingPeer implements OutgoingOwner {
 
   opened(link: OutgoingLink): void {
     const { clock, options } = this.#environment;
+    this.#rivals.delete(link.process);
+    for (const other of [this.control, this.bulk, this.#proxy])
+      if (other.process !== link.process) other.link?.breakSoon("another process answers as that node");
     if (link.channel === "proxy" && link.link !== null) {
       this.#proxySender = new ProxySender(link.link, frameType.proxyRequests, clock, options);
     }
-    this.#owner.opened(this.member.id, link.channel);
+    this.#owner.opened(this.member.id, link.channel, link.process);
   }
 
   lost(link: OutgoingLink): void {
@@ -139,6 +188,10 @@ export class OutgoingPeer implements OutgoingOwner {
 
   refusedAsRemoved(): void {
     this.#owner.refusedAsRemoved(this.member.id);
+  }
+
+  refusedAsDuplicate(address: string): void {
+    this.#owner.refusedAsDuplicate(address);
   }
 
   #whereaboutsChanged(): void {

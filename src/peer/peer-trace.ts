@@ -46,7 +46,8 @@ export class PeerTrace {
   }
 
   #isNew({ type, fields, body }: FrameParts): boolean {
-    if (type === frameType.alive) return false;
+    if (type === frameType.alive || type === frameType.reportQuestion || type === frameType.report)
+      return false;
     if (type !== frameType.appendEntries && type !== frameType.appendEntriesResponse) return true;
     const bodyBytes = body.reduce((sum, { length }) => sum + length, 0);
     const message = decodeMessage(type, fields, bodyBytes);

@@ -22,6 +22,12 @@ export interface TransportOptions {
   advertisedAddress: string | null;
   /** Where it serves clients by TLS, told to the others; 0 for nowhere. */
   tlsPort: number;
+  /** A byte string. */
+  clusterName: string;
+  /** The membership records this node at another address than `advertisedAddress`. */
+  hasMoved: boolean;
+  /** For how long a member's recorded address must have been silent before the member is accepted at another one. */
+  claimDelayMs: number;
   /** Unsent bytes of votes, heartbeats and responses on one link; over it, the oldest are dropped. */
   controlQueueBytesMax: number;
   /** Unsent bytes of entries on one link; over it, more are refused. One message always fits. */
@@ -43,6 +49,9 @@ export const defaultTransportOptions: Readonly<TransportOptions> = {
   credentials: null,
   advertisedAddress: null,
   tlsPort: 0,
+  clusterName: "",
+  hasMoved: false,
+  claimDelayMs: 3000,
   controlQueueBytesMax: 1024 * 1024,
   bulkQueueBytesMax: 64 * 1024 * 1024,
   proxyQueueBytesMax: 256 * 1024 * 1024,
@@ -56,6 +65,8 @@ export const defaultTransportOptions: Readonly<TransportOptions> = {
 export interface LinkEnvironment {
   readonly clusterId: string;
   readonly nodeId: NodeId;
+  /** Names this process in hellos, and when it has started on the monotonic clock. Missing in a build below feature level 17. */
+  readonly process?: { readonly name: string; readonly startedMs: number } | undefined;
   readonly clock: Clock;
   readonly network: Network;
   readonly random: Random;

@@ -20,18 +20,19 @@
 import { assert } from "../base/assert.ts";
 import type { Timer } from "../base/clock.ts";
 import type { AppendEntries, LogIndex, Member, Message, NodeId } from "../raft/types.ts";
-import { isNodeId } from "../raft/types.ts";
 import { busyHeartbeat, busyResponse, noStanding, type Standing } from "./heartbeats/busy-messages.ts";
 import type { Connection, ConnectionHandlers } from "./connection.ts";
 import { framePrefixBytes, frameType } from "./frame.ts";
 import type { Frame } from "./frame.ts";
-import { FieldReader, headerBytesMax } from "./header-codec.ts";
-import { claimedAddress, claimedTlsPort, levelOfVersion, peerVersionOf, refusals } from "./hello.ts";
+import { FieldReader, type HeaderField, headerBytesMax } from "./header-codec.ts";
+import { claimedAddress, claimedTlsPort, levelOfVersion } from "./hello.ts";
 import type { Channel, Hello, PeerAddress } from "./hello.ts";
 import { IncomingLinks } from "./incoming-link.ts";
 import type { IncomingLink, ProxySession } from "./incoming-link.ts";
 import { LargeMessages } from "./large-messages.ts";
-import type { Link } from "./link.ts";
+import { hasOtherName, helloRefusal } from "./link-admission.ts";
+import { LinkSilence } from "./link-silence.ts";
+import { Link } from "./link.ts";
 import { decodeMessage, encodeMessage, frameTypeOf } from "./message-codec.ts";
 import type { FramedMessage } from "./message-codec.ts";
 import { OutgoingPeer } from "./outgoing-peer.ts";
@@ -40,6 +41,7 @@ import { decodeRequests, decodeResponses } from "./proxy-decoder.ts";
 import type { FrameItems, ProxyRequestItem, ProxyResponse, SentRequest } from "./proxy-codec.ts";
 import { decodeAnswer, decodeQuestion, encodeAnswer, encodeQuestion } from "./read-index-codec.ts";
 import type { ReadIndexAnswer, ReadIndexQuestion } from "./read-index-codec.ts";
+import { ReportChannel, type ReportListener } from "./report-channel.ts";
 import { noSnapshots } from "./snapshots/snapshot-file.ts";
 import type { SnapshotHost } from "./snapshots/snapshot-file.ts";
 import { SnapshotReceiver } from "./snapshots/snapshot-receiver.ts";
@@ -72,6 +74,9 @@ export interface TransportListener {
   proxyLinkDown(id: NodeId): void;
   /** `by` says that this node was removed from the cluster, by the entry at `index` (0: it did not say which). May come again. */
   removedFromCluster(by: NodeId, index: LogIndex): void;
+  /** A member says that another process with this node's id answers at `address`. May come again. */
+  duplicateFound?(address: string): void;
+  readonly reports?: ReportListener;
 }
 
 /** What the transport asks the node. */
@@ -91,13 +96,8 @@ export interface TransportSource {
 
 /** How long a former member is still connected to, so that it can be told. */
 const lingerMs = 5000;
-/** A link is dropped after this many response timeouts of silence, and looked at twice as often as one passes. */
-const silenceFactor = 2;
-const looksPerTimeout = 2;
-/** A sign of life goes out when so much of a response timeout has passed since the last one; with the look after that it would be late. */
-const signPart = 0.9;
-/** A look may come sooner by this part of the pause, with a message: the process is awake then, and so is who gets one. */
-const earlyPart = 0.35;
+
+const reportFrames: readonly number[] = [frameType.reportQuestion, frameType.report];
 
 /** Which frames may come in on which link. Nobody listens where the heartbeat thread speaks; links of other shards are in remote-shard-links.ts. */
 const allowedFrames: Readonly<Record<Direction, Readonly<Record<Channel, readonly number[]>>>> = {
@@ -122,6 +122,7 @@ export class Transport {
   readonly snapshotSender: SnapshotSender;
   /** Takes the snapshot that a leader delivers. */
   readonly snapshotReceiver: SnapshotReceiver;
+  readonly reports: ReportChannel;
   readonly #environment: LinkEnvironment;
   readonly #listener: TransportListener;
   readonly #source: TransportSource;
@@ -134,10 +135,7 @@ export class Transport {
   readonly #largeMessages: LargeMessages;
   /** As each node has said last. */
   readonly #tlsPorts = new Map<NodeId, number>();
-  #lookTimer: Timer | null = null;
-  #nextLookMs = 0;
-  #earlyLookMs = 0;
-  #signedMs = 0;
+  readonly #silence: LinkSilence;
 
   constructor(
     environment: LinkEnvironment,
@@ -154,7 +152,9 @@ export class Transport {
       lost: (incoming, replaced) => this.#incomingLost(incoming, replaced),
     });
     this.#peerOwner = {
-      opened: (id, channel) => {
+      opened: (id, channel, process) => {
+        this.#closeLinksOfOthers(id, process);
+        if (channel === "control") listener.reports?.linked(id);
         if (channel === "bulk") this.snapshotSender.linkOpened(id);
         if (channel === "control") this.#prepareForBusyTimes(id);
         listener.peerConnected(id, channel);
@@ -168,6 +168,7 @@ export class Transport {
         ),
       proxyLinkDown: (id) => listener.proxyLinkDown(id),
       refusedAsRemoved: (id) => listener.removedFromCluster(id, 0),
+      refusedAsDuplicate: (address) => listener.duplicateFound?.(address),
     };
     this.snapshotSender = new SnapshotSender(
       environment,
@@ -179,13 +180,18 @@ export class Transport {
       snapshots,
       (id) => this.#incoming.get(id, "bulk")?.link ?? null,
     );
-    this.#scheduleLook();
+    this.reports = new ReportChannel({
+      listener: listener.reports,
+      incoming: this.#incoming,
+      peerOf: (id) => this.#peer(id),
+      deliver: (incoming, frame) => this.#incomingFrame(incoming, frame),
+    });
+    this.#silence = new LinkSilence(environment, (check) => this.#checkLinks(check));
   }
 
   /** Closes every link and stops all timers; nothing is called any more. */
   stop(): void {
-    this.#lookTimer?.cancel();
-    this.#lookTimer = null;
+    this.#silence.stop();
     this.snapshotSender.stop();
     this.snapshotReceiver.stop();
     for (const peer of this.#members.values()) peer.stop();
@@ -239,6 +245,24 @@ export class Transport {
   /** Whether another node's process answers, as member `id`, at the address where that is listed. */
   isWhereListed(id: NodeId): boolean {
     return this.#members.get(id)?.control.isWhereListed === true;
+  }
+
+  /** Where the process that is accepted as node `id` is, by its own word or by our link to it; null without a control link. */
+  addressOf(id: NodeId): PeerAddress | null {
+    const control = this.#members.get(id)?.control;
+    const claimed = claimedAddress(this.#incoming.get(id, "control")?.hello ?? {});
+    return claimed ?? (control?.link == null ? null : control.address);
+  }
+
+  /** As `OutgoingPeer.isContested`. */
+  isContested(id: NodeId): boolean {
+    return this.#members.get(id)?.isContested === true;
+  }
+
+  /** Whether the control link from `id` has named another cluster-name than this node's. */
+  hasOtherName(id: NodeId): boolean {
+    const incoming = this.#incoming.get(id, "control");
+    return incoming !== undefined && hasOtherName(this.#environment, incoming.hello);
   }
 
   /** How the links to `id` fare; null when it is not a member, or this node itself. */
@@ -381,7 +405,7 @@ export class Transport {
     if (link === null) return false;
     link.dropOldest(this.#environment.options.controlQueueBytesMax);
     link.send(frameTypeOf(message), encodeMessage(message));
-    this.#lookIfAlmostDue();
+    this.#silence.checkIfAlmostDue();
     return true;
   }
 
@@ -409,16 +433,8 @@ export class Transport {
 
   /** Why a node that says `hello` is not let in, as an error reply without its dash; null when it is. */
   refusal(hello: Hello): string | null {
-    const { clusterId, nodeId, featureLevel, clusterLevel } = this.#environment;
-    const newest = peerVersionOf(featureLevel);
-    if (hello.version < peerVersionOf(1) || hello.version > newest) return refusals.version(newest);
-    if (hello.clusterId !== clusterId) return refusals.cluster;
-    if (hello.to !== nodeId) return refusals.target;
-    const { from } = hello;
-    if (!isNodeId(from) || from === nodeId) return refusals.source;
-    if (this.#source.isKnown(from) === "removed") return refusals.removed;
-    const level = levelOfVersion(hello.version);
-    return level < clusterLevel() ? refusals.level(level, clusterLevel()) : null;
+    const isRemoved = this.#source.isKnown(hello.from) === "removed";
+    return helloRefusal(this.#environment, hello, { isRemoved, peer: this.#members.get(hello.from) });
   }
 
   /**
@@ -432,13 +448,22 @@ export class Transport {
     const claimed = claimedAddress(hello);
     if (claimed !== null) this.#members.get(hello.from)?.claims(claimed);
     this.#environment.logger.verbose(`Link from node ${hello.from} (${where}, ${hello.channel}) accepted`);
-    const { link } = this.#incoming.add(connection, hello);
+    const { link, process } = this.#incoming.add(connection, hello);
+    this.#closeLinksOfOthers(hello.from, process);
     if (hello.channel === "control") {
       this.#tlsPorts.set(hello.from, claimedTlsPort(hello));
       this.#members.get(hello.from)?.heardFrom();
       this.#prepareForBusyTimes(hello.from);
+      this.#listener.reports?.linked(hello.from);
     }
     return link;
+  }
+
+  /** Node `id` is `process`: no other may speak for it. */
+  #closeLinksOfOthers(id: NodeId, process: string): void {
+    for (const incoming of this.#incoming.all())
+      if (incoming.from === id && incoming.process !== process)
+        incoming.link.breakSoon("another process answers as that node");
   }
 
   #incomingLost(incoming: IncomingLink, replaced: boolean): void {
@@ -453,10 +478,15 @@ export class Transport {
     const { from, channel } = incoming;
     if (channel === "heartbeats") this.#noteLifeOf(from);
     if (frame.type === frameType.alive) return checkAlive(frame);
+    if (!incoming.open) return null;
+    if (channel === "control" && reportFrames.includes(frame.type))
+      return this.reports.frame(from, incoming.link, frame);
     if (!allowedFrames.incoming[channel].includes(frame.type)) return misplaced(frame, channel);
     if (frame.type === frameType.proxyRequests) return this.#proxyRequests(incoming, frame);
     if (frame.type === frameType.readIndexQuestion) return this.#readIndexAsked(incoming, frame);
     if (frame.type === frameType.removed) return this.#removed(from, frame);
+    const term = leaderTermOf(frame);
+    if (typeof term === "number" && this.reports.holds(incoming, frame, term)) return null;
     if (frame.type === frameType.snapshotChunk) return this.snapshotReceiver.frame(from, frame);
     return this.#message(from, frame, channel === "heartbeats" ? null : incoming);
   }
@@ -469,6 +499,8 @@ export class Transport {
 
   #outgoingFrame(id: NodeId, channel: Channel, frame: Frame): string | null {
     if (frame.type === frameType.alive) return checkAlive(frame);
+    const link = channel === "control" && reportFrames.includes(frame.type) && this.#peer(id)?.control.link;
+    if (link instanceof Link) return this.reports.frame(id, link, frame);
     if (!allowedFrames.outgoing[channel].includes(frame.type)) return misplaced(frame, channel);
     if (frame.type === frameType.proxyResponses) return this.#proxyResponses(id, frame);
     if (frame.type === frameType.readIndexAnswer) return this.#readIndexAnswered(id, frame);
@@ -484,7 +516,7 @@ export class Transport {
     if (incoming !== null) this.#incoming.noteRequest(incoming);
     if (message.kind === "AppendEntriesResponse") this.#largeMessages.answered(message);
     this.#listener.message(message, frame.body.length > 0 ? frame.body : null);
-    this.#lookIfAlmostDue();
+    this.#silence.checkIfAlmostDue();
     return null;
   }
 
@@ -527,44 +559,9 @@ export class Transport {
 
   // ── Signs of life ───────────────────────────────────────────────────────────────────────────────────────────────
 
-  #scheduleLook(): void {
-    const { clock, options } = this.#environment;
-    const pauseMs = Math.max(1, options.responseTimeoutMs / looksPerTimeout);
-    this.#nextLookMs = clock.monotonicMs() + pauseMs;
-    this.#earlyLookMs = this.#nextLookMs - pauseMs * earlyPart;
-    this.#lookTimer = clock.after(pauseMs, () => this.#look());
-  }
-
-  #lookIfAlmostDue(): void {
-    const { clock } = this.#environment;
-    if (clock.monotonicMs() < this.#earlyLookMs) return;
-    this.#earlyLookMs = Infinity;
-    clock.endOfTurn(this.#lookEarly);
-  }
-
-  readonly #lookEarly = (): void => {
-    if (this.#lookTimer === null) return;
-    this.#lookTimer.cancel();
-    this.#look();
-  };
-
-  #look(): void {
-    const { clock, options } = this.#environment;
-    // If this process itself stood still, what the others said meanwhile has yet to be read.
-    const lateMs = clock.monotonicMs() - this.#nextLookMs;
-    const stoodStill = lateMs >= options.responseTimeoutMs / 2;
-    const silenceMaxMs = options.responseTimeoutMs * silenceFactor;
-    this.#scheduleLook();
+  #checkLinks(look: (link: Link) => void): void {
     this.snapshotSender.look();
     this.snapshotReceiver.look();
-    const nowMs = clock.monotonicMs();
-    const isSignDue = nowMs - this.#signedMs >= options.responseTimeoutMs * signPart;
-    if (isSignDue) this.#signedMs = nowMs;
-    const look = (link: Link): void => {
-      if (stoodStill) link.excuseSilence();
-      else link.checkSilence(silenceMaxMs);
-      if (isSignDue) link.showLife();
-    };
     for (const peer of [...this.#members.values()]) peer.forEachLink(look);
     for (const { peer } of [...this.#leaving.values()]) peer.forEachLink(look);
     for (const { from, channel, link } of this.#incoming.all()) {
@@ -574,6 +571,12 @@ export class Transport {
       else if (channel !== "heartbeats") look(link);
     }
   }
+}
+
+/** The header field with the sender's term, in the frames that only a leader sends. */
+function leaderTermOf({ type, fields }: Frame): HeaderField | undefined {
+  if (type === frameType.appendEntries) return fields[2];
+  return type === frameType.snapshotChunk ? fields[0] : undefined;
 }
 
 function checkAlive(frame: Frame): string | null {

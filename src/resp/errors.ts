@@ -309,6 +309,10 @@ export const errors = {
   noCluster: "NOCLUSTER No Raft Cluster",
   noClusterJoining: "NOCLUSTER No Raft Cluster (joining now)",
   replacing: "CLUSTERDOWN This node has corrupt files and is waiting to be replaced: use another node",
+  diverged:
+    "CLUSTERDOWN This node has writes that the cluster has lost, and has stopped: use another node, and run vlot doctor",
+  nothingToRejoin:
+    "ERR this node has neither diverged from its cluster, nor is it a single node at the address of another cluster's member",
   loading: "LOADING Raft module is loading data",
   clusterDown: "CLUSTERDOWN No raft leader",
   throttled: "THROTTLED too many writes are waiting for a majority of the nodes",
@@ -542,6 +546,9 @@ export const errorFor = {
   addressInDoubt: (nodeId: number): string =>
     `TRYAGAIN node ${nodeId} has this address and was recently active: if that node is gone, retry`,
   /** RAFT.NODE MOVE to where another member answers. */
+  moveInDoubt: (nodeId: number): string =>
+    `TRYAGAIN the leader has no link to node ${nodeId} at this address yet`,
+  nodeElsewhere: (nodeId: number): string => `ERR node ${nodeId} is still running at its own address`,
   addressTaken: (nodeId: number): string => `ERR node ${nodeId} answers at this address`,
   /** Instead of `clusterDown`, to a node that wants to join. */
   noMajority: (here: number, voters: number): string =>

@@ -107,6 +107,11 @@ export class DataRouter {
     return refusal === null ? null : isIdle && this.refuse(client, request.args, refusal);
   }
 
+  /** Holds a local command until the cluster's state changes. */
+  holdForStart(client: Client, args: readonly string[]): boolean {
+    return this.#held.hold(client, args, null);
+  }
+
   /** The cluster's state has changed: lets every held client try again. */
   resumeHeld(): void {
     this.#leftBehind.look(this.#node.leading);

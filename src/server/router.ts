@@ -133,6 +133,10 @@ export class Router {
 
   #runLocal(client: Client, command: LocalCommand, args: readonly string[]): boolean {
     if (pendingCount(client) > 0) return command === multi && openBehindRequests(client, args);
+    // Nodes are heard at once. A script that configures a new cluster finds it there, as it does a moment later.
+    const isForLinks = command.internal === true || command.flags.includes("no_auth");
+    if (this.#node.life.opening?.isAwaitingCall === true && !isForLinks)
+      return this.#data.holdForStart(client, args);
     if (this.#catchUp.holds(client, command, args)) return false;
     if (command.group === "cluster") this.#routing.recordClusterCommand(client, command);
     const forwarded = command.forward?.(client.context, args) ?? null;

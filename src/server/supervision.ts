@@ -107,7 +107,7 @@ export class Supervision {
 
 function isServing({ state, leaderId, loading, halt }: RaftStatus): boolean {
   // A halted node counts as started: `systemctl start` must return, so that the operator can go on.
-  if (halt !== null || state === "uninitialized" || state === "joining") return true;
+  if (halt !== null || state === "uninitialized" || state === "joining" || state === "diverged") return true;
   return state === "up" && leaderId !== 0 && loading === null;
 }
 
@@ -117,6 +117,7 @@ function describe({ state, role, leaderId, loading, halt }: RaftStatus): string 
     return `Halted at a command that crashed it twice (log index ${halt.index}): see vlot doctor`;
   if (state === "uninitialized") return "Ready to accept connections; not in a cluster yet";
   if (state === "joining") return "Joining a cluster";
+  if (state === "diverged") return "Stopped with writes that the cluster has lost: see vlot doctor";
   if (state === "replacing") return "Files are corrupt: waiting to be replaced";
   if (loading !== null && loading.loadedBytes < loading.totalBytes)
     return `Loading data: ${Math.floor((100 * loading.loadedBytes) / loading.totalBytes)} %`;

@@ -7,6 +7,7 @@
 //     hard-state        term and vote (hard-state.ts)
 //     log/              the Raft log (log.ts)
 //     users             who might log in here last, once there are users of ACL (users-note.ts)
+//     terms             where the last terms begin; never synced (terms-note.ts)
 //     snapshots/        the state up to where the log begins, once it has been compacted (snapshot-store.ts)
 //     tier/             the values that are not in memory, and the manifests of checkpoints (tier/tier-directory.ts)
 //     indexes/          a cache of the search indexes; it may be deleted (search/index-file.ts)
@@ -15,6 +16,7 @@
 //   replacement       the files in `node/` are damaged: by which new node this one is to be replaced (replacement-note.ts)
 //   removed-<id>/     what `node/` was before node <id> was removed from its cluster; nothing here reads it
 //   damaged-<id>/     the same of a node that was replaced because its files were damaged
+//   diverged-<id>/    the same of one that has writes which its cluster has lost
 //   recovered-<id>/   the same of one whose data a new cluster was founded with
 //   successor-<id>/   the files of that cluster's founder, complete: they take the place of node <id>'s, and a start that
 //                     finds them here finishes that
@@ -60,6 +62,7 @@ import {
   SnapshotStore,
   type StoredSnapshot,
 } from "./snapshots/snapshot-store.ts";
+import { TermsFile } from "./notes/terms-note.ts";
 import { UsersFile } from "./notes/users-note.ts";
 
 export const lockName: string = "LOCK";
@@ -94,6 +97,7 @@ export interface NodeFiles {
   readonly log: Log;
   readonly snapshots: SnapshotStore;
   readonly users: UsersFile;
+  readonly terms: TermsFile;
   /** These directories need not exist. */
   readonly indexesPath: string;
   readonly tierPath: string;
@@ -286,6 +290,15 @@ export class DataDirectory {
     return keptAt;
   }
 
+  /** Where the files are of a node that has writes which its cluster has lost; null for any other. */
+  get divergedPath(): string | null {
+    const note = this.#replacement;
+    if (note?.lost === undefined) return null;
+    const name = `diverged-${note.oldId}`;
+    const copy = this.#options.disk.list(this.path).findLast((each) => each.startsWith(`${name}-`));
+    return `${this.path}/${copy ?? name}`;
+  }
+
   #noted(): ReplacementNote {
     if (this.#replacement === null) throw new Error("there is no node here to replace");
     return this.#replacement;
@@ -305,7 +318,7 @@ export class DataDirectory {
     this.#replacement = null;
   }
 
-  #putAside(what: "removed" | "damaged" | "recovered", id: NodeId): string {
+  #putAside(what: "removed" | "damaged" | "diverged" | "recovered", id: NodeId): string {
     const { disk } = this.#options;
     const taken = disk.list(this.path);
     let name = `${what}-${id}`;
@@ -364,8 +377,12 @@ export class DataDirectory {
     if (note === null) return;
     const nodeId = this.#idOfNode();
     if (nodeId !== null && nodeId !== note.oldId) return this.#removeReplacement();
-    if (replacesDamaged !== true) throw replacementPending(this.path, note);
+    // At once, so that `vlot log` can read them while this process has the lock.
+    if (note.lost !== undefined && disk.list(this.path).includes(nodeName))
+      this.#putAside("diverged", note.oldId);
+    if (replacesDamaged !== true && note.lost === undefined) throw replacementPending(this.path, note);
     this.#replacement = note;
+    if (note.lost !== undefined) this.#options.usersRead?.(new UsersFile(disk, this.divergedPath!));
   }
 
   /** Null when there is no node, or nobody can tell whose files those are. */
@@ -436,6 +453,7 @@ export class DataDirectory {
         log,
         snapshots,
         users,
+        terms: new TermsFile(disk, this.#nodePath),
         indexesPath: `${this.#nodePath}/${indexesName}`,
         tierPath: `${this.#nodePath}/${tierName}`,
         recovery,

@@ -9,6 +9,8 @@ export type StorageErrorCode =
   | "DIRECTORY_LOCKED"
   /** It has no node, but lies in or around a directory that has one. */
   | "DATA_NEARBY"
+  /** It is a copy of the directory of a node that runs elsewhere. */
+  | "NODE_COPIED"
   /** The node's folder exists but the file that says who it is does not. */
   | "IDENTITY_MISSING"
   | "IDENTITY_DAMAGED"
@@ -95,6 +97,7 @@ export function isForeign(error: StorageError): boolean {
 const foreignCodes: readonly StorageErrorCode[] = [
   "DIRECTORY_LOCKED",
   "DATA_NEARBY",
+  "NODE_COPIED",
   "FOREIGN_FILE",
   "NEWER_FORMAT",
 ];

@@ -2,9 +2,10 @@
 
 import type { ClusterPort } from "../engine/ports/cluster-port.ts";
 import type { OptionValue } from "../config/options.ts";
+import { problems } from "../base/problems.ts";
 
 /** What it takes to judge a node. */
-export type JudgedNode = Pick<ClusterPort, "hasCaughtUp" | "leaderError" | "stateError">;
+export type JudgedNode = Pick<ClusterPort, "hasCaughtUp" | "leaderError" | "problems" | "stateError">;
 
 export interface Verdict {
   readonly isWell: boolean;
@@ -20,8 +21,11 @@ export const shuttingDown: Verdict = { isWell: false, text: "not ready: this nod
  */
 export function readiness(node: JudgedNode, followerMode: OptionValue<"follower-mode">): Verdict {
   const error = node.stateError() ?? node.leaderError();
+  if (error?.startsWith("MOVED ") === false) return { isWell: false, text: `not ready: ${error}` };
+  const problem = node.problems.find((name) => !problems[name].isReady);
+  if (problem !== undefined)
+    return { isWell: false, text: `not ready: this node ${problems[problem].text}; run vlot doctor` };
   if (error === null) return { isWell: true, text: "ready: this node is the leader" };
-  if (!error.startsWith("MOVED ")) return { isWell: false, text: `not ready: ${error}` };
   if (!node.hasCaughtUp)
     return { isWell: false, text: "not ready: this node is catching up with the leader" };
   const leader = error.slice(error.lastIndexOf(" ") + 1);

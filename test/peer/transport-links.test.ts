@@ -204,9 +204,9 @@ describe("a link that breaks", () => {
     world.clock.advance(9000);
     attempts = 0;
     world.clock.advance(100_000);
-    // Three links, each pausing between 100 ms and a second.
-    expect(attempts).toBeGreaterThan(3 * 100);
-    expect(attempts).toBeLessThan(3 * 300);
+    // Two links pause between 100 ms and a second. While connections are refused, the third pauses between 100 and 250 ms.
+    expect(attempts).toBeGreaterThan(2 * 100 + 400);
+    expect(attempts).toBeLessThan(2 * 300 + 650);
     expect(a.transport.statistics(2)!.connectErrors).toBeGreaterThan(100);
     expect(a.logger.notices.filter((line) => line.includes("ECONNREFUSED"))).toHaveLength(3);
   });

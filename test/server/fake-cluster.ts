@@ -329,6 +329,10 @@ function statusOf(cluster: FakeCluster): RaftStatus {
     currentTerm: cluster.currentTerm,
     clusterLevel: cluster.level,
     holdsLevel: false,
+    agreement: {
+      ...{ problems: [], stalledMs: 0, missingIndex: 0, clockSkewMs: 0, timeAheadMs: 0 },
+      ...{ lostWrites: null, foreignCall: null },
+    },
     halt: null,
     loading: cluster.isLoading
       ? { startedAtSeconds: 1_700_000_000, totalBytes: 400, loadedBytes: 100 }
@@ -353,6 +357,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
         connects: 1,
         matchIndex: 11,
         isFull: false,
+        mismatch: null,
       },
     ],
     log: {

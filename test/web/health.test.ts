@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { type JudgedNode, leadership, readiness } from "../../src/web/health.ts";
 
 function node(stateError: string | null, leaderError: string | null): JudgedNode {
-  return { hasCaughtUp: true, stateError: () => stateError, leaderError: () => leaderError };
+  return { hasCaughtUp: true, problems: [], stateError: () => stateError, leaderError: () => leaderError };
 }
 
 test("a node is ready when it leads, or when there is somebody to send clients to", () => {

@@ -18,12 +18,14 @@ const cluster = localCommand({
   ...raftFacts,
   name: "raft.cluster",
   summary: "Bootstraps a new cluster on this node, or joins this node to an existing cluster.",
-  syntax: "operation=<INIT <[cluster-id]> | JOIN <address... [REPLACE node-id:int]>>",
+  syntax: "operation=<INIT <[cluster-id]> | JOIN <address... [REPLACE node-id:int]> | REJOIN>",
   run(context, args) {
     const word = args[1] as string;
     if (isWord(word, "init")) runInit(context, args);
     else if (isWord(word, "join")) runJoin(context, args);
-    else context.reply.error(errors.clusterSupports);
+    else if (!isWord(word, "rejoin")) context.reply.error(errors.clusterSupports);
+    else if (args.length > 2) context.reply.error(errorFor.wrongArity("raft.cluster"));
+    else context.cluster.life.rejoin(outcomeLater(context.client));
   },
 });
 
@@ -138,7 +140,8 @@ function runReplace(context: LocalContext, args: readonly string[]): void {
   if (id === null || by === null) return reply.error(errors.nodeIdInvalid);
   const address = parseAddress(args[4] as string);
   if (address === null) return reply.error(errors.nodeAddressInvalid);
-  const error = joinerError(context, args.slice(5));
+  const claimError = args[5] === port.clusterId ? port.membership.claimError(id, address) : null;
+  const error = joinerError(context, args.slice(5)) ?? claimError;
   if (error !== null) return reply.error(error);
   port.membership.administration.replaceNode(
     id,
@@ -156,7 +159,12 @@ function runMove(context: LocalContext, args: readonly string[]): void {
   if (id === null) return reply.error(errors.nodeIdInvalid);
   const address = parseAddress(args[3] as string);
   if (address === null) return reply.error(errors.nodeAddressInvalid);
-  port.membership.moveNode(id, address, placeLater(context.client));
+  port.membership.moveNode(
+    id,
+    address,
+    args[4] === undefined ? "operator" : "node",
+    placeLater(context.client),
+  );
 }
 
 const transferLeader = localCommand({

@@ -15,6 +15,8 @@ const channels: ReadonlyMap<string, PeerHello["channel"]> = new Map([
   ["proxy", "proxy"],
   ["heartbeats", "heartbeats"],
   ["neighbour", "neighbour"],
+  // Only asks whether a control link would be accepted.
+  ["probe", "control"],
 ]);
 
 const peer = localCommand({
@@ -24,7 +26,7 @@ const peer = localCommand({
   internal: true,
   needsConnection: "for-state",
   syntax: `version:int cluster-id from:int to:int channel=<CONTROL | BULK | PROXY | HEARTBEATS |
-    NEIGHBOUR> [address]`,
+    NEIGHBOUR | PROBE> [address] [process] [cluster-name]`,
   isAllowedForNodes: true,
   run({ reply, client, cluster, config }, args) {
     const hello = parseHello(args);
@@ -32,8 +34,10 @@ const peer = localCommand({
     if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
     const error = cluster.peerError(hello);
     if (error !== null) return reply.error(error);
-    reply.ok();
-    client.upgradeToPeer(hello);
+    const { process } = cluster.life;
+    if (hello.process === undefined || process === "") reply.ok();
+    else reply.simple(`OK ${process}`);
+    if (args[5]?.toLowerCase() !== "probe") client.upgradeToPeer(hello);
   },
 });
 
@@ -44,9 +48,11 @@ function parseHello(args: readonly string[]): PeerHello | null {
   const to = parseNodeId(args[4] as string, 1);
   const channel = channels.get((args[5] as string).toLowerCase());
   if (version === null || from === null || to === null || channel === undefined) return null;
-  const address = args[6];
-  if (args.length > 7) return null;
-  return { version, clusterId, from, to, channel, ...(address === undefined ? {} : { address }) };
+  const [address, process, clusterName] = args.slice(6);
+  const hello = { version, clusterId, from, to, channel, ...(address === undefined ? {} : { address }) };
+  if (process === undefined) return hello;
+  const isValid = clusterName !== undefined && args.length === 9 && /^\w{1,64}$/.test(process);
+  return isValid ? { ...hello, process, clusterName } : null;
 }
 
 export const peerCommands: readonly LocalCommand[] = [peer];

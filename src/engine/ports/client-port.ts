@@ -161,8 +161,11 @@ export interface PeerHello {
   readonly to: number;
   readonly channel: "control" | "bulk" | "proxy" | "heartbeats" | "neighbour";
   readonly version: number;
-  /** Where the sender serves, `host:port`; for the log. */
+  /** Where the sender serves, `host:port`. */
   readonly address?: string;
+  /** Both are missing below feature level 17. */
+  readonly process?: string;
+  readonly clusterName?: string;
 }
 
 /** An attempt to log in; all are byte strings. */

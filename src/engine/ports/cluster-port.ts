@@ -3,6 +3,7 @@
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { ClientLink } from "../../sharding/state/client-address.ts";
 import type { ShardGossip } from "../../sharding/state/remote-shard.ts";
+import type { Problem } from "../../base/problems.ts";
 import type { ClientPort, PeerHello } from "./client-port.ts";
 import type { DiagnosticsPort } from "./diagnosis-ports.ts";
 import type { HaltPort } from "./halt-port.ts";
@@ -31,6 +32,8 @@ export interface ClusterPort {
   readonly isLoading: boolean;
   /** This node has applied what its leader has committed, except for the newest entries. */
   readonly hasCaughtUp: boolean;
+  /** Empty while this node is healthy. */
+  readonly problems: readonly Problem[];
   /** `NOCLUSTER …` or `LOADING …` while this node can take no part in the cluster's work, else null. */
   stateError(): string | null;
   /** `CLUSTERDOWN …` or `MOVED 0 host:port` unless this node leads, else null. It is the address for nodes; with `isEncrypted` the port for TLS. */

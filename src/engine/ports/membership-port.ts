@@ -21,8 +21,11 @@ export interface MembershipPort {
   moveNode(
     id: number,
     address: { readonly host: string; readonly port: number },
+    asker: "node" | "operator",
     done: (result: AddResult) => void,
   ): void;
+  /** Why a node at `address` may not ask for the place of member `id`: that member still answers. Null if it may. */
+  claimError(id: number, address: { readonly host: string; readonly port: number }): string | null;
   usedNodeIds(): readonly number[];
 }
 
@@ -64,6 +67,10 @@ export interface LifePort {
     replacedId: number,
     done: (error: string | null) => void,
   ): void;
+  /** Names this process to other nodes; "" below feature level 17. */
+  readonly process: string;
+  /** RAFT.CLUSTER REJOIN: a node that has diverged, or is a second cluster, keeps its files and joins as a new node. */
+  rejoin(done: (error: string | null) => void): void;
   /** This node's state, for nodes that search for a cluster or want to bootstrap one (RAFT.BOOTSTRAP STATE). */
   bootstrapFields(): readonly string[];
   /**

@@ -5,6 +5,7 @@
 // under any leader, and nothing about the hold enters the log.
 
 import type { Clock } from "../../base/clock.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
 import { bootstrapLevelMin } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
@@ -42,6 +43,9 @@ export function raiseLevel(member: LevelRaiser, options: LevelOptions): void {
   let level = allowedLevel(options);
   for (const { id } of raft.membership.members)
     if (id !== member.id) level = Math.min(level, transport.levelOf(id) ?? 0);
+  // From level 17 on, members with different names refuse each other's links.
+  if (raft.membership.members.some(({ id }) => transport.hasOtherName(id)))
+    while (rulesAt(level).comparesMembers) level--;
   if (level <= member.level) return;
   const raised = raft.proposeMembership({ kind: "raise-level", level }, clock.wallMs());
   if (typeof raised === "string") return;

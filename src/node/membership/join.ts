@@ -57,8 +57,12 @@ export interface JoinRequest {
   readonly addresses: readonly Address[];
   /** Whose place this node is to take; `noNode` for a place of its own. */
   readonly replacedId: NodeId;
-  readonly failed: (reason: string) => void;
+  /** Of the cluster whose member has called this node, which then does not use the option `id`: it has been used. */
+  readonly clusterId?: string;
+  readonly failed: (failure: JoinFailure) => void;
 }
+
+export type JoinFailure = Extract<JoinResult, { readonly kind: "failed" }>;
 
 /** Asks until it is added or must give up; `done` is called once. `cancel` ends it without a call. */
 export class Joiner {

@@ -9,6 +9,7 @@ import type { Disk } from "../../storage/disk/disk.ts";
 import type { StorageError } from "../../storage/errors.ts";
 import { nearbyData } from "../../storage/nearby-data.ts";
 import { drawNodeId } from "./administration.ts";
+import type { JoinRequest } from "./join.ts";
 
 interface Place {
   readonly config: Config;
@@ -31,10 +32,15 @@ export function newNodeId({ config, random }: { readonly config: Config; readonl
 }
 
 /** The command that adds `nodeId` with the address `self`, in place of `replacedId` unless that is `noNode`. */
-export function placeRequest(config: Config, nodeId: NodeId, self: Address, replacedId: NodeId): string[] {
+export function placeRequest(
+  config: Config,
+  nodeId: NodeId,
+  self: Address,
+  { replacedId, clusterId = anyCluster }: Pick<JoinRequest, "clusterId" | "replacedId">,
+): string[] {
   const place = [String(nodeId), formatAddress(self)];
   const suffix = config.get("voting") ? "" : "-NONVOTING";
   return replacedId === noNode
     ? ["RAFT.NODE", `ADD${suffix}`, ...place, config.get("cluster-name")]
-    : ["RAFT.NODE", `REPLACE${suffix}`, String(replacedId), ...place, anyCluster];
+    : ["RAFT.NODE", `REPLACE${suffix}`, String(replacedId), ...place, clusterId];
 }

@@ -6,6 +6,8 @@
 // the configuration says so; a leader makes the change itself. Meanwhile links are made all the same: its hello says where
 // it is, and the others try that address too (peer/outgoing-link.ts).
 //
+// Before any of this, address-claim.ts has made sure that the node is not a copy of one that still runs.
+//
 // When all nodes have moved at once no address in the log leads anywhere. Then the option `join` may name new ones:
 // whoever is asked to list a node elsewhere also tries it there, though it may know no leader to pass the wish on to.
 
@@ -80,6 +82,7 @@ export class Relocation {
     links.advertisedAddress = wanted;
     const isListed = wanted === formatAddress(listed);
     this.#wanted = isListed ? "" : wanted;
+    links.hasMoved = !isListed;
     if (isListed) {
       if (before !== "") logger.notice(`The cluster has updated this node's address to ${wanted}`);
       this.#timer?.cancel();

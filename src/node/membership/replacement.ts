@@ -37,7 +37,7 @@ import type { Raft } from "../../raft/raft.ts";
 import { errors } from "../../resp/errors.ts";
 import type { DamagedNode, DataDirectory } from "../../storage/data-directory.ts";
 import { StorageError } from "../../storage/errors.ts";
-import type { ReplacementNote } from "../../storage/notes/replacement-note.ts";
+import type { LostWrites, ReplacementNote } from "../../storage/notes/replacement-note.ts";
 import { drawNodeId } from "./administration.ts";
 import { credentialsOf, namedOthers } from "../configured.ts";
 import { Joiner, type JoinResult } from "./join.ts";
@@ -74,6 +74,7 @@ const retryMs = 500;
 /** Asks until the node is replaced, for ever if need be; then calls one of its events, once. `stop` ends it. */
 export class Replacement {
   readonly #options: ReplacementOptions;
+  readonly #divergedPath: string;
   #note: ReplacementNote;
   #leader: Address | null = null;
   #joiner: Joiner | null = null;
@@ -97,10 +98,36 @@ export class Replacement {
     if (noted === null) throw new Error("a damaged node to replace");
     const note = { ...noted, address: options.advertised(noted.address) };
     if (formatAddress(note.address) !== formatAddress(noted.address)) directory.noteReplacement(note);
+    this.#divergedPath = directory.divergedPath ?? "";
     this.#note = note;
     logger.warning(note.finding);
-    logger.warning(
-      `Node ${note.oldId} has stopped voting and acknowledging writes, and is asking the cluster to replace it with node ${note.newId}, ` +
+    const lost = this.lostWrites;
+    if (lost === null) this.#begin();
+    else
+      logger.warning(
+        `This node has stopped, and keeps ${lost.isCompacted ? "more than " : ""}${lost.commandCount} commands that the cluster has lost. ` +
+          `To list them, run: vlot log ${lost.path} --from-index ${lost.firstIndex}. To join the cluster again as a new node, send it RAFT.CLUSTER REJOIN`,
+      );
+  }
+
+  /** Null unless the replacement waits for the operator. */
+  get lostWrites(): (LostWrites & { readonly path: string }) | null {
+    const { lost } = this.#note;
+    return lost === undefined ? null : { ...lost, path: this.#divergedPath };
+  }
+
+  /** The operator has seen the lost writes. Throws DiskError. */
+  approve(): void {
+    const { lost: _, ...note } = this.#note;
+    this.#options.directory.noteReplacement(note);
+    this.#note = note;
+    this.#begin();
+  }
+
+  #begin(): void {
+    const { newId, oldId } = this.#note;
+    this.#options.logger.warning(
+      `Node ${oldId} has stopped voting and acknowledging writes, and is asking the cluster to replace it with node ${newId}, ` +
         `which will get all data from the leader. (To exit instead, set repair no.)`,
     );
     this.#ask();
@@ -215,7 +242,8 @@ export function noteDamageAtWork(basis: ReplacementBasis, error: StorageError, r
   if (config.get("repair")) noteReplacement(basis, { identity, error, membership: raft.membership });
 }
 
-function noteOf(
+/** The note by which a node with a new id is to take the place of this one, at that address. */
+export function noteOf(
   { identity, error, membership }: DamagedNode,
   { host, port }: Address,
   random: Random,

@@ -2,9 +2,9 @@
 
 import type { Address } from "../../config/option.ts";
 import type { AddResult, AdministrationPort, MembershipPort } from "../../engine/ports/membership-port.ts";
-import { refusals } from "../../peer/hello.ts";
+import { isSameAddress, refusals } from "../../peer/hello.ts";
 import type { Newcomer } from "../../raft/types.ts";
-import { errors } from "../../resp/errors.ts";
+import { errorFor, errors } from "../../resp/errors.ts";
 import { noMajority } from "../membership/majority.ts";
 import type { NodeLife } from "../node-life.ts";
 import { askLeader, type CallingNode } from "../requests/node-call.ts";
@@ -48,12 +48,28 @@ export class NodeMembership implements MembershipPort {
     done({ error: error === errors.clusterDown ? (noMajority(member) ?? error) : error });
   }
 
-  moveNode(id: number, address: Address, done: (result: AddResult) => void): void {
-    const member = this.#source.wakeMember();
-    member.transport.tryAt(id, address);
-    const error = this.#leaderError();
-    if (error === null) member.administration.moveNode(id, address, done);
+  moveNode(
+    id: number,
+    address: Address,
+    asker: "node" | "operator",
+    done: (result: AddResult) => void,
+  ): void {
+    const { administration, members, transport } = this.#source.wakeMember();
+    transport.tryAt(id, address);
+    const linked = transport.addressOf(id);
+    const isAccepted = linked !== null && isSameAddress(linked, address);
+    // The links decide which process is the member.
+    const isInDoubt = asker === "node" && !isAccepted && members.some((member) => member.id === id);
+    const error = this.#leaderError() ?? (isInDoubt ? errorFor.moveInDoubt(id) : null);
+    if (error === null) administration.moveNode(id, address, done);
     else done({ error });
+  }
+
+  claimError(id: number, address: Address): string | null {
+    const member = this.#source.wakeMember();
+    const listed = member.members.find((each) => each.id === id);
+    if (listed === undefined || (id !== member.id && !member.transport.isWhereListed(id))) return null;
+    return isSameAddress(listed, address) ? errorFor.addressInDoubt(id) : errorFor.nodeElsewhere(id);
   }
 
   get administration(): AdministrationPort {

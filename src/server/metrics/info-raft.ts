@@ -65,6 +65,7 @@ function general(status: RaftStatus): readonly Field[] {
       ? [["raft_outdated_shards", status.outdatedShards] satisfies Field]
       : []),
     ...haltFields(status),
+    ...agreementFields(status),
     ["raft_num_nodes", status.nodeCount],
     ["raft_num_voting_nodes", status.votingNodeCount],
     ...status.peers.map((peer): Field => [`raft_node${peer.position}`, describePeer(peer)]),
@@ -84,6 +85,30 @@ function haltFields({ halt }: RaftStatus): readonly Field[] {
   ];
 }
 
+function agreementFields({ agreement }: RaftStatus): readonly Field[] {
+  const { foreignCall: call, lostWrites: lost, missingIndex } = agreement;
+  const fields: Field[] = [
+    ["raft_problems", agreement.problems.join(",")],
+    ["raft_stalled_ms", agreement.stalledMs],
+    ["raft_clock_skew_ms", agreement.clockSkewMs],
+    ["raft_time_ahead_ms", agreement.timeAheadMs],
+  ];
+  if (missingIndex > 0) fields.push(["raft_missing_index", missingIndex]);
+  if (lost !== null) {
+    const counts = `commands=${lost.commandCount},from_index=${lost.firstIndex}`;
+    fields.push(["raft_lost_writes", `${counts},compacted=${yesNo(lost.isCompacted)}`]);
+    fields.push(["raft_lost_writes_dir", lost.path]);
+  }
+  if (call !== null) {
+    const caller = `addr=${call.address.host},port=${call.address.port}`;
+    fields.push([
+      "raft_foreign_call",
+      `id=${call.nodeId},${caller},same_name=${yesNo(call.hasSameName !== false)}`,
+    ]);
+  }
+  return fields;
+}
+
 function describePeer(peer: PeerStatus): string {
   return (
     `id=${peer.id},state=${peer.state},voting=${yesNo(peer.voting)},addr=${peer.host},port=${peer.port},` +
@@ -91,7 +116,8 @@ function describePeer(peer: PeerStatus): string {
     (peer.tlsPort === 0 ? "" : `,tls_port=${peer.tlsPort}`) +
     (peer.staysLearner ? ",promotable=no" : "") +
     (peer.priority === 0 ? "" : `,priority=${peer.priority}`) +
-    (peer.isFull ? ",full=yes" : "")
+    (peer.isFull ? ",full=yes" : "") +
+    (peer.mismatch === null ? "" : `,mismatch=${peer.mismatch}`)
   );
 }
 

@@ -81,7 +81,7 @@ export function checkDirectory(disk: Disk, path: string, load: SnapshotLoad = ve
   }
 }
 
-const putAside = /^(removed|damaged|recovered)-\d+(-\d+)?$/;
+const putAside = /^(removed|damaged|diverged|recovered)-\d+(-\d+)?$/;
 const identityName = basename(identityPath(""));
 const hardStateName = basename(hardStatePath(""));
 const logName = "log";

@@ -14,17 +14,22 @@ const formatVersion = 1;
 
 /** Writes or replaces the note `name` in `directory`, durably on return. */
 export function writeNote(disk: Disk, directory: string, name: string, fields: object): void {
-  const line = JSON.stringify({ format: formatVersion, ...fields });
   const path = `${directory}/${name}`;
   const file = disk.create(`${path}.new`, 0);
   try {
-    file.write(new TextEncoder().encode(`${line}\n${checksumLine(line)}\n`), 0);
+    file.write(noteBytes(fields), 0);
     file.sync();
   } finally {
     file.close();
   }
   disk.rename(`${path}.new`, path);
   disk.syncDirectory(directory);
+}
+
+/** The contents of a note with these fields. */
+export function noteBytes(fields: object): Uint8Array {
+  const line = JSON.stringify({ format: formatVersion, ...fields });
+  return new TextEncoder().encode(`${line}\n${checksumLine(line)}\n`);
 }
 
 /** What `decode` makes of the note at `path`; null when there is none. Throws `damaged` if `decode` gives null, or StorageError when it is newer. */

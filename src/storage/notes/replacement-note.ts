@@ -6,11 +6,11 @@
 //    "others":[{"host":"10.0.0.2","port":6379},…],"finding":"the log is damaged: entry 17 at offset …"}
 //   crc32 1a2b3c4d
 
-import { isNodeId, type NodeId } from "../../raft/types.ts";
+import { isNodeId, type LogIndex, type NodeId } from "../../raft/types.ts";
 import type { Disk } from "../disk/disk.ts";
 import { rejoinAdvice, StorageError } from "../errors.ts";
 import { type Address, addressOf } from "./identity.ts";
-import { readNote, writeNote } from "./note-file.ts";
+import { fieldsOf, readNote, writeNote } from "./note-file.ts";
 
 const fileName = "replacement";
 
@@ -26,6 +26,17 @@ export interface ReplacementNote {
   readonly others: readonly Address[];
   /** What was found damaged, for people. */
   readonly finding: string;
+  /** If set, the replacement waits for the operator. */
+  readonly lost?: LostWrites;
+}
+
+/** What a node has in its log, and its cluster has not. */
+export interface LostWrites {
+  readonly firstIndex: LogIndex;
+  /** Of the entries that are still in the log. */
+  readonly commandCount: number;
+  /** Earlier ones are only in the node's snapshot. */
+  readonly isCompacted: boolean;
 }
 
 /** Null when there is none. Throws StorageError when it is damaged or newer. */
@@ -36,8 +47,8 @@ export function readReplacementNote(disk: Disk, directory: string): ReplacementN
 
 /** Writes or replaces the note, durably on return. */
 export function writeReplacementNote(disk: Disk, directory: string, note: ReplacementNote): void {
-  const { clusterId, oldId, newId, address, others, finding } = note;
-  writeNote(disk, directory, fileName, { clusterId, oldId, newId, address, others, finding });
+  const { clusterId, oldId, newId, address, others, finding, lost } = note;
+  writeNote(disk, directory, fileName, { clusterId, oldId, newId, address, others, finding, lost });
 }
 
 /** Where the note is kept in a data directory. */
@@ -69,7 +80,14 @@ function noteOf(fields: Record<string, unknown>): ReplacementNote | null {
   if (typeof clusterId !== "string" || typeof finding !== "string" || address === null) return null;
   if (!isNodeId(oldId) || !isNodeId(newId) || !Array.isArray(fields["others"])) return null;
   const others = fields["others"].map(addressOf);
+  const lost = lostWritesOf(fields["lost"]);
   return others.every((other) => other !== null)
-    ? { clusterId, oldId, newId, address, others, finding }
+    ? { clusterId, oldId, newId, address, others, finding, ...(lost !== null && { lost }) }
     : null;
+}
+
+function lostWritesOf(value: unknown): LostWrites | null {
+  const { firstIndex, commandCount, isCompacted } = fieldsOf(value) ?? {};
+  if (typeof firstIndex !== "number" || typeof commandCount !== "number") return null;
+  return { firstIndex, commandCount, isCompacted: isCompacted === true };
 }

@@ -1,5 +1,6 @@
 // What Redis does not have: the cluster, its log and its snapshots, as this node sees them.
 
+import { type Problem, problems } from "../../base/problems.ts";
 import type { RaftStatus } from "../../node/status.ts";
 import type { MetricText } from "./metric-text.ts";
 
@@ -50,6 +51,9 @@ export function addRaftMetrics(text: MetricText, status: RaftStatus, nowSeconds:
     const help = "Seconds since this process last made a snapshot.";
     text.single(`${prefix}snapshot_age_seconds`, help, nowSeconds - madeAtSeconds);
   }
+  text.begin(`${prefix}problem`, "1 while the node has that problem; vlot doctor explains it.");
+  for (const problem of Object.keys(problems) as Problem[])
+    text.sample(`${prefix}problem`, flag(status.agreement.problems.includes(problem)), { problem });
   addSyncs(text, status);
   addPeers(text, status);
 }

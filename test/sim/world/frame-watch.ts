@@ -6,6 +6,7 @@ import { framePrefixBytes } from "../../../src/peer/frame.ts";
 
 const lengthFieldBytes = 4;
 const answer = "+OK\r\n";
+const answerBytesMax = 80;
 /** With so many bytes it is clear whether a stream begins with `RAFT.PEER`. */
 const helloStartBytesMax = 20;
 
@@ -48,8 +49,7 @@ export class FrameWatch {
 
   #passFrames(): void {
     // The first answer was that to AUTH.
-    if (!this.#saysHello && answerBytes(this.#pending) === answer.length)
-      this.#pending = this.#pending.subarray(answer.length);
+    if (!this.#saysHello) this.#pending = this.#pending.subarray(answerBytes(this.#pending) ?? 0);
     while (this.#pending.length >= framePrefixBytes) {
       const sizeBytes = lengthFieldBytes + this.#pending.readUInt32LE(0);
       if (this.#pending.length < sizeBytes) return;
@@ -77,7 +77,7 @@ function helloBytes(bytes: Buffer): number | null {
 }
 
 function answerBytes(bytes: Buffer): number | null {
-  const text = bytes.subarray(0, answer.length).latin1Slice();
-  if (text === answer) return answer.length;
-  return answer.startsWith(text) ? 0 : null;
+  const text = bytes.subarray(0, answerBytesMax).latin1Slice();
+  const [whole] = /^\+OK( \w+)?\r\n/.exec(text) ?? [];
+  return whole?.length ?? (answer.startsWith(text) || /^\+OK \w*\r?$/.test(text) ? 0 : null);
 }

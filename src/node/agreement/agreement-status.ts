@@ -1,0 +1,40 @@
+// A node's verdict on its own health, by outcomes: it applies what its cluster commits, shares its history and its address with no other
+// cluster, and has a plausible time. INFO, the metrics, /readyz and `vlot status` show the verdict, and `vlot doctor` adds the causes.
+
+import { clockSkewMsMax, type Problem, wrongTimeMs } from "../../base/problems.ts";
+import type { ClusterMember } from "../cluster-member.ts";
+import type { NodeLife } from "../node-life.ts";
+import type { AgreementStatus } from "../status.ts";
+
+/** A clock before 2020 has not been set, and says nothing about the log's time. */
+const setClockMsMin = Date.UTC(2020, 0);
+
+/** O(members). A node that has no cluster yet has no problems. */
+export function agreementOf(
+  life: Pick<NodeLife, "clock" | "lostPlace" | "lostWrites" | "state">,
+  member: Pick<ClusterMember, "members" | "progress" | "replica" | "reports"> | null,
+): AgreementStatus {
+  const { clock, lostPlace, lostWrites, state } = life;
+  const clockSkewMs = clock.skewMs;
+  const nowMs = clock.machine.wallMs() - clockSkewMs;
+  const { log, stateMachine } = member?.replica ?? {};
+  const logMs = Math.max(log?.lastStampMs ?? 0, stateMachine?.keyspace.clockMs ?? 0);
+  const isClockSet = nowMs >= setClockMsMin;
+  const timeAheadMs = isClockSet ? Math.max(0, Math.floor(logMs - nowMs)) : 0;
+  const stalledMs = member?.progress.stalledMs ?? 0;
+  const holds: Readonly<Record<Problem, boolean>> = {
+    diverged: state === "diverged",
+    replacing: state === "replacing",
+    "two-clusters": lostPlace.isSecondCluster,
+    "other-history": member?.members.some(({ id }) => member.reports.history.contradicts(id)) === true,
+    stalled: stalledMs > 0,
+    "time-ahead": timeAheadMs > wrongTimeMs,
+    "wrong-clock": member !== null && (!isClockSet || Math.abs(clockSkewMs) > clockSkewMsMax),
+  };
+  return {
+    problems: (Object.keys(holds) as Problem[]).filter((problem) => holds[problem]),
+    missingIndex: member?.reports.history.missingIndex ?? 0,
+    foreignCall: member === null ? null : lostPlace.calls.recent,
+    ...{ stalledMs, clockSkewMs, timeAheadMs, lostWrites },
+  };
+}

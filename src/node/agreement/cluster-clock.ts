@@ -1,0 +1,91 @@
+// The clock by which a member stamps entries and judges expiry times. The log's time never goes back, so one stamp from a clock that is a
+// year ahead would expire all keys with a TTL, and last. So this clock shows the latest time that a majority of the voters' clocks have
+// reached: of three, the middle one. While the machine's own clock is within `clockToleranceMs` of that, it is used as it is.
+//
+// The other clocks are known as offsets to this process's monotonic clock, so a jump of the machine's clock is noticed at once, without a
+// message. An offset is a lower bound, because a report takes time to arrive. So an error makes keys expire late, and not early.
+
+import type { Clock, ProcessorTime, Timer } from "../../base/clock.ts";
+import { wrongTimeMs } from "../../base/problems.ts";
+
+/** By how much the log's time can be ahead of a majority of the clocks. */
+export const clockToleranceMs = 1000;
+
+/** What a member knows about the clocks of its cluster. */
+export interface ClockReadings {
+  /** Of the other voters that have reported. Infinity for a build below feature level 17, which is taken to agree. */
+  readonly offsetsMs: readonly number[];
+  readonly voterCount: number;
+  /** This node is one of them. */
+  readonly isVoter: boolean;
+  readonly lastStampMs: number;
+}
+
+/** One for each node. It is the machine's clock until it gets readings. */
+export class ClusterClock implements Clock {
+  readonly machine: Clock;
+  /** The majority's time is the machine's, but within these offsets to the monotonic clock. */
+  #lowMs = -Infinity;
+  #highMs = Infinity;
+  /** While no other voter has reported, the time does not pass the log's. */
+  #limitMs = Infinity;
+
+  constructor(machine: Clock) {
+    this.machine = machine;
+  }
+
+  wallMs(): number {
+    const ownMs = this.machine.wallMs();
+    const agreedMs = this.#agreedMs(ownMs);
+    return Math.min(Math.abs(ownMs - agreedMs) <= clockToleranceMs ? ownMs : agreedMs, this.#limitMs);
+  }
+
+  /** By how much the machine's clock is ahead of the majority's; negative if it is behind. */
+  get skewMs(): number {
+    const ownMs = this.machine.wallMs();
+    return ownMs - this.#agreedMs(ownMs);
+  }
+
+  /** Null for a node that is no member. */
+  setReadings(readings: ClockReadings | null): void {
+    this.#lowMs = -Infinity;
+    this.#highMs = this.#limitMs = Infinity;
+    if (readings === null) return;
+    const { offsetsMs, voterCount, isVoter, lastStampMs } = readings;
+    if (voterCount <= Number(isVoter)) return;
+    if (offsetsMs.length === 0) return void (this.#limitMs = lastStampMs);
+    const majority = Math.floor(voterCount / 2) + 1;
+    const latestFirst = offsetsMs.toSorted((a, b) => (a === b ? 0 : b - a));
+    this.#lowMs = latestFirst.filter(Number.isFinite)[majority - 1] ?? -Infinity;
+    // A machine that has booted in 1970 must not hold the time back while another one is down.
+    const plausible = latestFirst.filter((each) => each + this.monotonicMs() >= lastStampMs - wrongTimeMs);
+    const counted = (latestFirst.length - plausible.length) * 2 <= voterCount ? plausible : latestFirst;
+    this.#highMs = counted[majority - 1 - Number(isVoter)] ?? counted.at(-1) ?? Infinity;
+  }
+
+  monotonicMs(): number {
+    return this.machine.monotonicMs();
+  }
+
+  get mayStandStill(): boolean {
+    return this.machine.mayStandStill === true;
+  }
+
+  processorTime(): ProcessorTime | null {
+    return this.machine.processorTime?.() ?? null;
+  }
+
+  after(delayMs: number, callback: () => void): Timer {
+    return this.machine.after(delayMs, callback);
+  }
+
+  endOfTurn(callback: () => void): void {
+    this.machine.endOfTurn(callback);
+  }
+
+  #agreedMs(ownMs: number): number {
+    if (this.#lowMs === -Infinity && this.#highMs === Infinity) return ownMs;
+    const nowMs = this.machine.monotonicMs();
+    return Math.floor(Math.min(Math.max(ownMs, nowMs + this.#lowMs), nowMs + this.#highMs));
+  }
+}

@@ -1,0 +1,135 @@
+// Asks the other members for their reports (peer/report-codec.ts), and answers their questions. A member is asked when a link to it opens,
+// before this node follows it, and once a second while this node is not idle. Its clock goes to cluster-clock.ts, and what it says about
+// the logs to history-check.ts.
+
+import type { ReportListener } from "../../peer/report-channel.ts";
+import type { Report, ReportQuestion } from "../../peer/report-codec.ts";
+import type { NodeId, Term } from "../../raft/types.ts";
+import { ConfirmedAnswers } from "../membership/confirmed-answers.ts";
+import type { ClusterClock } from "./cluster-clock.ts";
+import { HistoryCheck, type HistoryCheckOptions } from "./history-check.ts";
+
+export interface MemberReportsOptions extends HistoryCheckOptions {
+  readonly clock: ClusterClock;
+}
+
+interface Reading {
+  /** The member's wall clock less this process's monotonic clock, or less than that. */
+  readonly offsetMs: number;
+  readonly atMs: number;
+}
+
+const intervalMs = 1000;
+/** A question that is answered sooner is not repeated for a leader's next message. */
+const repeatMs = 50;
+/** How long a reading counts after its link has closed. */
+const readingLifeMs = 15_000;
+
+/** One for each member. */
+export class MemberReports implements ReportListener {
+  readonly history: HistoryCheck;
+
+  readonly #options: MemberReportsOptions;
+  readonly #confirmations = new ConfirmedAnswers();
+  /** When each member was last asked, on the monotonic clock. */
+  readonly #askedMs = new Map<NodeId, number>();
+  readonly #unanswered = new Set<NodeId>();
+  readonly #readings = new Map<NodeId, Reading>();
+
+  constructor(options: MemberReportsOptions) {
+    this.#options = options;
+    this.history = new HistoryCheck(options);
+  }
+
+  /** To be called periodically. */
+  tick(): void {
+    const { clock, member } = this.#options;
+    this.history.tick();
+    for (const { id } of member.members) {
+      if (id === member.id) continue;
+      const isUrgent = member.transport.isContested(id) || this.history.isWaitingFor(id);
+      if (clock.monotonicMs() - (this.#askedMs.get(id) ?? -Infinity) >= (isUrgent ? repeatMs : intervalMs))
+        this.ask(id);
+    }
+    this.setClock();
+  }
+
+  /** Role, leader or confirmed round may have changed. */
+  changed(): void {
+    this.#confirmations.settle(this.#options.member.raft);
+  }
+
+  /** Gives the cluster's clock the readings of the present voters. */
+  setClock(): void {
+    const { clock, files, member } = this.#options;
+    const voters = member.members.filter(({ voting }) => voting);
+    const offsetsMs = voters.flatMap(({ id }) => (id === member.id ? [] : (this.#offsetOf(id) ?? [])));
+    const isVoter = voters.some(({ id }) => id === member.id);
+    clock.setReadings({ offsetsMs, voterCount: voters.length, isVoter, lastStampMs: files.log.lastStampMs });
+  }
+
+  /** Does nothing while there is no link to `id` that carries reports. */
+  ask(id: NodeId, wantsConfirmation = false): void {
+    const { clock, member } = this.#options;
+    const askedMs = Math.max(0, Math.floor(clock.monotonicMs()));
+    if (!member.transport.reports.ask(id, { askedMs, ...this.history.committed, wantsConfirmation })) return;
+    this.#askedMs.set(id, askedMs);
+    this.#unanswered.add(id);
+  }
+
+  linked(id: NodeId): void {
+    this.history.forget(id);
+    this.ask(id);
+    this.setClock();
+  }
+
+  admitsLeader(id: NodeId, term: Term): boolean {
+    if (this.history.admitsLeader(id, term)) return true;
+    const sinceMs = this.#options.clock.monotonicMs() - (this.#askedMs.get(id) ?? 0);
+    if (!this.#unanswered.has(id) || sinceMs >= repeatMs) this.ask(id);
+    return false;
+  }
+
+  asked(from: NodeId, question: ReportQuestion, answer: (report: Report) => void): void {
+    const { clock, member } = this.#options;
+    const send = (standing: Report["standing"]): void =>
+      answer({
+        askedMs: question.askedMs,
+        wallMs: Math.max(0, Math.floor(clock.machine.wallMs())),
+        standing,
+        ...this.history.reportFor(from, question),
+      });
+    if (!question.wantsConfirmation) return send(member.raft.role === "leader" ? "leader" : "other");
+    this.#confirmations.add(member.raft, clock.monotonicMs(), null, (error) => {
+      if (error === null) send("confirmed-leader");
+    });
+    member.settle();
+  }
+
+  answered(from: NodeId, report: Report): void {
+    const { member } = this.#options;
+    this.#unanswered.delete(from);
+    this.#read(from, report);
+    const next = this.history.compare(from, report);
+    if (next === "follow") member.transport.reports.release(from);
+    else if (next === "confirm") this.ask(from, true);
+  }
+
+  #read(from: NodeId, { askedMs, wallMs }: Report): void {
+    const atMs = this.#options.clock.monotonicMs();
+    const known = this.#readings.get(from)?.offsetMs ?? -Infinity;
+    // A slow answer says less than a quick one before it, unless the two contradict each other.
+    const isPossible = known >= wallMs - atMs && known <= wallMs - askedMs;
+    this.#readings.set(from, { offsetMs: isPossible ? known : wallMs - atMs, atMs });
+    this.setClock();
+  }
+
+  #offsetOf(id: NodeId): number | undefined {
+    const { clock, member } = this.#options;
+    const { reports } = member.transport;
+    if (reports.isOlder(id)) return Infinity;
+    const reading = this.#readings.get(id);
+    const isRecent = clock.monotonicMs() - (reading?.atMs ?? 0) < readingLifeMs;
+    return isRecent || reports.reaches(id) ? reading?.offsetMs : undefined;
+  }
+}

@@ -11,7 +11,7 @@ import { demo } from "./cli/demo.ts";
 import { doctor } from "./cli/doctor.ts";
 import { tellUnexpectedErrors } from "./cli/failures.ts";
 import { importData } from "./cli/import/import.ts";
-import { isInBackground, releaseStarter, runInBackground, StarterFiles } from "./cli/background.ts";
+import { isInBackground, releaseStarter, runInBackground } from "./cli/background.ts";
 import { shard } from "./cli/shard/shard-command.ts";
 import { recover } from "./cli/recover.ts";
 import { restore } from "./cli/backup/restore.ts";
@@ -26,6 +26,7 @@ import { firstUsers } from "./commands/acl/first-users.ts";
 import { ConfigError } from "./config/config-error.ts";
 import { type HelpFrame, helpText, printedConfig, shortHelpText } from "./config/help.ts";
 import { parseArguments } from "./config/load.ts";
+import { startFiles } from "./config/start-files.ts";
 import { seedStringHash } from "./values/collections/string-hash.ts";
 import { hostLinkOf } from "./host/host-link.ts";
 import { removeMarksBeyond } from "./host/member-marks.ts";
@@ -152,10 +153,10 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
   escapeOutputOf(console);
   if (argv[0] === "help") return printHelp(helpText);
   const host = hostLinkOf(argv);
-  const files = new StarterFiles();
+  startFiles.inherit(env);
   const invocation = parseArguments(host === null ? argv : argv.slice(2), {
     env,
-    files,
+    files: startFiles,
     subcommands: Object.keys(subcommands),
     readUsers: firstUsers,
   });
@@ -178,14 +179,11 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
       }
       const supervisor = supervisorOf(invocation.config.get("supervised"), env);
       const isDaemon = invocation.config.get("daemonize") && supervisor === null;
-      if (isDaemon && !isInBackground()) process.exit(await runInBackground(argv, files.input));
+      if (isDaemon && !isInBackground()) process.exit(await runInBackground(argv));
       const listening = isDaemon ? releaseStarter : null;
       const { config } = invocation;
       if (needsHost(config, new SystemDisk()))
-        return serveSeveral({
-          ...{ argv, config, input: files.input, supervisor, listening },
-          command: selfCommand,
-        });
+        return serveSeveral({ argv, config, supervisor, listening, command: selfCommand });
       removeMarksBeyond(config.get("dir"), 1);
       serve({ ...invocation, supervisor, listening, host: null });
     }

@@ -2,10 +2,8 @@
 // session, and exits when the child listens or has exited. The two use the runtime's IPC channel, which also tells the child that
 // it is the background process.
 
-import { systemFiles } from "../config/system-files.ts";
+import { startFiles } from "../config/start-files.ts";
 import { selfCommand } from "./self-command.ts";
-
-const standardInput = "/dev/stdin";
 
 /** Whether a process waits to hear that this one listens. */
 export function isInBackground(): boolean {
@@ -18,25 +16,13 @@ export function releaseStarter(): void {
   process.disconnect?.();
 }
 
-/** Reads files as `systemFiles` does, and keeps what came from standard input for the process in the background. */
-export class StarterFiles {
-  readonly matching = systemFiles.matching;
-  input: string | null = null;
-
-  readonly read = (path: string): string => {
-    const text = systemFiles.read(path);
-    if (path === standardInput) this.input = text;
-    return text;
-  };
-}
-
 /** Runs this program with the same arguments in the background; the status with which this process is to end. */
-export async function runInBackground(args: readonly string[], input: string | null): Promise<number> {
+export async function runInBackground(args: readonly string[]): Promise<number> {
   const listening = Promise.withResolvers<number>();
   const child = Bun.spawn({
     ...selfCommand(args),
     detached: true,
-    stdin: input === null ? "ignore" : Buffer.from(input, "latin1"),
+    ...startFiles.forChild(),
     stdout: "ignore",
     stderr: "pipe",
     ipc: () => listening.resolve(0),

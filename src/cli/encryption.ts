@@ -3,6 +3,7 @@
 
 import type { Environment } from "../base/environment.ts";
 import { ConfigError, startExitStatus, usageError } from "../config/config-error.ts";
+import { keyPasswordIn } from "../config/secret-files.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import type { Network } from "../peer/connection.ts";
 import { BunNetwork } from "../peer/sockets/bun-network.ts";
@@ -67,7 +68,7 @@ function upgradeFor(flags: ReadonlyMap<string, string>, env: Environment): Upgra
       keyPair:
         certFile === ""
           ? null
-          : readKeyPair({ certFile, keyFile, password: env["VLOT_TLS_KEY_FILE_PASS"] ?? "" }),
+          : readKeyPair({ certFile, keyFile, password: keyPasswordIn(env, "VLOT_TLS_KEY_FILE_PASS") }),
       authorities: readAuthorities(
         {
           file: fileOf("cacert", "VLOT_TLS_CA_CERT_FILE"),

@@ -10,7 +10,7 @@ import { splitCommandLine } from "../config/flags.ts";
 import { parseArguments } from "../config/load.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
-import { systemFiles } from "../config/system-files.ts";
+import { startFiles } from "../config/start-files.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { keepSlots } from "../sharding/entries/shard-entries.ts";
 import { keyspaceChunks } from "../keyspace/snapshots/snapshot.ts";
@@ -59,7 +59,7 @@ export function foundingArguments(
         values.length === 1 && !wanted ? [`--${flag}=${values[0]}`] : [`--${flag}`, ...values],
       );
   const mine = subcommandFlags(name, [...words, ...lineOf(true)], [...own, "help"], 1);
-  const invocation = parseArguments(lineOf(false), { env, files: systemFiles, subcommands: [] });
+  const invocation = parseArguments(lineOf(false), { env, files: startFiles, subcommands: [] });
   if (invocation.kind !== "serve") throw usageError(`unexpected flag for vlot ${name}`);
   for (const warning of invocation.warnings) console.error(`vlot ${name}: ${warning}`);
   useTierOf(invocation.config);

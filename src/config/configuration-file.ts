@@ -8,8 +8,8 @@ import { ConfigError, startExitStatus } from "./config-error.ts";
 
 /** The little of a file system that reading needs. Texts are byte strings; paths are native strings. */
 export interface ConfigurationFiles {
-  /** The whole file, one char per byte. Throws when it cannot be read. */
-  read(path: string): string;
+  /** The whole file, or its first `bytesMax` bytes, one char per byte. Throws when it cannot be read. */
+  read(path: string, bytesMax?: number): string;
   /** The files whose paths match a shell pattern, sorted. */
   matching(pattern: string): readonly string[];
 }
@@ -123,9 +123,14 @@ export function withoutMark(text: string): string {
   return text.startsWith("\xef\xbb\xbf") ? text.slice(3) : text;
 }
 
+/** Whether `text` begins with a byte order mark of UTF-16. */
+export function isUtf16(text: string): boolean {
+  return /^(?:\xff\xfe|\xfe\xff)/.test(text);
+}
+
 function readText(path: string, files: ConfigurationFiles): string {
   const text = textOf(path, files);
-  if (/^(?:\xff\xfe|\xfe\xff)/.test(text)) {
+  if (isUtf16(text)) {
     throw unreadable(`the configuration file '${path}' is in UTF-16: save it as UTF-8`);
   }
   // Else a comment in the first line would be all that there is.

@@ -31,6 +31,8 @@ import {
   type OptionName,
   options,
 } from "./options.ts";
+import { loadSecretFiles } from "./secret-files.ts";
+import { standardInput } from "./system-files.ts";
 import {
   type DeclaredAccess,
   type FirstUsers,
@@ -64,7 +66,6 @@ export interface Surroundings {
 /** Lines and flags that add to what was said before rather than replace it. */
 const accumulating: ReadonlySet<string> = new Set(["client-output-buffer-limit", "join"]);
 const actions = ["help", "version", "print-config"] as const;
-const standardInput = "/dev/stdin";
 
 /** Reads `argv` (without interpreter and script). Throws ConfigError and nothing else. */
 export function parseArguments(argv: readonly string[], surroundings: Surroundings): Invocation {
@@ -189,6 +190,9 @@ class Loader {
   /** Checks what only shows when everything is there, and gives all warnings. Throws whatever was wrong, all at once. */
   finish(): string[] {
     const { config } = this;
+    const secrets = loadSecretFiles(config, this.#surroundings.files);
+    this.#warnings.push(...secrets.warnings);
+    this.#problems.push(...secrets.problems);
     this.#completeJoin();
     const withoutEffect = this.#settlePassedOver();
     this.#settleUsers();

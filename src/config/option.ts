@@ -55,7 +55,7 @@ interface RowBase {
   readonly aliases?: readonly string[];
   /** CONFIG GET shows it only when asked by its exact name. */
   readonly hidden?: true;
-  /** Its value never goes to a log or a screen. */
+  /** Its value never goes to a log or a screen. The table also gets the option `<name>-file`, which reads the value from a file. */
   readonly secret?: true;
 }
 

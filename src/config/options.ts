@@ -18,7 +18,9 @@ const table = [
   ...archiveOptions,
 ] as const;
 
-type Row = (typeof table)[number];
+type SecretName = Extract<(typeof table)[number], { readonly secret: true }>["name"];
+type FileRow = OptionRow & { readonly name: `${SecretName}-file`; readonly type: "path" };
+type Row = (typeof table)[number] | FileRow;
 /** The name of an option, as in `config.get("election-timeout")`. */
 export type OptionName = Row["name"];
 /** The type of an option's value. */
@@ -27,8 +29,29 @@ export type OptionValue<Name extends OptionName> = ValueOf<Extract<Row, { readon
 /** A row of the table, whose name is known to be an option's. */
 export type NamedRow = OptionRow & { readonly name: OptionName };
 
-/** Every option, in the order of the table. */
-export const options: readonly NamedRow[] = table;
+/** Every option, in the order of the table. A secret is followed by its file option. */
+export const options: readonly NamedRow[] = table.flatMap((row: NamedRow) => {
+  const name = fileOptionOf(row);
+  return name === undefined ? [row] : [row, fileRowOf(row, name)];
+});
+
+/** The option that names a file with the value of `row`; undefined unless that is a secret. */
+export function fileOptionOf(row: NamedRow): FileRow["name"] | undefined {
+  return row.secret === true ? `${row.name as SecretName}-file` : undefined;
+}
+
+function fileRowOf(secret: NamedRow, name: FileRow["name"]): FileRow {
+  return {
+    name,
+    type: "path",
+    group: secret.group,
+    when: "start",
+    default: "",
+    ...(secret.raft === undefined ? {} : { raft: secret.raft }),
+    aliases: (secret.aliases ?? []).map((alias) => `${alias}-file`),
+    help: `File whose only line is the value of ${secret.name}, such as a container secret or a systemd credential. The node does not start if the file is unreadable or empty. Empty: no file.`,
+  };
+}
 
 /** The prefix under which RedisRaft's options are known to Redis. */
 export const raftPrefix = "raft.";

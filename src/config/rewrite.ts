@@ -1,13 +1,14 @@
 // CONFIG REWRITE: writes the values of the moment into the configuration file, touching as little of it as can be. Lines
 // of an option that changed are replaced in place, in the spelling they had; options that are not in the file and not at
-// their default are appended under a marker; comments, order, and lines of settings that are not ours stay.
+// their default are appended under a marker; comments, order, and lines of settings that are not ours stay. A secret that
+// was read from a file gets no line.
 
 import { splitArguments } from "../base/split-arguments.ts";
 import { messageOf } from "../base/message-of.ts";
 import type { Config } from "./config.ts";
 import { isComment, withoutMark } from "./configuration-file.ts";
 import { clientClasses, type OptionRow } from "./option.ts";
-import { findOption, type NamedRow, type OptionName, options, raftPrefix, twinOf } from "./options.ts";
+import { fileOptionOf, findOption, type NamedRow, options, raftPrefix, twinOf } from "./options.ts";
 import { parseValue } from "./parse-value.ts";
 import { quoteArgument } from "../base/quoting.ts";
 import { replaceFile, systemFiles } from "./system-files.ts";
@@ -27,7 +28,7 @@ export function rewriteConfigFile(path: string | null, config: Config): string |
 
 /** The new text of a file that says `text` so far. */
 export function rewriteText(text: string, config: Config): string {
-  const written = new Set<OptionName>();
+  const written = new Set(options.filter((row) => isFromFile(row, config)).map(({ name }) => name));
   const lines: string[] = [];
   for (const line of text === "" ? [] : withoutMark(text).replace(/\n$/, "").split("\n")) {
     const words = isComment(line) ? null : splitArguments(line);
@@ -51,6 +52,11 @@ export function rewriteText(text: string, config: Config): string {
   for (const row of missing)
     lines.push(...linesOf(row, row.raft === true ? raftPrefix + row.name : row.name, config, null));
   return lines.map((line) => `${line}\n`).join("");
+}
+
+function isFromFile(row: NamedRow, config: Config): boolean {
+  const fileOption = fileOptionOf(row);
+  return fileOption !== undefined && config.get(fileOption) !== "";
 }
 
 /** A number of bytes as a configuration file would say it: the largest unit that divides it. */

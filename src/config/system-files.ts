@@ -6,6 +6,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  readSync,
   renameSync,
   rmSync,
   statSync,
@@ -19,10 +20,30 @@ import type { ConfigurationFiles } from "./configuration-file.ts";
 
 const newFileMode = 0o644;
 
+export const standardInput = "/dev/stdin";
+
 export const systemFiles: ConfigurationFiles = {
-  read: (path) => readFileSync(path, "latin1"),
+  read: (path, bytesMax) =>
+    bytesMax === undefined ? readFileSync(path, "latin1") : readStart(path, bytesMax),
   matching: matchingFiles,
 };
+
+function readStart(path: string, bytesMax: number): string {
+  // Standard input cannot be opened by its path if it is a socket, or a pipe of another user.
+  const fd = path === standardInput ? 0 : openSync(path, "r");
+  try {
+    const bytes = Buffer.alloc(bytesMax);
+    let filled = 0;
+    while (filled < bytesMax) {
+      const count = readSync(fd, bytes, filled, bytesMax - filled, null);
+      if (count === 0) break;
+      filled += count;
+    }
+    return bytes.toString("latin1", 0, filled);
+  } finally {
+    if (fd !== 0) closeSync(fd);
+  }
+}
 
 /**
  * As the C library's glob finds them for Redis: a star stays within a folder and matches no dot at the beginning; braces and

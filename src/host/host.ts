@@ -8,7 +8,7 @@ import { runningMessage } from "./host-link.ts";
 import { HostedNode, type HostedNodeOptions } from "./hosted-node.ts";
 import type { PlannedNode } from "./plan.ts";
 
-export interface HostOptions extends Pick<HostedNodeOptions, "command" | "input"> {
+export interface HostOptions extends Pick<HostedNodeOptions, "command"> {
   readonly nodes: readonly PlannedNode[];
   readonly clock: Clock;
   readonly logger: Logger;

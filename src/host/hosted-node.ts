@@ -9,6 +9,7 @@ import {
   startExitStatus,
   usageExitStatus,
 } from "../config/config-error.ts";
+import { startFiles } from "../config/start-files.ts";
 import { tellNode } from "./host-link.ts";
 import type { PlannedNode } from "./plan.ts";
 
@@ -18,8 +19,6 @@ export interface HostedNodeOptions {
   readonly logger: Logger;
   /** What `Bun.spawn` takes to run this program with `args`. */
   readonly command: (args: readonly string[]) => { cmd: string[]; argv0: string };
-  /** The configuration that was read from standard input; null for none. */
-  readonly input: string | null;
   /** Gets each line of its output, without the line end. */
   readonly print: (line: string) => void;
   /** Called when the node has reported its state, or has exited. */
@@ -58,14 +57,14 @@ export class HostedNode {
   }
 
   start(): void {
-    const { command, node, input } = this.#options;
+    const { command, node } = this.#options;
     this.#restart = null;
     try {
       const child = Bun.spawn({
         ...command(node.args),
         // Ctrl-C in a terminal would reach it beside the host's signal, and the second one ends a node at once.
         detached: true,
-        stdin: input === null ? "ignore" : Buffer.from(input, "latin1"),
+        ...startFiles.forChild(),
         stdout: "pipe",
         stderr: "pipe",
         ipc: (message) => this.#hear(String(message)),
@@ -87,7 +86,7 @@ export class HostedNode {
     this.#endWith(0);
   }
 
-  async #follow(child: Bun.Subprocess<"ignore" | Buffer, "pipe", "pipe">): Promise<void> {
+  async #follow(child: Bun.Subprocess<Buffer, "pipe", "pipe">): Promise<void> {
     await Promise.all([this.#relay(child.stdout), this.#relay(child.stderr)]);
     const status = await child.exited;
     this.#child = null;

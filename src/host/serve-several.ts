@@ -16,7 +16,7 @@ import { Host, type HostOptions } from "./host.ts";
 import { withMemberMarks } from "./member-marks.ts";
 import { planNodes } from "./plan.ts";
 
-export interface SeveralOptions extends Pick<HostOptions, "command" | "input" | "listening" | "supervisor"> {
+export interface SeveralOptions extends Pick<HostOptions, "command" | "listening" | "supervisor"> {
   /** As the program got it. */
   readonly argv: readonly string[];
   /** What follows from it. */

@@ -7,6 +7,7 @@ import { messageOf } from "../base/message-of.ts";
 import { ConfigError, startExitStatus, usageError } from "../config/config-error.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import { type IssuedCertificate, makeAuthority, makeCertificate } from "../tls/authority.ts";
+import { keyPasswordIn } from "../config/secret-files.ts";
 import { chainFault } from "../tls/certificate-checks.ts";
 import { extensionOf } from "../tls/certificate-fields.ts";
 import { CertificateError, readAuthorities, readPrivateKey } from "../tls/certificate-files.ts";
@@ -32,7 +33,11 @@ function readSigningAuthority(directory: string): SigningAuthority | null {
       throw new CertificateError(`${path} is missing: put it back, or name an empty directory for a new CA`);
   }
   const { X509Certificate: Certificate } = process.getBuiltinModule("node:crypto");
-  const key = readPrivateKey(keyFile, process.env[passwordVariable] ?? "", ` in ${passwordVariable}`);
+  const key = readPrivateKey(
+    keyFile,
+    keyPasswordIn(process.env, passwordVariable),
+    ` in ${passwordVariable}`,
+  );
   const bundle = readAuthorities({ file, directory: "" }, ["server", "client"]);
   // A CA that was renewed with the same key may be listed twice.
   const [signer] = bundle
@@ -60,7 +65,8 @@ Creates a certificate authority (CA), a certificate for each host, and a client 
 other nodes reach a node. Separate several names of one host with commas; the files are named after the first.
 
 If the directory has ca.crt and ca.key, from an earlier call or from another tool, that CA is used. The password of an encrypted ca.key
-is read from ${passwordVariable}. The certificates of the named hosts are replaced; the client certificate only if 'client' is named.
+is read from ${passwordVariable}, or from the file that ${passwordVariable}_FILE names.
+The certificates of the named hosts are replaced; the client certificate only if 'client' is named.
 
   --days   validity period of the certificates`;
 

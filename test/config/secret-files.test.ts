@@ -3,6 +3,7 @@ import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodeTarget } from "../../src/cli/connection-flags.ts";
+import { redisAddress } from "../../src/cli/import/redis-address.ts";
 import { printedConfig } from "../../src/config/help.ts";
 import { environmentNameOf, options } from "../../src/config/options.ts";
 import { rewriteText } from "../../src/config/rewrite.ts";
@@ -115,6 +116,7 @@ test("subcommands take a password from the file of a flag or a variable", () => 
   expect(() => passwordOf({}, { VLOT_REQUIREPASS_FILE: folder })).toThrow(
     "VLOT_REQUIREPASS_FILE: cannot read",
   );
+  expect(redisAddress("redis://app@host", flagFile).login).toEqual({ user: "app", password: "by flag" });
   expect(keyPasswordIn({ PASS_FILE: envFile }, "PASS")).toBe("é");
 });
 

@@ -14,7 +14,7 @@ import { isComplete } from "./import-position.ts";
 import { Follower } from "./follower.ts";
 import { type ImportSettings, Loader } from "./loader.ts";
 import { promote } from "./promotion.ts";
-import { redisAddress } from "./redis-address.ts";
+import { redisAddress, sourcePasswordUsage } from "./redis-address.ts";
 import { checkSeriesOptions } from "./series-options.ts";
 import { missingCommands, SourceClient } from "./source-client.ts";
 import { SourceLayout } from "./source-layout.ts";
@@ -36,6 +36,7 @@ A source that refuses PSYNC and SYNC is copied with SCAN and DUMP, which is not 
   --force              with --promote: promote even if the comparison finds differences, or commands that vlot does not have
   --as-is              with --promote: promote with the data imported so far, for example if the source is gone
   --skip-unsupported   leave out data and commands that vlot does not support, instead of failing
+${sourcePasswordUsage}
   --quiet              show no progress
 
 The login flags and --tls are for the cluster. Use rediss:// for a source with TLS; the certificate flags apply to both.
@@ -49,6 +50,7 @@ const known = [
   "force",
   "as-is",
   "skip-unsupported",
+  "source-password-file",
   "quiet",
   "help",
   ...connectionFlags,
@@ -66,7 +68,7 @@ export async function runLiveImport(args: readonly string[], env: Environment): 
   const [word] = words;
   const into = flags.get("into") ?? "";
   if (word === undefined || into === "") throw misused("expected redis://host:port and --into host:port");
-  const source = redisAddress(word);
+  const source = redisAddress(word, flags.get("source-password-file"));
   if (source.database !== null) throw misused("all databases are imported, so the URL must not name one");
   for (const flag of ["pause-source", "force", "as-is"])
     if (flags.has(flag) && !flags.has("promote")) throw misused(`--${flag} requires --promote`);

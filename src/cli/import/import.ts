@@ -13,7 +13,7 @@ import { found, foundingArguments, namedDirectory, openVacant, slotsOfShare } fr
 import { checkedBootstrapLevel } from "../bootstrap-level.ts";
 import { Progress } from "../progress.ts";
 import type { Imported } from "./rdb-import.ts";
-import { redisAddress } from "./redis-address.ts";
+import { redisAddress, sourcePasswordUsage } from "./redis-address.ts";
 import { importServer } from "./server-import.ts";
 
 const usage = `Usage: vlot import FILE.rdb|FILE.aof|appendonlydir --dir DIRECTORY [--port 6379]
@@ -29,6 +29,7 @@ Data beyond --tier-memory, by default a quarter of the machine's memory, are kep
   --skip-unsupported   leave out data that vlot does not support, instead of failing
   --skip-damaged       leave out and list the corrupt parts of a file, instead of failing
   --shard 2/3          bootstrap the second of three shards, with its slots and their keys; repeat for each shard
+${sourcePasswordUsage}
   --quiet              show no progress
 
 For a source with TLS, use rediss:// and these flags:
@@ -45,13 +46,20 @@ const advice: Partial<Record<RdbErrorCode, string>> = {
 /** Imports; the exit status is one of the table in docs/operations.md. */
 export async function importData(args: readonly string[], env: Environment): Promise<number> {
   if (isLiveImport(args)) return runLiveImport(args, env);
-  const own = ["skip-damaged", "skip-unsupported", "shard", "quiet", ...encryptionFlags];
+  const own = [
+    "skip-damaged",
+    "skip-unsupported",
+    "shard",
+    "source-password-file",
+    "quiet",
+    ...encryptionFlags,
+  ];
   const { words, flags, config } = foundingArguments("import", args, env, own);
   if (flags.has("help")) return printUsage(usage);
   const [source] = words;
   if (source === undefined)
     throw usageError("vlot import takes an RDB file, an append-only file or redis://host:port");
-  const server = /^\w+:\/\//.test(source) ? redisAddress(source) : null;
+  const server = /^\w+:\/\//.test(source) ? redisAddress(source, flags.get("source-password-file")) : null;
   encryptConnections(flags, env, server !== null && (server.isEncrypted || flags.has("tls")));
   const path = namedDirectory("import", config);
   const slots = slotsOfShare(flags.get("shard"));

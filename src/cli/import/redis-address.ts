@@ -5,6 +5,7 @@ import { orNull } from "../../base/or-null.ts";
 import { ConfigError, usageError } from "../../config/config-error.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { readSecretFile } from "../../config/secret-files.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Credentials } from "../../peer/hello.ts";
 
@@ -23,8 +24,15 @@ export function shownAddress({ address, database, isEncrypted }: RedisAddress): 
   return `${isEncrypted ? "rediss" : "redis"}://${formatAddress(address)}${database === null ? "" : `/${database}`}`;
 }
 
-/** Reads `redis[s]://[user:password@]host[:port][/db]`, or with `?db=`; a word alone before the @ is a password, as for redis-cli. */
-export function redisAddress(source: string): RedisAddress {
+/** What `--help` says of the flag for `passwordFile`. */
+export const sourcePasswordUsage = `  --source-password-file
+                       file with the source's password; the URL then names only the user, if not default`;
+
+/**
+ * Reads `redis[s]://[user:password@]host[:port][/db]`, or with `?db=`. A word alone before the @ is a password, as for redis-cli, or with
+ * `passwordFile` a user.
+ */
+export function redisAddress(source: string, passwordFile?: string): RedisAddress {
   const url = URL.parse(source);
   if (url === null || url.hostname === "") throw malformed("not a valid Redis URL");
   const isEncrypted = url.protocol === "rediss:";
@@ -35,8 +43,13 @@ export function redisAddress(source: string): RedisAddress {
   const database = text === "" ? null : Number(/^\d{1,2}$/.exec(text)?.[0] ?? NaN);
   if (database !== null && !(database < databaseCount))
     throw malformed(`the database must be from 0 to ${databaseCount - 1}`);
-  const [user, password] = url.password === "" ? ["", url.username] : [url.username, url.password];
-  const [userBytes, passwordBytes] = [byteString(user), byteString(password)];
+  const hasUser = url.password !== "" || passwordFile !== undefined;
+  const [user, password] = hasUser ? [url.username, url.password] : ["", url.username];
+  const userBytes = byteString(user);
+  const passwordBytes =
+    passwordFile === undefined
+      ? byteString(password)
+      : readSecretFile(passwordFile, "--source-password-file");
   if (userBytes === null || passwordBytes === null)
     throw malformed("a % in the user or password must be encoded as %25");
   const login =

@@ -37,11 +37,22 @@ test("SLOWLOG GET cuts long arguments and many of them as Redis does", async () 
 test("SLOWLOG GET shows no passwords", async () => {
   await ask("AUTH", "secret");
   await ask("HELLO", "2", "AUTH", "default", "secret", "SETNAME", "x");
-  await ask("CONFIG", "SET", "masterauth", "secret", "maxclients", "100", "requirepass", "");
+  await ask(
+    "CONFIG",
+    "SET",
+    "masterauth",
+    "secret",
+    "primaryauth",
+    "secret",
+    "maxclients",
+    "100",
+    "requirepass",
+    "",
+  );
   await ask("RAFT.CONFIG", "SET", "cluster-password", "secret");
   expect((await slowCalls()).map((call) => call[3].join(" "))).toEqual([
     "RAFT.CONFIG SET cluster-password (redacted)",
-    "CONFIG SET masterauth (redacted) maxclients 100 requirepass (redacted)",
+    "CONFIG SET masterauth (redacted) primaryauth (redacted) maxclients 100 requirepass (redacted)",
     "HELLO 2 AUTH (redacted) (redacted) SETNAME x",
     "AUTH (redacted)",
   ]);

@@ -3,7 +3,7 @@
 import { findOption } from "../../config/options.ts";
 
 /** Options of Redis that hold a password and have no effect here. */
-const ignoredSecrets: ReadonlySet<string> = new Set(["masterauth"]);
+const ignoredSecrets: ReadonlySet<string> = new Set(["masterauth", "primaryauth"]);
 
 /** For `… SET option value …`: whether `args[at]` is the value of an option that holds a password. */
 export function isSecretOptionValue(args: readonly string[], at: number): boolean {

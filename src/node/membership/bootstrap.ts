@@ -67,6 +67,7 @@ export class Bootstrap {
   #timer: Timer | null = null;
   #stopped = false;
   #lastNotice = "";
+  #lastWarning = "";
   /** The last failure that was logged for each address. */
   readonly #failures = new Map<string, string>();
 
@@ -128,6 +129,7 @@ export class Bootstrap {
     if (this.#stopped) return;
     const self = this.#options.self();
     const kin = found.filter(({ state }) => state.clusterName === self.clusterName);
+    this.#warnOfSharedAddress(self, kin);
     const members = kin.filter(({ state }) => state.member);
     if (members.length > 0) {
       this.#options.join(members.map(({ address }) => address));
@@ -145,7 +147,12 @@ export class Bootstrap {
     if (others.length + 1 < expect)
       return this.#wait(`${others.length + 1} of ${expect} expected nodes are reachable`);
     const states = others.map(({ state }) => state);
-    if (!states.every(({ address }) => self.address < address)) return this.#again();
+    const [lowest] = states.map(({ address }) => address).toSorted();
+    if (lowest === self.address) return this.#wait("another node announces this node's address");
+    if (lowest !== undefined && lowest < self.address)
+      return this.#wait(
+        `the node that announces the lowest address, ${lowest}, is to create it; see its log`,
+      );
     const gaveWay = states.filter(hasGivenWay).map(({ address }) => address);
     if (!this.promise(self.address, gaveWay)) {
       return this.#wait(
@@ -154,6 +161,25 @@ export class Bootstrap {
     }
     const addresses = others.map(({ address }) => address);
     this.#askPromises(addresses, gaveWay);
+  }
+
+  /** Of nodes with one address, none can be the lowest, and only one can be a member. */
+  #warnOfSharedAddress(self: BootstrapState, found: readonly SeenNode[]): void {
+    const others = found.filter(({ state }) => state.nonce !== self.nonce);
+    const states = [self, ...others.map(({ state }) => state)];
+    const [shared] = states
+      .filter((one) => states.some((other) => other.address === one.address && other.nonce !== one.nonce))
+      .map(({ address }) => address)
+      .toSorted();
+    if (shared === undefined) return;
+    const listed = others.filter(({ state }) => state.address === shared);
+    const names = listed.map(({ address }) => `the node at ${formatAddress(address)}`).toSorted();
+    if (self.address === shared) names.unshift("this node");
+    const warning =
+      `Several nodes announce the address ${shared}: ${names.join(", ")}. Each node needs its own, at which the others reach it: ` +
+      "restart them with --addr host:port, or correct cluster-announce-ip, cluster-announce-hostname and cluster-announce-port";
+    if (warning !== this.#lastWarning) this.#options.logger.warning(warning);
+    this.#lastWarning = warning;
   }
 
   #askPromises(addresses: readonly Address[], gaveWay: readonly string[]): void {

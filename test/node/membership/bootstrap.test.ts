@@ -9,6 +9,7 @@ import { silentLogger } from "../../support/silent-logger.ts";
 class Looking {
   readonly world = new ScriptedNetwork();
   readonly events: string[] = [];
+  readonly logged: string[] = [];
   readonly bootstrap: Bootstrap;
   state: BootstrapState;
 
@@ -18,7 +19,11 @@ class Looking {
     this.bootstrap = new Bootstrap({
       network: this.world.network.of(station),
       clock: new VirtualClock(this.world.time, station),
-      logger: silentLogger,
+      logger: {
+        ...silentLogger,
+        notice: (line) => void this.logged.push(line),
+        warning: (line) => void this.logged.push(`# ${line}`),
+      },
       credentials: null,
       addresses: hosts.map((host) => ({ host, port: 6379 })),
       expect: expected,
@@ -56,6 +61,35 @@ function stateReply(state: BootstrapState): string {
 }
 
 describe("Bootstrap", () => {
+  test.each([
+    [
+      { address: "n1:6379" },
+      { address: "n1:6379" },
+      "n1:6379: this node, the node at n2:6379, the node at n3:6379",
+    ],
+    [{ address: "a:1" }, { address: "a:1" }, "a:1: the node at n2:6379, the node at n3:6379"],
+    [{ address: "n1:6379", member: true }, {}, "n1:6379: this node, the node at n2:6379"],
+  ])("warns once if nodes announce the same address: %j, %j", (second, third, text) => {
+    const looking = new Looking("n1:6379", 3, ["n1", "n2", "n3"]);
+    looking.node("n1");
+    looking.node("n2", second);
+    looking.node("n3", third);
+    looking.world.run(1000);
+    expect(looking.logged.filter((line) => line.startsWith("#"))).toEqual([
+      expect.stringContaining(`the address ${text}. Each node needs its own`),
+    ]);
+    expect([looking.events.includes("founds"), looking.promisesAsked]).toEqual([false, []]);
+  });
+
+  test("names the node that it waits for, and does not take two addresses of one node for a conflict", () => {
+    const looking = new Looking("n2:6379", 2, ["n1", "alias", "n2"]);
+    looking.node("n1");
+    looking.node("alias", { address: "n1:6379", nonce: "nonce of n1:6379" });
+    looking.node("n2");
+    looking.world.run(1000);
+    expect(looking.logged).toEqual([expect.stringContaining("the lowest address, n1:6379, is to create it")]);
+  });
+
   test("founds once all expected nodes have promised to join, if its address is the lowest", () => {
     const looking = new Looking("n1:6379", 3, ["n1", "n2", "n3"]);
     looking.node("n1");

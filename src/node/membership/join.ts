@@ -152,7 +152,7 @@ export class Joiner {
     }
     const isTooOld =
       text.startsWith("ERR RAFT.NODE supports") && this.#options.request[1]?.endsWith("-NONVOTING") === true;
-    this.#note(address, isTooOld ? nonVotingUnknown : text);
+    this.#note(address, isTooOld ? nonVotingUnknown : withAddressAdvice(text));
     this.#refusals.push(text);
     if (isPassing(text)) this.#promising = true;
     this.#askNext();
@@ -175,6 +175,13 @@ export class Joiner {
   #note(address: Address, reason: string): void {
     this.#reasons.push(`${formatAddress(address)}: ${reason}`);
   }
+}
+
+/** The reply says to remove the member, which is wrong if the new node announces that member's address by mistake. */
+function withAddressAdvice(error: string): string {
+  const id = /^ERR node (\d+) has this address/.exec(error)?.[1];
+  if (id === undefined) return error;
+  return `this node announces the address of node ${id}, which is running: restart this node with its own address in --addr host:port. To replace node ${id} instead, stop it first`;
 }
 
 /** The cluster's id out of the answer `[id, cluster id]`; null when it is none. */

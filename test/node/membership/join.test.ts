@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { Joiner, type JoinResult } from "../../../src/node/membership/join.ts";
+import { errorFor } from "../../../src/resp/errors.ts";
 import { plainStation } from "../../sim/world/virtual-network.ts";
 import { VirtualClock } from "../../sim/world/virtual-time.ts";
 import { ScriptedNetwork } from "../scripted-node.ts";
@@ -37,6 +38,16 @@ const request = "RAFT.NODE ADD 5 n5:6379 lab";
 const ask = `${request} 7`;
 
 describe("Joiner", () => {
+  test("does not advise to remove a running member whose address this node announces", () => {
+    const world = new ScriptedNetwork();
+    const refusal = errorFor.addressInUse(3);
+    world.listen("n1", () => `-${refusal}\r\n`);
+    const { results } = join(world, "n1");
+    world.run(100);
+    const reason = expect.stringMatching(/^n1:6379: this node announces the address of node 3.* --addr /);
+    expect(results).toEqual([{ kind: "failed", reason, refusals: [refusal] }]);
+  });
+
   test("asks a node to add this one, and gives the cluster's id", () => {
     const world = new ScriptedNetwork();
     world.listen("n1", () => added);

@@ -11,6 +11,11 @@ export function quoted(text: string): string {
   return `"${Array.from(text, quoteChar).join("")}"`;
 }
 
+/** `text` as one word of a shell command that a message suggests. */
+export function shellWord(text: string): string {
+  return /^[\w:/.%+=@-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
+
 const escapes: ReadonlyMap<string, string> = new Map([
   ['"', '\\"'],
   ["\\", "\\\\"],

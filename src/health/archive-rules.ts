@@ -1,5 +1,6 @@
 // Findings about the continuous archive. None is of severity `down`, because writes never wait for the archive.
 
+import { shellWord } from "../base/quoting.ts";
 import { type ArchiveView, lagText } from "./archive-view.ts";
 import type { Finding } from "./finding.ts";
 import type { NodeView } from "./node-view.ts";
@@ -75,10 +76,6 @@ function gapsRecorded({ address, archiveUrl }: NodeView, { gaps }: ArchiveView):
       command: `vlot archive list ${archiveUrl === null ? "URL" : shellWord(archiveUrl)}`,
     },
   ];
-}
-
-function shellWord(text: string): string {
-  return /^[\w:/.%+=@-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
 /** About the nodes of all shards. URLs are compared only if the user may read options. */

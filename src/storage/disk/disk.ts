@@ -4,11 +4,13 @@
 /** The disk refused: what was attempted, on which path, and the system's own code (`ENOSPC`, `EIO`, …). */
 export class DiskError extends Error {
   override readonly name = "DiskError";
+  readonly attempt: string;
   readonly code: string;
   readonly path: string;
 
   constructor(attempt: string, path: string, code: string, cause?: unknown) {
     super(`cannot ${attempt} ${path}: ${code}`, { cause });
+    this.attempt = attempt;
     this.code = code;
     this.path = path;
   }

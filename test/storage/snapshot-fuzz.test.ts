@@ -6,7 +6,7 @@ import { expect, test } from "bun:test";
 import { type Random, SeededRandom } from "../../src/base/random.ts";
 import { checkDirectory } from "../../src/storage/check/check-directory.ts";
 import { DataDirectory, type NodeFiles } from "../../src/storage/data-directory.ts";
-import { DiskError } from "../../src/storage/disk/disk.ts";
+import { type Disk, DiskError } from "../../src/storage/disk/disk.ts";
 import { rejoinAdvice, StorageError } from "../../src/storage/errors.ts";
 import type { Identity } from "../../src/storage/notes/identity.ts";
 import { SnapshotReader, SnapshotWriter } from "../../src/storage/snapshots/snapshot-file.ts";
@@ -176,3 +176,28 @@ test(`a node starts right or not at all, whatever its snapshots are (SEED=${seed
   expect(counts.started).toBeGreaterThan(rounds / 10);
   expect(counts.refused).toBeGreaterThan(rounds / 10);
 }, 60_000);
+
+test("a file or folder that this user may not read is unchecked, and nothing is called corrupt", () => {
+  const { disk } = makeNode();
+  const node = `${path}/node`;
+  const within = (folder: string): string[] => disk.list(folder).map((name) => `${folder}/${name}`);
+  const all = [node, ...within(node), ...within(`${node}/log`), ...within(`${node}/snapshots`)];
+  for (const denied of all.filter((each) => !each.endsWith("/spare"))) {
+    const allowed = (name: string): string => {
+      if (`${name}/`.startsWith(`${denied}/`)) throw new DiskError("open", name, "EACCES");
+      return name;
+    };
+    const restricted: Disk = Object.assign(Object.create(disk), {
+      list: (name: string) => disk.list(allowed(name)),
+      read: (name: string) => disk.read(allowed(name)),
+      open: (name: string) => disk.open(allowed(name)),
+      lock: (name: string) => disk.lock(name),
+    });
+    const severities = checkDirectory(restricted, path).findings.map(({ severity }) => severity);
+    expect([denied, severities.includes("unchecked"), severities.includes("damage")]).toEqual([
+      denied,
+      true,
+      false,
+    ]);
+  }
+});

@@ -153,8 +153,14 @@ class DirectoryCheck {
     // The log before a corrupt snapshot is not missing.
     const coveredIndex = snapshot?.point.index ?? namedSnapshotIndex(disk, snapshotsPath(path));
     const logOptions = { disk, directory: `${path}/${logName}`, owner, securedIndex, coveredIndex };
-    const log = snapshot?.isInstalling === true ? null : checkLog(logOptions, findings);
-    if (log !== null && snapshot !== null) {
+    const uncheckedPaths = (): string[] =>
+      findings.all.flatMap((finding) => (finding.severity === "unchecked" ? finding.path : []));
+    // Without the names of the snapshots, it is unknown where the log has to begin.
+    const skipsLog = snapshot?.isInstalling === true || uncheckedPaths().includes(snapshotsPath(path));
+    const log = skipsLog ? null : checkLog(logOptions, findings);
+    // The snapshot's last entry may be in a segment that this user cannot read.
+    const isUnchecked = uncheckedPaths().some((each) => each.startsWith(logOptions.directory));
+    if (log !== null && snapshot !== null && (log.covered !== null || !isUnchecked)) {
       const problem = junctionProblem(snapshot, log.covered);
       if (problem !== null) findings.addError(problem);
     }

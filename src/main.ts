@@ -30,7 +30,7 @@ import { startFiles } from "./config/start-files.ts";
 import { seedStringHash } from "./values/collections/string-hash.ts";
 import { hostLinkOf } from "./host/host-link.ts";
 import { removeMarksBeyond } from "./host/member-marks.ts";
-import { needsHost } from "./host/plan.ts";
+import { needsHost, rootOf } from "./host/plan.ts";
 import { serveSeveral } from "./host/serve-several.ts";
 import { systemRandom } from "./platform/system-random.ts";
 import { platform } from "./platform/platform.ts";
@@ -175,7 +175,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
       if (host !== null) {
         // The file is that of all nodes on this machine: what one of them would write to it is not true of the others.
         const own = { configFile: null, supervisor: "host", host, listening: null } as const;
-        return serve({ ...invocation, ...own });
+        return serve({ ...invocation, ...own, rootDirectory: rootOf(invocation.config.get("dir")) });
       }
       const supervisor = supervisorOf(invocation.config.get("supervised"), env);
       const isDaemon = invocation.config.get("daemonize") && supervisor === null;
@@ -185,7 +185,7 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
       if (needsHost(config, new SystemDisk()))
         return serveSeveral({ argv, config, supervisor, listening, command: selfCommand });
       removeMarksBeyond(config.get("dir"), 1);
-      serve({ ...invocation, supervisor, listening, host: null });
+      serve({ ...invocation, supervisor, listening, host: null, rootDirectory: config.get("dir") });
     }
   }
 }

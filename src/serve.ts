@@ -44,7 +44,10 @@ import { HttpApi } from "./web/api/http-api.ts";
 import { openWebPort } from "./web/operators.ts";
 import type { WebPort } from "./web/web-port.ts";
 import { ServingNode } from "./serving-node.ts";
+import { nodeName } from "./storage/data-directory.ts";
 import { DiskError } from "./storage/disk/disk.ts";
+import { explainedMessage } from "./storage/disk/explanation.ts";
+import { permissionProblemIn } from "./storage/disk/permissions.ts";
 import { isForeign, StorageError } from "./storage/errors.ts";
 import { ApplyMarkerFile } from "./storage/notes/apply-marker.ts";
 import { SystemDisk } from "./storage/disk/system-disk.ts";
@@ -61,6 +64,8 @@ export interface ServeOptions {
   readonly supervisor: Supervisor | null;
   /** Who runs this node beside others; null for one by itself. */
   readonly host: HostLink | null;
+  /** The option `dir` as the operator has given it. A hosted node's own directory may be a folder in it. */
+  readonly rootDirectory: string;
   /** Told once the node listens; null for a process that was not sent into the background. */
   readonly listening: (() => void) | null;
 }
@@ -160,13 +165,15 @@ class ServingProcess {
   }
 
   #failToStart(error: Error): never {
-    this.#logger.warning(error.message);
+    const message = explainedMessage(error, this.#options.rootDirectory);
+    this.#logger.warning(message);
     if (this.#config.get("logfile") !== "" || this.#options.listening !== null)
-      LineOutput.over(standardError).write(`vlot: ${error.message}\n`);
+      LineOutput.over(standardError).write(`vlot: ${message}\n`);
     process.exit(isWrongPath(error) ? startExitStatus : statusOf(error));
   }
 
   #started(): void {
+    this.#warnOfDeniedFiles();
     this.#pidFile.write();
     const unixSocket = this.#config.get("unixsocket");
     const { port, tlsPort } = this.#serving.server;
@@ -254,6 +261,13 @@ class ServingProcess {
     );
   }
 
+  /** The start does not open every file, and creates none in most directories. */
+  #warnOfDeniedFiles(): void {
+    const problem = permissionProblemIn(this.#config.get("dir"), nodeName, this.#options.rootDirectory);
+    if (problem !== null)
+      this.#logger.warning(`Access is denied to a path that this node may need later: ${problem}`);
+  }
+
   #warnOfNoSupervisor(): void {
     const supervised = this.#config.get("supervised");
     if (this.#options.supervisor !== null || supervised === "no" || supervised === "auto") return;
@@ -313,7 +327,9 @@ class ServingProcess {
         left: () => this.#exitAfterResponses(),
         ended: () => this.#exitAfterResponses(),
         failed: (error) => {
-          this.#logger.warning(`Exiting immediately: ${error.message}`);
+          this.#logger.warning(
+            `Exiting immediately: ${explainedMessage(error, this.#options.rootDirectory)}`,
+          );
           if (error instanceof CommandFailure) this.#logStacks(error.cause);
           this.#exit(statusOf(error));
         },

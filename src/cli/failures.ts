@@ -14,6 +14,7 @@ import { StoreError } from "../object-store/object-store.ts";
 import type { Severity } from "../storage/check/check-finding.ts";
 import { RdbError } from "../values/rdb/rdb-error.ts";
 import { DiskError } from "../storage/disk/disk.ts";
+import { explainedMessage } from "../storage/disk/explanation.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";
 import { RejoinError } from "./backup/rejoin-steps.ts";
 import { ClusterError } from "./backup/routed-client.ts";
@@ -31,13 +32,22 @@ export const archiveExitStatuses: Readonly<Record<ArchiveErrorCode, number>> = {
 };
 
 /** Runs `work`; what the world does wrong becomes a line that begins with the subcommand's name, and a status. */
-export async function withFailuresTold(name: string, work: () => Promise<number>): Promise<number> {
+export function withFailuresTold(name: string, work: () => Promise<number>): Promise<number> {
+  return withDirectoryFailuresTold(name, null, work);
+}
+
+/** The same for work in the data directory `directory`, if that is not null. */
+export async function withDirectoryFailuresTold(
+  name: string,
+  directory: string | null,
+  work: () => Promise<number>,
+): Promise<number> {
   try {
     return await work();
   } catch (error) {
     const status = statusOf(error);
     if (status === null || !(error instanceof Error)) throw error;
-    const text = error instanceof StorageError ? error.finding : error.message;
+    const text = error instanceof StorageError ? error.finding : explainedMessage(error, directory);
     const advice =
       error instanceof CommandFailure
         ? `. --to-index ${error.command.index - 1} stops before that entry`
@@ -54,7 +64,8 @@ export function tellUnexpectedErrors(name: string): (error: unknown) => never {
     const isOfSystem = error instanceof Error && "syscall" in error;
     // With EPIPE the reader of the output has gone, as `head` does.
     if (!isOfSystem || !("code" in error) || error.code !== "EPIPE") {
-      const text = messageOf(error).split("\n", 1)[0] ?? "";
+      const text =
+        (error instanceof Error ? explainedMessage(error, null) : messageOf(error)).split("\n", 1)[0] ?? "";
       const isBug = !isOfSystem && statusOf(error) === null;
       console.error(printable(`vlot ${name}: ${isBug ? `internal error, please report it: ${text}` : text}`));
     }

@@ -23,12 +23,14 @@ import { slotOfKey } from "../sharding/state/pins.ts";
 import { shownKey } from "../values/rdb/rdb-error.ts";
 import { Shard } from "../sharding/state/shard.ts";
 import { formatSlots, slotCount, type SlotRange } from "../sharding/state/slots.ts";
-import { DataDirectory, nodeName, succeededId } from "../storage/data-directory.ts";
+import { DataDirectory, lockName, nodeName, succeededId } from "../storage/data-directory.ts";
 import type { FoundingState } from "../storage/snapshots/founding-state.ts";
 import type { Identity } from "../storage/notes/identity.ts";
 import type { ChainPoint } from "../storage/log/record.ts";
 import { replacementNotePath } from "../storage/notes/replacement-note.ts";
+import { rootOwnershipWarning } from "../storage/disk/permissions.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
+import { withDirectoryFailuresTold } from "./failures.ts";
 import { subcommandFlags } from "./flags.ts";
 import { checkedBootstrapLevel, holdAtLevel } from "./bootstrap-level.ts";
 import { YoungGarbage } from "./import/young-garbage.ts";
@@ -71,6 +73,18 @@ export function namedDirectory(name: string, config: Config): string {
   if (config.origin("dir").kind === "default")
     throw usageError(`vlot ${name} needs --dir, the node's data directory`);
   return resolve(config.get("dir"));
+}
+
+/** As `withDirectoryFailuresTold`, and warns if `work` has left files that the directory's user cannot open. Also a failure leaves the lock file. */
+export async function inDataDirectory(
+  name: string,
+  path: string | null,
+  work: () => Promise<number>,
+): Promise<number> {
+  const status = await withDirectoryFailuresTold(name, path, work);
+  const warning = path === null ? null : rootOwnershipWarning(path, [lockName, nodeName]);
+  if (warning !== null) console.error(`vlot ${name}: WARNING: ${warning}`);
+  return status;
 }
 
 /**

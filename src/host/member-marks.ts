@@ -6,7 +6,8 @@ import { join } from "node:path";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import { messageOf } from "../base/message-of.ts";
-import type { Disk } from "../storage/disk/disk.ts";
+import { orNull } from "../base/or-null.ts";
+import { type Disk, DiskError } from "../storage/disk/disk.ts";
 import { hasNode, markName, type PlannedNode } from "./plan.ts";
 
 export interface MemberMarksOptions {
@@ -32,11 +33,15 @@ export function withMemberMarks(options: MemberMarksOptions): readonly PlannedNo
     directory: node.directory,
     get args(): readonly string[] {
       const mark = markPath(root, at + 1);
-      if (!existsSync(mark) || hasNode(disk, node.directory)) return node.args;
-      logger.warning(
-        `${node.directory} has lost its data. The node on port ${node.port} can join its shard again, but does not bootstrap a new one. ` +
-          `If the whole shard is lost, bring it back with vlot restore --rejoin. If it was removed on purpose, delete ${mark} and restart.`,
-      );
+      if (!existsSync(mark)) return node.args;
+      // Null for a directory that cannot be read, which the node reports.
+      const hasData = orNull(() => hasNode(disk, node.directory), DiskError);
+      if (hasData === true) return node.args;
+      if (hasData === false)
+        logger.warning(
+          `${node.directory} has lost its data. The node on port ${node.port} can join its shard again, but does not bootstrap a new one. ` +
+            `If the whole shard is lost, bring it back with vlot restore --rejoin. If it was removed on purpose, delete ${mark} and restart.`,
+        );
       return [...node.args, "--init=no", "--bootstrap-expect=0"];
     },
   }));

@@ -1,7 +1,7 @@
 // Derives the command line of each node from the command line with `processes`. The nodes differ in their ports and directories. The log file,
 // the pidfile and the unix socket exist only once on a machine.
 
-import { join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { ConfigError, foreignExitStatus, usageError } from "../config/config-error.ts";
 import type { Config } from "../config/config.ts";
 import { type Flag, splitCommandLine } from "../config/flags.ts";
@@ -52,7 +52,7 @@ export function needsHost(config: Config, disk: Disk): boolean {
   }
 }
 
-/** The nodes of this machine by the options in `config`, which come from `argv` among others. Throws ConfigError, and StorageError. */
+/** The nodes of this machine by the options in `config`, which come from `argv` among others. Throws ConfigError, StorageError and DiskError. */
 export function planNodes(argv: readonly string[], config: Config, disk: Disk): readonly PlannedNode[] {
   const count = config.get("processes");
   refuseSharedPorts(config, count);
@@ -149,6 +149,11 @@ function shardFoldersIn(disk: Disk, root: string, count: number): readonly strin
 /** The name of the file beside a shard's folder that member-marks.ts keeps. */
 export function markName(number: number): string {
   return `shard-${number}.member`;
+}
+
+/** The `dir` of the host that has given `directory` to a node. */
+export function rootOf(directory: string): string {
+  return /^shard-\d+$/.test(basename(directory)) ? dirname(directory) : directory;
 }
 
 function folderOf(root: string, number: number): string {

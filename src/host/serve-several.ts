@@ -3,6 +3,7 @@
 import { resolve } from "node:path";
 import { messageOf } from "../base/message-of.ts";
 import { vlotCommit, vlotVersion } from "../base/version.ts";
+import { ConfigError, foreignExitStatus, startExitStatus } from "../config/config-error.ts";
 import type { Config } from "../config/config.ts";
 import { demandExecutableMemory } from "../node/executable-memory.ts";
 import { systemClock } from "../platform/system-clock.ts";
@@ -11,10 +12,13 @@ import { LineOutput } from "../server/log/line-output.ts";
 import { openLog } from "../server/log/process-log.ts";
 import { StandardError } from "../server/log/standard-error.ts";
 import { PidFile, pidFilePath } from "../server/pid-file.ts";
+import { DiskError } from "../storage/disk/disk.ts";
+import { explainedMessage } from "../storage/disk/explanation.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
+import { StorageError } from "../storage/errors.ts";
 import { Host, type HostOptions } from "./host.ts";
 import { withMemberMarks } from "./member-marks.ts";
-import { planNodes } from "./plan.ts";
+import { type PlannedNode, planNodes } from "./plan.ts";
 
 export interface SeveralOptions extends Pick<HostOptions, "command" | "listening" | "supervisor"> {
   /** As the program got it. */
@@ -25,12 +29,12 @@ export interface SeveralOptions extends Pick<HostOptions, "command" | "listening
 
 const standardErrorFd = 2;
 
-/** Starts the nodes; returns when they are on their way. Throws what `planNodes` does. */
+/** Starts the nodes; returns when they are on their way. Throws ConfigError. */
 export function serveSeveral(options: SeveralOptions): void {
   demandExecutableMemory();
-  const { argv, config, listening } = options;
+  const { config, listening } = options;
   const disk = new SystemDisk();
-  const nodes = planNodes(argv, config, disk);
+  const nodes = plannedNodes(options, disk);
   const isInBackground = listening !== null;
   const standardError = new StandardError();
   const { file, logger } = openLog({ config, clock: systemClock, standardError, isInBackground });
@@ -81,6 +85,16 @@ export function serveSeveral(options: SeveralOptions): void {
   });
   pidFile.write();
   host.start();
+}
+
+function plannedNodes({ argv, config }: SeveralOptions, disk: SystemDisk): readonly PlannedNode[] {
+  try {
+    return planNodes(argv, config, disk);
+  } catch (error) {
+    if (!(error instanceof DiskError || error instanceof StorageError)) throw error;
+    const status = error instanceof DiskError ? startExitStatus : foreignExitStatus;
+    throw new ConfigError("BAD_FILE", explainedMessage(error, config.get("dir")), status);
+  }
 }
 
 function notify(text: string): boolean {

@@ -2,6 +2,7 @@
 // file stays open. The system drops it when the process dies, so a stale lock cannot exist; the process id inside is for people only.
 
 import { closeSync, constants, ftruncateSync, openSync, readSync, writeSync } from "node:fs";
+import { constants as system } from "node:os";
 import { platform } from "../../platform/platform.ts";
 import { attempt, codeOf, DiskError, type DiskLock } from "./disk.ts";
 
@@ -36,10 +37,14 @@ function takeLock(fd: number, path: string, kind: "shared" | "exclusive"): boole
     if (typeof errno === "string") throw new DiskError("lock", path, "ENOLIBC", errno);
     isTaken = errno === 0;
     if (isTaken || wouldBlock.includes(errno)) return isTaken;
-    throw new DiskError("lock", path, `errno ${errno}`);
+    throw new DiskError("lock", path, nameOfErrno(errno));
   } finally {
     if (!isTaken) closeSync(fd);
   }
+}
+
+function nameOfErrno(errno: number): string {
+  return Object.entries(system.errno).find(([, number]) => number === errno)?.[0] ?? `errno ${errno}`;
 }
 
 /** Fills `into` from `offset` of the open file `fd`; returns how many bytes there were. Throws DiskError. */

@@ -11,7 +11,10 @@ import { StateLoader } from "../node/replica/state-loader.ts";
 import { isStoreUrl } from "../object-store/open-store.ts";
 import { type CheckedNode, checkDirectory, type CheckReport } from "../storage/check/check-directory.ts";
 import type { Finding, Severity } from "../storage/check/check-finding.ts";
+import { nodeName } from "../storage/data-directory.ts";
 import { DiskError } from "../storage/disk/disk.ts";
+import { explainedMessage } from "../storage/disk/explanation.ts";
+import { permissionProblemIn } from "../storage/disk/permissions.ts";
 import { StorageError } from "../storage/errors.ts";
 import { ReadOnlyDisk } from "../storage/disk/read-only-disk.ts";
 import type { SnapshotReader } from "../storage/snapshots/snapshot-file.ts";
@@ -67,10 +70,13 @@ export async function check(args: readonly string[], env: Environment): Promise<
     }
     const status = statusOf(report);
     console.log(json ? JSON.stringify({ status, ...report }, null, 2) : textOf(report));
+    const isUnchecked = report.findings.some(({ severity }) => severity === "unchecked");
+    const problem = isUnchecked ? permissionProblemIn(directory, nodeName) : null;
+    if (problem !== null) console.error(`vlot check: ${problem}`);
     return status;
   } catch (error) {
     if (!(error instanceof StorageError || error instanceof DiskError)) throw error;
-    console.error(`vlot check: ${error.message}`);
+    console.error(`vlot check: ${explainedMessage(error, directory)}`);
     return error instanceof StorageError ? foreignExitStatus : startExitStatus;
   }
 }

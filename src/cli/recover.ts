@@ -20,9 +20,15 @@ import type { Identity } from "../storage/notes/identity.ts";
 import { ReadOnlyDisk } from "../storage/disk/read-only-disk.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
 import { statusOf } from "./check.ts";
-import { withFailuresTold } from "./failures.ts";
 import { printUsage } from "./flags.ts";
-import { founderAt, foundingArguments, namedDirectory, sizeOf, stateOf } from "./founding.ts";
+import {
+  founderAt,
+  foundingArguments,
+  inDataDirectory,
+  namedDirectory,
+  sizeOf,
+  stateOf,
+} from "./founding.ts";
 import { checkedBootstrapLevel } from "./bootstrap-level.ts";
 import { counted, isConfirmed } from "./terminal.ts";
 
@@ -55,7 +61,7 @@ export async function recover(args: readonly string[], env: Environment): Promis
   const path = namedDirectory("recover", config);
   const toIndex = indexFlag(flags.get("to-index"));
   const level = checkedBootstrapLevel(config);
-  return withFailuresTold("recover", async () => {
+  return inDataDirectory("recover", path, async () => {
     const report = checkDirectory(new ReadOnlyDisk(), path);
     const status = statusOf(report);
     if (status !== 0) {

@@ -8,6 +8,7 @@ import { diskExitStatus } from "../config/config-error.ts";
 import { parseMemory } from "../config/parse-value.ts";
 import { useTemporaryTier } from "../node/tier/temporary-tier.ts";
 import { platform } from "../platform/platform.ts";
+import { explainedMessage } from "../storage/disk/explanation.ts";
 
 /** Without `tier-memory`. Some subcommands hold several states at once. */
 const machineShare = 1 / 4;
@@ -31,7 +32,7 @@ export function useTierOf(config: Config): void {
 function useTier(wantedBytes: number, path: string): void {
   const machineBytes = Math.min(totalmem(), platform.memoryLimitBytes() ?? Infinity);
   useTemporaryTier({ budgetBytes: wantedBytes || machineBytes * machineShare, path }, (error) => {
-    console.error(`vlot ${runningName}: ${error.message}`);
+    console.error(`vlot ${runningName}: ${explainedMessage(error, null)}`);
     process.exit(diskExitStatus);
   });
 }

@@ -9,7 +9,7 @@ import { damagedExitStatus, usageError } from "../../config/config-error.ts";
 import { CommandTable } from "../../engine/table.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { bodyOf } from "../../storage/log/record.ts";
-import { withFailuresTold } from "../failures.ts";
+import { withDirectoryFailuresTold } from "../failures.ts";
 import { printUsage, subcommandFlags } from "../flags.ts";
 import { printable } from "../terminal.ts";
 import { forEachEntry, type History, isMissing, missingError } from "./history.ts";
@@ -55,7 +55,7 @@ export async function log(args: readonly string[], env: Environment): Promise<nu
   }
   const keyPattern = flags.has("key") ? utf8Of(flags.get("key") ?? "") : null;
   const names = commandNames(flags.get("command"), commands);
-  return withFailuresTold("log", async () => {
+  return withDirectoryFailuresTold("log", source, async () => {
     const histories = await historiesIn(settingsOf(source, flags, env), flags, {
       ...newestState,
       atMs: period.untilMs,

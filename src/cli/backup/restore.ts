@@ -10,7 +10,15 @@ import { timeText } from "../archive/restore-plan.ts";
 import { connectionFlags, nodeTarget } from "../connection-flags.ts";
 import { withFailuresTold } from "../failures.ts";
 import { printUsage } from "../flags.ts";
-import { found, foundingArguments, namedDirectory, openVacant, sizeOf, slotsOfShare } from "../founding.ts";
+import {
+  found,
+  foundingArguments,
+  inDataDirectory,
+  namedDirectory,
+  openVacant,
+  sizeOf,
+  slotsOfShare,
+} from "../founding.ts";
 import { checkedBootstrapLevel, holdAtLevel } from "../bootstrap-level.ts";
 import { Progress } from "../progress.ts";
 import { counted, printable } from "../terminal.ts";
@@ -92,7 +100,7 @@ export async function restore(args: readonly string[], env: Environment): Promis
   }
   const path = dryRun && !flags.has("rejoin") ? null : namedDirectory("restore", config);
   const level = checkedBootstrapLevel(config, flags.has("rejoin") ? takeoverLevel : bootstrapLevelMin);
-  return withFailuresTold("restore", () => {
+  return inDataDirectory("restore", path, () => {
     const directory = path === null ? null : openVacant(path, config);
     // The data directory has space for the data, while the temporary directory may be small or in memory.
     return withScratchFolder(async (scratch) => {

@@ -5,11 +5,17 @@ import type { Environment } from "../../base/environment.ts";
 import { startExitStatus, usageError } from "../../config/config-error.ts";
 import { RdbError, type RdbErrorCode } from "../../values/rdb/rdb-error.ts";
 import { encryptConnections, encryptionFlags, encryptionUsage } from "../encryption.ts";
-import { withFailuresTold } from "../failures.ts";
 import { printUsage } from "../flags.ts";
 import { runLiveImport, isLiveImport } from "./follow.ts";
 import { importFile } from "./file-import.ts";
-import { found, foundingArguments, namedDirectory, openVacant, slotsOfShare } from "../founding.ts";
+import {
+  found,
+  foundingArguments,
+  inDataDirectory,
+  namedDirectory,
+  openVacant,
+  slotsOfShare,
+} from "../founding.ts";
 import { checkedBootstrapLevel } from "../bootstrap-level.ts";
 import { Progress } from "../progress.ts";
 import type { Imported } from "./rdb-import.ts";
@@ -64,7 +70,7 @@ export async function importData(args: readonly string[], env: Environment): Pro
   const path = namedDirectory("import", config);
   const slots = slotsOfShare(flags.get("shard"));
   checkedBootstrapLevel(config);
-  return withFailuresTold("import", async () => {
+  return inDataDirectory("import", path, async () => {
     const directory = openVacant(path, config);
     const progress = new Progress(flags.has("quiet"));
     const skipsCorruption = flags.has("skip-damaged");

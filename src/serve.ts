@@ -21,7 +21,7 @@ import {
   startExitStatus,
 } from "./config/config-error.ts";
 import type { HostLink } from "./host/host-link.ts";
-import { demandExecutableMemory } from "./node/executable-memory.ts";
+import { addressSpaceWarning, demandExecutableMemory } from "./node/executable-memory.ts";
 import { advertisedAddress } from "./node/membership/advertised-address.ts";
 import { CommandFailure } from "./node/replica/command-failure.ts";
 import { systemClock } from "./platform/system-clock.ts";
@@ -140,6 +140,8 @@ class ServingProcess {
     for (const warning of this.#options.warnings) logger.warning(warning);
     this.#security.begin();
     this.#warnOfFewFiles();
+    const addressSpace = addressSpaceWarning();
+    if (addressSpace !== null) logger.warning(addressSpace);
     this.#warnOfNoSupervisor();
     handleSignals({
       logger,

@@ -89,6 +89,12 @@ export interface HeartbeatCalls {
   readonly isRunning: () => boolean;
 }
 
+/** Both kinds count memory that is reserved and never used. */
+export interface AddressSpaceLimit {
+  readonly kind: "address space" | "data size";
+  readonly bytes: number;
+}
+
 export interface ProcessCalls {
   /** Opens a monotonic clock in milliseconds that also advances while the machine sleeps; null if there is none. */
   readonly openBootClock: () => (() => number) | null;
@@ -102,6 +108,8 @@ export interface ProcessCalls {
   readonly openFilesMax: () => number | null;
   /** The smallest memory limit of the process's cgroup and its ancestors; null without one. */
   readonly memoryLimitBytes: () => number | null;
+  /** The lower of the soft limits on the address space and on the data segment; null without one, or if unknown. */
+  readonly addressSpaceLimit: () => AddressSpaceLimit | null;
   /** Transparent huge pages: `always`, `madvise` or `never`; "" if unknown. */
   readonly hugePagesMode: () => string;
   /** A path to the running executable; on Linux it stays valid when that file is replaced. */

@@ -52,6 +52,7 @@ export const portable: Platform = {
   bootId: (wallMs) => String(Math.round((wallMs / 1000 - uptime()) / 60)),
   openFilesMax: posix.openFilesMax,
   memoryLimitBytes: unknown,
+  addressSpaceLimit: unknown,
   hugePagesMode: () => "",
   runningImage: process.execPath,
   nameProcess: nothing,

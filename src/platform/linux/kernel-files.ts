@@ -3,6 +3,7 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
+import type { AddressSpaceLimit } from "../calls.ts";
 
 /** Leads to the file that this process runs, also after that was renamed or removed. */
 export const runningImage = "/proc/self/exe";
@@ -21,6 +22,15 @@ export function textOf(path: string): string {
 export function openFilesIn(limits: string): number | null {
   const soft = /^Max open files\s+(\d+)/m.exec(limits)?.[1];
   return soft === undefined ? null : Number(soft);
+}
+
+/** See `ProcessCalls`; from the same text. */
+export function addressSpaceLimitIn(limits: string): AddressSpaceLimit | null {
+  const found = (["address space", "data size"] as const).flatMap((kind) => {
+    const soft = new RegExp(`^Max ${kind}\\s+(\\d+)`, "m").exec(limits)?.[1];
+    return soft === undefined ? [] : { kind, bytes: Number(soft) };
+  });
+  return found.toSorted((one, other) => one.bytes - other.bytes)[0] ?? null;
 }
 
 /** A KVM host stops the clock source `kvm-clock` together with its guest. */

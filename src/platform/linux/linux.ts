@@ -59,6 +59,7 @@ export const linux: Platform = {
   bootId: (wallMs) => kernel.textOf("/proc/sys/kernel/random/boot_id") || portable.bootId(wallMs),
   openFilesMax: () => kernel.openFilesIn(kernel.textOf("/proc/self/limits")),
   memoryLimitBytes: memoryLimitReader(kernel.textOf),
+  addressSpaceLimit: () => kernel.addressSpaceLimitIn(kernel.textOf("/proc/self/limits")),
   hugePagesMode: kernel.hugePagesMode,
   runningImage: kernel.runningImage,
   nameProcess: kernel.nameProcess,

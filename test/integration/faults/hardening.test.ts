@@ -61,6 +61,27 @@ for (const [missing, families, loopback, shown] of [
   });
 }
 
+scenario(
+  "a limit on the address space is named, and stops only a node that cannot run under it",
+  20,
+  async (place) => {
+    const launchUnder = (gigabytes: number) => {
+      const script = `ulimit -v ${gigabytes * 2 ** 20} && exec "$0" --bind 127.0.0.1 --port 0 --dir n1`;
+      const command = ["sh", "-c", script, vlotExecutable()];
+      return place.adopt(Bun.spawn(command, { cwd: place.folder, stdout: "pipe", stderr: "pipe" }));
+    };
+    const refused = launchUnder(2);
+    expect(await refused.exited).toBe(1);
+    expect(await new Response(refused.stderr).text()).toMatch(/limited to 2048 MB.*ulimit -v unlimited/);
+    let log = "";
+    for await (const chunk of launchUnder(4).stdout) {
+      log += Buffer.from(chunk).toString();
+      if (log.includes("Ready to accept connections")) break;
+    }
+    expect(log).toMatch(/limited to 4096 MB.*Ready to accept connections/s);
+  },
+);
+
 scenario("a node without executable memory names the directive", 20, async (place) => {
   const { exited, stderr } = launch(place, { noExecutableMemory: true }, []);
   expect(await exited).toBe(1);

@@ -78,7 +78,8 @@ async function statusOfShards(
   return isServed && statuses.every(isHealthy) ? 0 : 1;
 }
 
-function isHealthy(nodes: readonly NodeStatus[]): boolean {
+/** Whether `vlot status` exits with 0 for these nodes of one shard. */
+export function isHealthy(nodes: readonly NodeStatus[]): boolean {
   return nodes.some(({ role }) => role === "leader") && nodes.every(({ problem }) => problem === null);
 }
 
@@ -90,7 +91,7 @@ export async function statusOf(start: Address, login: Credentials | null): Promi
 }
 
 /** Of the nodes of one shard. */
-function nodeStatuses(reports: readonly NodeReport[]): readonly NodeStatus[] {
+export function nodeStatuses(reports: readonly NodeReport[]): readonly NodeStatus[] {
   const members = reports.map((report) => asMember(report, reports));
   const leader = members.find(({ fields }) => fields.get("raft_role") === "leader");
   const leaderIndex = leader === undefined ? null : numberOf(leader, "raft_current_index");

@@ -256,7 +256,7 @@ export class ClusterMember {
     this.replica.guard.rest();
     this.tiering.stop();
     this.transport.stop();
-    this.#options.clock.setReadings(null);
+    this.reports.stop();
   }
 
   get isStopped(): boolean {

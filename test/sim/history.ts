@@ -233,7 +233,7 @@ class History {
 }
 
 /** The message, and where it comes from in a few lines. */
-function describeFailure(error: unknown): string {
+export function describeFailure(error: unknown): string {
   const stack = error instanceof Error ? (error.stack ?? "").split("\n") : [];
   const places = stack.filter((line) => /^\s+at /.test(line)).slice(0, 8);
   return [messageOf(error), ...places].join("\n");

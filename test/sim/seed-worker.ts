@@ -6,16 +6,20 @@ import { messageOf } from "../../src/base/message-of.ts";
 import { runRandomMoves } from "../sharding/state/random-moves.ts";
 import { runRandomMerges } from "../sharding/state/random-merges.ts";
 import { resultWithout, runSeed, type SeedResult } from "./history.ts";
+import { runMachineSeed } from "./machines/machine-history.ts";
 import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
 
 /**
  * Of a cluster, of several that are shards of one, or of their bare logs: moves between them (test/sharding/state/random-moves.ts), and how they come
  * together (random-merges.ts there).
  */
-export type HistoryKind = "cluster" | "shards" | "crossShard" | "logs" | "shardedClusters";
+export type HistoryKind = "cluster" | "machines" | "shards" | "crossShard" | "logs" | "shardedClusters";
 
-const runs: Readonly<Record<HistoryKind, typeof runSeed>> = {
+const runs: Readonly<
+  Record<HistoryKind, (...args: Parameters<typeof runSeed>) => SeedResult | Promise<SeedResult>>
+> = {
   cluster: runSeed,
+  machines: runMachineSeed,
   shards: runShardedSeed,
   crossShard: runCrossShardSeed,
   logs: (seed) => runBare(seed, runRandomMoves),
@@ -40,16 +44,16 @@ function runBare(seed: number, history: (seed: number) => unknown): SeedResult {
   }
 }
 
-function follow({ seed, linesMax, beyond, histories }: SeedOrder): SeedResult {
+async function follow({ seed, linesMax, beyond, histories }: SeedOrder): Promise<SeedResult> {
   const run = runs[histories];
   const kinds = beyond ? [...faultKinds, ...kindsBeyondThePromise] : faultKinds;
-  const result = run(seed, { kinds });
+  const result = await run(seed, { kinds });
   if (result.failure === null || linesMax === 0) return result;
-  const again = run(seed, { kinds, traceLinesMax: linesMax });
+  const again = await run(seed, { kinds, traceLinesMax: linesMax });
   if (again.hash === result.hash) return again;
   return { ...result, failure: `${result.failure}\nand it went another way when it was run again` };
 }
 
-process.on("message", (order: SeedOrder) => process.send?.(follow(order)));
+process.on("message", async (order: SeedOrder) => process.send?.(await follow(order)));
 process.on("disconnect", () => process.exit(0));
 process.send?.("ready");

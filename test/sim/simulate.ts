@@ -8,6 +8,7 @@
 //   bun run sim -- --mutants --only count-learners
 //
 // `--shards` runs histories of several shards, between which slots move; `--cross-shard` the same with transactions over them.
+// `--machines` runs histories in which disks are cloned, restored and wiped, and clocks are wrong by a year.
 // `--beyond` adds faults that are beyond what is promised (fault-kinds.ts). `--jobs` is the number of processes, by default one a core; `--lines` how much text of a failing history to print.
 // Exit status 1 when a seed failed, or when there were faults that never struck.
 
@@ -16,6 +17,7 @@ import { parseArgs } from "node:util";
 import { agedCounters } from "./aged-cluster.ts";
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
 import { runSeed } from "./history.ts";
+import { runMachineSeed } from "./machines/machine-history.ts";
 import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
 import { huntMutants } from "./mutants/mutant-hunt.ts";
 import { runSeeds } from "./seed-pool.ts";
@@ -39,29 +41,38 @@ const { values } = parseArgs({
     lines: { type: "string" },
     beyond: { type: "boolean", default: false },
     shards: { type: "boolean", default: false },
+    machines: { type: "boolean", default: false },
     "cross-shard": { type: "boolean", default: false },
     mutants: { type: "boolean", default: false },
     only: { type: "string", multiple: true },
   },
 });
-const histories = values["cross-shard"] ? "crossShard" : values.shards ? "shards" : "cluster";
-const flags = { cluster: "", shards: " --shards", crossShard: " --cross-shard" }[histories];
+const oneCluster = values.machines ? "machines" : "cluster";
+const histories = values["cross-shard"] ? "crossShard" : values.shards ? "shards" : oneCluster;
+const flags = { cluster: "", machines: " --machines", shards: " --shards", crossShard: " --cross-shard" }[
+  histories
+];
 const linesMax = numberOf("lines", values.lines) ?? usualLines;
 const seed = numberOf("seed", values.seed);
 const jobs = numberOf("jobs", values.jobs) ?? availableParallelism();
 if (values.mutants) process.exit((await hunt()) === 0 ? 0 : 1);
-process.exit(seed === undefined ? await simulateMany() : simulateOne(seed));
+process.exit(seed === undefined ? await simulateMany() : await simulateOne(seed));
 
 function hunt(): Promise<number> {
   const seeds = numberOf("seeds", values.seeds) ?? usualSeeds;
   return huntMutants({ seeds, jobs, names: values.only ?? [], print: (line) => console.log(line) });
 }
 
-function simulateOne(only: number): number {
+async function simulateOne(only: number): Promise<number> {
   const started = performance.now();
   const kinds = values.beyond ? [...faultKinds, ...kindsBeyondThePromise] : faultKinds;
-  const run = { cluster: runSeed, shards: runShardedSeed, crossShard: runCrossShardSeed }[histories];
-  const result = run(only, { traceLinesMax: linesMax, kinds });
+  const run = {
+    cluster: runSeed,
+    machines: runMachineSeed,
+    shards: runShardedSeed,
+    crossShard: runCrossShardSeed,
+  }[histories];
+  const result = await run(only, { traceLinesMax: linesMax, kinds });
   const report = new SeedReport();
   report.add(result);
   if (result.failure === null) console.log(result.lines.join("\n"));

@@ -88,8 +88,7 @@ export class MemoryDisk implements Disk {
   // ── What a test may do to it ──────────────────────────────────────────────────────────────────────────────────────
 
   /** Another disk with all that is on this one, synced or not; nobody has a file of it open. */
-  copy(): MemoryDisk {
-    const copy = new MemoryDisk();
+  copy(copy = new MemoryDisk()): MemoryDisk {
     copy.#root = this.#root.copy(new Map());
     copy.freeBytes = this.freeBytes;
     return copy;

@@ -24,6 +24,9 @@ export interface ClockReadings {
 /** One for each node. It is the machine's clock until it gets readings. */
 export class ClusterClock implements Clock {
   readonly machine: Clock;
+  /** Called, within `wallMs`, when the machine's clock has left the tolerance: the other clocks may have been set too. */
+  skewNoticed: () => void = () => undefined;
+  #isSkewed = false;
   /** The majority's time is the machine's, but within these offsets to the monotonic clock. */
   #lowMs = -Infinity;
   #highMs = Infinity;
@@ -37,7 +40,10 @@ export class ClusterClock implements Clock {
   wallMs(): number {
     const ownMs = this.machine.wallMs();
     const agreedMs = this.#agreedMs(ownMs);
-    return Math.min(Math.abs(ownMs - agreedMs) <= clockToleranceMs ? ownMs : agreedMs, this.#limitMs);
+    const wasSkewed = this.#isSkewed;
+    this.#isSkewed = Math.abs(ownMs - agreedMs) > clockToleranceMs;
+    if (this.#isSkewed && !wasSkewed) this.skewNoticed();
+    return Math.min(this.#isSkewed ? agreedMs : ownMs, this.#limitMs);
   }
 
   /** By how much the machine's clock is ahead of the majority's; negative if it is behind. */

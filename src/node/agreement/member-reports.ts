@@ -39,6 +39,12 @@ export class MemberReports implements ReportListener {
   constructor(options: MemberReportsOptions) {
     this.#options = options;
     this.history = new HistoryCheck(options);
+    options.clock.skewNoticed = () => options.clock.endOfTurn(() => this.#askAll());
+  }
+
+  stop(): void {
+    this.#options.clock.skewNoticed = () => undefined;
+    this.#options.clock.setReadings(null);
   }
 
   /** To be called periodically. */
@@ -113,6 +119,10 @@ export class MemberReports implements ReportListener {
     const next = this.history.compare(from, report);
     if (next === "follow") member.transport.reports.release(from);
     else if (next === "confirm") this.ask(from, true);
+  }
+
+  #askAll(): void {
+    for (const { id } of this.#options.member.members) this.ask(id);
   }
 
   #read(from: NodeId, { askedMs, wallMs }: Report): void {

@@ -129,7 +129,9 @@ describe("while there is no leader", () => {
     const [follower = ""] = othersThan(world, leader);
     world.machine(leader).kill();
     // An election takes a little longer.
-    world.runUntil("the follower knows", () => world.machine(follower).process?.node.disposition === "wait");
+    const knows = (): boolean => world.machine(follower).process?.node.disposition === "wait";
+    for (let steps = 0; steps < 10_000 && !knows(); steps++) world.run(0.1);
+    expect(knows()).toBe(true);
     const answers = sendAll(world, follower, "APPEND k a", "GET k", "PING", "APPEND k b", "GET k");
     world.run(1);
     expect(answers).toEqual([]);

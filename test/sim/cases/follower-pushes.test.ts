@@ -24,6 +24,8 @@ function clusterOf(machines = 3) {
 
 test("nothing on a follower of a quiet cluster waits for a heartbeat", () => {
   const world = clusterOf();
+  // A slow delivery would take longer than `promptMs`.
+  world.network.character = { ...world.network.character, slowEvery: 0 };
   const writer = new Talk(world, "n1");
   const listener = new Talk(world, "n2", "HELLO 3", "CLIENT TRACKING ON BCAST PREFIX cached");
   const stale = new Talk(world, "n3", "READONLY");

@@ -93,11 +93,6 @@ describe("a node with a wiped disk never votes under its old id, and founds no s
     world.run(5000);
     world.expectCall(world.leader?.name ?? "", ["SET", "k", "v"], /^OK$/);
     expect(world.invariants.clusterIds.length).toBe(1);
-    if ("id" in settings) {
-      expect([stateOf(wiped), idOf(wiped)]).not.toContain("up");
-      expect(listedAt(world, "n3")).toBe(oldId);
-      return;
-    }
     // Its old self has not been heard of for long: it takes that one's place by itself.
     untilWhole(world);
     expect(idOf(wiped)).not.toBe(oldId);

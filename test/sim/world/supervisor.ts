@@ -16,6 +16,8 @@ export interface SupervisorParts {
   readonly budget: FaultBudget;
   /** The longest time before a process is started again. */
   readonly restartMsMax: number;
+  /** No operator replaces a node, and one may have itself replaced without a fault of its disk. */
+  readonly isUnattended?: boolean;
 }
 
 const startsMax = 2;
@@ -98,6 +100,7 @@ export class Supervisor {
     const { operator, budget } = this.#parts;
     const nodeId = machine.process?.node.nodeId ?? 0;
     if (nodeId !== 0) this.#nodeIds.set(machine, nodeId);
+    if (this.#parts.isUnattended === true) return;
     const lost = budget.lostNodeOf(machine);
     if (lost === undefined && machine.process?.node.state === "replacing")
       throw new Error(`${machine.name} has itself replaced for no reason`);

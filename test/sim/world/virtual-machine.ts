@@ -142,6 +142,14 @@ export class VirtualMachine {
     for (const observer of this.#options.observers) observer.diskChanged(this, "wiped");
   }
 
+  /** The machine comes back with a copy of `image`, as after a power cut at the moment when that was made; it must not be running. */
+  putBack(image: MemoryDisk): void {
+    assert(this.#process === null, "no process on a disk that is replaced");
+    this.#disk = image.copy(this.#newDisk());
+    this.#disk.crash(this.#options.random);
+    this.#applyMarker = new VirtualApplyMarker();
+  }
+
   /** Changes the disk behind everybody's back, as `how` does. */
   damage(how: (disk: MemoryDisk) => void): void {
     how(this.#disk);

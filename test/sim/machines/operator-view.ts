@@ -1,0 +1,59 @@
+// What an operator sees of a virtual world: the findings of `vlot doctor`, the verdict of `vlot status`, and /readyz.
+
+import { isHealthy, nodeStatuses } from "../../../src/cli/status.ts";
+import { otherAddresses } from "../../../src/cli/ask-node.ts";
+import { ClusterPoller } from "../../../src/health/cluster-poller.ts";
+import { infoFields } from "../../../src/health/reply-values.ts";
+import { readiness } from "../../../src/web/health.ts";
+import { virtualPort } from "../world/virtual-process.ts";
+import { worldStartMs } from "../world/virtual-time.ts";
+
+/** About the number of voters and the speed of disks, which a history chooses, and about what its faults have left in the statistics. */
+const unrelated = /voters|leaders within an hour|to sync the log|Writes wait for/;
+
+function ask(world, { host }, args) {
+  const name = world.network.machineAt(host);
+  return (name === "" ? null : world.tryCall(name, args)) ?? { kind: "unreachable", reason: "no answer" };
+}
+
+function addressOf(world, machine) {
+  return { host: world.network.addressOf(machine.name), port: virtualPort };
+}
+
+/** Without hints. */
+export async function doctor(world, machine) {
+  const poller = new ClusterPoller({
+    start: addressOf(world, machine),
+    ask: (address, args) => Promise.resolve(ask(world, address, args)),
+    clock: { monotonicMs: () => world.time.nowMs, wallMs: () => worldStartMs + world.time.nowMs },
+    isEncrypted: false,
+    readsSettings: false,
+  });
+  const { findings } = await poller.poll();
+  return findings.filter(({ severity, text }) => severity !== "hint" && !unrelated.test(text));
+}
+
+export function isStatusHealthy(world, machine) {
+  const reportOf = (address) => {
+    const reply = ask(world, address, ["INFO", "raft"]);
+    return {
+      address,
+      problem: reply.kind === "unreachable" ? reply.reason : null,
+      fields: infoFields(reply),
+    };
+  };
+  const start = reportOf(addressOf(world, machine));
+  return isHealthy(nodeStatuses([start, ...otherAddresses(start).map(reportOf)]));
+}
+
+export function isReady({ process }) {
+  return process !== null && readiness(process.node, process.config.get("follower-mode")).isWell;
+}
+
+/** Runs the finding's command if it is one of redis-cli; false if it is not. */
+export function follow(world, { command }) {
+  const [, host, line] =
+    /^redis-cli -h (\S+) -p \d+ (RAFT\.(?:CLUSTER REJOIN|RESET_TIME))$/.exec(command) ?? [];
+  if (host !== undefined) world.expectCall(world.network.machineAt(host), line.split(" "), /^OK/);
+  return host !== undefined;
+}

@@ -40,6 +40,8 @@ export class Catalog {
   readonly starts: readonly LogIndex[];
   /** For each of `logs`, the position of the last object of the unbroken run that it is in. */
   readonly #runEnds: number[] = [];
+  /** The objects that show a reset of the time, by an earlier time than an object before them, or that may end with one. */
+  readonly #resets: readonly Position[];
 
   constructor(
     snapshots: readonly SnapshotObject[],
@@ -56,6 +58,10 @@ export class Catalog {
       (log.last > (kept.at(-1)?.last ?? 0) ? kept : redundant).push(log);
     this.logs = kept;
     this.redundant = redundant;
+    const fallen = this.snapshots.filter(
+      ({ stampMs }, at) => stampMs < (this.snapshots[at - 1]?.stampMs ?? 0),
+    );
+    this.#resets = [...kept.filter(({ hasSkip }) => hasSkip), ...fallen];
     this.#runEnds.length = kept.length;
     for (let at = kept.length - 1; at >= 0; at--) {
       const continues = (kept[at + 1]?.first ?? Infinity) <= kept[at]!.last + 1;
@@ -87,6 +93,14 @@ export class Catalog {
   /** The position in `logs` of the first object with entries after `index`; their count if there is none. O(log n). */
   positionAfter(index: LogIndex): number {
     return firstWhere(0, this.logs.length, (at) => this.logs[at]!.last > index);
+  }
+
+  /** The time that counts for an entry: one from before a reset of the time was written no later than the reset. */
+  timeOf({ last, stampMs }: Position): number {
+    return this.#resets.reduce(
+      (ms, reset) => (reset.last >= last ? Math.min(ms, reset.stampMs) : ms),
+      stampMs,
+    );
   }
 
   /** The chain that begins with `start`. */

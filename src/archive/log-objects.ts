@@ -35,8 +35,7 @@ export function packRecords(
   let hasSkip = false;
   for (let offset = 0; offset < contents.length; offset += recordSizeBytes(bodyBytesAt(view, offset))) {
     for (let at = 0; at < localPartBytes; at++) contents[offset + at] = 0;
-    if (kindAt(view, offset) === "membership")
-      hasSkip ||= entryAt(contents, view, offset).membership?.skip !== undefined;
+    if (kindAt(view, offset) === "membership") hasSkip ||= isIntervention(entryAt(contents, view, offset));
     lastOffset = offset;
   }
   const { index: last, stampMs, crc } = chainPointAt(view, lastOffset);
@@ -45,6 +44,11 @@ export function packRecords(
     log: { ...range, stampMs: Math.ceil(stampMs), crc, sizeBytes: contents.length, hasSkip },
     contents,
   };
+}
+
+/** Whether the entry makes its object one with `hasSkip`. */
+export function isIntervention({ membership }: Entry): boolean {
+  return membership?.skip !== undefined || membership?.timeReset !== undefined;
 }
 
 /** An entry of an archive, which always has its record. */

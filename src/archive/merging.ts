@@ -21,7 +21,8 @@ export function mergeGroups(logs: readonly LogObject[], nowMs: number, minuteMs:
   let sizeBytes = 0;
   for (const log of logs) {
     const group = groups.at(-1);
-    const own = log.sizeBytes > mergedBytesMax ? null : periodOf(log.stampMs, nowMs, minuteMs);
+    // The name of an object that ends with a reset of the time says when that was.
+    const own = log.sizeBytes > mergedBytesMax || log.hasSkip ? null : periodOf(log.stampMs, nowMs, minuteMs);
     const follows = own !== null && own === period && log.first <= (group?.at(-1)?.last ?? 0) + 1;
     if (follows && group !== undefined && sizeBytes + log.sizeBytes <= objectBytesMax) {
       group.push(log);

@@ -1,7 +1,7 @@
 // The names of an archive's objects. They say enough to plan a restore from a listing alone.
 //
 //   <cluster>/<shard>/log/<last>-<first>-<time>-<crc>-<bytes>          log records, back to back
-//   <cluster>/<shard>/log/<last>-<first>-<time>-<crc>-<bytes>-skip     the same, with an entry that skips an earlier command
+//   <cluster>/<shard>/log/<last>-<first>-<time>-<crc>-<bytes>-skip     the same, with an entry that skips an earlier command, or a last one that resets the time
 //   <cluster>/<shard>/log/<last>-<first>-gap                           these entries could not be archived
 //   <cluster>/<shard>/log/<last>-start                                 a leader found the archive empty, and began after this entry
 //   <cluster>/<shard>/parts/<last>-<upload>/<number>                   a snapshot file, in parts

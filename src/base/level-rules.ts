@@ -203,6 +203,8 @@ export const ruleLevels = {
 
   /** A hello names its process and its cluster, and members exchange reports on their logs and clocks. */
   comparesMembers: 17,
+  /** RAFT.RESET_TIME: a membership entry may have an earlier stamp than its predecessor. */
+  resetsTime: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

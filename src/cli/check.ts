@@ -30,7 +30,7 @@ const usage = `Usage: vlot check <directory> [--json]
        vlot check FILE|FOLDER|URL|- [--json]
 
 Verifies the data directory of a stopped node: the snapshot, every log record, term and vote, identity and
-metadata files. Changes nothing. Also accepts one node's subdirectory (node, removed-<id>, damaged-<id>).
+metadata files. Changes nothing. Also accepts one node's subdirectory (node, removed-<id>, diverged-<id>, ...).
 It loads the snapshot, or the checkpoint with all its values in the tier, and names the keys whose values are corrupt.
 
 Or verifies a backup by loading it: a snapshot, an RDB file, or the folder or tar archive of several shards, which together

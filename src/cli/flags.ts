@@ -4,6 +4,7 @@ import { usageError } from "../config/config-error.ts";
 import { splitCommandLine } from "../config/flags.ts";
 import type { Address } from "../config/option.ts";
 import { parseAddress } from "../config/parse-value.ts";
+import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
 
 export interface SubcommandFlags {
   readonly words: readonly string[];
@@ -90,3 +91,12 @@ export function addressArgument(text: string): Address {
 }
 
 const defaultPort = 6379;
+
+/** The log index that a flag gives; null without the flag. Throws ConfigError. */
+export function indexFlag(flag: string, flags: ReadonlyMap<string, string>): number | null {
+  const text = flags.get(flag);
+  if (text === undefined) return null;
+  const index = parseSafeInteger(text) ?? 0;
+  if (index > 0) return index;
+  throw usageError(`--${flag} takes a log index, a whole number from 1`, "BAD_VALUE");
+}

@@ -3,7 +3,7 @@
 // committed. The old files are kept. It is said before what may be lost, and nothing is done without a yes.
 
 import type { Environment } from "../base/environment.ts";
-import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
+
 import { completed } from "../base/slices.ts";
 import { commandExitStatus, startExitStatus, usageError } from "../config/config-error.ts";
 import { leaveOthers } from "../sharding/entries/shard-entries.ts";
@@ -20,7 +20,7 @@ import type { Identity } from "../storage/notes/identity.ts";
 import { ReadOnlyDisk } from "../storage/disk/read-only-disk.ts";
 import { SystemDisk } from "../storage/disk/system-disk.ts";
 import { statusOf } from "./check.ts";
-import { printUsage } from "./flags.ts";
+import { indexFlag, printUsage } from "./flags.ts";
 import {
   founderAt,
   foundingArguments,
@@ -37,6 +37,8 @@ const usage = `Usage: vlot recover --dir DIRECTORY --force-new-cluster [--to-ind
 Bootstraps a new cluster from this node's data, after a cluster has permanently lost a majority of its nodes. Choose the node
 with the newest last log entry (vlot check), and stop it first. Writes that only the lost nodes had are lost. The node's old files
 are kept in the directory, as recovered-<id>.
+
+It also makes a separate cluster out of a copy of a node's directory: give the copy's address with --addr.
 
 Never restart other nodes of the old cluster with their old files: join them to the new cluster with empty directories.
 
@@ -59,7 +61,7 @@ export async function recover(args: readonly string[], env: Environment): Promis
     throw usageError(text);
   }
   const path = namedDirectory("recover", config);
-  const toIndex = indexFlag(flags.get("to-index"));
+  const toIndex = indexFlag("to-index", flags);
   const level = checkedBootstrapLevel(config);
   return inDataDirectory("recover", path, async () => {
     const report = checkDirectory(new ReadOnlyDisk(), path);
@@ -75,7 +77,10 @@ export async function recover(args: readonly string[], env: Environment): Promis
     const haltIndex = toIndex === null && report.node !== null ? haltIndexOf(report.node, path) : null;
     if (haltIndex !== null)
       return failAt(haltIndex, `the node has crashed twice in a command at log index ${haltIndex}`);
-    const refusal = report.node === null ? "there is no node" : refusalOf(report.node, toIndex);
+    const refusal =
+      report.node === null
+        ? "there is no node"
+        : refusalOf(report.node, toIndex, config.get("addr") !== null);
     if (report.node === null || refusal !== null) {
       console.error(`vlot recover: ${refusal} in ${path}. Nothing has been changed.`);
       return startExitStatus;
@@ -102,13 +107,6 @@ export async function recover(args: readonly string[], env: Environment): Promis
   });
 }
 
-function indexFlag(text: string | undefined): number | null {
-  if (text === undefined) return null;
-  const index = parseSafeInteger(text) ?? 0;
-  if (index > 0) return index;
-  throw usageError("--to-index takes a log index, a whole number from 1", "BAD_VALUE");
-}
-
 /** The entry at which the node has halted, or would at its next start; null when there is none. */
 function haltIndexOf({ identity }: CheckedNode, path: string): number | null {
   const marker =
@@ -123,7 +121,7 @@ function failAt(index: number, problem: string): number {
 }
 
 /** Why there is nothing to do here; null when there is. */
-function refusalOf(node: CheckedNode, toIndex: number | null): string | null {
+function refusalOf(node: CheckedNode, toIndex: number | null, hasAddress: boolean): string | null {
   const lastIndex = lastOf(node).index;
   if (lastIndex === 0) return "there is no data";
   if (toIndex !== null) {
@@ -135,8 +133,8 @@ function refusalOf(node: CheckedNode, toIndex: number | null): string | null {
   const { identity, membership } = node;
   const members = membership?.membership.members ?? [];
   const isAlone = members.length === 1 && members[0]?.id === identity?.nodeId;
-  return isAlone
-    ? "this is the only node of its cluster and can be started as it is: no need to recover it"
+  return isAlone && !hasAddress
+    ? "this is the only node of its cluster and can be started as it is. To make a separate cluster of a copy, give --addr"
     : null;
 }
 

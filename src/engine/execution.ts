@@ -141,11 +141,16 @@ export class Execution implements DataContext {
     this.#index = index;
     this.#ordinal = 0;
     this.isSequenceStopped = true;
+    this.advanceClock(stampMs);
+    this.#blocked.beginEntry(term);
+  }
+
+  /** Also frees a bounded number of expired keys. */
+  advanceClock(stampMs: number): void {
     this.effects.beginStep();
     this.keyspace.beginEntry(stampMs);
     if (this.feedWriter.isOn) this.feedWriter.write(null);
     if (this.effects.isOn) this.effects.endStep();
-    this.#blocked.beginEntry(term);
   }
 
   /** The entry begun last sets the cluster's feature level. */

@@ -1,7 +1,7 @@
 // Whether every member has its cluster's identity and history, applies new entries, and has a plausible time. Each node gives its own verdict
 // (`raft_problems`). The rules here explain the causes that they know, and report any other problem as the node names it.
 
-import { clockSkewMsMax, problemText } from "../base/problems.ts";
+import { clockSkewMsMax, problemText, wrongTimeMs } from "../base/problems.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Finding } from "./finding.ts";
 import { partsOf } from "./info-fields.ts";
@@ -166,12 +166,15 @@ function timeAhead(answers: readonly NodeAnswer[]): readonly Finding[] {
   const [worst] = answers.toSorted((a, b) => aheadMsOf(b) - aheadMsOf(a));
   if (worst === undefined || !(aheadMsOf(worst) > clockSkewMsMax)) return [];
   const leader = answers.find(({ info }) => info.get("raft_role") === "leader") ?? worst;
+  const catchesUp = aheadMsOf(worst) <= wrongTimeMs;
   return [
     {
       severity: "risk",
       text: `The cluster's time is ${durationText(aheadMsOf(worst) / 1000)} ahead of the clocks. Until they have caught up, keys with an absolute expiry time expire early, other TTLs last twice as long, and stream ids are in the future.`,
-      advice: "If the clocks are wrong, correct them. If they are right, set the cluster's time back:",
-      command: `redis-cli ${cliAddress({ address: formatAddress(leader.address) })} RAFT.RESET_TIME`,
+      advice: `If the clocks are wrong, correct them. If they are right, ${catchesUp ? "they catch up within minutes." : "set the cluster's time back:"}`,
+      command: catchesUp
+        ? ""
+        : `redis-cli ${cliAddress({ address: formatAddress(leader.address) })} RAFT.RESET_TIME`,
     },
   ];
 }

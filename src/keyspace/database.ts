@@ -432,6 +432,12 @@ export class Database {
     return hashExpiries.size > 0 && (hashExpiries.fieldsOf(entry.row)?.earliestMs ?? Infinity) <= nowMs;
   }
 
+  /** The field of a stored hash whose expiry time has that rank, from 0; null if there is none. */
+  fieldExpiryAt(key: string, rank: number): { readonly name: string; readonly atMs: number } | null {
+    const row = this.#keys.hashExpiries.size === 0 ? 0 : this.#keys.table.rowOf(key);
+    return row === 0 ? null : (this.#keys.hashExpiries.fieldsOf(row)?.at(rank) ?? null);
+  }
+
   /** To be called before the value of `entry` becomes that of another key: what the database keeps about it ends here. */
   release(entry: KeyEntry): void {
     this.#keys.hashExpiries.remove(entry);

@@ -12,6 +12,12 @@ export function pauseSettingOf(nodeId: number): string {
   return prefix + nodeId;
 }
 
+/** The clock has been set back by `byMs`. */
+export function shiftPauses(settings: Map<string, string>, byMs: number): void {
+  for (const [name, text] of settings)
+    if (name.startsWith(prefix) && text !== "") settings.set(name, String(Number(text) - byMs));
+}
+
 /** Whether expired keys stay stored at `atMs`. */
 export function isExpiryPaused({ level, settings, shard }: Keyspace, atMs: number): boolean {
   // A slot migration waits until expired keys are freed.

@@ -317,6 +317,11 @@ export class Keyspace {
     this.#isBehind = this.#freeDueKeys(freedKeysPerEntryMax);
   }
 
+  /** Only for `resetTime`, which sees to all that depends on the clock. */
+  setClockBack(clockMs: number): void {
+    this.#timeline.moveClock(clockMs);
+  }
+
   /**
    * Packs the small collections that are objects, and frees space when there is little. To be called between commands, or
    * whenever nobody uses what was found.

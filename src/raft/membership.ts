@@ -12,6 +12,7 @@ import type {
   MembershipRecord,
   Newcomer,
   NodeId,
+  TimeReset,
 } from "./types.ts";
 import { emptyMembership, hostLengthMax, isNodeId, levelOf } from "./types.ts";
 
@@ -37,7 +38,9 @@ export type MembershipChange =
    * swap theirs need one change, and no two members ever share one.
    */
   | { readonly kind: "update-address"; readonly id: NodeId; readonly host: string; readonly port: number }
-  /** Every member can do what feature level `level` asks for, which is above the present one. */
+  | { readonly kind: "reset-time"; readonly reset: TimeReset }
+  /** Every member can do what feature level
+import type { TimeReset } from "./types.ts"; `level` asks for, which is above the present one. */
   | { readonly kind: "raise-level"; readonly level: number }
   /** The members stay as they are; the entry carries the skip of a command. */
   | { readonly kind: "skip"; readonly command: CommandPosition };
@@ -50,7 +53,8 @@ export type ChangeRefusal = "id-used" | "unknown-id" | "already-voter" | "last-v
 
 /** The configuration after `change`. */
 export function changeMembership(before: Membership, change: MembershipChange): Membership | ChangeRefusal {
-  const { skip: _, ...current } = before;
+  const { skip: _, timeReset: __, ...current } = before;
+  if (change.kind === "reset-time") return { ...current, timeReset: change.reset };
   if (change.kind === "skip") return { ...current, skip: change.command };
   if (change.kind === "add-learner") return withLearner(current, change.id, change);
   if (change.kind === "raise-level") {

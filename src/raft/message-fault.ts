@@ -4,17 +4,18 @@
 
 import { isWellFormed } from "./membership.ts";
 import { grantMsMax } from "./lease.ts";
-import type {
-  AppendEntries,
-  AppendEntriesResponse,
-  Entry,
-  EntryKind,
-  InstallSnapshot,
-  LogIndex,
-  Message,
-  NodeId,
-  RequestVote,
-  Term,
+import {
+  type AppendEntries,
+  type AppendEntriesResponse,
+  type Entry,
+  type EntryKind,
+  followsInTime,
+  type InstallSnapshot,
+  type LogIndex,
+  type Message,
+  type NodeId,
+  type RequestVote,
+  type Term,
 } from "./types.ts";
 import { isNodeId, logIndexMax } from "./types.ts";
 
@@ -86,7 +87,7 @@ function appendEntriesFault(request: AppendEntries): MessageFault | null {
     if (entry.index !== prevLogIndex + 1 + i || !isCount(entry.term) || !isCount(entry.stampMs))
       return "bad-entries";
     if (entry.term === 0 || entry.term < previousTerm || entry.term > term) return "bad-entries";
-    if (entry.stampMs < previousStampMs || !entryKinds.includes(entry.kind)) return "bad-entries";
+    if (!followsInTime(entry, previousStampMs) || !entryKinds.includes(entry.kind)) return "bad-entries";
     if ((entry.kind === "membership") !== (entry.membership !== null)) return "bad-entries";
     if (entry.membership !== null && !isWellFormed(entry.membership)) return "bad-membership";
     previousTerm = entry.term;

@@ -141,7 +141,8 @@ export class Raft {
     if (state.isMembershipPending || !state.hasCommittedInTerm) return "change-pending";
     const membership = changeMembership(state.memberships.effective, change);
     if (typeof membership === "string") return membership;
-    return appendMembership(state, membership, Math.max(stampMs, state.log.lastStampMs));
+    const earliestMs = change.kind === "reset-time" ? 0 : state.log.lastStampMs;
+    return appendMembership(state, membership, Math.max(stampMs, earliestMs));
   }
 
   /**

@@ -52,8 +52,23 @@ export interface Membership {
   readonly usedIds: readonly NodeId[];
   /** The feature level at which the cluster runs (base/version.ts); it never goes down. Left out for level 1. */
   readonly level?: number;
+  /** In the one entry by which an operator sets the time back to its stamp. */
+  readonly timeReset?: TimeReset;
   /** In the one entry by which an operator skips a command (node/replica/skipped-commands.ts). It means nothing to the core. */
   readonly skip?: CommandPosition;
+}
+
+/** Its entry is the only kind whose stamp may be earlier than the one before. From feature level 17 on. */
+export interface TimeReset {
+  /** The log's time until then. */
+  readonly fromMs: number;
+  /** Expiry times move with the clock. */
+  readonly keepsTtls: boolean;
+}
+
+/** Whether `entry` may follow an entry with that stamp. */
+export function followsInTime(entry: Entry, previousStampMs: number): boolean {
+  return entry.stampMs >= previousStampMs || entry.membership?.timeReset !== undefined;
 }
 
 /** Where a command stands in the log. */

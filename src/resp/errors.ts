@@ -323,6 +323,9 @@ export const errors = {
   // ---- Raft: administration
   notLeader: "ERR not leader",
   transferInProgress: "ERR leader transfer is in progress",
+  timeCatchesUp:
+    "ERR this shard's time is less than 5 minutes ahead of the clocks, which catch up by themselves",
+  resetDuringMigration: "TRYAGAIN the time cannot be reset while slots migrate to or from this shard",
   transferTimedOut: "ERR transfer timed out",
   transferOtherLeader: "ERR different node elected leader",
   votingChangeInProgress: "ERR one voting change only",

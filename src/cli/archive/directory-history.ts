@@ -6,7 +6,7 @@ import { completed } from "../../base/slices.ts";
 import { join } from "node:path";
 import { ArchiveError } from "../../archive/archive-error.ts";
 import { Catalog } from "../../archive/catalog.ts";
-import type { ArchivedEntry } from "../../archive/log-objects.ts";
+import { type ArchivedEntry, isIntervention } from "../../archive/log-objects.ts";
 import { folderName, type LogObject, type SnapshotObject } from "../../archive/object-names.ts";
 import { immediately, type Task } from "../../base/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
@@ -90,19 +90,26 @@ export class DirectoryHistory implements History {
     const files = segmentFilesIn(disk, this.#logDirectory, null).kept.filter(
       ({ firstIndex }) => firstIndex <= lastIndex,
     );
-    return files.map((file, at) => {
+    return files.flatMap((file, at) => {
       const segment = completed(openSegment(disk, file, this.#owner));
       this.#before.set(file.firstIndex, segment.before);
       segment.file.close();
       const last = (files[at + 1]?.firstIndex ?? lastIndex + 1) - 1;
-      const log = { first: file.firstIndex, last, stampMs: 0, crc: 0, sizeBytes: 0, hasSkip: false };
-      for (const { entry, point } of this.#read(log.first, last)) {
+      const empty = { last, stampMs: 0, crc: 0, sizeBytes: 0, hasSkip: false };
+      const logs = [{ ...empty, first: file.firstIndex }];
+      for (const { entry, point } of this.#read(file.firstIndex, last)) {
+        const log = logs.at(-1)!;
         log.stampMs = Math.ceil(point.stampMs);
         log.crc = point.crc;
         log.sizeBytes += entry.record?.length ?? 0;
-        log.hasSkip ||= entry.membership?.skip !== undefined;
+        log.hasSkip ||= isIntervention(entry);
+        // As in an archive, a reset of the time ends its object.
+        if (entry.membership?.timeReset === undefined || entry.index === last) continue;
+        log.last = entry.index;
+        logs.push({ ...empty, first: entry.index + 1 });
+        this.#before.set(entry.index + 1, point);
       }
-      return log;
+      return logs;
     });
   }
 

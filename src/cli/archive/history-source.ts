@@ -98,7 +98,7 @@ export function clustersAt(clusters: readonly ArchivedCluster[], target: Target)
   const startsOf = ({ shards }: ArchivedCluster): Map<string, Position> =>
     new Map(
       shards.flatMap(({ shardId, catalog }) => {
-        const start = catalog.snapshots.findLast((snapshot) => isWithin(snapshot, target));
+        const start = catalog.snapshots.findLast((snapshot) => isWithin(catalog, snapshot, target));
         return start === undefined ? [] : [[shardId, start]];
       }),
     );

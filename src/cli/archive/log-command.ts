@@ -10,7 +10,7 @@ import { CommandTable } from "../../engine/table.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { bodyOf } from "../../storage/log/record.ts";
 import { withDirectoryFailuresTold } from "../failures.ts";
-import { printUsage, subcommandFlags } from "../flags.ts";
+import { indexFlag, printUsage, subcommandFlags } from "../flags.ts";
 import { printable } from "../terminal.ts";
 import { forEachEntry, type History, isMissing, missingError } from "./history.ts";
 import { archiveFlags, archiveUsage, historiesIn, selectionFlags, settingsOf } from "./history-source.ts";
@@ -18,12 +18,13 @@ import { commandsIn, escapedBytes, isMatch, type LoggedCommand } from "./logged-
 import { parseMoment } from "./moment.ts";
 import { newestState, timeText } from "./restore-plan.ts";
 
-const usage = `Usage: vlot log URL|DIRECTORY [--since TIME] [--until TIME] [--key PATTERN] [--command NAME] [--json]
+const usage = `Usage: vlot log URL|DIRECTORY [--since TIME] [--until TIME] [--from-index N] [--key PATTERN] [--command NAME] [--json]
 
 Lists the logged commands in an archive, or in the directory of a stopped node, oldest first: index, time, database, user and
 arguments. Commands that failed are listed too. Passwords are never shown.
 
   --since, --until        a time such as 2026-03-01T14:00:00Z or "10 minutes ago"
+  --from-index N          only entries from this log index on
   --key PATTERN           only commands with a key that matches, as for KEYS; and FLUSHALL, FLUSHDB, SWAPDB and FT.DROPINDEX DD
   --command NAME,NAME     only these commands
   --json                  one JSON object per line, with whole arguments
@@ -37,18 +38,33 @@ const outputBytes = 64 * 1024;
 interface Period {
   readonly sinceMs: number;
   readonly untilMs: number;
+  readonly fromIndex: number;
 }
 
 /** The exit status is one of the table in docs/operations.md. */
 export async function log(args: readonly string[], env: Environment): Promise<number> {
-  const known = ["since", "until", "key", "command", "json", ...selectionFlags, ...archiveFlags, "help"];
+  const known = [
+    "since",
+    "until",
+    "from-index",
+    "key",
+    "command",
+    "json",
+    ...selectionFlags,
+    ...archiveFlags,
+    "help",
+  ];
   const { words, flags } = subcommandFlags("log", args, known, 1);
   if (flags.has("help")) return printUsage(usage);
   const [source] = words;
   if (source === undefined)
     throw usageError("vlot log takes the URL of an archive, or the directory of a stopped node");
   const commands = new CommandTable(allCommands);
-  const period = { sinceMs: timeFlag("since", flags) ?? 0, untilMs: timeFlag("until", flags) ?? Infinity };
+  const period = {
+    sinceMs: timeFlag("since", flags) ?? 0,
+    untilMs: timeFlag("until", flags) ?? Infinity,
+    fromIndex: indexFlag("from-index", flags) ?? 0,
+  };
   if (flags.has("since") && period.sinceMs > period.untilMs) {
     const text = `--since ${timeText(period.sinceMs)} is later than --until ${timeText(period.untilMs)}`;
     throw usageError(text);
@@ -124,8 +140,11 @@ class EntryReader {
   #index: number | null;
 
   constructor(history: History, period: Period) {
-    const { logs } = history.catalog;
-    const at = logs.findIndex(({ stampMs }) => stampMs >= period.sinceMs);
+    const { catalog } = history;
+    const { logs } = catalog;
+    const at = logs.findIndex(
+      (object) => catalog.timeOf(object) >= period.sinceMs && object.last >= period.fromIndex,
+    );
     this.history = history;
     this.#period = period;
     this.#index = at === -1 ? (logs.at(-1)?.last ?? 0) : (logs[at - 1]?.last ?? logs[at]!.first - 1);
@@ -153,12 +172,14 @@ class EntryReader {
   }
 
   /** False at the end of the period. */
-  #add(entry: ArchivedEntry): boolean {
-    const { sinceMs, untilMs } = this.#period;
+  #add(logged: ArchivedEntry): boolean {
+    const { sinceMs, untilMs, fromIndex } = this.#period;
+    const stampMs = this.history.catalog.timeOf({ last: logged.index, stampMs: logged.stampMs });
+    const entry = stampMs === logged.stampMs ? logged : { ...logged, stampMs };
     const isOldest = entry.index > 1 && entry.index === this.history.catalog.logs[0]?.first;
     if (isOldest && entry.stampMs > (sinceMs || untilMs)) this.#warnOfStart(`at ${timeText(entry.stampMs)}`);
     this.#index = entry.stampMs > untilMs ? null : entry.index;
-    if (this.#index !== null && entry.kind === "command" && entry.stampMs >= sinceMs)
+    if (this.#index !== null && entry.kind === "command" && stampMs >= sinceMs && entry.index >= fromIndex)
       this.#entries.push(entry);
     return this.#index !== null;
   }

@@ -10,6 +10,7 @@ import { YoungGarbage } from "../import/young-garbage.ts";
 import type { Progress } from "../progress.ts";
 import { printable } from "../terminal.ts";
 import type { ReplayContext } from "./replay.ts";
+import { wrongTimeMs } from "../../base/problems.ts";
 
 /** A downloaded object outlives the young collections while it is read, so full ones follow at this distance, for a tenth of the time at most. */
 const betweenFullBytes = 48 * 1024 * 1024;
@@ -45,6 +46,7 @@ export function replayContext(scratch: string, progress: Progress, totalBytes: n
     },
     discarded: () => void fullGC(),
     warn: (text) => printOnce(`warning: ${text}`, console.error),
+    latestMs: systemClock.wallMs() + wrongTimeMs,
     inform: (text) => printOnce(text, console.log),
   };
 }

@@ -15,7 +15,8 @@ import type { Disk } from "../../storage/disk/disk.ts";
 import { bodyOf, type ChainPoint, chainStart, checksumOf } from "../../storage/log/record.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import { forEachEntry, type History } from "./history.ts";
-import { isWithin, planOf, type RestorePlan, type Target } from "./restore-plan.ts";
+import { isWithin, planOf, type RestorePlan, type Target, timeText } from "./restore-plan.ts";
+import type { Position } from "../../archive/catalog.ts";
 
 export interface ReplayContext {
   /** For the files in `scratch`, an existing folder that the caller removes. */
@@ -30,6 +31,8 @@ export interface ReplayContext {
   readonly discarded: () => void;
   /** Something that the operator must know, although the result is complete. */
   readonly warn: (text: string) => void;
+  /** An entry with a later time was stamped by a wrong clock. */
+  readonly latestMs?: number;
   /** A step that the printed plan did not show. */
   readonly inform: (text: string) => void;
 }
@@ -116,7 +119,8 @@ export class Replay {
     if (this.#point.index >= toIndex) return;
     const skips = yield* this.#laterSkips();
     const hasArrived = yield* forEachEntry(history, this.#point, (entry) => {
-      if (!isWithin({ last: entry.index, stampMs: entry.stampMs }, target)) return false;
+      const position = { last: entry.index, stampMs: entry.stampMs };
+      if (!isWithin(history.catalog, position, target)) return (this.#checkTimeOf(position), false);
       if (observer?.admits(entry) === false) return false;
       this.#apply(entry, skips);
       observer?.applied(entry);
@@ -125,6 +129,16 @@ export class Replay {
     if (hasArrived) return;
     const lost = `the log object with entry ${this.#point.index + 1} has disappeared from ${history.where}`;
     throw new ArchiveError("MISSING", lost);
+  }
+
+  /** The entry at which a replay has stopped for its time may have been written before the target. */
+  #checkTimeOf(position: Position): void {
+    const { latestMs = Infinity, warn } = this.#context;
+    if (position.stampMs <= Math.min(latestMs, this.#history.catalog.timeOf(position))) return;
+    warn(
+      `entry ${position.last} of shard ${this.#history.shardId} was stamped by a wrong clock (${timeText(position.stampMs)}), so it and the next ones may be from before the wanted time. ` +
+        "They are left out. To include them, find their index with vlot log, and use --to-index",
+    );
   }
 
   #apply(entry: ArchivedEntry, skips: readonly Skip[]): void {

@@ -1,7 +1,7 @@
 // Which snapshot and which log objects give the state that an operator asks for. It needs only the listing.
 
 import { ArchiveError } from "../../archive/archive-error.ts";
-import type { Chain, Position } from "../../archive/catalog.ts";
+import type { Catalog, Chain, Position } from "../../archive/catalog.ts";
 import type { LogObject, SnapshotObject } from "../../archive/object-names.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { type History, isMissing, missingError } from "./history.ts";
@@ -26,17 +26,19 @@ export interface RestorePlan {
 }
 
 /** Whether the entry or snapshot is part of the target's state. */
-export function isWithin({ last, stampMs }: Position, { atMs, toIndex }: Target): boolean {
-  return stampMs <= atMs && last <= toIndex;
+export function isWithin(catalog: Catalog, position: Position, { atMs, toIndex }: Target): boolean {
+  return catalog.timeOf(position) <= atMs && position.last <= toIndex;
 }
 
 /** Null if the history begins after the target. Throws ArchiveError if it lacks entries that the target needs. */
 export function planOf(history: History, target: Target): RestorePlan | null {
   const { catalog } = history;
-  const [best, ...older] = catalog.snapshots.filter((snapshot) => isWithin(snapshot, target)).toReversed();
+  const [best, ...older] = catalog.snapshots
+    .filter((snapshot) => isWithin(catalog, snapshot, target))
+    .toReversed();
   if (best === undefined) return null;
   const { end } = catalog.chainFrom(best);
-  const isCovered = end.stampMs > target.atMs || end.last >= target.toIndex;
+  const isCovered = catalog.timeOf(end) > target.atMs || end.last >= target.toIndex;
   const hole = isCovered ? null : catalog.holeAfter(end.last);
   if (hole !== null && isMissing(history, hole)) {
     const { code, message } = missingError(history, hole);
@@ -46,7 +48,7 @@ export function planOf(history: History, target: Target): RestorePlan | null {
   if (!isNewest && (hole !== null || (!isCovered && target.toIndex !== Infinity)))
     throw notArchived(history, target);
   const after = catalog.logs.slice(catalog.positionAfter(best.last), catalog.positionAfter(end.last));
-  const lastAt = after.findIndex(({ last, stampMs }) => stampMs > target.atMs || last >= target.toIndex);
+  const lastAt = after.findIndex((log) => catalog.timeOf(log) > target.atMs || log.last >= target.toIndex);
   return {
     starts: [best, ...older.filter((snapshot) => catalog.chainFrom(snapshot).end.last >= best.last)],
     logs: lastAt === -1 ? after : after.slice(0, lastAt + 1),

@@ -1,4 +1,4 @@
-// Who belongs to the cluster and who leads it: RAFT.CLUSTER, RAFT.NODE, RAFT.TRANSFER_LEADER, RAFT.TIMEOUT_NOW. Replies
+// Who belongs to the cluster and who leads it: RAFT.CLUSTER, RAFT.NODE, RAFT.TRANSFER_LEADER, RAFT.TIMEOUT_NOW, RAFT.RESET_TIME. Replies
 // and error texts are RedisRaft's; what they set off is the node's.
 
 import type { ClientPort } from "../../engine/ports/client-port.ts";
@@ -17,7 +17,8 @@ const clusterIdLength = 32;
 const cluster = localCommand({
   ...raftFacts,
   name: "raft.cluster",
-  summary: "Bootstraps a new cluster on this node, or joins this node to an existing cluster.",
+  summary:
+    "Bootstraps a new cluster on this node, joins it to an existing cluster, or lets it join its cluster again.",
   syntax: "operation=<INIT <[cluster-id]> | JOIN <address... [REPLACE node-id:int]> | REJOIN>",
   run(context, args) {
     const word = args[1] as string;
@@ -196,6 +197,23 @@ const timeoutNow = localCommand({
   },
 });
 
+const resetTime = localCommand({
+  ...raftFacts,
+  name: "raft.reset_time",
+  summary: "Sets the cluster's time back to the nodes' clocks, after those have been ahead.",
+  complexity: "O(N) with N keys",
+  syntax: "[ABSTTL]",
+  run({ client, reply, cluster: port }, args) {
+    if (args.length > 2 || !isWord(args[1] ?? "absttl", "absttl")) return reply.error(errors.syntax);
+    const error = port.stateError() ?? port.leaderError();
+    if (error !== null) return reply.error(error);
+    const later = client.answerLater();
+    port.membership.administration.resetTime(args.length === 1, (result) =>
+      later.answer((out) => (typeof result === "string" ? out.error(result) : out.integer(result))),
+    );
+  },
+});
+
 /** Lets the client wait; the function returned answers the id and the cluster's id, or the error. */
 function placeLater(client: ClientPort): (result: AddResult) => void {
   const later = client.answerLater();
@@ -208,4 +226,10 @@ function placeLater(client: ClientPort): (result: AddResult) => void {
     });
 }
 
-export const membershipCommands: readonly LocalCommand[] = [cluster, node, timeoutNow, transferLeader];
+export const membershipCommands: readonly LocalCommand[] = [
+  cluster,
+  node,
+  resetTime,
+  timeoutNow,
+  transferLeader,
+];

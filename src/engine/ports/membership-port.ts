@@ -38,6 +38,8 @@ export interface AdministrationPort {
   /** `target` 0 picks the most caught-up voter. */
   transferLeadership(target: number, done: (error: string | null) => void): void;
   timeoutNow(): string | null;
+  /** Sets the cluster's time back to the clocks. `done` gets an error reply, or by how many milliseconds. */
+  resetTime(keepsTtls: boolean, done: (result: string | number) => void): void;
 }
 
 /** A node that is to become a member. */

@@ -84,7 +84,14 @@ export class LogUploader {
     const { log, stateMachine } = member.replica;
     const first = progress.loggedIndex + 1;
     if (first < log.firstIndex) return yield* this.#startRun(first);
-    const last = Math.min(stateMachine.appliedIndex, log.lastIndexWithin(first, objectBytesMax));
+    const reset = log
+      .memberships()
+      .find(({ index, membership }) => index >= first && membership.timeReset !== undefined);
+    const last = Math.min(
+      stateMachine.appliedIndex,
+      log.lastIndexWithin(first, objectBytesMax),
+      reset?.index ?? Infinity,
+    );
     const packed = packRecords(log.records(first, last), this.#space);
     progress.uploaded(yield* shard.write(logName(packed.log), packed.contents));
     if (packed.contents.length > objectBytesMax) freeBytes(packed.contents);

@@ -2,7 +2,7 @@
 // to hold an election. Each is answered when it is done and committed, or when it is certain that it will not be.
 
 import type { Clock } from "../../base/clock.ts";
-import { rulesAt } from "../../base/level-rules.ts";
+import { ruleLevels, rulesAt } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Random } from "../../base/random.ts";
 import { memberRolesLevel } from "../../base/version.ts";
@@ -22,11 +22,13 @@ import { preferredSuccessor, type ReplicaState } from "./leader-priority.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";
 import { PendingChanges } from "./pending-changes.ts";
 import type { AddResult } from "../../engine/ports/membership-port.ts";
+import { wrongTimeMs } from "../../base/problems.ts";
+import type { Replica } from "../replica/replica.ts";
 
 /** The member that is administered. */
 export interface AdministeredMember extends Onlooker {
   readonly raft: Raft;
-  readonly replica: ReplicaState;
+  readonly replica: ReplicaState & Pick<Replica, "stateMachine" | "time">;
   /** Something was done to the core from outside: goes on from there. */
   settle(): void;
 }
@@ -187,6 +189,22 @@ export class Administration {
   /** Appends the skip of a command; the caller has made sure that no member has applied it. */
   skipCommand(command: CommandPosition, done: Done): void {
     this.#change({ kind: "skip", command }, done);
+  }
+
+  /** As `AdministrationPort.resetTime`. */
+  resetTime(keepsTtls: boolean, done: (result: string | number) => void): void {
+    const { member, clock } = this.#options;
+    const level = levelOf(member.raft.membership);
+    if (!rulesAt(level).resetsTime)
+      return done(errorFor.levelTooLow("raft.reset_time", ruleLevels.resetsTime, level));
+    const fromMs = Math.floor(member.replica.time.nowMs());
+    const aheadMs = fromMs - Math.floor(clock.wallMs());
+    if (aheadMs <= 0) return this.#answerUnchanged((error) => done(error ?? 0));
+    const { shard } = member.replica.stateMachine.keyspace;
+    if (shard !== null && aheadMs <= wrongTimeMs) return done(errors.timeCatchesUp);
+    if (shard !== null && shard.incomingMigrations.size + shard.outgoingMigrations.size > 0)
+      return done(errors.resetDuringMigration);
+    this.#change({ kind: "reset-time", reset: { fromMs, keepsTtls } }, (error) => done(error ?? aheadMs));
   }
 
   #tellRemoved(id: NodeId): void {

@@ -73,12 +73,12 @@ export class Applier {
     const plan = guard.planFor(index);
     if (plan === "wait") return false;
     const entry = log.entry(index);
-    stateMachine.beginEntry(entry, plan);
+    stateMachine.beginEntry(entry, plan, true);
     // The node that proposed the entry still has its parsed requests, and clients that wait for the replies.
     const requests = proposer.takeRequestsOf(index, entry.term);
     if (requests !== null) {
       runner.runRequests(requests, untilMs);
-    } else if (entry.kind === "command") runner.runBody(index, untilMs);
+    } else if (entry.kind === "command" || stateMachine.isResetting) runner.runBody(index, untilMs);
     return true;
   }
 }

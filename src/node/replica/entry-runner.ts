@@ -80,6 +80,7 @@ export class EntryRunner {
 
   #goOnWithBody(): boolean {
     const { log, stateMachine } = this.#options;
+    if (stateMachine.isResetting) return stateMachine.continueReset(this.#isLate);
     const body = log.body(this.#index);
     this.#at = stateMachine.runBody(body, this.#at, this.#isLate);
     return this.#at === body.length;

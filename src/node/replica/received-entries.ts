@@ -3,7 +3,14 @@
 // committed has to be executed by all, for ever; so what nobody could execute must not get in, whoever sends it.
 
 import { featureLevel } from "../../base/version.ts";
-import { type AppendEntries, type Entry, levelOf, type LogIndex, type Term } from "../../raft/types.ts";
+import {
+  type AppendEntries,
+  type Entry,
+  followsInTime,
+  levelOf,
+  type LogIndex,
+  type Term,
+} from "../../raft/types.ts";
 import { bodyOf, checksumOf, decodeRecords } from "../../storage/log/record.ts";
 
 /** What is asked of the stored log. */
@@ -28,7 +35,7 @@ export function readEntries(
   const decoded = decodeRecords(records, isJoined ? log.crcAt(prevLogIndex) : null);
   if (decoded.kind === "error") return decoded.reason;
   const { entries } = decoded;
-  if (isJoined && entries[0] !== undefined && entries[0].stampMs < stampAt(log, prevLogIndex))
+  if (isJoined && entries[0] !== undefined && !followsInTime(entries[0], stampAt(log, prevLogIndex)))
     return `the timestamp of entry ${entries[0].index} goes backwards`;
   for (let i = 0; i < entries.length; i++) {
     const entry = entries[i] as Entry;

@@ -58,12 +58,12 @@ export class Replica {
   readonly syncs: SyncStatistics;
   readonly hardStateWriter: HardStateWriter;
   readonly groupCommit: GroupCommit;
+  readonly time: LogTime;
   /** AppendEntries heard, and those of them with entries. */
   appendEntriesReceived = 0;
   appendEntriesWithEntriesReceived = 0;
   readonly #config: Config;
   readonly #clock: Clock;
-  readonly #time: LogTime;
   readonly #logger: Logger;
   readonly #hardState: HardStateFile;
   readonly #room: LogRoom;
@@ -76,7 +76,6 @@ export class Replica {
   readonly #applier: Applier;
   readonly #receiver: EntryReceiver;
   #turnScheduled = false;
-  #heardMs = 0;
   /** The term that this node leads, 0 while it leads none. */
   #ledTerm: Term = 0;
   /** The one before, until it is certain that nothing of it can follow; else 0. */
@@ -95,10 +94,7 @@ export class Replica {
     this.guard = options.guard;
     this.#config = options.config;
     this.#clock = options.clock;
-    // Slots that came from another shard have brought its time along.
-    const lastMs = (): number =>
-      Math.max(this.log.lastStampMs, this.stateMachine.keyspace.clockMs, this.#heardMs);
-    this.#time = new LogTime(options.clock, lastMs);
+    this.time = new LogTime(options.clock, this);
     this.#logger = options.logger;
     this.#hardState = options.hardState;
     this.#room = options.room;
@@ -131,7 +127,7 @@ export class Replica {
       groupCommit: this.groupCommit,
       fullness: this.#fullness,
       reads: this.reads,
-      time: this.#time,
+      time: this.time,
       reserve: (bodyBytes) => this.#ask((room) => room.admits(bodyBytes)) === true,
       handleReady: () => this.#handleReady(),
       wake,
@@ -221,11 +217,6 @@ export class Replica {
   /** As `Intake.sequenceOf`. */
   sequenceOf(requester: Requester): ReturnType<Intake["sequenceOf"]> {
     return this.#intake.sequenceOf(requester);
-  }
-
-  /** No entry is stamped earlier than `clockMs` from now on: that is the time of a message from another shard. */
-  passTime(clockMs: number): void {
-    this.#heardMs = Math.max(this.#heardMs, clockMs);
   }
 
   /** Takes a read, on a leader that can serve. */
@@ -371,7 +362,7 @@ export class Replica {
     if (!this.raft.canServe || this.pendingProposals > 0 || this.#fullness.refusesWrites) return false;
     if (!this.stateMachine.isLoaded || this.guard.halt !== null) return false;
     const { keyspace, nextDeadlineMs } = this.stateMachine;
-    const nowMs = this.#time.nowMs();
+    const nowMs = this.time.nowMs();
     const isStopped = (): boolean => isExpiryPaused(keyspace, nowMs) || keyspace.isExpiryBlocked;
     const isWanted = (): boolean => this.reads.waitsForClock || keyspace.waiters.nextDeadlineMs <= nowMs;
     const isDue = nextDeadlineMs <= nowMs && (!isStopped() || isWanted());

@@ -35,6 +35,7 @@ import { CommandFailure, namedCommand } from "./command-failure.ts";
 import { prefetch } from "./key-prefetch.ts";
 import type { LoadedState } from "./state-loader.ts";
 import { StreamConsumer } from "./stream-consumer.ts";
+import { resetTime } from "../../engine/time-reset.ts";
 
 /** What the state machine asks of an entry before its commands. */
 export type EntryHead = Pick<Entry, "index" | "stampMs" | "term"> & Partial<Pick<Entry, "membership">>;
@@ -86,6 +87,8 @@ export class StateMachine {
   #position = 0;
   /** Commands that were left out here, until their skips are applied. */
   #leftOut: CommandPosition[] = [];
+  /** What is left to do of an entry that resets the time; null within any other. */
+  #reset: Generator<void, void, undefined> | null = null;
   /** The next commands of the body that is being run, whose keys are prefetched together. */
   readonly #calls: CallInEntry[] = [];
 
@@ -147,14 +150,19 @@ export class StateMachine {
     this.stampMs = head.point.stampMs;
     this.isWithinEntry = false;
     this.isLoaded = true;
+    this.#reset = null;
     this.#leftOut = dropped.length === 0 ? [] : [{ index: head.point.index + 1, position: 0 }];
     this.kept?.restored(head.point.index);
     for (const { index } of keyspace.databases) keyspace.observer?.databaseChanged(index);
     this.#events.settingsChanged(keyspace.settings);
   }
 
-  /** Starts an entry: moves the replicated clock, which ends what is due. Throws StorageError at the skip of a command that was applied here. */
-  beginEntry({ index, stampMs, term, membership = null }: EntryHead, plan: EntryPlan | null = null): void {
+  /**
+   * Starts an entry: moves the replicated clock, which ends what is due. Throws StorageError at the skip of a command that was applied here.
+   * With `mayPause`, the caller runs `continueReset` while `isResetting`.
+   */
+  beginEntry(entry: EntryHead, plan: EntryPlan | null = null, mayPause: boolean = false): void {
+    const { index, stampMs, term, membership = null } = entry;
     const isNext = index === this.#begunIndex + 1 && !this.isWithinEntry;
     assert(this.isLoaded && isNext, "entries applied in order, each once");
     if (membership?.skip !== undefined) this.#confirmSkip(membership.skip);
@@ -163,8 +171,23 @@ export class StateMachine {
     this.#position = 0;
     this.stampMs = stampMs;
     this.#keyspace.replicationStream?.trim(this.backlogBytes());
-    this.#execution.beginEntry(index, stampMs, term);
-    if (membership !== null) this.#execution.setLevel(levelOf(membership));
+    this.#execution.beginEntry(index, membership?.timeReset?.fromMs ?? stampMs, term);
+    if (membership === null) return;
+    this.#execution.setLevel(levelOf(membership));
+    if (membership.timeReset === undefined) return;
+    this.#reset = resetTime(this.#execution, { ...membership.timeReset, toMs: stampMs });
+    if (!mayPause) this.continueReset(never);
+  }
+
+  get isResetting(): boolean {
+    return this.#reset !== null;
+  }
+
+  /** Pauses when `isLate` says so; true when the reset is complete. */
+  continueReset(isLate: () => boolean): boolean {
+    do if (this.#reset?.next().done !== false) this.#reset = null;
+    while (this.#reset !== null && !isLate());
+    return this.#reset === null;
   }
 
   /**

@@ -231,7 +231,7 @@ export class Sharding {
   admit(request: Request): string | null {
     const { command } = request;
     if (command.carriesClock === true)
-      this.#options.member.replica.passTime(parseSafeInteger(request.args[1] ?? "") ?? 0);
+      this.#options.member.replica.time.hear(parseSafeInteger(request.args[1] ?? "") ?? 0);
     if (command === prepareCommand && this.#options.clock.monotonicMs() < this.#quietUntilMs)
       return crossShardErrors.backupBegins;
     if (command === prepareCommand && this.locks.refuses(request)) return crossShardErrors.keysLocked;

@@ -6,6 +6,7 @@ import type { Staging } from "../../keyspace/staging.ts";
 import { slotOfKey } from "../state/pins.ts";
 import { hasSlot, type SlotRange } from "../state/slots.ts";
 import { adoptDefinitions } from "./definition-entries.ts";
+import { followClock } from "../../keyspace/reset-record.ts";
 
 export interface MigratingFeeds {
   /** In the format of gossip. With them the target records the first write to its new slots, even if gossip has not reached it. */
@@ -38,7 +39,7 @@ export function acceptFeeds(
   const { feeds } = keyspace;
   adoptDefinitions(keyspace, definitions);
   // From here on, entries about the keys have higher IDs than all entries of the source.
-  if (sourceClockMs >= keyspace.clockMs) keyspace.beginEntry(sourceClockMs + 1);
+  followClock(keyspace, sourceClockMs + 1);
   for (const events of heldEvents) feeds.add(events);
   for (const [id, held] of feeds.held)
     if (staging !== undefined && isOutdated(keyspace, staging, held)) feeds.held.delete(id);

@@ -30,6 +30,7 @@ import { ArrivedKeys } from "./key-copies.ts";
 import { isPart } from "./piece-parts.ts";
 import { namesInSlots } from "../../engine/slots/slot-keys.ts";
 import { applyPiece } from "./staged-pieces.ts";
+import { followClock } from "../../keyspace/reset-record.ts";
 
 /** The subcommands in the source's log. */
 export type SourceWord = "begin" | "fence" | "release" | "lift" | "cancel" | "end" | "free" | "copied";
@@ -178,7 +179,7 @@ const targetEntries: Readonly<Record<TargetWord, TargetEntry>> = {
     else {
       if (feeds !== null) acceptFeeds(keyspace, keyspace.stagings.get(id), clockMs, feeds);
       // Advance the clock, so that a key that was seen expired at the source is expired here too.
-      if (clockMs > keyspace.clockMs) keyspace.beginEntry(clockMs);
+      followClock(keyspace, clockMs);
       adoptPins(keyspace, pins);
       shard.accept(id);
       keyspace.endStaging(id);

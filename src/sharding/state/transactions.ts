@@ -158,7 +158,15 @@ export class Transactions {
   prune(clockMs: number): void {
     let left = prunedAtOnceMax;
     for (const id of this.ended.keys()) {
-      if (left-- === 0 || startMsOf(id) >= clockMs - transactionAgeMsMax) return;
+      if (left-- === 0) return;
+      if (startMsOf(id) > clockMs + transactionAgeMsMax) {
+        // It is from before a reset of the time, and must not hold up the others.
+        const outcome = this.ended.get(id)!;
+        this.ended.delete(id);
+        this.ended.set(id, outcome);
+        continue;
+      }
+      if (startMsOf(id) >= clockMs - transactionAgeMsMax) return;
       if (this.prepared.has(id)) continue;
       this.ended.delete(id);
       this.#dropReplies(id);

@@ -2,6 +2,7 @@
 // rather than objects, so that the bytes depend on nothing but the membership. Level 1 is left out: the builds that know no
 // other do not know the third element either. An entry that skips a command, from level 9 on, has a fourth:
 // `[high half of the index, low half, position]`. A non-voting replica, from level 13 on, has `true` as its fifth element.
+// An entry that resets the time, from level 17 on, has the old time as text and a flag after the level instead.
 //
 // The bytes may come from a peer, and msgpackr's decoder understands far more than this (extensions, typed arrays,
 // arrays that claim four thousand million elements). So it only sees bytes that `isPlain` has walked through:
@@ -16,7 +17,9 @@ import {
   levelOf,
   type Member,
   type Membership,
+  type TimeReset,
 } from "../../raft/types.ts";
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 
 const packr = new Packr({ useRecords: false });
 const unpackr = new Unpackr({ useRecords: false });
@@ -27,7 +30,9 @@ export function encodeMembership(membership: Membership): Uint8Array {
     staysLearner === true ? [id, host, port, voting, true] : [id, host, port, voting],
   );
   const level = levelOf(membership);
-  const { skip } = membership;
+  const { skip, timeReset } = membership;
+  if (timeReset !== undefined)
+    return packr.pack([members, membership.usedIds, level, String(timeReset.fromMs), timeReset.keepsTtls]);
   if (skip !== undefined) {
     const skipped = [Math.floor(skip.index / 2 ** 32), skip.index % 2 ** 32, skip.position];
     return packr.pack([members, membership.usedIds, level, skipped]);
@@ -39,7 +44,7 @@ export function encodeMembership(membership: Membership): Uint8Array {
 export function decodeMembership(body: Uint8Array): Membership | null {
   if (!isPlain(body)) return null;
   const value: unknown = unpackr.unpack(body);
-  if (!Array.isArray(value) || value.length < 2 || value.length > 4) return null;
+  if (!Array.isArray(value) || value.length < 2 || value.length > 5) return null;
   const [rawMembers, rawIds, level, rawSkip]: unknown[] = value;
   if (!Array.isArray(rawMembers) || !Array.isArray(rawIds) || !rawIds.every(isNodeId)) return null;
   const members = rawMembers.map(memberOf);
@@ -47,6 +52,10 @@ export function decodeMembership(body: Uint8Array): Membership | null {
   if (value.length === 2) return { members, usedIds: rawIds };
   if (typeof level !== "number" || level <= 1) return null;
   if (value.length === 3) return { members, usedIds: rawIds, level };
+  if (value.length === 5) {
+    const timeReset = timeResetOf(value.slice(3));
+    return timeReset === null ? null : { members, usedIds: rawIds, level, timeReset };
+  }
   const skip = skipOf(rawSkip);
   return skip === null ? null : { members, usedIds: rawIds, level, skip };
 }
@@ -57,6 +66,11 @@ function skipOf(raw: unknown): CommandPosition | null {
   if (typeof high !== "number" || typeof low !== "number" || typeof position !== "number") return null;
   const index = high * 2 ** 32 + low;
   return Number.isSafeInteger(index) ? { index, position } : null;
+}
+
+function timeResetOf([text, keepsTtls]: readonly unknown[]): TimeReset | null {
+  const fromMs = typeof text === "string" ? (parseSafeInteger(text) ?? -1) : -1;
+  return fromMs >= 0 && typeof keepsTtls === "boolean" ? { fromMs, keepsTtls } : null;
 }
 
 function memberOf(raw: unknown): Member | null {

@@ -1,7 +1,7 @@
 // Writes the records of one append into segments: they are sealed first, then written in as few system calls as possible.
 
 import { assert } from "../../base/assert.ts";
-import type { Entry, LogIndex } from "../../raft/types.ts";
+import { type Entry, followsInTime, type LogIndex } from "../../raft/types.ts";
 import { logDiverged } from "../errors.ts";
 import {
   type ChainPoint,
@@ -31,7 +31,7 @@ export class RecordWriter {
       const view = new DataView(record.buffer, record.byteOffset, recordHeaderBytes);
       if (previousCrcAt(view, 0) !== crc) throw logDiverged(directory, entry.index);
       assert(entry.term >= term && entry.term >= 1, "terms that never go back along the log");
-      assert(entry.stampMs >= stampMs, "stamps that never go back along the log");
+      assert(followsInTime(entry, stampMs), "stamps that go back only at a reset");
       ({ index, term, stampMs } = entry);
       crc = crcAt(view, 0);
       this.#records.push(record);

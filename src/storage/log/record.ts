@@ -29,7 +29,14 @@
 
 import { assert, unreachable } from "../../base/assert.ts";
 import { crc32 } from "../../base/crc32.ts";
-import { Entry, type EntryKind, type LogIndex, logIndexMax, type Term } from "../../raft/types.ts";
+import {
+  Entry,
+  type EntryKind,
+  followsInTime,
+  type LogIndex,
+  logIndexMax,
+  type Term,
+} from "../../raft/types.ts";
 import { encodeMembership, decodeMembership } from "./membership-codec.ts";
 import { getUint53, setUint53 } from "../uint53.ts";
 
@@ -294,8 +301,9 @@ export function linkProblem(view: DataView, offset: number, previous: ChainPoint
   if (indexAt(view, offset) !== previous.index + 1) return "wrong index";
   if (previousCrcAt(view, offset) !== previous.crc) return "does not follow the record before it";
   if (termAt(view, offset) < previous.term) return "term goes back";
-  if (stampMsAt(view, offset) < previous.stampMs) return "time goes back";
-  return null;
+  if (stampMsAt(view, offset) >= previous.stampMs) return null;
+  const entry = entryAt(new Uint8Array(view.buffer, view.byteOffset, view.byteLength), view, offset);
+  return followsInTime(entry, previous.stampMs) ? null : "time goes back";
 }
 
 /** The records of a message, or what is wrong with them and at which offset. */

@@ -56,6 +56,13 @@ export class FieldDeadlines implements HeapItem {
     return this.#fields.scoreOf(field) ?? 0;
   }
 
+  /** In the order of the expiry times, from 0; null beyond the last. */
+  at(rank: number): { readonly name: string; readonly atMs: number } | null {
+    if (rank >= this.size) return null;
+    const { member, score } = this.#fields.placeAt(rank);
+    return { name: member, atMs: score };
+  }
+
   set(field: string, deadlineMs: number): void {
     this.#fields.set(field, deadlineMs);
     this.#earliestMs = this.#fields.placeAt(0).score;

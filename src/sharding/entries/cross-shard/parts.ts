@@ -16,6 +16,7 @@ import { TransactionBudget } from "../../../engine/limits/limit.ts";
 import { type Opening, readUsedKeys } from "./messages.ts";
 import { actualReplyBytesMax, mayReplyTooMuch } from "./pipelines.ts";
 import { TextReader } from "../../../engine/slots/text-lists.ts";
+import { followClock } from "../../../keyspace/reset-record.ts";
 
 export const readFacts = {
   since: "0.12.0",
@@ -42,8 +43,7 @@ export function usedKeysIn(args: readonly string[]): UsedKeys {
 /** Begins to read a logged request, and moves the shard's clock to the sender's if that is later. */
 export function openEntry({ keyspace }: DataContext, args: readonly string[]): TextReader {
   const reader = new TextReader(args, 1);
-  const clockMs = reader.number();
-  if (clockMs > keyspace.clockMs) keyspace.beginEntry(clockMs);
+  followClock(keyspace, reader.number());
   keyspace.shard?.transactions.prune(keyspace.clockMs);
   return reader;
 }

@@ -517,8 +517,10 @@ export class NodeLife implements LifePort {
       expect: config.get("bootstrap-expect"),
       self: () => this.#bootstrapState(),
       storePromise: (bootstrapNode) => this.#useDisk(() => this.#directory?.promiseFounder(bootstrapNode)),
-      found: () => {
-        if (this.#state === "uninitialized") this.#bootstrapCluster(undefined, this.#options.firstSlots);
+      found: (offsetsMs) => {
+        if (this.#state !== "uninitialized") return;
+        this.clock.expectVoters(offsetsMs);
+        this.#bootstrapCluster(undefined, this.#options.firstSlots);
       },
       join: (members) => this.#joinFromBootstrap(members),
     });

@@ -14,14 +14,15 @@ const bootstrap = localCommand({
   internal: true,
   syntax: "operation=<STATE | PROMISE <founder-address [address-that-gave-way...]>>",
   isAllowedForNodes: true,
-  run({ reply, cluster }, args) {
+  run({ reply, cluster, server }, args) {
     const word = args[1] as string;
     if (isWord(word, "state") && args.length === 2) {
       const fields = cluster.life.bootstrapFields();
       reply.array(fields.length);
       for (const field of fields) reply.bulk(field);
     } else if (isWord(word, "promise") && args.length >= 3) {
-      if (cluster.life.promiseFounder(args[2] as string, args.slice(3))) reply.ok();
+      if (cluster.life.promiseFounder(args[2] as string, args.slice(3)))
+        reply.simple(`OK ${Math.floor(server.wallMicros() / 1000)}`);
       else reply.error(errors.founderRefused);
     } else {
       reply.error(errorFor.wrongArity("raft.bootstrap"));

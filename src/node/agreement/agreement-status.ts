@@ -6,8 +6,7 @@ import type { ClusterMember } from "../cluster-member.ts";
 import type { NodeLife } from "../node-life.ts";
 import type { AgreementStatus } from "../status.ts";
 
-/** A clock before 2020 has not been set, and says nothing about the log's time. */
-const setClockMsMin = Date.UTC(2020, 0);
+import { setClockMsMin } from "./cluster-clock.ts";
 
 /** O(members). A node that has no cluster yet has no problems. */
 export function agreementOf(

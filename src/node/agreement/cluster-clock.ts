@@ -10,6 +10,8 @@ import { wrongTimeMs } from "../../base/problems.ts";
 
 /** By how much the log's time can be ahead of a majority of the clocks. */
 export const clockToleranceMs = 1000;
+/** A clock before 2020 has not been set, and says nothing about the log's time. */
+export const setClockMsMin: number = Date.UTC(2020, 0);
 
 /** What a member knows about the clocks of its cluster. */
 export interface ClockReadings {
@@ -33,6 +35,9 @@ export class ClusterClock implements Clock {
   /** While no other voter has reported, the time does not pass the log's. */
   #limitMs = Infinity;
 
+  /** Of the nodes that are to join the cluster that this node has bootstrapped. They count until it has a second voter. */
+  #expected: ClockReadings | null = null;
+
   constructor(machine: Clock) {
     this.machine = machine;
   }
@@ -52,8 +57,22 @@ export class ClusterClock implements Clock {
     return ownMs - this.#agreedMs(ownMs);
   }
 
+  /** This node is about to bootstrap a cluster for nodes with these clocks. */
+  expectVoters(offsetsMs: readonly number[]): void {
+    const readings = {
+      offsetsMs,
+      voterCount: offsetsMs.length + 1,
+      isVoter: true,
+      lastStampMs: setClockMsMin,
+    };
+    this.setReadings(readings);
+    this.#expected = readings;
+  }
+
   /** Null for a node that is no member. */
-  setReadings(readings: ClockReadings | null): void {
+  setReadings(given: ClockReadings | null): void {
+    if (given === null || given.voterCount > 1) this.#expected = null;
+    const readings = this.#expected ?? given;
     this.#lowMs = -Infinity;
     this.#highMs = this.#limitMs = Infinity;
     if (readings === null) return;

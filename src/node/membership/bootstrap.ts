@@ -48,7 +48,8 @@ export interface BootstrapOptions {
   readonly self: () => BootstrapState;
   /** Stores a promise, durably on return. */
   readonly storePromise: (founder: string) => void;
-  readonly found: () => void;
+  /** Gets the clocks of the nodes that have voted, as `ClockReadings.offsetsMs`. */
+  readonly found: (offsetsMs: readonly number[]) => void;
   readonly join: (addresses: readonly Address[]) => void;
 }
 
@@ -186,16 +187,19 @@ export class Bootstrap {
     const founder = this.#options.self().address;
     let open = addresses.length;
     let refused = false;
+    const offsetsMs: number[] = [];
     const settle = (): void => {
       if (this.#stopped || open > 0) return;
       if (refused) this.#wait("not all nodes gave this node their bootstrap vote");
       // It may have given way itself while it asked.
       else if (this.#options.self().promisedTo !== founder) this.#again();
-      else this.#options.found();
+      else this.#options.found(offsetsMs);
     };
     for (const address of addresses) {
       this.#call(address, ["RAFT.BOOTSTRAP", "PROMISE", founder, ...gaveWay], (value) => {
         if (value?.kind !== "simple") refused = true;
+        // From feature level 17 on, the time follows the OK.
+        else offsetsMs.push((Number(value.text.slice(3)) || Infinity) - this.#options.clock.monotonicMs());
         open--;
         settle();
       });

@@ -28,6 +28,7 @@ const simulations = sized<Readonly<Record<string, readonly string[]>>>({
   quick: {},
   long: {
     simulator: ["--seeds", "24"],
+    machines: ["--machines", "--seeds", "20"],
     shards: ["--shards", "--seeds", "10"],
     "cross-shard": ["--cross-shard", "--seeds", "30"],
   },

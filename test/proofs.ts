@@ -5,6 +5,7 @@ import { runStages } from "./stages.ts";
 
 const runs = {
   simulator: ["--seeds", "60"],
+  machines: ["--machines", "--seeds", "30"],
   shards: ["--shards", "--seeds", "30"],
   "cross-shard": ["--cross-shard", "--seeds", "30"],
 };

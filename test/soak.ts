@@ -17,6 +17,7 @@ const commands = {
   build: ["build.ts"],
   "random tests": ["test", "--parallel", "--timeout=60000", ...randomTests],
   simulator: [simulate, "--from", seed, "--seeds", "500"],
+  machines: [simulate, "--machines", "--from", seed, "--seeds", "300"],
   shards: [simulate, "--shards", "--from", seed, "--seeds", "300"],
   "planted bugs": [simulate, "--mutants"],
 };

@@ -54,6 +54,7 @@ export interface ClusterView {
   readonly elections: readonly Election[];
 }
 
+/** Asks all members of a cluster for their state, and judges it. */
 export class ClusterPoller {
   readonly #options: ClusterPollerOptions;
   /** The last answers, by address. */

@@ -163,6 +163,12 @@ class History {
     // An idle leader tries again at its next tick.
     world.run(500);
     world.runUntil("all nodes have applied that", () => world.isAtRest);
+    for (const { name, process } of world.running) {
+      // Clocks are still wrong.
+      const problems =
+        process?.node.raftStatus().agreement.problems.filter((each) => !/clock|time/.test(each)) ?? [];
+      assert(problems.length === 0, `${name} reports no problem, not ${problems.join()}`);
+    }
     workload.check();
     this.#pages?.check();
     this.#feed?.check();

@@ -44,10 +44,10 @@ const pauseMs = 100;
 export class AddressClaim {
   readonly #options: AddressClaimOptions;
   readonly #done: (error: StorageError | null) => void;
-  readonly #others: readonly Member[];
+
   readonly #timer: Timer | null;
   /** The members that have last said that this node's id is in use, and why. */
-  readonly #doubts = new Map<NodeId, string>();
+  readonly #doubts = new Map<Member, string>();
   #hasWaited = false;
   #isOver = false;
 
@@ -55,13 +55,17 @@ export class AddressClaim {
     const { address, clock, config, logger, recorded } = options;
     this.#options = options;
     this.#done = done;
-    this.#others = recorded.members.filter(({ id }) => id !== recorded.nodeId);
+
     logger.notice(
       `This node was at ${formatAddress(recorded.address)} and is now at ${formatAddress(address)}; checking that it does not still run there`,
     );
     this.#timer = recorded.isAlone ? null : clock.after(claimDelayMsOf(config), () => this.#waited());
     this.#askRecorded(true);
-    for (const member of this.#others) if (!isSameAddress(member, address)) this.#askMember(member);
+    // The other members may have moved too.
+    for (const member of recorded.members.filter(({ id }) => id !== recorded.nodeId))
+      for (const place of [member, ...config.get("join").filter((each) => !isSameAddress(each, member))])
+        if (!isSameAddress(place, address))
+          this.#askMember({ ...member, host: place.host, port: place.port });
   }
 
   cancel(): void {
@@ -71,7 +75,8 @@ export class AddressClaim {
 
   #waited(): void {
     this.#hasWaited = true;
-    for (const [id, reason] of this.#doubts) this.#options.logger.notice(`Waiting for node ${id}: ${reason}`);
+    for (const [{ id }, reason] of this.#doubts)
+      this.#options.logger.notice(`Waiting for node ${id}: ${reason}`);
     if (this.#doubts.size === 0) this.#end(null);
   }
 
@@ -101,10 +106,10 @@ export class AddressClaim {
       if (duplicate !== null) return this.#endAsCopy(runsAt(duplicate));
       if (answer === refusals.name)
         return this.#endAsCopy(`has another cluster-name than its member at ${formatAddress(member)}`);
-      if (answer.startsWith(refusals.inDoubt(""))) this.#doubts.set(member.id, answer);
-      else this.#doubts.delete(member.id);
+      if (answer.startsWith(refusals.inDoubt(""))) this.#doubts.set(member, answer);
+      else this.#doubts.delete(member);
       if (this.#hasWaited && this.#doubts.size === 0) this.#end(null);
-      else clock.after(pauseMs, () => this.#askMember(member));
+      else if (answer !== refusals.target) clock.after(pauseMs, () => this.#askMember(member));
     });
   }
 

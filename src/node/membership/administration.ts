@@ -23,12 +23,15 @@ import { LeadershipTransfer } from "./leadership-transfer.ts";
 import { PendingChanges } from "./pending-changes.ts";
 import type { AddResult } from "../../engine/ports/membership-port.ts";
 import { wrongTimeMs } from "../../base/problems.ts";
-import type { Replica } from "../replica/replica.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
 
 /** The member that is administered. */
 export interface AdministeredMember extends Onlooker {
   readonly raft: Raft;
-  readonly replica: ReplicaState & Pick<Replica, "stateMachine" | "time">;
+  readonly replica: ReplicaState & {
+    readonly stateMachine: { readonly keyspace: Pick<Keyspace, "shard"> };
+    readonly time: { nowMs(): number };
+  };
   /** Something was done to the core from outside: goes on from there. */
   settle(): void;
 }

@@ -35,6 +35,8 @@ export class ApplyGuard {
   /** Where the previous process died. */
   #found: FoundMarker;
   #lastApplied: CommandPosition;
+  /** The last entry that any process of this node has begun. */
+  #committed: NonNullable<FoundMarker["committed"]>;
   /** The first entry that the marker covers now; 0 for none. */
   #markedIndex: LogIndex = 0;
   #halt: NamedCommand | null = null;
@@ -46,6 +48,7 @@ export class ApplyGuard {
   constructor(options: ApplyGuardOptions) {
     this.#options = options;
     this.#found = options.applyMarker?.open(options.files.identity) ?? noMarker;
+    this.#committed = this.#found.committed ?? { index: 0, term: 0 };
     // Without a record, any command in the log may have been answered.
     this.#lastApplied = this.#found.lastApplied ?? { index: options.files.log.lastIndex + 1, position: 0 };
   }
@@ -128,7 +131,11 @@ export class ApplyGuard {
   }
 
   #write(index: LogIndex, position: number): void {
-    this.#options.applyMarker?.write({ index, position, lastApplied: this.#lastApplied });
+    const { applyMarker, stateMachine } = this.#options;
+    const begunIndex = stateMachine.appliedIndex + Number(stateMachine.isWithinEntry);
+    if (begunIndex > this.#committed.index)
+      this.#committed = { index: begunIndex, term: stateMachine.appliedTerm };
+    applyMarker?.write({ index, position, lastApplied: this.#lastApplied, committed: this.#committed });
   }
 
   /** False when the marker names a command that the log does not have, as after files were put back from a copy. */

@@ -9,16 +9,19 @@ import type { NodeFiles } from "../../storage/data-directory.ts";
 import { foundingMembership } from "../../storage/notes/identity.ts";
 import { raftTuningOf } from "../configured.ts";
 import type { LogRoom } from "./log-room.ts";
+import type { ApplyMarkerStore } from "../../storage/notes/apply-marker.ts";
 
 export interface RaftStart {
   readonly config: Config;
   readonly clock: Clock;
   readonly random: Random;
   readonly files: NodeFiles;
+  readonly applyMarker?: ApplyMarkerStore | undefined;
 }
 
 /** The core, as it goes on from what is on disk, where `room` is made sure of. */
-export function startRaft({ config, clock, random, files }: RaftStart, room: LogRoom): Raft {
+export function startRaft(start: RaftStart, room: LogRoom): Raft {
+  const { config, clock, random, files } = start;
   const { identity, log, hardState, snapshots } = files;
   const { nodeId } = identity;
   const { currentTerm, votedFor, promisedMs } = hardState;
@@ -37,11 +40,18 @@ export function startRaft({ config, clock, random, files }: RaftStart, room: Log
     hardState: { currentTerm, votedFor, promisedMs },
     memberships,
     // So the state is made ready while the others are being looked for.
-    committedIndex: Math.max(coveredIndex, hardState.securedIndex),
+    committedIndex: Math.max(coveredIndex, hardState.securedIndex, markedIndexOf(start)),
     appliedIndex: coveredIndex,
     newestSnapshot: () => snapshots.newestPoint,
     room: room.room,
     random,
     nowMs: clock.monotonicMs(),
   });
+}
+
+/** The last entry that the previous process knew to be committed, or 0. Without syncs, a power cut may have undone that. */
+function markedIndexOf({ applyMarker, config, files: { identity, log } }: RaftStart): number {
+  const { index = 0, term = 0 } = applyMarker?.open(identity).committed ?? {};
+  const isInLog = index >= log.firstIndex && index <= log.lastIndex && log.termAt(index) === term;
+  return isInLog && config.get("log-fsync") ? index : 0;
 }

@@ -10,19 +10,24 @@
 //       24     4  CRC-32 of the cluster id and the node id
 //       28     4  CRC-32 of the commit that the executable was built from
 //       32     4  CRC-32 of the boot id
-//       36     4  CRC-32 of all before
+//       36     4  CRC-32 of all before; a marker of 0.16 or earlier ends after it
+//       40     8  index of the last entry known to be committed, IEEE double
+//       48     8  its term, IEEE double
+//       56     4  CRC-32 of all before
 
 import { vlotCommit } from "../../base/version.ts";
-import type { CommandPosition, LogIndex } from "../../raft/types.ts";
+import type { CommandPosition, LogIndex, Term } from "../../raft/types.ts";
 import { type Disk, type DiskFile, failureOf } from "../disk/disk.ts";
 import type { Owner } from "../owner.ts";
 
 export const applyMarkerName = "apply-marker";
-const sizeBytes = 40;
+const sizeBytes = 60;
 const ownerOffset = 24;
 const buildOffset = 28;
 const bootOffset = 32;
 const crcOffset = 36;
+const commitOffset = 40;
+const lastCrcOffset = 56;
 
 export interface ApplyMarker {
   /** The entry that is being applied, or the first of several; 0 while none is. */
@@ -31,6 +36,8 @@ export interface ApplyMarker {
   readonly position: number;
   /** No process of this node has answered a command after this one. */
   readonly lastApplied: CommandPosition;
+  /** It stays true after a reboot. */
+  readonly committed?: { readonly index: LogIndex; readonly term: Term };
 }
 
 /** A marker as the next process finds it; `lastApplied` is null when it is not known. */
@@ -68,9 +75,19 @@ export class ApplyMarkerFile implements ApplyMarkerStore {
       const found = this.#disk.read(this.#path);
       const fits = found?.length === sizeBytes;
       this.#file ??= fits ? this.#disk.open(this.#path) : this.#disk.create(this.#path, sizeBytes);
-      if (fits) bytes.set(found);
+      if (fits || found?.length === commitOffset) bytes.set(found);
+      if (!fits) this.#file.write(bytes, 0);
     });
-    const isIntact = bytes.readUInt32LE(crcOffset) === this.#checksum();
+    const isIntact = bytes.readUInt32LE(crcOffset) === this.#checksum(crcOffset);
+    const known =
+      bytes.readUInt32LE(lastCrcOffset) === this.#checksum(lastCrcOffset)
+        ? {
+            committed: {
+              index: bytes.readDoubleLE(commitOffset),
+              term: bytes.readDoubleLE(commitOffset + 8),
+            },
+          }
+        : {};
     const isOwn = this.#replace(ownerOffset, Bun.hash.crc32(`${clusterId} ${nodeId}`));
     const isSameBuild = this.#replace(buildOffset, this.#buildCrc);
     const isSameBoot = this.#replace(bootOffset, this.#bootCrc);
@@ -79,17 +96,20 @@ export class ApplyMarkerFile implements ApplyMarkerStore {
       ? { index: bytes.readDoubleLE(8), position: bytes.readUInt32LE(20) }
       : null;
     // Another build may be able to apply the command.
-    if (!isSameBuild) return { ...noMarker, lastApplied };
-    return { index: bytes.readDoubleLE(0), position: bytes.readUInt32LE(16), lastApplied };
+    if (!isSameBuild) return { ...noMarker, lastApplied, ...known };
+    return { index: bytes.readDoubleLE(0), position: bytes.readUInt32LE(16), lastApplied, ...known };
   }
 
-  write({ index, position, lastApplied }: ApplyMarker): void {
+  write({ index, position, lastApplied, committed }: ApplyMarker): void {
     const bytes = this.#bytes;
     bytes.writeDoubleLE(index, 0);
     bytes.writeDoubleLE(lastApplied.index, 8);
     bytes.writeUInt32LE(position, 16);
     bytes.writeUInt32LE(lastApplied.position, 20);
-    bytes.writeUInt32LE(this.#checksum(), crcOffset);
+    bytes.writeUInt32LE(this.#checksum(crcOffset), crcOffset);
+    bytes.writeDoubleLE(committed?.index ?? 0, commitOffset);
+    bytes.writeDoubleLE(committed?.term ?? 0, commitOffset + 8);
+    bytes.writeUInt32LE(this.#checksum(lastCrcOffset), lastCrcOffset);
     if (failureOf(() => this.#file?.write(bytes, 0)) === null) return;
     // An outdated marker would pass for a current one.
     this.#file = null;
@@ -103,7 +123,7 @@ export class ApplyMarkerFile implements ApplyMarkerStore {
     return isSame;
   }
 
-  #checksum(): number {
-    return Bun.hash.crc32(this.#bytes.subarray(0, crcOffset));
+  #checksum(endOffset: number): number {
+    return Bun.hash.crc32(this.#bytes.subarray(0, endOffset));
   }
 }

@@ -85,7 +85,11 @@ export class MachineEvents {
   #startClones(originals, settings) {
     const { network } = this.#world;
     const names = originals.map(() => `copy${++this.#cloneCount}`);
-    const join = names.map((name) => `${name}:${virtualPort}`).join(",");
+    // Copies for another cluster are told only of each other.
+    const members = this.#world.machines.flatMap((_, at) => [`n${at + 1}`, `n${at + 1}b`]);
+    const join = [...names, ...("cluster-name" in settings ? [] : members)]
+      .map((name) => `${name}:${virtualPort}`)
+      .join(",");
     return originals.map((original, at) => {
       const clone = this.#world.newMachine({ name: names[at], settings: { init: "no", join, ...settings } });
       clone.putBack(original.disk);

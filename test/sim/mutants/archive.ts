@@ -7,7 +7,7 @@ export const archive = [
     edits: [
       {
         file: "node/archiving/log-uploader.ts",
-        find: "Math.min(stateMachine.appliedIndex, log.lastIndexWithin(first, objectBytesMax))",
+        find: "stateMachine.appliedIndex,\n      log.lastIndexWithin(first, objectBytesMax)",
         replace: "log.lastIndexWithin(first, objectBytesMax)",
       },
     ],
@@ -83,8 +83,8 @@ export const archive = [
     edits: [
       {
         file: "cli/archive/replay.ts",
-        find: "stampMs: entry.stampMs }, target)",
-        replace: "stampMs: this.#point.stampMs }, target)",
+        find: "last: entry.index, stampMs: entry.stampMs }",
+        replace: "last: entry.index, stampMs: this.#point.stampMs }",
       },
     ],
   },

@@ -5,6 +5,7 @@ import { archive } from "./archive.ts";
 import { counters } from "./counters.ts";
 import { crossShard } from "./cross-shard.ts";
 import { feeds } from "./feeds.ts";
+import { machines } from "./machines.ts";
 import { leases } from "./lease-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { moves } from "./moves.ts";
@@ -391,7 +392,7 @@ const application: readonly Mutant[] = [
     edits: [
       {
         file: "node/replica/applier.ts",
-        find: 'else if (entry.kind === "command") runner.runBody(index, untilMs);',
+        find: 'else if (entry.kind === "command" || stateMachine.isResetting) runner.runBody(index, untilMs);',
         replace:
           'else if (entry.kind === "command") {\n      runner.runBody(index, Infinity);\n      if (this.#replica.raft.appliedIndex === 0) runner.runBody(index, Infinity);\n    }',
       },
@@ -403,7 +404,7 @@ const application: readonly Mutant[] = [
     edits: [
       {
         file: "node/replica/applier.ts",
-        find: "stateMachine.beginEntry(entry, plan);",
+        find: "stateMachine.beginEntry(entry, plan, true);",
         replace:
           "stateMachine.beginEntry({ ...entry, stampMs: Math.max(this.#options.clock.wallMs(), stateMachine.keyspace.clockMs) }, plan);",
       },
@@ -415,7 +416,7 @@ const application: readonly Mutant[] = [
     edits: [
       {
         file: "node/replica/log-time.ts",
-        find: "if (wallMs >= lastStampMs) return wallMs;",
+        find: "if (wallMs >= lastMs) return wallMs;",
         replace: "if (wallMs >= 0) return wallMs;",
       },
       {
@@ -425,7 +426,7 @@ const application: readonly Mutant[] = [
       },
       {
         file: "storage/log/record-writer.ts",
-        find: '      assert(entry.stampMs >= stampMs, "stamps that never go back along the log");\n',
+        find: '      assert(followsInTime(entry, stampMs), "stamps that go back only at a reset");\n',
         replace: nothing,
       },
     ],
@@ -562,6 +563,7 @@ const snapshots: readonly Mutant[] = [
 ];
 
 export const mutants: readonly Mutant[] = [
+  ...machines,
   ...durability,
   ...consensus,
   ...slowDisks,

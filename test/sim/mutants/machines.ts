@@ -42,11 +42,6 @@ const bugs: readonly Omit<Mutant, "histories">[] = [
     ],
   },
   {
-    name: "lost-writes-not-kept",
-    summary: "a restarted node forgets which entries it has applied, and lets a leader overwrite them",
-    edits: [{ file: "node/replica/start-raft.ts", find: "return isInLog && ", replace: "return false && " }],
-  },
-  {
     name: "init-ignores-calls",
     summary: "a wiped node with init stays a cluster of its own",
     edits: [

@@ -29,7 +29,7 @@ export const vlotOptions = [
       type: "boolean",
       default: "no",
       when: "start",
-      help: "Bootstraps a new cluster with this node, unless its directory already belongs to a cluster. Set it on one node only.",
+      help: "Bootstraps a new cluster with this node, unless its directory already belongs to a cluster. Set it on one node only. If a cluster expects one of its members at this address, the node takes that place instead.",
     },
     {
       name: "join",
@@ -96,7 +96,7 @@ export const vlotOptions = [
       name: "cluster-name",
       type: "string",
       when: "start",
-      help: "Only nodes with the same cluster-name can bootstrap or join a cluster together. This keeps two clusters on one network apart.",
+      help: "Only nodes with the same cluster-name can bootstrap or join a cluster together, and every link between members checks it. This keeps two clusters on one network apart, also if one was made from copies of the disks of the other.",
     },
     {
       name: "cluster-announce-ip",

@@ -11,7 +11,7 @@ import { setClockMsMin } from "./cluster-clock.ts";
 /** O(members). A node that has no cluster yet has no problems. */
 export function agreementOf(
   life: Pick<NodeLife, "clock" | "lostPlace" | "lostWrites" | "state">,
-  member: Pick<ClusterMember, "members" | "progress" | "replica" | "reports"> | null,
+  member: Pick<ClusterMember, "members" | "progress" | "replica" | "reports" | "rules"> | null,
 ): AgreementStatus {
   const { clock, lostPlace, lostWrites, state } = life;
   const clockSkewMs = clock.skewMs;
@@ -27,7 +27,8 @@ export function agreementOf(
     "two-clusters": lostPlace.isSecondCluster,
     "other-history": member?.members.some(({ id }) => member.reports.history.contradicts(id)) === true,
     stalled: stalledMs > 0,
-    "time-ahead": timeAheadMs > wrongTimeMs,
+    // Below that level, nodes that are not ready would hold up the rolling upgrade that brings the remedy.
+    "time-ahead": timeAheadMs > wrongTimeMs && member?.rules.resetsTime === true,
     "wrong-clock": member !== null && (!isClockSet || Math.abs(clockSkewMs) > clockSkewMsMax),
   };
   return {

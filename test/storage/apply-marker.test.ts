@@ -3,7 +3,8 @@ import { ApplyMarkerFile, noMarker } from "../../src/storage/notes/apply-marker.
 import { MemoryDisk } from "./memory-disk.ts";
 
 const owner = { clusterId: "c".repeat(32), nodeId: 7 };
-const marker = { index: 2 ** 40 + 1, position: 3, lastApplied: { index: 2 ** 40, position: 5 } };
+const older = { index: 2 ** 40 + 1, position: 3, lastApplied: { index: 2 ** 40, position: 5 } };
+const marker = { ...older, committed: { index: 2 ** 40, term: 9 } };
 
 function diskWithMarker() {
   const disk = new MemoryDisk();
@@ -23,6 +24,7 @@ test("another build tries the command again, and another node finds nothing", ()
   expect(new ApplyMarkerFile(disk, "/data", "boot", "newer").open(owner)).toEqual({
     ...noMarker,
     lastApplied: marker.lastApplied,
+    committed: marker.committed,
   });
   expect(new ApplyMarkerFile(disk, "/data", "boot", "build").open({ ...owner, nodeId: 8 })).toEqual(noMarker);
 });
@@ -39,6 +41,14 @@ test("a marker with any byte changed counts as none", () => {
     file.write(Uint8Array.of(disk.read("/data/apply-marker")[offset] ^ 1), offset);
     expect(new ApplyMarkerFile(disk, "/data", "boot", "build").open(owner)).toEqual(noMarker);
   }
+});
+
+test("the shorter marker of 0.16 is found, also by a second start", () => {
+  const disk = diskWithMarker();
+  const bytes = disk.read("/data/apply-marker").slice(0, 40);
+  disk.create("/data/apply-marker", 40).write(bytes, 0);
+  for (let start = 0; start < 2; start++)
+    expect(new ApplyMarkerFile(disk, "/data", "boot", "build").open(owner)).toEqual(older);
 });
 
 test("a node works without a marker where none can be stored", () => {

@@ -18,6 +18,13 @@ test("a node is ready when it leads, or when there is somebody to send clients t
   expect(readiness(node("LOADING", null), "redirect")).toEqual({ isWell: false, text: "not ready: LOADING" });
 });
 
+test("a problem makes a node not ready, unless it can still serve", () => {
+  const problems = ["stalled", "time-ahead", "two-clusters", "wrong-clock"];
+  expect(
+    problems.map((problem) => readiness({ ...node(null, null), problems: [problem] }, "redirect").isWell),
+  ).toEqual([false, false, false, true]);
+});
+
 test("only the leader leads", () => {
   expect(leadership(node(null, null)).isWell).toBe(true);
   expect(leadership(node(null, "MOVED 0 10.0.0.1:6379")).isWell).toBe(false);

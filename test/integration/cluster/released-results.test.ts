@@ -37,8 +37,14 @@ const moduleOptions = callsOf(
 );
 
 for (const [level, commit] of [
-  ...sized({ quick: [], long: [[14, releasedCommits.level14]] }),
-  [15, releasedCommits.level15],
+  ...sized({
+    quick: [],
+    long: [
+      [14, releasedCommits.level14],
+      [15, releasedCommits.level15],
+    ],
+  }),
+  [16, releasedCommits.level16],
 ])
   describe.skipIf(!hasCommit(commit))(`against 0.${level} (SEED=${seed})`, () => {
     const changes = changedResults.filter(({ from }) => from.includes(level));

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { LogTime } from "../../../src/node/replica/log-time.ts";
+import { resetSetting } from "../../../src/keyspace/reset-record.ts";
 
 const hourMs = 3_600_000;
 const startMs = 1_700_000_000_000;
@@ -8,6 +9,7 @@ test("the log's time goes on while the wall clock is behind it, slowly, and is t
   let elapsedMs = 0;
   let wallOffsetMs = 0;
   let lastStampMs = 0;
+  const settings = new Map();
   const time = new LogTime(
     {
       wallMs: () => startMs + elapsedMs + wallOffsetMs,
@@ -15,7 +17,15 @@ test("the log's time goes on while the wall clock is behind it, slowly, and is t
       after: () => ({ cancel: () => undefined }),
       endOfTurn: () => undefined,
     },
-    () => lastStampMs,
+    {
+      log: {
+        get lastStampMs() {
+          return lastStampMs;
+        },
+        memberships: () => [],
+      },
+      stateMachine: { appliedIndex: 0, keyspace: { clockMs: 0, settings } },
+    },
   );
   const stampAfter = (ms: number): number => {
     elapsedMs += ms;
@@ -30,4 +40,9 @@ test("the log's time goes on while the wall clock is behind it, slowly, and is t
   expect([stampAfter(10), stampAfter(100)]).toEqual([5000, 5050]);
   expect(stampAfter(2 * hourMs) - (elapsedMs - hourMs)).toBe(0);
   expect(stampAfter(1000) - (elapsedMs - hourMs)).toBe(0);
+  // After a reset, time does not continue from where it was ahead.
+  settings.set(resetSetting, "1");
+  wallOffsetMs = -elapsedMs;
+  lastStampMs = startMs + 10;
+  expect(stampAfter(0)).toBe(10);
 });

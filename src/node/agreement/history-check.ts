@@ -51,6 +51,8 @@ interface Compared {
   agreedTerm: Term;
   agreedIndex: LogIndex;
   contradicts: boolean;
+  /** This node has entries of a later term in the place of its committed ones, and so could never vote for it. */
+  isOvertaken: boolean;
   commitIndex: LogIndex;
   /** It has stored the committed entries up to here. */
   securedIndex: LogIndex;
@@ -156,6 +158,7 @@ export class HistoryCheck {
     const { raft } = member;
     const commitIndex = this.committed.index;
     this.#terms.advance(commitIndex);
+    this.#checkOvertaken(from, question);
     const acknowledgedIndex = Math.max(this.#of(from).securedIndex, raft.matchIndexOf(from));
     const needsTerms = question.wantsConfirmation || question.index < files.log.firstIndex - 1;
     return {
@@ -183,7 +186,7 @@ export class HistoryCheck {
     this.#setContradicts(from, !isShared && askedIndex <= commitIndex);
     if (!isShared) return this.#diverges(from, report);
     other.commitIndex = commitIndex;
-    this.#neededIndex = Math.max(this.#neededIndex, commitIndex);
+    if (!other.isOvertaken) this.#neededIndex = Math.max(this.#neededIndex, commitIndex);
     if (report.terms.length > 0) this.#terms.offer(report.terms);
     if (this.#awaitsReplacement(from, report)) return standing === "leader" ? "confirm" : null;
     other.agreedTerm = report.currentTerm;
@@ -194,10 +197,28 @@ export class HistoryCheck {
   #of(id: NodeId): Compared {
     let other = this.#others.get(id);
     if (other === undefined) {
-      other = { agreedTerm: 0, agreedIndex: 0, contradicts: false, commitIndex: 0, securedIndex: 0 };
+      other = {
+        agreedTerm: 0,
+        agreedIndex: 0,
+        contradicts: false,
+        isOvertaken: false,
+        commitIndex: 0,
+        securedIndex: 0,
+      };
       this.#others.set(id, other);
     }
     return other;
+  }
+
+  /** Waiting for the entries of an overtaken member would prevent every election. */
+  #checkOvertaken(id: NodeId, { index, term }: ReportQuestion): void {
+    const { log } = this.#options.files;
+    const other = this.#of(id);
+    const wasOvertaken = other.isOvertaken;
+    other.isOvertaken = index >= log.firstIndex - 1 && log.termAt(Math.min(index, log.lastIndex)) > term;
+    if (wasOvertaken || !other.isOvertaken) return;
+    const commits = [...this.#others.values()].map((each) => (each.isOvertaken ? 0 : each.commitIndex));
+    this.#neededIndex = Math.min(this.#neededIndex, Math.max(...commits));
   }
 
   #nearest({ index, term }: ReportQuestion): Pick<Report, "nearestCrc" | "nearestIndex" | "nearestTerm"> {

@@ -160,13 +160,20 @@ export class VirtualClock implements Clock {
   after(delayMs: number, callback: () => void): Timer {
     const dueMs = this.monotonicMs() + Math.max(0, delayMs);
     let timer = this.#at(dueMs, fire);
+    let isCancelled = false;
     const clock = this;
     function fire(): void {
       // Never early, though the clock may have become slower meanwhile.
       if (clock.#clocks.monotonicAt(clock.#time.nowMs) < dueMs - toleranceMs) timer = clock.#at(dueMs, fire);
-      else clock.#process.run(callback);
+      // A process that is paused runs it later, and may cancel it before.
+      else clock.#process.run(() => isCancelled || callback());
     }
-    return { cancel: () => timer.cancel() };
+    return {
+      cancel: () => {
+        isCancelled = true;
+        timer.cancel();
+      },
+    };
   }
 
   endOfTurn(callback: () => void): void {

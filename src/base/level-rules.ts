@@ -205,6 +205,8 @@ export const ruleLevels = {
   comparesMembers: 17,
   /** RAFT.RESET_TIME: a membership entry may have an earlier stamp than its predecessor. */
   resetsTime: 17,
+  /** The log can declare keys lost whose values no member can read, and a node with corrupt values asks another member for its state. */
+  losesKeys: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -5,7 +5,7 @@
 
 import { assert } from "../base/assert.ts";
 import type {
-  CommandPosition,
+  SkipDecision,
   LogIndex,
   Member,
   Membership,
@@ -43,7 +43,7 @@ export type MembershipChange =
 import type { TimeReset } from "./types.ts"; `level` asks for, which is above the present one. */
   | { readonly kind: "raise-level"; readonly level: number }
   /** The members stay as they are; the entry carries the skip of a command. */
-  | { readonly kind: "skip"; readonly command: CommandPosition };
+  | { readonly kind: "skip"; readonly command: SkipDecision };
 
 /**
  * Why a change makes no sense: the id is or was a member; it is none; it votes already; it is the last voter but not

@@ -55,7 +55,19 @@ export interface Membership {
   /** In the one entry by which an operator sets the time back to its stamp. */
   readonly timeReset?: TimeReset;
   /** In the one entry by which an operator skips a command (node/replica/skipped-commands.ts). It means nothing to the core. */
-  readonly skip?: CommandPosition;
+  readonly skip?: SkipDecision;
+}
+
+/** With `loss`, no command is skipped and the position is 0. */
+export interface SkipDecision extends CommandPosition {
+  readonly loss?: Loss;
+}
+
+/** Keys that are lost from the start of an entry on. From feature level 17 on. */
+export interface Loss {
+  readonly keys: readonly { readonly dbIndex: number; readonly key: string }[];
+  /** No command after this one had been answered. */
+  readonly answered: CommandPosition;
 }
 
 /** Its entry is the only kind whose stamp may be earlier than the one before. From feature level 17 on. */

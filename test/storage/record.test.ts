@@ -181,6 +181,13 @@ describe("durability mark", () => {
 });
 
 describe("decodeMembership()", () => {
+  test("gives back a loss, with long and binary names", () => {
+    const keys = ["", "\xff\0".repeat(100_000)].map((key, dbIndex) => ({ dbIndex, key }));
+    const loss = { keys, answered: { index: 2 ** 40 + 1, position: 3 } };
+    const membership = { ...someMembership, level: 17, skip: { index: 2 ** 40, position: 0, loss } };
+    expect(decodeMembership(encodeMembership(membership))).toEqual(membership);
+  });
+
   test("gives back what encodeMembership() took, however large", () => {
     expect(decodeMembership(encodeMembership(someMembership))).toEqual(someMembership);
     const usedIds = Array.from({ length: 70_000 }, (_, i) => i * 3 + 1);

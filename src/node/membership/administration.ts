@@ -11,7 +11,7 @@ import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { MembershipChange } from "../../raft/membership.ts";
 import type { CampaignRefusal, Raft } from "../../raft/raft.ts";
-import type { CommandPosition, LogIndex, Member, Newcomer, NodeId } from "../../raft/types.ts";
+import type { SkipDecision, LogIndex, Member, Newcomer, NodeId } from "../../raft/types.ts";
 import { levelOf, nodeIdMax, noNode } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Log } from "../../storage/log/log.ts";
@@ -190,7 +190,7 @@ export class Administration {
   }
 
   /** Appends the skip of a command; the caller has made sure that no member has applied it. */
-  skipCommand(command: CommandPosition, done: Done): void {
+  skipCommand(command: SkipDecision, done: Done): void {
     this.#change({ kind: "skip", command }, done);
   }
 

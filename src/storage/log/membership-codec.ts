@@ -1,7 +1,8 @@
 // The body of a `membership` record: msgpackr of `[[[id, host, port, voting], …], [used id, …], feature level]`. Arrays
 // rather than objects, so that the bytes depend on nothing but the membership. Level 1 is left out: the builds that know no
 // other do not know the third element either. An entry that skips a command, from level 9 on, has a fourth:
-// `[high half of the index, low half, position]`. A non-voting replica, from level 13 on, has `true` as its fifth element.
+// `[high half of the index, low half, position]`. For a loss, from level 17 on, that continues with the last answered command in the same
+// form, and `[[database, part of the name, …], …]`. A non-voting replica, from level 13 on, has `true` as its fifth element.
 // An entry that resets the time, from level 17 on, has the old time as text and a flag after the level instead.
 //
 // The bytes may come from a peer, and msgpackr's decoder understands far more than this (extensions, typed arrays,
@@ -15,11 +16,16 @@ import {
   hostLengthMax,
   isNodeId,
   levelOf,
+  type Loss,
   type Member,
+  type SkipDecision,
   type Membership,
   type TimeReset,
 } from "../../raft/types.ts";
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+
+/** `isPlain` accepts strings of up to 64 kB, and a char of a name may take two bytes. */
+const nameParts = /[^]{1,16384}/g;
 
 const packr = new Packr({ useRecords: false });
 const unpackr = new Unpackr({ useRecords: false });
@@ -34,7 +40,9 @@ export function encodeMembership(membership: Membership): Uint8Array {
   if (timeReset !== undefined)
     return packr.pack([members, membership.usedIds, level, String(timeReset.fromMs), timeReset.keepsTtls]);
   if (skip !== undefined) {
-    const skipped = [Math.floor(skip.index / 2 ** 32), skip.index % 2 ** 32, skip.position];
+    const { loss } = skip;
+    const keys = loss?.keys.map(({ dbIndex, key }) => [dbIndex, ...(key.match(nameParts) ?? [])]);
+    const skipped = [...numbersOf(skip), ...(loss === undefined ? [] : [numbersOf(loss.answered), keys])];
     return packr.pack([members, membership.usedIds, level, skipped]);
   }
   return packr.pack(level === 1 ? [members, membership.usedIds] : [members, membership.usedIds, level]);
@@ -60,7 +68,25 @@ export function decodeMembership(body: Uint8Array): Membership | null {
   return skip === null ? null : { members, usedIds: rawIds, level, skip };
 }
 
-function skipOf(raw: unknown): CommandPosition | null {
+function numbersOf({ index, position }: CommandPosition): number[] {
+  return [Math.floor(index / 2 ** 32), index % 2 ** 32, position];
+}
+
+function skipOf(raw: unknown): SkipDecision | null {
+  if (!Array.isArray(raw) || raw.length !== 5) return positionOf(raw);
+  const [command, answered] = [positionOf(raw.slice(0, 3)), positionOf(raw[3])];
+  const keys = Array.isArray(raw[4]) ? raw[4].map(keyOf) : [null];
+  if (command === null || answered === null || !keys.every((key) => key !== null)) return null;
+  return { ...command, loss: { keys, answered } };
+}
+
+function keyOf(raw: unknown): Loss["keys"][number] | null {
+  const [dbIndex, ...parts]: unknown[] = Array.isArray(raw) ? raw : [];
+  if (typeof dbIndex !== "number" || !parts.every((part) => typeof part === "string")) return null;
+  return { dbIndex, key: parts.join("") };
+}
+
+function positionOf(raw: unknown): CommandPosition | null {
   if (!Array.isArray(raw) || raw.length !== 3) return null;
   const [high, low, position]: unknown[] = raw;
   if (typeof high !== "number" || typeof low !== "number" || typeof position !== "number") return null;

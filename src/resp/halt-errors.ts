@@ -3,6 +3,12 @@
 export const haltErrors = {
   halted: (index: number, position: number): string =>
     `CLUSTERDOWN The node has halted at log index ${index}, position ${position}, ${position === 0 ? "because its snapshot has a value that cannot be decoded" : "a command that crashed it twice"}: see vlot doctor`,
+  haltedAtCorruption: (index: number): string =>
+    `CLUSTERDOWN The node has halted at log index ${index}, which needs a corrupt value: see vlot doctor`,
+  metCorruptValue: (problem: string): string =>
+    `TIMEOUT the outcome of the command is unknown, because ${problem}`,
+  noCommandToSkip:
+    "ERR the corrupt value is needed before any command of that entry: raise max-feature-level to 17, and the cluster continues by itself",
   skipped: "ERR the command was skipped by an operator",
   notHalted:
     "ERR the leader has not halted, so there is nothing to skip: halted followers take its state by themselves",

@@ -211,6 +211,19 @@ export class ReplyBuffer implements Reply {
     this.#endLine();
   }
 
+  /** Nothing may have been sent since `sizeBytes` was read. */
+  truncate(sizeBytes: number): void {
+    const openBytes = Math.min(this.#to - this.#from, Math.max(0, this.sizeBytes - sizeBytes));
+    this.#to -= openBytes;
+    while (this.#queuedBytes > sizeBytes) {
+      const last = this.#queue.pop()!;
+      const keptBytes = last.length - (this.#queuedBytes - sizeBytes);
+      this.#queuedBytes -= last.length - Math.max(0, keptBytes);
+      if (keptBytes > 0)
+        this.#queue.push(typeof last === "string" ? last.slice(0, keptBytes) : last.subarray(0, keptBytes));
+    }
+  }
+
   /** Appends a reply that is encoded already. 64 kB or more are not copied: then `bytes` must not change until sent. */
   appendRaw(bytes: Uint8Array): void {
     if (bytes.length >= chunkBytes) {

@@ -12,6 +12,9 @@ export interface Reply {
   /** Errors written so far, those within arrays too, and the text of the last. */
   readonly errorCount: number;
   readonly lastError: string;
+  /** For a reply that is kept as bytes: how many have not been sent, and how to drop all after the first `sizeBytes`. */
+  readonly sizeBytes?: number;
+  truncate?(sizeBytes: number): void;
   /** `+OK` */
   ok(): void;
   /** A simple string; `text` holds no CR or LF. */

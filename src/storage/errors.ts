@@ -37,6 +37,8 @@ export type StorageErrorCode =
   | "SNAPSHOT_DAMAGED"
   /** A snapshot has correct checksums, and the value of one of its keys cannot be decoded. */
   | "VALUE_UNDECODABLE"
+  /** Values in the tier cannot be read back. The other keys are intact. */
+  | "VALUES_CORRUPT"
   /** The note of a truncation contradicts what is known to be committed. */
   | "TRUNCATION_OUTDATED"
   /** A file of another cluster or another node. */
@@ -85,6 +87,7 @@ const damageCodes: readonly StorageErrorCode[] = [
   "SEGMENT_SIZE_WRONG",
   "SNAPSHOT_DAMAGED",
   "VALUE_UNDECODABLE",
+  "VALUES_CORRUPT",
   "TRUNCATION_OUTDATED",
   "STATE_DIVERGED",
 ];
@@ -102,10 +105,10 @@ const foreignCodes: readonly StorageErrorCode[] = [
   "NEWER_FORMAT",
 ];
 
-/** For values and files of a checkpoint. */
+/** For the files of a checkpoint. */
 export const checkpointAdvice =
-  "A member of a cluster gets the data from the others when it is restarted after finding this itself, unless repair is off. " +
-  "On a single node, put a missing file back; or start it, delete or overwrite the keys, and run BGSAVE; or restore a backup.";
+  "A member of a cluster gets the data from a majority of the others, unless repair is off. Otherwise put the file back, or restore a backup. " +
+  "If a segment is lost for good, create an empty file in its place: the node then starts, and only the keys in that file are corrupt.";
 
 /** The way out that every damage shares; the other members still hold what this node lost. */
 export const rejoinAdvice =

@@ -280,3 +280,24 @@ test.each([0, 10, 1000, 20_000])("a buffer takes over another of %i elements in 
     });
   expect(between((reply) => reply.appendBuffer(other)) === between(write)).toBe(true);
 });
+
+test(`truncate keeps exactly the earlier bytes (SEED=${seed})`, () => {
+  const random = new SeededRandom(seed);
+  const texts = (): string[] =>
+    Array.from({ length: random.below(6) }, (_, at) =>
+      String(at).repeat([3, 20_000, 200_000][random.below(3)]!),
+    );
+  for (let round = 0; round < 100; round++) {
+    const [before, dropped, after] = [texts(), texts(), texts()];
+    const found = encoded((reply) => {
+      for (const text of before) reply.bulk(text);
+      const { sizeBytes } = reply;
+      for (const text of dropped) reply.bulk(text);
+      reply.truncate(sizeBytes);
+      for (const text of after) reply.bulk(text);
+    });
+    expect(found === [...before, ...after].map((text) => `$${text.length}\r\n${text}\r\n`).join("")).toBe(
+      true,
+    );
+  }
+});

@@ -20,8 +20,9 @@ export type KeyChange =
  * - `migration`: an incoming slot migration stages keys
  * - `accept`: its keys become this shard's
  * - `cleanup`: the keys of an abandoned migration are removed
+ * - `loss`: a key gets a lost value (records/cold-records.ts)
  */
-export type ChangeOrigin = "command" | "transaction" | "migration" | "accept" | "cleanup";
+export type ChangeOrigin = "command" | "transaction" | "migration" | "accept" | "cleanup" | "loss";
 
 /** One change. The object is reused, so a subscriber copies what it keeps. */
 export class ChangeEvent {

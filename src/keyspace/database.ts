@@ -22,10 +22,11 @@ import type { ChangeDetails, Timeline } from "./timeline.ts";
 import type { StoredString } from "../values/string/string-value.ts";
 import { type NewValue, valueType } from "../values/value.ts";
 import type { Forkable } from "../values/pages/forkable.ts";
-import type { ColdValue } from "./records/cold-records.ts";
+import { type ColdValue, isLost, lostValue } from "./records/cold-records.ts";
 import type { Tier } from "./tier/tier.ts";
 import type { TieredKeys } from "./tier/tiered-keys.ts";
 import type { LabelIndex } from "./table/label-index.ts";
+import { formOfType } from "../values/table.ts";
 
 /** Smaller databases are in the processor's cache anyway. */
 const lookAheadSizeMin = 5000;
@@ -337,7 +338,7 @@ export class Database {
     if (tiered === null || tiered.coldCount + tiered.tier.pages.coldCount === 0) return null;
     const row = table.rowOf(key);
     const object = records.seenObjectOf(row);
-    if (object === null) return records.cold.of(row);
+    if (object === null) return records.cold.lostRows.has(row) ? null : records.cold.of(row);
     return object.pagedBytes > 0 && tiered.tier.pages.coldCount > 0 ? object : null;
   }
 
@@ -346,6 +347,40 @@ export class Database {
     const { records, table } = this.#keys;
     const row = table.rowOf(key);
     if (records.cold.of(row) !== null) records.cold.loaded(row);
+  }
+
+  /** The stored keys whose values are lost, oldest first. */
+  get lostEntries(): KeyEntry[] {
+    const entries = Array.from(this.#keys.records.cold.lostRows, (row) => this.#keys.entryOf(row));
+    return entries.sort((a, b) => a.sequence - b.sequence);
+  }
+
+  get lostCount(): number {
+    return this.#keys.records.cold.lostRows.size;
+  }
+
+  /** See `KeyRecords.lastUsedRow`. */
+  get lastUsedKey(): string | null {
+    const { records } = this.#keys;
+    return records.lastUsedRow === 0 ? null : records.nameOf(records.lastUsedRow);
+  }
+
+  /** Gives the key a lost value of its type, without reading anything. A missing key is created as a string. */
+  lose(key: string, keepsExpiry: boolean): void {
+    const timeline = this.#timeline;
+    timeline.mayHaveLostKeys = true;
+    timeline.changes.withOrigin("loss", () => {
+      const entry = this.peek(key) ?? this.set(key, 0, "");
+      const lost = lostValue(formOfType(entry.type));
+      if (this.#isReadLater) this.#keep(entry);
+      this.release(entry);
+      if (!keepsExpiry) this.#dropDeadline(entry);
+      this.#keys.labels.remove(entry.row);
+      this.#keys.records.setCold(entry.row, lost);
+      this.#keys.labels.add(entry.row);
+      entry.rawEncoded = false;
+      this.changed(entry, "");
+    });
   }
 
   /** Has the keys freed in the background. They are not used afterwards. */
@@ -395,6 +430,7 @@ export class Database {
       keys.place(row, key, value, true);
       keys.records.packText(row);
     } else keys.placeCold(row, key, cold);
+    this.#timeline.mayHaveLostKeys ||= isLost(cold);
     if (stored.rawEncoded) keys.records.setRaw(row, true);
     if (expireAtMs !== 0) keys.deadlines.push(row, expireAtMs);
     if (typeof value === "object") keys.hashExpiries.update(new KeyEntry(keys, row, key));

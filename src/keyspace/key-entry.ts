@@ -159,7 +159,7 @@ export class KeyEntry implements WrittenKey {
   }
 
   get encoded(): EncodedValue | null {
-    return this.store.tiered?.encodedOf(this.row) ?? null;
+    return this.isLost ? null : (this.store.tiered?.encodedOf(this.row) ?? null);
   }
 
   get textBuffer(): StringBuffer | null {
@@ -179,10 +179,17 @@ export class KeyEntry implements WrittenKey {
     return this.cold !== null;
   }
 
+  /** See cold-records.ts. */
+  get isLost(): boolean {
+    return this.store.records.cold.lostRows.has(this.row);
+  }
+
   /** Gives this key the value of `other`, which is cold, without reading it. Announces nothing. */
   shareColdValue(other: KeyEntry): void {
     const { records, tiered } = other.store;
-    tiered!.tier.keysOf(this.store).share(this.row, records.cold.of(other.row)!);
+    const cold = records.cold.of(other.row)!;
+    if (!other.isLost) tiered!.tier.keysOf(this.store).addUser(cold);
+    this.store.records.setCold(this.row, cold);
   }
 
   /** See `KeyRecords.packText`: for a command that has just stored the value, and is charged for its length. */

@@ -55,6 +55,12 @@ export function setTierOfNewKeyspaces(make: ((keyspace: Keyspace) => Tier) | nul
   newTier = make;
 }
 
+/** A key, whether or not it exists. */
+export interface DatabaseKey {
+  readonly dbIndex: number;
+  readonly key: string;
+}
+
 /** One node's replicated state; see the file's header. */
 export class Keyspace {
   readonly databases: readonly Database[];
@@ -197,6 +203,31 @@ export class Keyspace {
   /** False if no command can need the tier's files. */
   get hasColdValues(): boolean {
     return this.tier !== null && this.tier.store.count > 0;
+  }
+
+  /** Replicated: some stored key has a lost value (records/cold-records.ts). */
+  get hasLostKeys(): boolean {
+    return this.#timeline.mayHaveLostKeys && this.lostCount > 0;
+  }
+
+  get lostCount(): number {
+    return this.databases.reduce((sum, { lostCount }) => sum + lostCount, 0);
+  }
+
+  /** False if none has had one in this process. */
+  get mayHaveLostKeys(): boolean {
+    return this.#timeline.mayHaveLostKeys;
+  }
+
+  get lostKeys(): DatabaseKey[] {
+    return this.databases.flatMap(({ index, lostEntries }) =>
+      lostEntries.map(({ key }) => ({ dbIndex: index, key })),
+    );
+  }
+
+  /** Leaves out so many revisions. */
+  skipRevisions(count: number): void {
+    this.#timeline.revision += count;
   }
 
   /** No database from this number on has ever had a key. */
@@ -410,7 +441,9 @@ export class Keyspace {
 
   /** Swaps the contents of two databases at once, for all clients. O(1). */
   swap(a: number, b: number): void {
-    if (a !== b) this.db(a).swapWith(this.db(b));
+    if (a === b) return;
+    this.db(a).swapWith(this.db(b));
+    this.savepoint?.onRollback(() => this.db(a).swapWith(this.db(b)));
   }
 
   /** The size of the old values that forks of the databases keep, without their pages. */

@@ -65,6 +65,8 @@ export class Timeline {
   frequency: AccessFrequency | null = null;
   /** Of the incoming stepwise slot migrations, by their ids. */
   readonly stagings = new Map<string, Staging>();
+  /** False if no key has ever had a lost value in this process, so that commands need not look for one. */
+  mayHaveLostKeys = false;
   /** Null unless the running command may be rolled back. */
   savepoint: Savepoint | null = null;
   /** Empty; for the next savepoint. */

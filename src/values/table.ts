@@ -10,7 +10,7 @@ import { listType } from "./list/record.ts";
 import { setType } from "./set/record.ts";
 import { sortedSetType } from "./sorted-set/record.ts";
 import { streamType } from "./stream/record.ts";
-import { stringType } from "./string/record.ts";
+import { stringForms, stringType } from "./string/record.ts";
 import { suggestionsType } from "./suggestions/record.ts";
 import { tDigestType } from "./t-digest/record.ts";
 import { topKType } from "./top-k/record.ts";
@@ -71,6 +71,11 @@ const typesByForm: ReadonlyMap<number, ValueType> = new Map(
 /** The type of a value that has this form in a snapshot. */
 export function typeOfForm(form: number): ValueType {
   return typesByForm.get(form) ?? "string";
+}
+
+/** One of the forms of the type, always the same. */
+export function formOfType(type: ValueType): number {
+  return Number(Object.keys(valueTypes[type].snapshot.readers)[0] ?? stringForms.text);
 }
 
 /** The record of the type of `value`. */

@@ -1,6 +1,9 @@
 // What the record of a key holds in place of a value that is in the tier: where that is, and what can be asked without reading it.
 //
 //   0 number in the store: 4   4 data bytes: 4   8 overhead bytes: 4   12 stamp: 4   16 form, plus 1 if it has pages: 1
+//
+// A *lost* value is a cold one with the number 0: no member had its bytes when an entry needed them. It is replicated state, needs no tier,
+// and has a type but no size.
 
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import type { Forkable } from "../../values/pages/forkable.ts";
@@ -8,6 +11,7 @@ import type { Value } from "../../values/value.ts";
 import { type Blocks, placeBits, placeMask } from "./blocks.ts";
 import type { KeyRows } from "./key-rows.ts";
 import { coldKind, headBytes, kindMask, nameLengthOf } from "./record-layout.ts";
+import { CorruptValueError } from "../../base/corrupt-value.ts";
 
 const coldValueBytes = 17;
 
@@ -23,6 +27,16 @@ export interface ColdValue {
   readonly stamp: number;
   /** As in a snapshot. */
   readonly form: number;
+}
+
+/** A lost value of the type that has this form. */
+export function lostValue(form: number): ColdValue {
+  return { stored: 0, hasPages: false, dataBytes: 0, overheadBytes: 0, stamp: 0, form };
+}
+
+/** Whether `lostValue` has made it. */
+export function isLost(cold: ColdValue | null | undefined): boolean {
+  return cold?.stored === 0;
 }
 
 /** What the records of a database ask of the tier. */
@@ -47,10 +61,14 @@ export class ColdRecords {
   /** The sums of all cold values. */
   dataBytes = 0;
   overheadBytes = 0;
+  /** The rows with a lost value. */
+  readonly lostRows = new Set<number>();
+  readonly #nameOf: (row: number) => string;
   readonly #rows: KeyRows;
   readonly #blocks: Blocks;
 
-  constructor(rows: KeyRows, blocks: Blocks) {
+  constructor(rows: KeyRows, blocks: Blocks, nameOf: (row: number) => string) {
+    this.#nameOf = nameOf;
     this.#rows = rows;
     this.#blocks = blocks;
   }
@@ -65,9 +83,15 @@ export class ColdRecords {
     return (this.#headOf(record) & kindMask) === coldKind ? this.#read(record) : null;
   }
 
+  /** The tier that has the cold value of `row`. Throws CorruptValueError if that is lost. */
+  valuesFor(row: number): ColdValues {
+    if (this.lostRows.has(row)) throw new CorruptValueError(0).of(this.#nameOf(row));
+    return this.values!;
+  }
+
   /** Puts the value back into its record, and returns `row`. */
   loaded(row: number): number {
-    this.values!.load(row);
+    this.valuesFor(row).load(row);
     return row;
   }
 
@@ -92,16 +116,18 @@ export class ColdRecords {
     bytes[at + 16] = cold.form + Number(cold.hasPages);
     this.dataBytes += cold.dataBytes;
     this.overheadBytes += cold.overheadBytes;
+    if (isLost(cold)) this.lostRows.add(row);
     this.#rows.setRecord(row, record);
     return record;
   }
 
   /** The record is about to be freed. */
-  drop(record: number): void {
+  drop(row: number, record: number): void {
     const cold = this.#read(record);
     this.dataBytes -= cold.dataBytes;
     this.overheadBytes -= cold.overheadBytes;
-    this.values!.dropped(cold);
+    if (isLost(cold)) this.lostRows.delete(row);
+    else this.values!.dropped(cold);
   }
 
   #read(record: number): ColdValue {

@@ -68,7 +68,9 @@ export type ObjectValue = Exclude<Value, string | number>;
 export class KeyRecords implements CollectionStore {
   readonly rows = new KeyRows();
   readonly #blocks = new Blocks();
-  readonly cold = new ColdRecords(this.rows, this.#blocks);
+  readonly cold = new ColdRecords(this.rows, this.#blocks, (row) => this.nameOf(row));
+  /** The row whose object was asked for last; 0 if it is gone. An error of one of its pages does not know the key. */
+  lastUsedRow = 0;
   readonly #values: ValueObjects;
   readonly #objects: Objects<Value>;
   readonly #packedTexts = new PackedTexts();
@@ -195,6 +197,7 @@ export class KeyRecords implements CollectionStore {
     const record = this.rows.recordOf(row);
     const head = this.#headOf(record);
     const bytes = this.#bytesInRecord(row, head);
+    if (this.lastUsedRow === row) this.lastUsedRow = 0;
     this.#recordBytes -= bytes;
     this.#keyBytes -= bytes - valueBytesIn(head);
     this.#dropValue(row, record, head & kindMask);
@@ -225,7 +228,7 @@ export class KeyRecords implements CollectionStore {
   valueOf(row: number): Value {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
-    if (kind === objectKind) return this.#objects.use(this.#objectPlaceOf(record));
+    if (kind === objectKind) return this.#objects.use(this.#objectPlaceOf(this.#used(row, record)));
     if (kind === textKind) return textIn(this.#blocks, record);
     if (kind === integerKind)
       return this.#blocks.doubles[record >>> placeBits]![((record & placeMask) << 1) + 1]!;
@@ -239,9 +242,9 @@ export class KeyRecords implements CollectionStore {
   seenValueOf(row: number): Value {
     const record = this.rows.recordOf(row);
     const kind = this.#headOf(record) & kindMask;
-    if (kind === objectKind) return this.#objects.get(this.#objectPlaceOf(record));
+    if (kind === objectKind) return this.#objects.get(this.#objectPlaceOf(this.#used(row, record)));
     if (kind === longTextKind) return this.#packedTexts.textOf(this.#objectPlaceOf(record));
-    if (kind === coldKind) return this.cold.values!.copyOf(row);
+    if (kind === coldKind) return this.cold.valuesFor(row).copyOf(row);
     if (!isPackedKind(kind)) return this.valueOf(row);
     return this.#open.slotOfRow(this, row)?.value ?? copyOfPacked(this.#blocks, record, kind);
   }
@@ -259,7 +262,7 @@ export class KeyRecords implements CollectionStore {
     const kind = this.#headOf(record) & kindMask;
     if (isPackedKind(kind)) return this.#opened(row, record, kind);
     if (kind === coldKind && !this.isText(row)) return this.objectOf(this.cold.loaded(row));
-    return kind === objectKind ? this.#objectAt(record) : null;
+    return kind === objectKind ? this.#objectAt(this.#used(row, record)) : null;
   }
 
   /** The value if it is stored as an object, not to be changed; null for any other, and for a packed collection. */
@@ -321,7 +324,7 @@ export class KeyRecords implements CollectionStore {
     const record = this.rows.recordOf(row);
     const head = this.#headOf(record);
     if ((head & kindMask) === longTextKind) return this.#packedTexts.lengthOf(this.#objectPlaceOf(record));
-    if ((head & kindMask) === coldKind) return this.cold.of(row)!.dataBytes;
+    if ((head & kindMask) === coldKind && !this.cold.lostRows.has(row)) return this.cold.of(row)!.dataBytes;
     return (head & kindMask) === textKind ? head >>> textShift : lengthOf(this.valueOf(row) as StringValue);
   }
 
@@ -447,6 +450,8 @@ export class KeyRecords implements CollectionStore {
   rowMoved(from: number, to: number): void {
     const record = this.rows.recordOf(to);
     this.#blocks.words[record >>> placeBits]![(record & placeMask) << 2] = to;
+    if (this.cold.lostRows.delete(from)) this.cold.lostRows.add(to);
+    if (this.lastUsedRow === from) this.lastUsedRow = to;
     const longName = this.#longNames.get(from);
     if (longName !== undefined) {
       this.#longNames.delete(from);
@@ -524,11 +529,11 @@ export class KeyRecords implements CollectionStore {
     if (isPackedKind(kind)) this.#open.slotOfRow(this, row)?.detach();
     else if (kind === objectKind) this.#values.drop(this.#objectPlaceOf(record));
     else if (kind === longTextKind) this.#packedTexts.delete(this.#objectPlaceOf(record));
-    else if (kind === coldKind) this.cold.drop(record);
+    else if (kind === coldKind) this.cold.drop(row, record);
   }
 
   #writeUnpackedString(row: number, output: TextOutput, isSeenOnly: boolean): void {
-    if (this.cold.of(row) !== null) return this.cold.values!.writeString(row, output, isSeenOnly);
+    if (this.cold.of(row) !== null) return this.cold.valuesFor(row).writeString(row, output, isSeenOnly);
     const value = this.valueOf(row);
     if (typeof value === "number") writeDigits(value, output);
     else output.bulk(value instanceof StringBuffer ? value.text : String(value));
@@ -554,6 +559,11 @@ export class KeyRecords implements CollectionStore {
   #bytesInRecord(row: number, head: number): number {
     const length = (head >>> nameShift) & nameMask;
     return keyBytes + (length === isApart ? this.#longNames.get(row)!.length : length) + valueBytesIn(head);
+  }
+
+  #used(row: number, record: number): number {
+    this.lastUsedRow = row;
+    return record;
   }
 
   #headOf(record: number): number {

@@ -8,30 +8,49 @@ import type { WrittenKey } from "../key-entry.ts";
 import type { ColdValue } from "../records/cold-records.ts";
 import { PageCache } from "../tier/page-cache.ts";
 import type { FetchWait, TierStore } from "../tier/tier-store.ts";
-import { decodeColdTables, repeatItems } from "../tier/value-codec.ts";
+import { decodeColdTables, repeatItems, storedPagesIn } from "../tier/value-codec.ts";
 import { type ChunkSource, type DecodedKey, DecodedKeys } from "./decoded-keys.ts";
-import { DetachedKey, type KeyHead } from "./references.ts";
+import { DetachedKey, type KeyHead, type Reference, referringKey } from "./references.ts";
 import { damaged } from "./snapshot-chunk.ts";
 import type { Chunks, Keys } from "./snapshot-writer.ts";
+import { CorruptValueError } from "../../base/corrupt-value.ts";
+import { formOfType, typeOfForm } from "../../values/table.ts";
 
 /** Values of so many bytes are read in parallel, and so many pages behind one that is needed. */
 const fetchedBytesMax = 4 * 1024 * 1024;
 const fetchedPagesMax = 16;
+const checkedPagesPerStep = 256;
 /** For the pages of the value at hand. */
 const cachedBytesMax = 16 * 1024 * 1024;
 
-/** `store` has the checkpoint's pages. With `readsAhead`, the chunks pause while values are read in the background. */
-export function* expandedChunks(checkpoint: ChunkSource, store: TierStore, readsAhead: boolean): Chunks {
+export interface ExpansionOptions {
+  /** It has the checkpoint's pages. */
+  readonly store: TierStore;
+  /** The chunks pause while values are read in the background. */
+  readonly readsAhead: boolean;
+  /** If given, it is asked for each page first, and a key with a page that is not intact is written with a lost value. */
+  readonly isIntact: ((page: number) => boolean) | null;
+}
+
+/** Throws CorruptValueError. */
+export function* expandedChunks(checkpoint: ChunkSource, options: ExpansionOptions): Chunks {
   const decoded = new DecodedKeys(checkpoint, null);
-  const expansion = new Expansion(decoded, store, readsAhead);
-  for (const chunk of decoded.rewritten((dbIndex) => expansion.keysOf(dbIndex), false)) {
-    yield chunk;
-    expansion.pages.freeRetired();
+  const expansion = new Expansion(decoded, options);
+  try {
+    for (const chunk of decoded.rewritten((dbIndex) => expansion.keysOf(dbIndex), false)) {
+      yield chunk;
+      expansion.pages.freeRetired();
+    }
+  } catch (error) {
+    throw error instanceof CorruptValueError ? error.of(expansion.key) : error;
   }
 }
 
 class Expansion {
   readonly pages: PageCache;
+  /** The one at hand. */
+  key = "";
+  readonly #isIntact: ExpansionOptions["isIntact"];
   readonly #decoded: DecodedKeys;
   readonly #store: TierStore;
   readonly #readsAhead: boolean;
@@ -40,7 +59,8 @@ class Expansion {
   /** For each page of the value at hand, the next one of its table. */
   readonly #following = new Map<Page, Page>();
 
-  constructor(decoded: DecodedKeys, store: TierStore, readsAhead: boolean) {
+  constructor(decoded: DecodedKeys, { isIntact, readsAhead, store }: ExpansionOptions) {
+    this.#isIntact = isIntact;
     this.#decoded = decoded;
     this.#store = store;
     this.#readsAhead = readsAhead;
@@ -53,13 +73,33 @@ class Expansion {
       if (key !== null && this.#readsAhead && this.#fetchedCount-- === 0)
         for (const wait = this.#fetchFrom(key); wait.pendingCount > 0;) yield null;
       const reference = key?.reference ?? null;
+      this.key = key?.stored.key ?? this.key;
       if (key === null) yield null;
       else if (reference === null) yield new DetachedKey(key.stored, key.stored.value);
       else if (reference.kind === "unchanged") throw damaged("it is a difference");
-      else if (reference.kind === "tables") yield* this.#paged(key.stored, reference.form, reference.bytes);
+      else if (reference.kind === "lost") yield referringKey(key.stored, reference);
+      else if (this.#isIntact !== null && !(yield* this.#hasIntactPages(reference, this.#isIntact))) {
+        const { form } = reference.kind === "cold" ? reference.cold : reference;
+        yield referringKey(key.stored, { kind: "lost", form: formOfType(typeOfForm(form)) });
+      } else if (reference.kind === "tables") yield* this.#paged(key.stored, reference.form, reference.bytes);
       else if (!reference.cold.hasPages) yield this.#whole(key.stored, reference.cold);
       else yield* this.#paged(key.stored, reference.cold.form, this.#store.read(reference.cold.stored, true));
     }
+  }
+
+  *#hasIntactPages(
+    reference: Reference & { readonly kind: "cold" | "tables" },
+    isIntact: (page: number) => boolean,
+  ): Generator<null, boolean, void> {
+    if (reference.kind === "cold" && !isIntact(reference.cold.stored)) return false;
+    if (reference.kind === "cold" && !reference.cold.hasPages) return true;
+    const tables =
+      reference.kind === "cold" ? this.#store.read(reference.cold.stored, true) : reference.bytes;
+    for (const [at, page] of storedPagesIn(tables).entries()) {
+      if (!isIntact(page)) return false;
+      if ((at + 1) % checkedPagesPerStep === 0) yield null;
+    }
+    return true;
   }
 
   #fetchFrom(first: DecodedKey): FetchWait {

@@ -11,13 +11,13 @@ import { decodeColdTables, storedPagesIn, ValueEncoder } from "../tier/value-cod
 import { stateParts } from "./part-table.ts";
 import { DetachedKey, type Reference, referringKey } from "./references.ts";
 import { damaged } from "./snapshot-chunk.ts";
-import { type LoadingKey, restoreKey } from "./snapshot-loader.ts";
+import { type LoadingKey, restoreKey, restoreLost } from "./snapshot-loader.ts";
 import { type Chunks, chunksOfState, type Keys } from "./snapshot-writer.ts";
+import { isLost } from "../records/cold-records.ts";
 
-/** Between two pauses: the bytes of pages that are stored, of which each that is looked at counts a few; and tables that are read. */
+/** Between two pauses: the bytes of pages that are stored, of which each that is looked at counts a few. */
 const storedBytesPerStep = 256 * 1024;
 const lookedAtBytes = 64;
-const tablesPerStep = 32;
 
 /** As `keyspaceChunks`, for a keyspace with a tier. */
 export function checkpointChunks(keyspace: Keyspace): Chunks {
@@ -30,7 +30,7 @@ export function* withReferences(keys: Keys, tier: Tier): Keys {
   for (const key of keys) {
     const cold = key?.cold ?? null;
     const object = key?.seenObject ?? null;
-    if (cold !== null) yield referringKey(key!, { kind: "cold", cold });
+    if (cold !== null) yield isLost(cold) ? key : referringKey(key!, { kind: "cold", cold });
     else if (object === null || object.pagedBytes < pagedBytesMin) yield key;
     else {
       const head = new DetachedKey(key!, "");
@@ -83,6 +83,7 @@ export class CheckpointLoader {
       for (const number of storedPagesIn(reference.bytes)) this.#requirePage(number);
       return restoreKey(loading, decodeColdTables(reference.form, reference.bytes, tier.pages));
     }
+    if (reference.kind === "lost") return restoreLost(loading, reference.form);
     const { cold } = reference;
     const database = this.#keyspace.db(loading.database.index);
     this.#requirePage(cold.stored);
@@ -97,22 +98,6 @@ export class CheckpointLoader {
 
   /** All keys are loaded; `numbers` are the pages of the manifest. */
   finish(numbers: Uint32Array[]): void {
-    this.#tier.settleLater(this.#settle(numbers));
-  }
-
-  *#settle(numbers: Uint32Array[]): Generator<void, void, void> {
-    const tier = this.#tier;
-    const { store } = tier;
-    let count = 0;
-    for (const stored of this.#tables) {
-      const bytes = store.read(stored, true);
-      for (const page of storedPagesIn(bytes)) store.retain(page);
-      tier.releaseTables(stored, bytes);
-      if (++count % tablesPerStep === 0) yield;
-    }
-    for (let some = numbers.pop(); some !== undefined; some = numbers.pop()) {
-      for (const number of some) if (!this.#tables.has(number)) store.release(number);
-      yield;
-    }
+    this.#tier.tables.settleLater(this.#tables, numbers);
   }
 }

@@ -23,6 +23,7 @@ import { stateParts } from "./part-table.ts";
 import { DetachedKey, type KeyHead, type Reference, referringKey, unchangedKeysMax } from "./references.ts";
 import { damaged } from "./snapshot-chunk.ts";
 import { type Chunks, chunksOfState, type Keys } from "./snapshot-writer.ts";
+import { isLost } from "../records/cold-records.ts";
 
 /** Between two pauses. Each key counts as some bytes. */
 const hashedBytesPerStep = 256 * 1024;
@@ -38,14 +39,18 @@ export function differenceChunks(keyspace: Keyspace, revision: number): Chunks {
 function* withoutUnchanged(keys: Keys, revision: number, hasher: KeyHasher): Keys {
   const list = new UnchangedList();
   for (const key of keys) {
-    if (key !== null && key.version <= revision) {
+    const cold = key?.cold;
+    // A lost value has no checksum, and is sent like a changed one.
+    if (key !== null && key.version <= revision && !isLost(cold)) {
       list.add(key);
       yield* hasher.add(key);
       if (list.count === unchangedKeysMax) yield list.take(hasher.take());
       if (hasher.isPauseDue()) yield null;
     } else if (key === null || list.count === 0) yield key;
     else {
-      const changed = new DetachedKey(key, forkOf(key.value));
+      const changed = isLost(cold)
+        ? referringKey(key, { kind: "lost", form: cold!.form })
+        : new DetachedKey(key, forkOf(key.value));
       try {
         yield list.take(hasher.take());
         yield changed;
@@ -116,6 +121,7 @@ class Merge {
     for (const key of this.decoded.of(dbIndex)) {
       if (key === null) yield null;
       else if (key.reference === null) yield new DetachedKey(key.stored, key.stored.value);
+      else if (key.reference.kind === "lost") yield referringKey(key.stored, key.reference);
       else {
         const { sequence, version } = key.stored;
         // After SWAPDB, this node has the keys in another database. No two keys have the same version.
@@ -223,7 +229,7 @@ class KeyHasher {
   /** The CRC-32 of the bytes with which the tier stores the value whole; an integer stands for itself. */
   #checksumOf(key: WrittenKey): number {
     const cold = key.cold ?? null;
-    if (cold?.hasPages === false) return this.#tier!.store.checksumOf(cold.stored);
+    if (cold?.hasPages === false && !isLost(cold)) return this.#tier!.store.checksumOf(cold.stored);
     if (key.isText) {
       this.#textChecksum = 0;
       key.writeString(this.#output);

@@ -10,13 +10,13 @@
 //   with a collection for value, valueLength is "-", and the value is what it writes: number " " and length ":" text
 
 import type { PartWriter } from "../../values/collections/collection.ts";
-import type { StoredKey } from "../key-entry.ts";
+import type { KeyEntry } from "../key-entry.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { stringOf } from "../../values/string/string-value.ts";
 import { encodingOf, isString, valueType } from "../../values/value.ts";
 import { presentParts, type StatePart } from "./state-part.ts";
 
-/** 40 hex digits, as DEBUG DIGEST of Redis. */
+/** 40 hex digits, as DEBUG DIGEST of Redis. Throws CorruptValueError, but not for a lost value. */
 export function digestOfState(keyspace: Keyspace, parts: readonly StatePart[]): string {
   const writer = new DigestWriter();
   writer.raw(`vlot keyspace 1 ${keyspace.clockMs} ${keyspace.revision} ${keyspace.databases.length}\n`);
@@ -32,7 +32,11 @@ export function digestOfState(keyspace: Keyspace, parts: readonly StatePart[]): 
   return writer.end();
 }
 
-function addEntry(writer: DigestWriter, entry: StoredKey): void {
+function addEntry(writer: DigestWriter, entry: KeyEntry): void {
+  if (entry.isLost)
+    return writer.raw(
+      `${entry.sequence} ${entry.version} ${entry.expireAtMs} ${entry.type}-lost ${entry.key.length} - ${entry.key}\n`,
+    );
   const { value, rawEncoded } = entry;
   const kind = `${valueType(value)}-${encodingOf({ value, rawEncoded })}`;
   const head = `${entry.sequence} ${entry.version} ${entry.expireAtMs} ${kind} ${entry.key.length}`;

@@ -5,6 +5,7 @@
 //   248    checkpoint   a value with pages that was in memory: its form, and its tables as one text (tier/value-codec.ts)
 //   244    difference   unchanged keys, of which this one is the first and has no name: a count of runs; for each the sequences that it
 //                       leaves out and those that it has; the checksum of the keys
+//   240    any file     a lost value (records/cold-records.ts): the form of its type
 //
 // A chunk of the kind `keys-end` follows the keys, so that the rest can be copied without decoding it.
 
@@ -20,23 +21,26 @@ import type { ColdValue } from "../records/cold-records.ts";
 export type Reference =
   | { readonly kind: "cold"; readonly cold: ColdValue }
   | { readonly kind: "tables"; readonly form: number; readonly bytes: Buffer }
+  | { readonly kind: "lost"; readonly form: number }
   | { readonly kind: "unchanged"; readonly runs: readonly number[]; readonly checksum: number };
 
 /** All about a key but its value. */
 export type KeyHead = Omit<StoredKey, "value">;
 
-const forms = { cold: 252, tables: 248, unchanged: 244 } as const;
+export const lostForm = 240;
+const forms = { cold: 252, tables: 248, unchanged: 244, lost: lostForm } as const;
 const uint32Max = 0xffff_ffff;
 /** Of one reference to unchanged keys. */
 export const unchangedKeysMax = 1024;
 
 /** Whether `readReference` reads this form. */
 export function isReference(form: number): boolean {
-  return form === forms.cold || form === forms.tables || form === forms.unchanged;
+  return form === forms.cold || form === forms.tables || form === forms.unchanged || form === forms.lost;
 }
 
 /** Throws a SnapshotFormatError. */
 export function readReference(form: number, reader: PartReader): Reference {
+  if (form === forms.lost) return { kind: "lost", form: reader.integer("form", 0, 0xff) };
   if (form === forms.tables)
     return { kind: "tables", form: reader.integer("form", 0, 0xff), bytes: bytesOf(reader.text()) };
   if (form === forms.unchanged) {
@@ -70,7 +74,8 @@ function* writeReference(reference: Reference, writer: PartWriter): Generator<vo
   } else if (reference.kind === "tables") {
     writer.number(reference.form);
     writer.bulkSlice(reference.bytes, 0, reference.bytes.length);
-  } else
+  } else if (reference.kind === "lost") writer.number(reference.form);
+  else
     for (const number of [reference.runs.length / 2, ...reference.runs, reference.checksum])
       writer.number(number);
   yield* [];

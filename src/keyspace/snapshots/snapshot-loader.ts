@@ -12,13 +12,15 @@ import { pagedBytesMin } from "../../values/pages/page-sizes.ts";
 import type { Tier } from "../tier/tier.ts";
 import { databaseCount } from "../database-count.ts";
 import type { StoredKey } from "../key-entry.ts";
-import { Keyspace } from "../keyspace.ts";
-import { isReference, readReference, type Reference } from "./references.ts";
+import { type DatabaseKey, Keyspace } from "../keyspace.ts";
+import { isReference, lostForm, readReference, type Reference } from "./references.ts";
 import { ChunkReader, damaged, LongTexts, SnapshotFormatError } from "./snapshot-chunk.ts";
 import type { Value } from "../../values/value.ts";
 import { escapedBytes } from "../../base/byte-strings.ts";
 import { formatVersion, hasDeadline, isRawEncoded, keysEndKind } from "./snapshot-writer.ts";
 import type { StatePart } from "./state-part.ts";
+import { Database } from "../database.ts";
+import { lostValue } from "../records/cold-records.ts";
 
 const { MAX_SAFE_INTEGER } = Number;
 /** The bytes of a chunk become strings and buffers on their way into values. */
@@ -66,6 +68,8 @@ export class KeyspaceLoader {
   tier: Tier | null = null;
   /** Set it before the first chunk of a checkpoint or a difference. It gets the keys that have a reference in place of their value. */
   referred: ((loading: LoadingKey, reference: Reference) => void) | null = null;
+  /** The keys with lost values, unless `referred` gets them. Only a database keeps them; other receivers do not hear of them. */
+  readonly lostKeys: DatabaseKey[] = [];
   /** Only with `referred`: the chunk after the last key has been loaded. */
   hasAllKeys = false;
   readonly #keyspace: Keyspace;
@@ -192,7 +196,10 @@ export class KeyspaceLoader {
         restoreKey(loading, reader.integer("value", -MAX_SAFE_INTEGER, MAX_SAFE_INTEGER));
       else if (this.referred !== null && isReference(type))
         this.referred(loading, readReference(type, reader));
-      else if (!this.#readCollection(type, loading, reader)) return;
+      else if (type === lostForm) {
+        this.lostKeys.push({ dbIndex: database.index, key: key.key });
+        restoreLost(loading, reader.integer("form", 0, 0xff));
+      } else if (!this.#readCollection(type, loading, reader)) return;
     }
   }
 
@@ -281,6 +288,12 @@ export interface LoadingKey {
 /** A key whose value is still being read. */
 interface PartialKey extends LoadingKey {
   readonly steps: PartSteps<Collection | null>;
+}
+
+/** Gives the key a lost value, if its receiver is a database. */
+export function restoreLost({ database, key, accessedMs }: LoadingKey, form: number): void {
+  if (database instanceof Database && !database.restore(key, accessedMs, lostValue(form)))
+    throw damaged("duplicate key");
 }
 
 /** Hands the key to its database, unless `value` is null. */

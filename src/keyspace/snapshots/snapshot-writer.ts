@@ -10,6 +10,8 @@ import { pageBytes } from "../../values/pages/page-sizes.ts";
 import { StringBuffer } from "../../values/string/string-buffer.ts";
 import { dataBytesOf } from "../../values/value.ts";
 import { presentParts, type StatePart } from "./state-part.ts";
+import { isLost } from "../records/cold-records.ts";
+import { referringKey } from "./references.ts";
 
 /** Counts up when older versions would misread a chunk of a kind that they know. */
 export const formatVersion = 1;
@@ -175,6 +177,8 @@ function* keyChunks(database: Pick<KeySource, "index" | "next">, writer: ChunkWr
       yield pause;
       continue;
     }
+    const cold = entry.cold;
+    if (isLost(cold)) entry = referringKey(entry, { kind: "lost", form: cold!.form });
     // A string's bytes are copied straight from its record into the chunk.
     const encoded = entry.encoded ?? null;
     const value = encoded !== null ? "" : entry.isText ? (entry.textBuffer ?? "") : entry.value;

@@ -9,7 +9,7 @@
 
 import { ByteRange, type ByteString } from "../../base/byte-range.ts";
 import { expiryBytes } from "../../values/collections/data-size.ts";
-import type { ColdValue } from "../records/cold-records.ts";
+import { type ColdValue, isLost } from "../records/cold-records.ts";
 import type { KeyRows } from "../records/key-rows.ts";
 import { OpenCollections } from "../records/open-collections.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
@@ -103,9 +103,9 @@ export class KeyStore {
     if (typeof value === "object" && !(value instanceof ByteRange)) this.labels.add(row);
   }
 
-  /** As `place`, for a value that the tier of this store has. */
+  /** As `place`, for a value that is lost, or that the tier of this store has. */
   placeCold(row: number, key: ByteString, cold: ColdValue): void {
-    this.tiered!.addUser(cold);
+    if (!isLost(cold)) this.tiered!.addUser(cold);
     this.records.createCold(row, key, cold);
     this.table.add(key, row);
     this.order.append(row);
@@ -150,7 +150,7 @@ export class KeyStore {
     this.#unreleased ??= order.size > 0 ? order.ascending() : rowsIn(deadlines);
     for (let left = releasedRowsAtOnce; left > 0 && tiered.coldCount > 0; left--) {
       const cold = records.cold.of(this.#unreleased.next().value!);
-      if (cold !== null) tiered.dropped(cold);
+      if (cold !== null && !isLost(cold)) tiered.dropped(cold);
     }
     return true;
   }

@@ -15,6 +15,7 @@ import { type Page, pageClock, type PageData, type Pager } from "../../values/pa
 import { keepAsSpare } from "../../values/pages/spare-data.ts";
 import { leaveBytes } from "../left-behind.ts";
 import type { FetchWait, TierStore } from "./tier-store.ts";
+import { orCorrupt } from "../../base/corrupt-value.ts";
 
 /** What stays in memory of any page: its object, and its places in a table and in the store. */
 const tableBytesPerPage = 160;
@@ -103,6 +104,7 @@ export class PageCache implements Pager {
         bytes: 0,
         done: () => this.#fetched(page),
       });
+      if (this.#store.corrupt.has(page.stored) && state !== "pending") return false;
       if (state === "ready") this.#read(page, wait === null ? "ahead" : "command");
       if (state !== "pending") return state === "ready";
       this.#fetching.set(page, []);
@@ -140,6 +142,7 @@ export class PageCache implements Pager {
   /** Writes the page unless the store has it, and returns its number there. The page stays in memory. */
   store(page: Page): number {
     const { data, length } = page;
+    if (data !== null && this.#store.corrupt.has(page.stored)) this.forgetStored(page);
     if (page.stored === 0) page.stored = this.#store.add(bytesIn(data!, length));
     return page.stored;
   }
@@ -210,7 +213,7 @@ export class PageCache implements Pager {
     const waits = this.#fetching.get(page)!;
     this.#fetching.delete(page);
     if (page.data === null && page.holders > 0 && !this.#isClosed)
-      this.#read(page, waits.length === 0 ? "ahead" : "command");
+      orCorrupt(() => this.#read(page, waits.length === 0 ? "ahead" : "command"));
     for (const wait of waits) if (--wait.pendingCount === 0) wait.done();
   }
 

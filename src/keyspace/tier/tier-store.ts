@@ -20,19 +20,23 @@ export interface TierStore {
   readonly canAppend: boolean;
   /** So much is being fetched that further commands should wait before they ask. */
   readonly isBusy: boolean;
+  /** The pages that have a user and are known to be corrupt. */
+  readonly corrupt: ReadonlySet<number>;
   /** With Infinity, files are removed as soon as they are dead. */
   setBudget(bytes: number): void;
   /** Stores a copy of `bytes`, and returns its number, which is not 0. It has one user. */
   add(bytes: Uint8Array): number;
-  /** Whether the page has the length and the checksum of `bytes`. */
+  /** Whether the page has the length and the checksum of `bytes`, and is not known to be corrupt. */
   has(number: number, bytes: Uint8Array): boolean;
   /** The CRC-32 of the page. */
   checksumOf(number: number): number;
+  /** Keeps a corrupt page from ever being read, also from a later checkpoint and if the disk returns its bytes again. */
+  invalidate(number: number): void;
   usersOf(number: number): number;
   retain(number: number): void;
   /** The page is freed with its last user. */
   release(number: number): void;
-  /** The bytes, valid until the next `add`, `read` or `keepUp`. If they cannot be read, the process ends. `isScan`: no command has asked for them. */
+  /** The bytes, valid until the next `add`, `read` or `keepUp`. Throws CorruptValueError. `isScan`: no command has asked for them. */
   read(number: number, isScan: boolean): Buffer;
   /** Begins to read in the background, for a later `read`. */
   prefetch(number: number, wait: FetchWait): FetchState;

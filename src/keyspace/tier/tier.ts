@@ -10,7 +10,8 @@ import { PageCache } from "./page-cache.ts";
 import { Replacement, type StayingKey } from "./replacement.ts";
 import type { TierStore } from "./tier-store.ts";
 import { TieredKeys } from "./tiered-keys.ts";
-import { storedPagesIn } from "./value-codec.ts";
+import { CorruptKeys } from "./corrupt-keys.ts";
+import { StoredTables } from "./stored-tables.ts";
 
 export interface TierOptions {
   readonly store: TierStore;
@@ -35,13 +36,14 @@ const overshootShare = 0.125;
 const extraBytes = 16 * 1024;
 const looksPerStep = 500;
 const bytesPerStep = 512 * 1024;
-const releasedTablesPerStep = 16;
 const stampUnitBytes = 64;
 
 /** Belongs to one keyspace. Only `makeRoom` and `step` make whole values cold. */
 export class Tier {
   readonly store: TierStore;
   readonly pages: PageCache;
+  readonly tables: StoredTables;
+  readonly corruptKeys: CorruptKeys;
   readonly counters: KeyspaceCounters;
   coldBytesMin = coldBytesMin;
   isClosed = false;
@@ -51,12 +53,10 @@ export class Tier {
   readonly #wallMs: () => number;
   readonly #keysById = new Map<number, TieredKeys>();
   readonly #replacement: Replacement;
-  /** The stored tables of values that are gone. They have to be read to release their pages. */
-  readonly #droppedTables: number[] = [];
-  /** After a checkpoint was loaded: the walk that frees the pages which it does not need. */
-  #settling: Generator<void, void, void> | null = null;
   /** Without a budget: the walk that brings the values back. */
   #returning: Generator<void, void, void> | null = null;
+  /** `store.count` when the last such walk began. */
+  #walkedCount = 0;
   #budgetBytes = 0;
   #lastId = 0;
   /** `memoryBytes` after the last `makeRoom`. */
@@ -72,6 +72,8 @@ export class Tier {
     this.store = store;
     this.counters = keyspace.counters;
     this.pages = new PageCache(store, () => keyspace.openCollections.isInCommand && this.countMiss());
+    this.tables = new StoredTables(store);
+    this.corruptKeys = new CorruptKeys(keyspace, store);
     this.#keyspace = keyspace;
     this.#wallMs = wallMs;
     this.#replacement = new Replacement(this.#keysById, store);
@@ -144,17 +146,10 @@ export class Tier {
 
   /** Does about a millisecond of what is left to do, such as after a lower budget. False if nothing more can be done now. */
   step(): boolean {
-    for (const stored of this.#droppedTables.splice(-releasedTablesPerStep))
-      this.releaseTables(stored, this.store.read(stored, true));
+    const hasTablesWork = this.tables.step();
     this.pages.freeRetired();
-    if (this.#settling?.next().done === true) this.#settling = null;
     const hasMore = this.#budgetBytes === Infinity ? this.#returnSome() : this.#freeSome();
-    return hasMore || this.#settling !== null || this.#droppedTables.length > 0;
-  }
-
-  /** Has `step` do `work` too. */
-  settleLater(work: Generator<void, void, void>): void {
-    this.#settling = work;
+    return hasMore || hasTablesWork;
   }
 
   /** The keyspace is not used any more. */
@@ -198,17 +193,6 @@ export class Tier {
     if (this.#missedAccess !== counters.accesses) counters.coldAccesses++;
     this.#missedAccess = counters.accesses;
     return true;
-  }
-
-  /** Releases the stored tables of a value, which are `bytes`, and with their last user the pages that they name. */
-  releaseTables(stored: number, bytes: Buffer): void {
-    if (this.store.usersOf(stored) === 1) for (const page of storedPagesIn(bytes)) this.store.release(page);
-    this.store.release(stored);
-  }
-
-  releaseTablesLater(stored: number): void {
-    if (this.store.usersOf(stored) > 1) this.store.release(stored);
-    else this.#droppedTables.push(stored);
   }
 
   /** More than half of the budget is taken by what does not leave. */
@@ -263,7 +247,11 @@ export class Tier {
   /** A walk can miss a page that is copied meanwhile, so there is another for as long as anything is stored. */
   #returnSome(): boolean {
     this.#know(this.memoryBytes);
-    if (this.store.count === 0 && this.#returning === null) return false;
+    const { corrupt, count } = this.store;
+    // Corrupt values stay, and another walk would not change that.
+    const isStuck = corrupt.size > 0 && count === this.#walkedCount;
+    if ((count === 0 || isStuck) && this.#returning === null) return false;
+    if (this.#returning === null) this.#walkedCount = count;
     this.#returning ??= this.#returnAll();
     if (this.#returning.next().done === true) this.#returning = null;
     return this.#returning !== null;

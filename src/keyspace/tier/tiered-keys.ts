@@ -16,7 +16,7 @@ import { copiedBytesMax, stringOf, type StringValue } from "../../values/string/
 import { recordOf } from "../../values/table.ts";
 import { dataBytesOf, overheadBytesOf, pagedBytesOf, type Value } from "../../values/value.ts";
 import type { EncodedValue } from "../key-entry.ts";
-import type { ColdValue, ColdValues } from "../records/cold-records.ts";
+import { type ColdValue, type ColdValues, isLost } from "../records/cold-records.ts";
 import type { KeyStore } from "../table/key-store.ts";
 import { dataOf } from "./page-cache.ts";
 import type { Tier } from "./tier.ts";
@@ -27,6 +27,7 @@ import {
   repeatItems,
   ValueEncoder,
 } from "./value-codec.ts";
+import { CorruptValueError, orCorrupt } from "../../base/corrupt-value.ts";
 
 /** Of a larger value only pages leave memory: the node does nothing else while it encodes or decodes one. */
 export const coldBytesMax = 8 * 1024 * 1024;
@@ -107,6 +108,7 @@ export class TieredKeys implements ColdValues {
     if (!hasPages && !isStored && !store.canAppend) return false;
     if (isStored) store.retain(loadedFrom);
     const stored = isStored ? loadedFrom : store.add(bytes);
+    if (hasPages) this.tier.tables.add(stored, bytes);
     const dataBytes = value === null ? bytes.length : dataBytesOf(value);
     const overheadBytes = value === null ? 0 : overheadBytesOf(value);
     const form = value === null ? stringForms.text : recordOf(value).snapshot.formOf(value);
@@ -124,12 +126,6 @@ export class TieredKeys implements ColdValues {
     return true;
   }
 
-  /** Gives the key the cold value of another. */
-  share(row: number, cold: ColdValue): void {
-    this.addUser(cold);
-    this.keys.records.setCold(row, cold);
-  }
-
   /** One more key is about to have this value. */
   addUser(cold: ColdValue): void {
     this.coldCount++;
@@ -139,19 +135,18 @@ export class TieredKeys implements ColdValues {
   load(row: number): void {
     const cold = this.keys.records.cold.of(row)!;
     this.tier.countMiss();
-    this.#put(row, cold, this.tier.store.read(cold.stored, false));
+    this.#put(row, cold, this.#read(row, cold.stored, false));
   }
 
   /** It has all its pages in memory, and shares none. */
   copyOf(row: number): Value {
     const cold = this.keys.records.cold.of(row)!;
-    const { store } = this.tier;
-    const bytes = store.read(cold.stored, true);
+    const bytes = this.#read(row, cold.stored, true);
     recordGarbage(cold.dataBytes + cold.overheadBytes);
     if (!cold.hasPages)
       return cold.form === stringForms.text ? bytes.latin1Slice() : decodeCollection(cold.form, bytes);
     return decodeTables(cold.form, Buffer.from(bytes), (page) => {
-      return new Page(dataOf(page, store.read(page.stored, true)), page.form, page.length, page.count);
+      return new Page(dataOf(page, this.#read(row, page.stored, true)), page.form, page.length, page.count);
     });
   }
 
@@ -159,7 +154,7 @@ export class TieredKeys implements ColdValues {
   encodedOf(row: number): EncodedValue | null {
     const cold = this.keys.records.cold.of(row);
     if (cold === null || cold.form === stringForms.text || cold.hasPages) return null;
-    const bytes = Buffer.from(this.tier.store.read(cold.stored, true));
+    const bytes = Buffer.from(this.#read(row, cold.stored, true));
     return { form: cold.form, write: (writer) => repeatItems(bytes, writer) };
   }
 
@@ -171,7 +166,7 @@ export class TieredKeys implements ColdValues {
       return output.bulk(
         stringOf((isSeenOnly ? this.copyOf(row) : keys.records.valueOf(row)) as StringValue),
       );
-    const bytes = tier.store.read(cold.stored, isSeenOnly);
+    const bytes = this.#read(row, cold.stored, isSeenOnly);
     output.bulkSlice(bytes, 0, bytes.length);
     if (isSeenOnly) return;
     tier.countMiss();
@@ -183,7 +178,7 @@ export class TieredKeys implements ColdValues {
     this.coldCount--;
     // `#put` releases it in the end.
     if (this.#loading !== null) return;
-    if (cold.hasPages) this.tier.releaseTablesLater(cold.stored);
+    if (cold.hasPages) this.tier.tables.releaseLater(cold.stored);
     else this.tier.store.release(cold.stored);
   }
 
@@ -195,7 +190,7 @@ export class TieredKeys implements ColdValues {
     attachValue(value, this.tier.pages);
   }
 
-  /** Brings all values back into memory, with pauses in which the keys may change. */
+  /** Brings all intact values back into memory, with pauses in which the keys may change. */
   *loadAll(): Generator<void, void, void> {
     const { order, records, rows } = this.keys;
     for (let sequence = 0; this.tier.has(this); yield) {
@@ -204,7 +199,8 @@ export class TieredKeys implements ColdValues {
       for (const row of next) {
         sequence = rows.sequenceOf(row);
         const cold = records.cold.of(row);
-        if (cold !== null) this.#put(row, cold, this.tier.store.read(cold.stored, true));
+        if (cold !== null && !isLost(cold))
+          orCorrupt(() => this.#put(row, cold, this.#read(row, cold.stored, true)));
         const object = records.seenObjectOf(row);
         if (object === null || !pagesOf(object).some(({ stored }) => stored !== 0)) continue;
         yield* this.#loadPages(object.fork());
@@ -217,7 +213,7 @@ export class TieredKeys implements ColdValues {
     try {
       let count = 0;
       for (const page of pagesOf(fork)) {
-        page.read();
+        if (orCorrupt(() => page.read()) instanceof CorruptValueError) continue;
         if (page.stored !== 0) this.tier.pages.forgetStored(page);
         if (++count % walkedPerStep === 0) yield;
       }
@@ -231,14 +227,19 @@ export class TieredKeys implements ColdValues {
     return encoder.encodeString((output) => this.keys.records.writeString(row, output, true));
   }
 
-  /** Stores the pages of `value`, and becomes a user of each. */
+  /** Stores the pages of `value`. */
   #encodeTables(value: Forkable): Buffer {
-    const { pages, store } = this.tier;
     this.attach(value);
-    return encoder.encodeTables(value, (page) => {
-      store.retain(pages.store(page));
-      return page.stored;
-    });
+    return encoder.encodeTables(value, (page) => this.tier.pages.store(page));
+  }
+
+  /** As `TierStore.read`, for a page of the key in `row`, which the error names. */
+  #read(row: number, stored: number, isScan: boolean): Buffer {
+    try {
+      return this.tier.store.read(stored, isScan);
+    } catch (error) {
+      throw error instanceof CorruptValueError ? error.of(this.keys.records.nameOf(row)) : error;
+    }
   }
 
   #put(row: number, cold: ColdValue, bytes: Buffer): void {
@@ -255,6 +256,6 @@ export class TieredKeys implements ColdValues {
 
   #putTables(row: number, cold: ColdValue, bytes: Buffer): void {
     this.keys.records.setLoaded(row, decodeColdTables(cold.form, bytes, this.tier.pages));
-    this.tier.releaseTables(cold.stored, bytes);
+    this.tier.tables.release(cold.stored, bytes);
   }
 }

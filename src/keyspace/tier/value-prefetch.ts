@@ -6,6 +6,7 @@ import type { Page } from "../../values/pages/page.ts";
 import type { Database } from "../database.ts";
 import type { FetchWait } from "./tier-store.ts";
 import type { Tier } from "./tier.ts";
+import { orCorrupt } from "../../base/corrupt-value.ts";
 
 /** The arguments of a command, each after its name; see `Forkable.prefetch`. */
 export type NamedArguments = readonly (readonly [name: string, text: string])[];
@@ -64,11 +65,12 @@ class PageRounds implements FetchWait {
       const isThere =
         found.stored === this.#fetchedTables || this.#tier.store.prefetch(found.stored, this) === "ready";
       this.#fetchedTables = found.stored;
-      if (isThere) database.loadValue(key);
+      if (isThere) orCorrupt(() => database.loadValue(key));
       found = database.tieredValueOf(key);
     }
     if (found !== null && !("stored" in found)) {
-      for (const [name, text] of named) found.prefetch?.(name, text, this.#request);
+      const value = found;
+      for (const [name, text] of named) orCorrupt(() => value.prefetch?.(name, text, this.#request));
     }
     if (this.#roundCount++ === 0) {
       this.#outer.bytes += this.bytes;
@@ -77,5 +79,10 @@ class PageRounds implements FetchWait {
     if (this.pendingCount > 0) this.#outer.pendingCount++;
   }
 
-  readonly #request = (page: Page): boolean => page.pager === null || this.#tier.pages.request(page, this);
+  readonly #request = (page: Page): boolean => {
+    const { corruptKeys, pages, store } = this.#tier;
+    if (page.pager === null || pages.request(page, this)) return true;
+    if (store.corrupt.has(page.stored)) corruptKeys.candidates.add(this.#wanted.key);
+    return false;
+  };
 }

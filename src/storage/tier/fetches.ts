@@ -1,9 +1,11 @@
 // Reads values in the background and in parallel, before the commands that need them run. The bytes are kept by address until they are
-// taken. No address is used twice, so they cannot become outdated. A read that fails is forgotten: the command's own read then reports it.
+// taken. No address is used twice, so they cannot become outdated. Each is checked when it arrives, so a corrupt value is known before its command runs.
 
 import { freeBytes } from "../../base/free-bytes.ts";
 import type { Segment } from "./segments.ts";
 import type { TierDirectory } from "./tier-directory.ts";
+import { frameHeadBytes } from "./frames.ts";
+import type { StoredPages } from "./stored-pages.ts";
 
 /** Some commands that wait for their values. */
 export interface FetchWait {
@@ -18,6 +20,7 @@ export interface FetchWait {
 export type FetchState = "ready" | "pending" | "refused";
 
 interface Fetch {
+  readonly page: number;
   readonly address: number;
   readonly segment: Segment;
   readonly bytes: Buffer;
@@ -39,6 +42,7 @@ const skippedReadsMax = 256;
 /** One for each tier. */
 export class Fetches {
   readonly #directory: TierDirectory;
+  readonly #pages: StoredPages;
   /** Oldest first. */
   readonly #byAddress = new Map<number, Fetch>();
   readonly #queued = new Set<Fetch>();
@@ -51,7 +55,8 @@ export class Fetches {
   /** What `take` has returned last, if nobody else needs it. */
   #taken: Buffer | null = null;
 
-  constructor(directory: TierDirectory) {
+  constructor(directory: TierDirectory, pages: StoredPages) {
+    this.#pages = pages;
     this.#directory = directory;
   }
 
@@ -60,8 +65,11 @@ export class Fetches {
     return this.#pendingBytes >= busyBytes;
   }
 
-  begin(segment: Segment, address: number, length: number, wait: FetchWait): FetchState {
-    const fetch = this.#byAddress.get(address) ?? this.#add(segment, address, length);
+  begin(page: number, segment: Segment, wait: FetchWait): FetchState {
+    const place = this.#pages.places.get(page);
+    const { length } = place;
+    const address = place.address + frameHeadBytes;
+    const fetch = this.#byAddress.get(address) ?? this.#add(page, segment, address, length);
     if (fetch === null) return "refused";
     fetch.userCount++;
     wait.bytes += length;
@@ -92,15 +100,15 @@ export class Fetches {
     }
   }
 
-  #add(segment: Segment, address: number, length: number): Fetch | null {
+  #add(page: number, segment: Segment, address: number, length: number): Fetch | null {
     if (this.#keptBytes + length > keptBytesMax) this.dropUnused();
     if (this.#keptBytes + length > keptBytesMax) return null;
     const bytes = Buffer.allocUnsafeSlow(length);
     const startMs = this.#directory.options.clock.monotonicMs();
-    const fetch: Fetch = { address, segment, bytes, startMs, waits: null, userCount: 0 };
+    const fetch: Fetch = { page, address, segment, bytes, startMs, waits: null, userCount: 0 };
     this.#byAddress.set(address, fetch);
     this.#keptBytes += length;
-    if (this.#readCached(fetch)) this.#count(fetch);
+    if (this.#readCached(fetch)) this.#arrived(fetch);
     else {
       fetch.waits = [];
       this.#pendingBytes += length;
@@ -136,13 +144,17 @@ export class Fetches {
     fetch.waits = null;
     this.#readCount--;
     this.#pendingBytes -= fetch.bytes.length;
-    if (isComplete) this.#count(fetch);
-    else this.#forget(fetch);
+    if (isComplete) this.#arrived(fetch);
+    else {
+      this.#forget(fetch);
+      if (fetch.segment.file !== null) this.#pages.checkFetched(fetch.page, null);
+    }
     this.#readQueued();
     for (const wait of waits) if (--wait.pendingCount === 0) wait.done();
   }
 
-  #count({ startMs }: Fetch): void {
+  #arrived({ bytes, page, segment, startMs }: Fetch): void {
+    if (segment.file !== null) this.#pages.checkFetched(page, bytes);
     const { counters, options } = this.#directory;
     counters.reads++;
     counters.readMs += options.clock.monotonicMs() - startMs;

@@ -124,7 +124,7 @@ export class Segments {
       if (error === null) segment.unsyncedBytes -= unsyncedBytes;
       // The system may have dropped the bytes, and another sync would not tell.
       else if (segment.file !== null && !unopenedCodes.has(error.code))
-        this.#directory.options.failed({ error, isNamed: false, isFatal: true });
+        this.#directory.options.failed({ error, isFatal: true });
       done(error);
     }, true);
   }

@@ -14,8 +14,10 @@ const readsPerStep = 64;
 /** One for each `TierFiles`. */
 export class StoredPages implements CheckedPages {
   readonly places = new Places();
-  /** The pages in use that were found corrupt before anybody needed them. */
+  /** The pages in use that were found corrupt. They are not read again. */
   readonly corrupt = new Set<number>();
+  /** How many have ever joined `corrupt`. */
+  foundCount = 0;
   readonly #segments: Segments;
   readonly #found: (segment: Segment, error: DiskError) => void;
   #holdCount = 0;
@@ -67,7 +69,7 @@ export class StoredPages implements CheckedPages {
     const place = this.places.usersOf(number) === 0 ? null : this.places.get(number);
     if (place?.address !== address || frameHeadBytes + place.length !== frame.length) return false;
     if (checksumOf(frame.subarray(frameHeadBytes)) !== place.checksum)
-      this.#report(number, this.corruptAt(address));
+      this.report(number, this.corruptAt(address));
     return true;
   }
 
@@ -76,20 +78,29 @@ export class StoredPages implements CheckedPages {
     for (let number = 1, readCount = 0; number <= places.numberMax; number++) {
       if (number % numbersPerStep === 0) yield;
       if (places.usersOf(number) === 0 || this.segmentOf(places.get(number).address) !== segment) continue;
-      const error = this.problemOf(number);
-      if (error !== null && !error.leavesOpen) this.#report(number, error);
+      this.check(number);
       if (++readCount % readsPerStep === 0) yield;
     }
   }
 
-  /** Reads a page that is in its file; null if it is intact. */
-  problemOf(number: number): DiskError | null {
-    const place = this.places.get(number);
+  /** Reads a page unless it is known to be corrupt, and returns whether it is intact. Any other number is. */
+  check(number: number): boolean {
+    if (this.corrupt.has(number)) return false;
+    const place = this.places.usersOf(number) === 0 ? null : this.places.get(number);
+    if (place === null || this.segmentOf(place.address).unwrittenAt(place.address, 0) !== null) return true;
     const bytes = Buffer.allocUnsafe(place.length);
-    return failureOf(() => {
+    const error = failureOf(() => {
       this.readInto(bytes, place.address);
       if (checksumOf(bytes) !== place.checksum) throw this.corruptAt(place.address);
     });
+    if (error !== null && !error.leavesOpen) this.report(number, error);
+    return !this.corrupt.has(number);
+  }
+
+  /** Checks the bytes that were read in the background for a page, which may have been freed since; null if that read has failed. */
+  checkFetched(number: number, bytes: Buffer | null): void {
+    if (this.places.usersOf(number) === 0) return;
+    if (bytes === null || checksumOf(bytes) !== this.places.get(number).checksum) this.check(number);
   }
 
   /** Fills `bytes` with those of the frame at `address`. Throws DiskError. */
@@ -109,8 +120,9 @@ export class StoredPages implements CheckedPages {
     return new DiskError("verify the checksum of a value in", this.segmentOf(address).path, "EBADMSG");
   }
 
-  #report(number: number, error: DiskError): void {
+  report(number: number, error: DiskError): void {
     if (this.corrupt.has(number)) return;
+    this.foundCount++;
     this.corrupt.add(number);
     this.#found(this.segmentOf(this.places.get(number).address), error);
   }

@@ -8,9 +8,7 @@ import { RemovedFiles } from "../disk/removed-files.ts";
 /** What has gone wrong with a file. */
 export interface TierFailure {
   readonly error: DiskError;
-  /** A checkpoint names the file, so a restart does not repair it. */
-  readonly isNamed: boolean;
-  /** The node cannot continue, and the process must end in the call: a command may be half applied. */
+  /** The process must end in the call. Otherwise one page is corrupt, and reading it throws. */
   readonly isFatal: boolean;
 }
 
@@ -53,6 +51,8 @@ export class TierCounters {
 export class TierDirectory {
   readonly options: TierDirectoryOptions;
   counters = new TierCounters();
+  /** By the number of a segment: how often any reader of its file has found a page corrupt. */
+  readonly suspects = new Map<number, number>();
   readonly #known = new Map<number, KnownFile>();
   /** By the number of a manifest: its files, itself included. */
   readonly #named = new Map<number, ReadonlySet<number>>();
@@ -143,6 +143,10 @@ export class TierDirectory {
     return this.#named.get(manifest) ?? null;
   }
 
+  suspect(number: number): void {
+    this.suspects.set(number, (this.suspects.get(number) ?? 0) + 1);
+  }
+
   isNamed(number: number): boolean {
     return this.#named.values().some((numbers) => numbers.has(number));
   }
@@ -188,6 +192,7 @@ export class TierDirectory {
     const { file, userCount } = this.#known.get(number)!;
     if (userCount > 0 || this.isNamed(number)) return;
     this.#known.delete(number);
+    this.suspects.delete(number);
     if (this.options.temporaryPrefix !== undefined) return file?.close();
     if (file !== null) this.#removed.add(file);
     failureOf(() => this.options.disk.remove(this.pathOf(number)));

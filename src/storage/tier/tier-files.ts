@@ -11,7 +11,8 @@ import type { Place } from "./places.ts";
 import { SegmentCheck } from "./segment-check.ts";
 import { type Segment, Segments } from "./segments.ts";
 import { StoredPages } from "./stored-pages.ts";
-import type { TierDirectory, TierFailure } from "./tier-directory.ts";
+import type { TierDirectory } from "./tier-directory.ts";
+import { CorruptValueError } from "../../base/corrupt-value.ts";
 
 const blockBytesMin = 256;
 const blockBytesMax = 1024 * 1024;
@@ -28,23 +29,20 @@ export class TierFiles {
   readonly segments: Segments;
   readonly pages: StoredPages;
   readonly compaction: Compaction;
-  readonly #failed: (failure: TierFailure) => void;
   readonly #fetches: Fetches;
   #blockBytes = blockBytesMax;
   #appendedBytes = 0;
   #readBuffer = Buffer.alloc(0);
 
-  /** If `failed` returns, a page that cannot be read is a DiskError. */
-  constructor(directory: TierDirectory, failed: (failure: TierFailure) => void = directory.options.failed) {
+  constructor(directory: TierDirectory) {
     const blockBytes = (): number => this.#blockBytes;
     this.directory = directory;
-    this.#failed = failed;
     this.segments = new Segments(directory, blockBytes);
     this.pages = new StoredPages(this.segments, ({ number }, error) => {
-      const isNamed = directory.isNamed(number);
-      failed({ error, isNamed, isFatal: !isNamed });
+      directory.suspect(number);
+      directory.options.failed({ error, isFatal: false });
     });
-    this.#fetches = new Fetches(directory);
+    this.#fetches = new Fetches(directory, this.pages);
     this.compaction = new Compaction(this.segments, blockBytes, (address, frame) =>
       this.pages.move(address, frame),
     );
@@ -56,6 +54,20 @@ export class TierFiles {
 
   get canAppend(): boolean {
     return this.segments.failure === null;
+  }
+
+  get corrupt(): ReadonlySet<number> {
+    return this.pages.corrupt;
+  }
+
+  /** A page is corrupt in a file that no checkpoint names, so the last checkpoint and the log do not need it. */
+  get hasUnnamedCorruption(): boolean {
+    return this.corrupt.values().some((number) => !this.isNamed(number));
+  }
+
+  /** Whether a checkpoint names the file of the page. */
+  isNamed(number: number): boolean {
+    return this.directory.isNamed(this.pages.segmentOf(this.pages.places.get(number).address).number);
   }
 
   get isBusy(): boolean {
@@ -96,11 +108,17 @@ export class TierFiles {
 
   has(number: number, bytes: Uint8Array): boolean {
     const { checksum, length } = this.pages.places.get(number);
+    if (this.corrupt.has(number)) return false;
     return length === bytes.length && checksum === checksumOf(bytes);
   }
 
   checksumOf(number: number): number {
     return this.pages.places.get(number).checksum;
+  }
+
+  invalidate(number: number): void {
+    const { places } = this.pages;
+    places.set(number, { ...places.get(number), checksum: 0 });
   }
 
   usersOf(number: number): number {
@@ -116,23 +134,24 @@ export class TierFiles {
   }
 
   read(number: number, isScan: boolean): Buffer {
+    if (this.corrupt.has(number)) throw new CorruptValueError(number);
     const place = this.pages.places.get(number);
     const segment = this.pages.segmentOf(place.address);
     const bytes =
       segment.unwrittenAt(place.address, frameHeadBytes + place.length)?.subarray(frameHeadBytes) ??
       this.#fetches.take(place.address + frameHeadBytes) ??
-      this.#readNow(segment, place, isScan);
+      this.#readNow(number, place, isScan);
     if (checksumOf(bytes) === place.checksum) return bytes;
-    return this.#fail(segment, this.pages.corruptAt(place.address));
+    return this.#fail(number, this.pages.corruptAt(place.address));
   }
 
   prefetch(number: number, wait: FetchWait): FetchState {
     const { address, length } = this.pages.places.get(number);
     const segment = this.pages.segmentOf(address);
     if (length === 0 || segment.unwrittenAt(address, length) !== null) return "ready";
-    return segment.file === null
+    return segment.file === null || this.corrupt.has(number)
       ? "refused"
-      : this.#fetches.begin(segment, address + frameHeadBytes, length, wait);
+      : this.#fetches.begin(number, segment, wait);
   }
 
   keepUp(): void {
@@ -161,14 +180,14 @@ export class TierFiles {
     for (const segment of [...this.segments.all]) this.segments.remove(segment);
   }
 
-  #readNow(segment: Segment, { address, length }: Place, isScan: boolean): Buffer {
+  #readNow(number: number, { address, length }: Place, isScan: boolean): Buffer {
     const { counters, options } = this.directory;
     const buffer = this.#readBuffer.length < length ? Buffer.allocUnsafeSlow(length) : this.#readBuffer;
     if (length <= readBufferBytesMax) this.#readBuffer = buffer;
     const bytes = buffer.subarray(0, length);
     const startMs = options.clock.monotonicMs();
     const error = failureOf(() => this.pages.readInto(bytes, address));
-    if (error !== null) this.#fail(segment, error);
+    if (error !== null) this.#fail(number, error);
     if (isScan) counters.scanReads++;
     else {
       counters.reads++;
@@ -178,8 +197,12 @@ export class TierFiles {
     return bytes;
   }
 
-  #fail({ number }: Segment, error: DiskError): never {
-    this.#failed({ error, isNamed: this.directory.isNamed(number), isFatal: true });
-    throw error;
+  #fail(number: number, error: DiskError): never {
+    if (error.leavesOpen) {
+      this.directory.options.failed({ error, isFatal: true });
+      throw error;
+    }
+    this.pages.report(number, error);
+    throw new CorruptValueError(number);
   }
 }

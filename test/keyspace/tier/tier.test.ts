@@ -155,13 +155,13 @@ test("on a full disk values stay in memory, and leave when there is space again"
   for (let at = 0; at < 1500; at++) expect(run("GET", `k${at}`)).toBe(`"${valueOf(at)}"`);
 });
 
-test("any changed byte of a frame is either harmless or ends the process", () => {
+test("any changed byte of a frame is either harmless or an error that names the key", () => {
   for (const offset of [0, 3, 4, 7, 8, 10, 500, 1007]) {
     const { disk, failures, run } = filled();
     disk.damage(`${tierPath}/1`, offset, 0x10);
     // The head is only for compaction.
     if (offset < 8) expect(run("GET", "k0")).toBe(`"${valueOf(0)}"`);
-    else expect(() => run("GET", "k0")).toThrow("cannot verify the checksum of a value in /tier/1");
+    else expect(() => run("GET", "k0")).toThrow('the value of key "k0" is corrupt');
     expect(failures.length).toBe(offset < 8 ? 0 : 1);
   }
 });

@@ -404,6 +404,7 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   keysInDatabases: undefined,
   ignoresSlots: undefined,
   innerCall: undefined,
+  carriedCalls: undefined,
   footprint: undefined,
   split: undefined,
   conditional: undefined,

@@ -27,6 +27,7 @@ import type { InnerCalls } from "./inner-calls.ts";
 import type { CommandTable } from "./table.ts";
 import type { Continuation } from "./ports/continuation.ts";
 import type { QueryDefaults } from "./query-defaults.ts";
+import type { LostKeys } from "./lost-keys.ts";
 
 export interface DataContext {
   readonly reply: Reply;
@@ -67,6 +68,8 @@ export interface DataContext {
    * after it. A message that it publishes is not relayed, because every shard has that command. It must not wait.
    */
   executeSeparately(call: FoundCall & { readonly caller: Caller }, reply: Reply): void;
+  /** For `innerRefusalForLostKey`. */
+  readonly lostKeys: LostKeys;
   readonly attempts: AttemptRunner;
   /** The command is in an attempt for a client that sees one server, so it may need any key. */
   readonly spansShards: boolean;

@@ -47,10 +47,12 @@ import { lockRefusalOf, slotRefusalOf, takesReserved } from "./slots/refusals.ts
 import { BlockedCommands } from "./waiting/blocked-commands.ts";
 import { commandsPerEntryMax } from "./waiting/waiter-ids.ts";
 import type { CommandTable } from "./table.ts";
-import { refusalOfWork } from "./limits/limit.ts";
+import { refusalOfValues } from "./limits/limit.ts";
 import { levelOfAllShards } from "../sharding/state/remote-levels.ts";
 import type { Continuation } from "./ports/continuation.ts";
 import { builtInQueryDefaults, type QueryDefaults } from "./query-defaults.ts";
+import { LostKeys } from "./lost-keys.ts";
+import { takeBackReply } from "./interrupted-reply.ts";
 
 /** One object for all commands, filled anew for each. Its random numbers are seeded only when a command asks for them. */
 export class Execution implements DataContext {
@@ -59,6 +61,7 @@ export class Execution implements DataContext {
   readonly effects: EffectRecorder;
   readonly feedWriter: FeedWriter;
   readonly attempts: AttemptRunner = new AttemptRunner(this);
+  readonly lostKeys: LostKeys;
   reply: Reply = noReply;
   db: Database;
   dbIndex = 0;
@@ -120,6 +123,7 @@ export class Execution implements DataContext {
     this.#blocked = new BlockedCommands(keyspace, commands, events.waiting, (call, reply, isShared) =>
       this.#rerun(call, reply, isShared),
     );
+    this.lostKeys = new LostKeys(keyspace, commands, (key) => this.#blocked.lost(key));
     this.db = keyspace.db(0);
     this.feedWriter = new FeedWriter(keyspace, commands, (args) => this.#performForFeed(args));
     this.effects.consumers.push(this.feedWriter);
@@ -179,11 +183,12 @@ export class Execution implements DataContext {
       : (this.#denialOf(call, this.#loggedUserOf(call)) ??
         slotRefusalOf(this, call) ??
         lockRefusalOf(this, call) ??
-        refusalOfWork(this, call));
+        refusalOfValues(this, call));
     if (refusal === crossShardErrors.keysLocked) this.refuseForNow(refusal);
     else if (refusal !== null) reply.error(refusal);
     else if (this.keyspace.limits.memoryBytes === 0) this.#perform(call.command, call.views ?? call.args);
     else this.#performWithinLimit(call);
+    this.lostKeys.end(call);
     if (this.effects.isOn) this.effects.endStep();
     const report = this.#readsReport;
     this.#endReport();
@@ -221,20 +226,18 @@ export class Execution implements DataContext {
     this.#reader = user;
     this.#continuation = continuation ?? null;
     this.nowMs = Math.max(nowMs, this.keyspace.clockMs);
-    const refusal = this.#denialOf(call, user) ?? slotRefusalOf(this, call) ?? refusalOfWork(this, call);
-    if (refusal !== null) reply.error(refusal);
-    else {
-      if (this.#readsReport !== null) this.#trackKeys(call.command, call.args);
-      this.keyspace.openCollections.beginCommand(true);
-      try {
-        this.#callHandler(call.command, call.views ?? call.args);
-      } catch (error) {
-        reply.error(refusalFor(error));
-      } finally {
-        this.keyspace.openCollections.endCommand();
-      }
+    const { sizeBytes } = reply;
+    this.keyspace.openCollections.beginCommand(true);
+    try {
+      const refusal = this.#denialOf(call, user) ?? slotRefusalOf(this, call) ?? refusalOfValues(this, call);
+      if (refusal === null && this.#readsReport !== null) this.#trackKeys(call.command, call.args);
+      if (refusal === null) this.#callHandler(call.command, call.views ?? call.args);
+      else reply.error(refusal);
+    } catch (error) {
+      reply.error(takeBackReply(error, this.keyspace, call, { reply, sizeBytes }) ?? refusalFor(error));
+    } finally {
+      this.keyspace.openCollections.endCommand();
     }
-    this.#continuation = null;
     this.#endReport();
     return this.#waiterId;
   }
@@ -341,13 +344,15 @@ export class Execution implements DataContext {
       this.#isScript = outerIsScript;
       this.#isOfScript = outerIsOfScript;
       this.#select(outerDbIndex, outerReply);
+      this.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
     }
-    this.innerCalls.ended(command, reply.errorCount === errorCount ? null : reply.lastError);
     return missing;
   }
 
   get spansShards(): boolean {
-    return this.keyspace.savepoint !== null && this.caller.seesOneServer === true;
+    return (
+      this.keyspace.savepoint !== null && this.keyspace.shard !== null && this.caller.seesOneServer === true
+    );
   }
 
   executeSeparately(call: Call, reply: Reply): void {
@@ -446,8 +451,7 @@ export class Execution implements DataContext {
   #endReport(): void {
     this.#readsReport?.endReads(this.keyspace);
     this.#readsReport = null;
-    this.#reported = null;
-    this.#call = null;
+    this.#reported = this.#call = this.#continuation = null;
   }
 
   #performWithinLimit(call: Call): void {
@@ -588,7 +592,7 @@ export class Execution implements DataContext {
   #rerun(call: Call, reply: Reply, isShared: boolean): boolean {
     if (isShared) {
       this.#beginCommand(call, reply);
-      this.#perform(call.command, call.args);
+      this.lostKeys.run(call, reply, () => this.#perform(call.command, call.args));
       if (this.effects.isOn) this.effects.endStep();
     } else this.read(call, reply, { nowMs: this.keyspace.clockMs });
     return this.#waiterId !== 0;

@@ -10,6 +10,8 @@ export interface KeySpec {
   readonly flags: readonly string[];
   /** With the flag `variable_flags`: the access of a call whose options need less than `flags` say; else null. */
   flagsOf?(args: readonly string[]): readonly string[] | null;
+  /** The command needs the value, although by Redis' flags it only removes the key. */
+  readonly comparesValue?: true;
   readonly beginSearch:
     | {
         readonly kind: "index";

@@ -14,6 +14,7 @@ import type { Splitter } from "./slots/splits.ts";
 import type { NamedKey } from "./slots/text-lists.ts";
 import type { DataContext } from "./context.ts";
 import type { Reply } from "../resp/reply.ts";
+import type { InnerCall } from "./transactions/codec.ts";
 
 /** The part of `DataCommand` that only a sharded cluster looks at. */
 export interface ShardFacts {
@@ -35,6 +36,8 @@ export interface ShardFacts {
   readonly ignoresSlots?: true;
   /** For an internal command that works on the keys of another call: that call. */
   innerCall?(args: readonly string[]): readonly string[];
+  /** For an internal command that begins a part of a transaction: the calls whose keys it will read or write. */
+  carriedCalls?(args: readonly string[]): CarriedCalls;
   /** For an internal command: the locks that it waits for, if they are not those of its keys. */
   footprint?(args: readonly string[], rules: LevelRules): Footprint;
 
@@ -77,6 +80,12 @@ export interface ShardFacts {
   readonly readsLinkedKeys?: true;
   /** Its change of a collection depends on random numbers, so a replay needs the state of the generator. */
   readonly drawsRandom?: true;
+}
+
+/** What a transaction consists of. */
+export interface CarriedCalls {
+  readonly calls: readonly InnerCall[];
+  readonly watched: readonly NamedKey[];
 }
 
 /** What `ShardFacts.addedBytes` may ask. */

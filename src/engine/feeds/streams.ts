@@ -15,10 +15,10 @@ import { type StreamEntry, StreamValue } from "../../values/stream/stream-value.
 /** Behind more entries of clients, the numbering starts over. Changing it needs a feature level. */
 const searchedEntriesMax = 100;
 
-/** The stream under a key of database 0; undefined if the key is missing or has another type. */
+/** The stream under a key of database 0; undefined if the key is missing, has another type, or is lost. */
 export function streamAt(keyspace: Keyspace, key: string): StreamValue | undefined {
   const entry = keyspace.db(0).peek(key);
-  const value = entry?.type === "stream" ? entry.value : undefined;
+  const value = entry?.type === "stream" && !entry.isLost ? entry.value : undefined;
   return value instanceof StreamValue ? value : undefined;
 }
 

@@ -14,6 +14,8 @@ import type { DataContext } from "../context.ts";
 import { CountingReply } from "./counting-reply.ts";
 import { WorkMeter } from "./meter.ts";
 import { argumentSteps, bytesOfArguments, replySteps } from "./work.ts";
+import { innerRefusalForLostKey } from "../lost-keys.ts";
+import type { Call } from "../call.ts";
 
 /** The limit as a multiple of `script-max-steps`, or of its default if that is larger: a charge may be too high by about so much. */
 const scriptsPerLimit = 4;
@@ -21,8 +23,13 @@ const scriptsPerLimit = 4;
 /** A rough estimate will do for so high a limit; an exact one makes SORT with BY take 1.7 times as long. */
 const meter = new WorkMeter(32);
 
+/** The error reply for a command, not part of a transaction, that needs a lost value or too much work; otherwise null. */
+export function refusalOfValues(context: DataContext, call: Call): string | null {
+  return context.lostKeys.refusalOf(call, context.isLogged) ?? refusalOfWork(context, call);
+}
+
 /** The error reply for a command, not part of a transaction, that is known to exceed the limit; otherwise null. */
-export function refusalOfWork(context: DataContext, call: Invocation): string | null {
+function refusalOfWork(context: DataContext, call: Invocation): string | null {
   const { work } = call.command;
   if (work === undefined || work.multiplies === false || work.before === null || !isLimited(context))
     return null;
@@ -55,6 +62,10 @@ export class TransactionBudget implements Budget {
   ): void {
     const context = this.#context;
     const { work } = command;
+    const refusal = context.lostKeys.isOn
+      ? innerRefusalForLostKey(context, { command, args, dbIndex }, false)
+      : null;
+    if (refusal !== null) return reply.error(refusal);
     if (work === undefined || !isLimited(context)) return void context.execute(command, args, dbIndex, reply);
     meter.begin(context, dbIndex, args, this);
     const known = argumentSteps(work, meter.views) + (work.before?.(meter) ?? 0);

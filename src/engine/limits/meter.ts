@@ -74,14 +74,15 @@ export class WorkMeter {
 
   /** The collection in the key `args[at]`; undefined for a string, or without the key. */
   collectionAt(at: number): Collection | undefined {
-    const object = this.db.peek(this.views[at] ?? "")?.object ?? null;
+    const entry = this.db.peek(this.views[at] ?? "");
+    const object = entry === undefined || entry.isLost ? null : entry.object;
     return object === null || isString(object) ? undefined : object;
   }
 
   /** The length of the string in the key `args[at]`; 0 for a collection, or without the key. */
   lengthAt(at: number): number {
     const entry = this.db.peek(this.views[at] ?? "");
-    return entry !== undefined && entry.type === "string" ? entry.stringLength : 0;
+    return entry !== undefined && entry.type === "string" && !entry.isLost ? entry.stringLength : 0;
   }
 
   /** Charges the call for how far it walks in `value`. Call it once for each value. */

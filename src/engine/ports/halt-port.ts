@@ -12,6 +12,8 @@ export interface ApplyState {
   readonly haltPosition: number;
   /** The revision of its keyspace; -1 while it loads its own files, and 0 from a version that does not report it. */
   readonly revision: number;
+  /** The keys whose values it knows to be corrupt in its tier. */
+  readonly corruptCount: number;
 }
 
 export interface SkipRequest {

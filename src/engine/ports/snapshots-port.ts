@@ -1,5 +1,8 @@
 // Snapshots of this node, as local commands request and export them.
 
+/** `snapshot` is a backup, and `rdb` a file that Redis loads. `member` is exactly what this node has applied, whether or not it leads. */
+export type SnapshotFormat = "snapshot" | "rdb" | "member";
+
 export interface SnapshotsPort {
   /** Takes a snapshot of the applied state; `done` is called when it is durable and has replaced the previous one. */
   save(done: (error: string | null) => void): void;
@@ -9,7 +12,7 @@ export interface SnapshotsPort {
   readonly lastSaveSeconds: number | null;
   /** On a leader, exports a snapshot that covers every write acknowledged so far; see RAFT.SNAPSHOT. */
   lendSnapshot(
-    format: "snapshot" | "rdb",
+    format: SnapshotFormat,
     done: (result: ExportedSnapshot | { readonly error: string }) => void,
   ): void;
   /** Whether `readSnapshot` can be called for these bytes now; always for an RDB file. If not, `ready` is called when it is to be asked again. */
@@ -28,4 +31,6 @@ export interface ExportedSnapshot {
   readonly sizeBytes: number;
   /** CRC-32 of all bytes. */
   readonly checksum: number;
+  /** Some of its keys may have lost values. */
+  readonly mayLackValues?: boolean;
 }

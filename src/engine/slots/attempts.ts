@@ -28,6 +28,8 @@ export function mayReachOtherKeys(call: Invocation): boolean {
 
 /** Whether the running command, which is within no other, has to be an attempt if it may reach other keys. */
 export function needsAttempt({ caller, keyspace, mayWait }: DataContext): boolean {
+  // One that reaches a lost value is rolled back too.
+  if (mayWait && keyspace.hasLostKeys) return true;
   if (keyspace.shard === null || !mayWait || !keyspace.rules.rollsBackScripts) return false;
   return caller.seesOneServer === true
     ? hasOtherShards(keyspace)

@@ -62,7 +62,7 @@ export class KeyJournal {
     if (this.isBroken) return;
     const keyspace = this.#keyspace;
     const entry = keyspace.db(this.dbIndex).peekStored(this.key);
-    const value = entry?.object ?? null;
+    const value = entry === undefined || entry.isLost ? null : entry.object;
     if (change === null || entry === undefined || value === null || isString(value)) return this.free();
     if (this.bytes > this.#bytesMax || rulesOf(keyspace) !== this.#rules) return this.free();
     const { args, isFieldExpiry = false, random = null } = change;

@@ -18,7 +18,9 @@ import type { NamedKey } from "./text-lists.ts";
 /** The keys that the value of `entry` names, whether or not they name it in turn. It reads no value of a type without links. */
 export function linksOf(entry: KeyEntry | undefined): readonly string[] {
   const type = entry?.type ?? "string";
-  return type === "string" ? [] : (collectionTypes[type].links?.of(entry!.value as Collection) ?? []);
+  return type === "string" || entry!.isLost
+    ? []
+    : (collectionTypes[type].links?.of(entry!.value as Collection) ?? []);
 }
 
 /** `keys`, the keys that their values name, and those that these name in turn: renaming one of the last changes a value in between. */
@@ -41,6 +43,12 @@ function keysNamedBy(keyspace: Keyspace, keys: readonly NamedKey[]): readonly Na
 
 /** The entry of `link`, which the value of `key` names; undefined if there is none, and null if it is on another shard. */
 export function reachLink(context: DataContext, key: string, link: string): KeyEntry | undefined | null {
+  const entry = reachAny(context, key, link);
+  // A lost value names no key.
+  return entry?.isLost === true ? undefined : entry;
+}
+
+function reachAny(context: DataContext, key: string, link: string): KeyEntry | undefined | null {
   const { attempts, db, dbIndex, keyspace, part } = context;
   const { pins, shard } = keyspace;
   if (part?.isReplay === true) return undefined;

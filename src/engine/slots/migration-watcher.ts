@@ -103,7 +103,8 @@ export class MigrationWatcher implements ChangeSubscriber {
   /** `command` is null when it was interrupted. */
   commandEnds(command: DataCommand | null, args: readonly string[], random: RandomState | null): void {
     for (const journal of this.#touched ?? []) {
-      const value = this.#keyspace.db(journal.dbIndex).peekStored(journal.key)?.object ?? null;
+      const entry = this.#keyspace.db(journal.dbIndex).peekStored(journal.key);
+      const value = entry === undefined || entry.isLost ? null : entry.object;
       const call =
         command === null || value === null ? null : replayedCall(command, args, journal.key, value);
       journal.record(call === null ? null : { args: call, random });

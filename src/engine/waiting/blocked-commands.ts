@@ -15,6 +15,9 @@ import { defaultUserName } from "../permissions/user.ts";
 import { restrictedUser, usersOf } from "../permissions/users.ts";
 import { lockRefusalOf, slotRefusalOf } from "../slots/refusals.ts";
 import type { CommandTable, FoundCommand } from "../table.ts";
+import type { NamedKey } from "../slots/text-lists.ts";
+import { orCorrupt } from "../../base/corrupt-value.ts";
+import { takeBackReply } from "../interrupted-reply.ts";
 
 /** Runs a blocked command again, as a logged command if `isShared` and else as a read. True if it still waits. */
 type Rerun = (call: Call, reply: Reply, isShared: boolean) => boolean;
@@ -26,6 +29,7 @@ export class BlockedCommands {
   readonly commands: CommandTable;
   readonly #events: ExecutionEvents["waiting"];
   readonly #rerun: Rerun;
+  readonly #onLostKeys: Waiter[] = [];
 
   constructor(keyspace: Keyspace, commands: CommandTable, events: ExecutionEvents["waiting"], rerun: Rerun) {
     this.keyspace = keyspace;
@@ -70,9 +74,17 @@ export class BlockedCommands {
         const entry = this.keyspace.db(dbIndex).peek(key);
         if (entry === undefined && !waiters.someNeedKey) break;
         if (waiter.id > newestId || !isWokenBy(waiter.wait, createdAs, this.keyspace.level)) continue;
-        if (mayBeServed(waiter, entry?.value)) this.#retry(waiter);
+        if (entry?.isLost === true || mayBeServed(waiter, entry?.value)) this.#retry(waiter);
       }
     }
+    for (let waiter = this.#onLostKeys.shift(); waiter !== undefined; waiter = this.#onLostKeys.shift())
+      if (waiters.get(waiter.id) === waiter) this.#retry(waiter);
+  }
+
+  /** The key has got a lost value. The next `serve` retries the commands that wait for it, whatever type they wait for. */
+  lost({ dbIndex, key }: NamedKey): void {
+    for (const waiter of this.keyspace.waiters.all())
+      if (waiter.dbIndex === dbIndex && waiter.wait.keys.includes(key)) this.#onLostKeys.push(waiter);
   }
 
   /** As `DataContext.end`. */
@@ -110,9 +122,11 @@ export class BlockedCommands {
     if (hasMigrated || (!found.isForNodes && lockRefusalOf(this, call) !== null)) return this.#drop(waiter);
     const reply = this.#events.replyTo(waiter.id);
     this.retried = waiter;
-    const isWaiting = this.#rerun(call, reply, waiter.isShared);
+    const { sizeBytes } = reply;
+    const isWaiting = orCorrupt(() => this.#rerun(call, reply, waiter.isShared));
+    if (takeBackReply(isWaiting, this.keyspace, call, { reply, sizeBytes }) !== null) throw isWaiting;
     this.retried = null;
-    if (isWaiting) return;
+    if (isWaiting === true) return;
     this.keyspace.waiters.remove(waiter);
     this.#events.resolved(waiter.id);
   }

@@ -21,6 +21,7 @@ import { errorAt, type ReplySink, readValue } from "./value-reader.ts";
 import { ValueWriter } from "./value-writer.ts";
 import { bootstrapOf, redisVersionIn, type Variant } from "./variants.ts";
 import { exchange } from "./write-marks.ts";
+import { CorruptValueError } from "../base/corrupt-value.ts";
 
 /** What is left of the steps that a script may take. */
 export interface Budget {
@@ -210,6 +211,8 @@ export class ScriptEngine {
       if (place === null) return "overflowed";
       replyAt = machine.evaluate(code, place, args.keyCount, result);
     } catch (error) {
+      // The call has left the machine in the middle of the script.
+      if (error instanceof CorruptValueError) machine.reset();
       // A trap of the meter, or the end of what the machine can do.
       if (!(error instanceof WebAssembly.RuntimeError || error instanceof MachineFault)) throw error;
       const outcome = machine.isExhausted ? "stopped" : "overflowed";

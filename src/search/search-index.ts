@@ -13,6 +13,7 @@ import { IndexContents } from "./index-contents.ts";
 import { coversKey, type Schema } from "./schema.ts";
 import type { KeyEntry } from "../keyspace/key-entry.ts";
 import { databaseOf } from "./index-names.ts";
+import { CorruptValueError } from "../base/corrupt-value.ts";
 
 /** With more changed keys, their names are dropped and a build begins: that bounds the memory of a node that cannot keep up. */
 const changedKeysMax = 1_000_000;
@@ -62,6 +63,8 @@ export class SearchIndex {
   msPerKey = 0.5;
   /** Why this node does not keep the index, as a part of a sentence; null while it does. */
   suspension: string | null = null;
+  /** The key whose corrupt value has caused the suspension, which ends when it changes; null for any other cause. */
+  corruptKey: string | null = null;
   /** The node is about to call `startFrom`, and no work is done until then. */
   awaitsContents = false;
   /** The changed keys that a build or a long update has left. Half of the later work goes to them, so writes need not wait until all are done. */
@@ -149,6 +152,7 @@ export class SearchIndex {
 
   /** `key` has one of the prefixes. */
   keyChanged(key: string): void {
+    if (key === this.corruptKey) this.rebuild();
     if (this.suspension !== null || this.awaitsContents) return;
     if (this.#changed.size < changedKeysMax) this.#changed.add(key);
     else this.rebuild();
@@ -163,7 +167,7 @@ export class SearchIndex {
     this.#scanned = [];
     this.#scannedCount = 0;
     this.#buildStartMs = this.indexingMs;
-    this.suspension = null;
+    this.suspension = this.corruptKey = null;
   }
 
   /** `contents` have the same definition, and are those of an earlier state of this keyspace's log. */
@@ -253,8 +257,14 @@ export class SearchIndex {
     try {
       if (work.next().done === true) this.#update = null;
     } catch (error) {
+      const isCorrupt = error instanceof CorruptValueError;
       // A restart would index the same key again.
-      this.suspend(`indexing a key has failed with ${escapedBytes(String(error), 200)}`);
+      this.suspend(
+        isCorrupt
+          ? error.of(source.key).message
+          : `indexing a key has failed with ${escapedBytes(String(error), 200)}`,
+      );
+      if (isCorrupt) this.corruptKey = source.key;
     }
     source.slices.endSlice();
     return this.#update === null;

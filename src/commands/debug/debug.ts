@@ -14,6 +14,7 @@ import { populate } from "./populate.ts";
 import { sampleReplies } from "./protocol-samples.ts";
 import { parseSyntax } from "../../engine/syntax-line.ts";
 import { digestOfAll, digestOfValue } from "./redis-digest.ts";
+import { CorruptValueError, orCorrupt } from "../../base/corrupt-value.ts";
 
 /** One subcommand. */
 interface Tool {
@@ -159,8 +160,10 @@ function answerDigest({ client, cluster, reply, server }: LocalContext): void {
     if (cluster.keyspace !== keyspace || keyspace.revision !== revision) {
       return later.answer((out) => out.error(errors.digestOvertaken));
     }
-    const step = steps.next();
-    if (step.done === true) later.answer((out) => out.simple(step.value));
+    const step = orCorrupt(() => steps.next());
+    if (step instanceof CorruptValueError)
+      later.answer((out) => out.error((keyspace.tier?.corruptKeys.name(step) ?? step).reply));
+    else if (step.done === true) later.answer((out) => out.simple(step.value));
     else server.after(0, goOn);
   };
   goOn();

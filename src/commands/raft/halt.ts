@@ -57,6 +57,7 @@ const stateFields = [
   "haltPosition",
   "answeredPosition",
   "revision",
+  "corruptCount",
 ] as const;
 
 /** The state in a reply to RAFT.HALT STATE. A field that an older build does not send is 0, as are all for any other reply. */

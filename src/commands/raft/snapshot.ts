@@ -16,7 +16,9 @@ const snapshot = localCommand({
   name: "raft.snapshot",
   summary: "Exports a snapshot of all data, which the client reads in chunks.",
   complexity: "O(N) with N bytes of data to create a snapshot; O(1) to read a piece",
-  syntax: "operation=<CREATE <[RDB]> | READ <id offset:int count:int> | CLOSE id | QUIESCE milliseconds:int>",
+  syntax:
+    "operation=<CREATE <[format=<RDB | MEMBER>]> | READ <id offset:int count:int> | CLOSE id | QUIESCE milliseconds:int>",
+  isAllowedForNodes: true,
   forward(_context, [, word = "", ...rest]) {
     if (word.toLowerCase() !== "quiesce" || rest.length !== 1) return null;
     return { args: [quiesceCommand.name, ...rest], answer: ({ client }, encoded) => client.pass(encoded) };
@@ -30,20 +32,26 @@ const snapshot = localCommand({
   },
 });
 
-/** Answers id, index of the last entry covered, size in bytes, CRC-32. */
-function runCreate({ reply, client, cluster }: LocalContext, format: string | undefined): void {
-  if (format !== undefined && format.toLowerCase() !== "rdb") return reply.error(errors.syntax);
-  const error = cluster.stateError() ?? cluster.leaderError(client.encryption !== null);
+/** Answers id, index of the last entry covered, size in bytes, CRC-32; and 1 if it may lack values, because they are corrupt. */
+function runCreate({ reply, client, cluster }: LocalContext, word: string | undefined): void {
+  const format =
+    word === undefined
+      ? "snapshot"
+      : (["rdb", "member"] as const).find((each) => each === word.toLowerCase());
+  if (format === undefined) return reply.error(errors.syntax);
+  const error =
+    cluster.stateError() ?? (format === "member" ? null : cluster.leaderError(client.encryption !== null));
   if (error !== null) return reply.error(error);
   const later = client.answerLater();
-  cluster.snapshots.lendSnapshot(format === undefined ? "snapshot" : "rdb", (result) =>
+  cluster.snapshots.lendSnapshot(format, (result) =>
     later.answer((out) => {
       if ("error" in result) return out.error(result.error);
-      out.array(4);
+      out.array(result.mayLackValues === true ? 5 : 4);
       out.bulk(result.id);
       out.integer(result.index);
       out.integer(result.sizeBytes);
       out.integer(result.checksum);
+      if (result.mayLackValues === true) out.integer(1);
     }),
   );
 }

@@ -24,6 +24,7 @@ import { argumentSteps, plain, replySteps } from "../../engine/limits/work.ts";
 import { effortOf, stepsPerMember, takesEffort } from "./effort.ts";
 import type { KeySampler } from "./key-sampler.ts";
 import { declaredKeysOf } from "./script-keys.ts";
+import { innerRefusalForLostKey } from "../../engine/lost-keys.ts";
 
 /** A command that costs less is run without a look at the budget: the script stops right after it. */
 const checkedStepsMin = 10_000;
@@ -116,7 +117,11 @@ export class CommandHost implements ScriptHost {
       return this.#chargePlainly(args, reply);
     }
     this.#sampler?.called(command, args);
-    if (this.#chargesWork) this.#executeMetered(command, args, reply, budget);
+    const lost = context.lostKeys.isOn
+      ? innerRefusalForLostKey(context, { command, args, dbIndex: this.#dbIndex }, true)
+      : null;
+    if (lost !== null) reply.error(lost);
+    else if (this.#chargesWork) this.#executeMetered(command, args, reply, budget);
     else {
       if (takesEffort(found)) {
         this.steps = effortOf(found, stringsOf(args), context.keyspace.db(this.#dbIndex)) * stepsPerMember;

@@ -20,6 +20,7 @@ import { JsonError } from "../../values/json/json.ts";
 import { catchUp, findIndex, type SearchCommand, searchCommand } from "./access.ts";
 import type { QueryDefaults } from "../../engine/query-defaults.ts";
 import { givenName } from "../../search/index-names.ts";
+import { CorruptValueError, corruptValueText } from "../../base/corrupt-value.ts";
 
 /** One shard's answer. Where the command has a head, such as a total, that is the first record. */
 export type Records = readonly (readonly Cell[])[];
@@ -146,6 +147,7 @@ export function* withErrorReply(work: Sliced, budget: Budget): Sliced<string | n
   } catch (error) {
     if (error instanceof SearchError || error instanceof JsonError || error instanceof BudgetError)
       return error.message;
+    if (error instanceof CorruptValueError) return error.reply;
     throw error;
   } finally {
     leaveBytes(budget.peakBytes > 1024 * 1024 ? budget.peakBytes : 0);
@@ -177,6 +179,7 @@ function obstacleOf(dbIndex: number, name: string): ReadObstacle {
     errorOf(keyspace: Keyspace): string {
       const index = indexesOf(keyspace).find(dbIndex, name);
       if (hasFencedSlots(keyspace)) return shardErrors.slotWaits;
+      if (index?.corruptKey != null) return `ERR ${corruptValueText(index.corruptKey)}`;
       if (index?.suspension != null) return searchErrors.suspended(givenName(index.name), index.suspension);
       return searchErrors.notCurrent(givenName(index?.name ?? name), index?.progress ?? 0);
     },

@@ -43,7 +43,7 @@ const delifeq = dataCommand({
   effects: "result",
   work: deletesIfEqual,
   level: redis8Level,
-  keys: ["RM delete"],
+  keys: [{ flags: "RM delete", comparesValue: true }],
   syntax: "key value",
   run(context, args) {
     const entry = findString(context, args[1] ?? "");

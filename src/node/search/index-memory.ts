@@ -124,7 +124,9 @@ export class IndexMemory {
     this.#reported.add(index);
     this.#options.logger.warning(
       `Suspended the search index "${escapedBytes(describedName(index.name), 128)}": ${index.suspension}. ` +
-        "It is built again when another index is dropped, when search-max-memory changes, and after a restart.",
+        (index.corruptKey === null
+          ? "It is built again when another index is dropped, when search-max-memory changes, and after a restart."
+          : "It is built again when that key changes."),
     );
   }
 

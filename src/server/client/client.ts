@@ -35,6 +35,7 @@ import { Inbox } from "./inbox.ts";
 import { PipelinedTransactions } from "./pipelined-transactions.ts";
 import { type ClientSocket, endpointOf } from "./peer-connection.ts";
 import type { Remainder } from "../../engine/ports/continuation.ts";
+import { CorruptValueError, orCorrupt } from "../../base/corrupt-value.ts";
 
 const noArguments: readonly string[] = [];
 
@@ -213,7 +214,12 @@ export class Client implements ClientPort, Requester {
     const { clock } = this.#host;
     const startMs = clock.monotonicMs();
     this.#running = args;
-    command.run(this.#host.contextFor(this), args);
+    const { sizeBytes = 0 } = this.reply;
+    const failure = orCorrupt(() => command.run(this.#host.contextFor(this), args));
+    if (failure instanceof CorruptValueError) {
+      this.reply.truncate?.(sizeBytes);
+      this.reply.error(failure.reply);
+    }
     this.#running = noArguments;
     this.account.ran({ command, args }, clock.monotonicMs() - startMs);
   }

@@ -21,6 +21,7 @@ import type { Shard } from "../state/shard.ts";
 import { formatSlots } from "../state/slots.ts";
 import { digestOfSlots, firstProgress, leftToCopy, nextPiece } from "./outgoing-keys.ts";
 import { isLarge, type MigrationLimits, StepwiseCopy } from "./stepwise-copy.ts";
+import { CorruptValueError, orCorrupt } from "../../base/corrupt-value.ts";
 
 /** What the driver needs of the node. */
 export interface DriverOptions {
@@ -42,6 +43,8 @@ export interface DriverOptions {
   readonly holdSlots: (outgoing: OutgoingMigration, done: () => void) => void;
   /** Calls back when background work may run: copying keys while their clients are served, or freeing keys. */
   readonly awaitTurn: (work: MigrationWork, callback: () => void) => void;
+  /** The migration is being cancelled, because a key cannot be read. */
+  readonly cancelled?: (error: CorruptValueError) => void;
   /** Calls back later, unless the driver has been dropped. */
   readonly after: (delayMs: number, callback: () => void) => void;
 }
@@ -78,6 +81,8 @@ export class MigrationDriver {
   #freeing: SlotWalk | null = null;
   #freePlace: WalkPlace | null = walkStart;
   #isBusy = false;
+  /** The one to which the walks and the copy belong. */
+  #keyspace: Keyspace | null = null;
   /** The pause before background work is over. */
   #hasTurn = false;
   /** Consecutive calls without an answer. */
@@ -102,6 +107,9 @@ export class MigrationDriver {
     const outgoing = shard?.outgoingMigrations.get(this.id);
     if (this.#isBusy || shard === null || outgoing === undefined) return;
     this.#isBusy = true;
+    // A repair replaces the keyspace of a leader too.
+    if (this.#keyspace !== this.#options.keyspace()) this.#forgetKeys();
+    this.#keyspace = this.#options.keyspace();
     this.#followStepwise(outgoing);
     const left = this.#stepwise?.left ?? leftToCopy(outgoing, this.#progress);
     const work = {
@@ -114,6 +122,18 @@ export class MigrationDriver {
     if ((isCopying || step.kind === "free") && !this.#hasTurn)
       this.#options.awaitTurn(isCopying ? "copying" : "freeing", this.#takeTurn);
     else this.#do(step, shard, outgoing);
+  }
+
+  /** Continues as a new leader would. */
+  #forgetKeys(): void {
+    this.close();
+    this.#targetStatus = this.#progress = this.#copying = this.#split = this.#freeing = null;
+  }
+
+  #cancel(error: CorruptValueError): void {
+    this.#options.cancelled?.(this.#options.keyspace().tier?.corruptKeys.name(error) ?? error);
+    this.#forgetKeys();
+    this.#write(["cancel", this.id]);
   }
 
   #followStepwise(outgoing: OutgoingMigration): void {
@@ -163,7 +183,8 @@ export class MigrationDriver {
       return this.#options.after(freeingMs, this.#next);
     if (word === "accept" && this.#options.lacksDefinitions?.(outgoing) === true)
       return this.#options.after(retryMs, this.#next);
-    const args = this.#argsOf(word, shard, outgoing);
+    const args = orCorrupt(() => this.#argsOf(word, shard, outgoing));
+    if (args instanceof CorruptValueError) return this.#cancel(args);
     if (args === null) return this.#options.after(0, this.#next);
     const accept = word === "piece" ? this.#acceptWithPiece(outgoing) : null;
     let open = accept === null ? 1 : 2;

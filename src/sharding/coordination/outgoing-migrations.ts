@@ -215,6 +215,7 @@ export class OutgoingMigrations {
           else later(done)();
         });
       },
+      cancelled: ({ message }) => logger.warning(`Cancelling the slot migration ${id}: ${message}`),
       tell: (outgoing, args, done) => this.#tell(outgoing, args, later(done)),
       holdSlots: (outgoing, done) => {
         this.#fencing.add(outgoing.id);

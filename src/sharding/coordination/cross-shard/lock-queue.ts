@@ -20,6 +20,7 @@ import { roundOf, type Transactions } from "../../state/transactions.ts";
 import type { ShardEnvironment } from "../member.ts";
 import type { LockWaits } from "./status.ts";
 import { withLinkedKeys } from "../../../engine/slots/linked-keys.ts";
+import { CorruptValueError, orCorrupt } from "../../../base/corrupt-value.ts";
 
 export interface LockQueueOptions extends Pick<ShardEnvironment, "clock" | "commands" | "config"> {
   readonly keyspace: () => Keyspace;
@@ -178,7 +179,11 @@ export class LockQueue {
     const id = request.args.at(-1)!;
     const { keys, isWhole } = prepareCommand.usedKeys!(request.args);
     const keyspace = this.#options.keyspace();
-    const taken = { keys: lockedNamesOf(keyspace.pins, withLinkedKeys(keyspace, keys)), isWhole };
+    const linked = orCorrupt(() => withLinkedKeys(keyspace, keys));
+    const taken = {
+      keys: lockedNamesOf(keyspace.pins, linked instanceof CorruptValueError ? keys : linked),
+      isWhole,
+    };
     const isFirstRound = (roundOf(id)?.number ?? 0) === 0;
     const isBehind = (): boolean => this.#wanted.overlaps(taken) || this.#isBehind(id, footprint);
     if (isLocked || this.#isOthersTurn || (isFirstRound && isBehind())) {

@@ -27,7 +27,7 @@ import {
   writePartCalls,
 } from "./messages.ts";
 import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
-import { type NamedKey, TextWriter } from "../../../engine/slots/text-lists.ts";
+import { type NamedKey, TextReader, TextWriter } from "../../../engine/slots/text-lists.ts";
 import { storedPartOf, tryPart } from "./stored-parts.ts";
 import { piecesOf, refusalOfTypes, sizeOfKeys, typesOfKeys } from "./travelling-values.ts";
 import { withLinkedKeys } from "../../../engine/slots/linked-keys.ts";
@@ -38,6 +38,11 @@ export const prepareCommand = dataCommand({
   summary: "Internal: locks keys for a cross-shard transaction.",
   runsOthers: true,
   usedKeys: (args) => ({ ...usedKeysIn(args), transactionId: args.at(-1) }),
+  carriedCalls(args) {
+    const { calls, probes, sent, watched } = readPrepare(new TextReader(args, 2), args.at(-1)!);
+    const reads = sent.map(({ dbIndex, key }) => ({ dbIndex, args: ["dump", key] }));
+    return { calls: [...probes, ...reads, ...calls], watched };
+  },
   run(context, args) {
     const { keyspace, reply } = context;
     const { shard } = keyspace;

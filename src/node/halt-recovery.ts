@@ -41,6 +41,7 @@ export interface HaltRecoveryOptions {
     | "raft"
     | "replica"
     | "snapshots"
+    | "tiering"
   >;
 }
 
@@ -64,7 +65,7 @@ export class HaltRecovery implements HaltPort {
   }
 
   get state(): ApplyState {
-    const { id, isReplaying, replica } = this.#options.member;
+    const { id, isReplaying, replica, tiering } = this.#options.member;
     const { halt, lastApplied } = replica.guard;
     const { appliedIndex } = replica.stateMachine;
     return {
@@ -75,6 +76,7 @@ export class HaltRecovery implements HaltPort {
       haltIndex: halt?.index ?? 0,
       haltPosition: halt?.position ?? 0,
       revision: isReplaying ? -1 : replica.stateMachine.keyspace.revision,
+      corruptCount: tiering.corruption.keys.length,
     };
   }
 
@@ -123,16 +125,22 @@ export class HaltRecovery implements HaltPort {
   }
 
   skip(request: SkipRequest, mayForward: boolean, done: Done): void {
-    const { members, raft } = this.#options.member;
-    if (raft.role !== "leader")
+    if (this.#options.member.raft.role !== "leader")
       return mayForward ? this.#askLeader(["SKIP", ...skipArgs(request)], done) : done(errors.notLeader);
+    this.askAll((states) =>
+      states === null ? done(errors.votingChangeInProgress) : this.#appendSkip(request, states, done),
+    );
+  }
+
+  /** The states of all members, this one included; null if the members have changed meanwhile, so that one may not have been asked. */
+  askAll(done: (states: readonly MemberState[] | null) => void): void {
+    const { members } = this.#options.member;
     const states: MemberState[] = [];
+    if (members.length === 0) return done(null);
     for (const member of members) {
       this.#stateOf(member, (state) => {
-        if (states.push({ member, state }) < members.length) return;
-        // A member that has joined meanwhile was not asked.
-        if (this.#options.member.members !== members) done(errors.votingChangeInProgress);
-        else this.#appendSkip(request, states, done);
+        if (states.push({ member, state }) === members.length)
+          done(this.#options.member.members === members ? states : null);
       });
     }
   }
@@ -141,15 +149,16 @@ export class HaltRecovery implements HaltPort {
     const { logger, member } = this.#options;
     const { index, position } = request;
     const { halt, skips } = member.replica.guard;
-    if (skips.some((skip) => skip.index === index && skip.position === position))
+    if (skips.some((skip) => skip.index === index && skip.position === position && skip.loss === undefined))
       return done(haltErrors.alreadySkipped);
     const refusal = skipRefusal(request, states);
     if (refusal !== null) return done(refusal);
     if (halt === null) return done(haltErrors.notHalted);
+    if (position === 0 && halt.corruptKey !== undefined) return done(haltErrors.noCommandToSkip);
     if (!member.rules.skipsCommands) return done(haltErrors.levelTooLow);
     member.administration.skipCommand({ index, position }, (error) => {
       if (error === null && position > 0)
-        logger.warning(`An operator has skipped the command at log index ${index}, position ${position}`);
+        logger.warning(`Skipped the command at log index ${index}, position ${position}`);
       done(error);
     });
   }

@@ -28,7 +28,7 @@ export interface ArchiverOptions {
   readonly member: {
     readonly replica: Replica;
     readonly compactor: Compactor;
-    readonly tiering: Pick<Tiering, "directory">;
+    readonly tiering: Pick<Tiering, "corruption" | "directory">;
   };
   /** This node's log is corrupt. */
   readonly failed: (error: Error) => void;

@@ -9,7 +9,7 @@ import { stateParts } from "../../keyspace/snapshots/part-table.ts";
 import { keyLoader } from "../../keyspace/snapshots/snapshot-loader.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
-import { exportNewest, type SnapshotExport } from "../snapshots/snapshot-export.ts";
+import { exportNewest, isSnapshotInDoubt, type SnapshotExport } from "../snapshots/snapshot-export.ts";
 import {
   type ArchivingContext,
   retried,
@@ -34,7 +34,7 @@ export function* uploadSnapshot(
     return yield* uploadNewest(context, earliestMs);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    if (!error.leavesOpen) context.member.compactor.renew();
+    if (isSnapshotInDoubt(error)) context.member.compactor.renew();
     throw new SnapshotUnavailable(error.message);
   }
 }
@@ -45,7 +45,7 @@ function* uploadNewest(context: ArchivingContext, earliestMs: number): Task<Snap
   const { kind, path = "" } = snapshots.newest ?? {};
   const loader = keyLoader(() => undefined, stateParts);
   const inspect = (chunk: Uint8Array): void => loader.load(chunk);
-  const exported = yield* exportNewest({ clock, snapshots, directory: member.tiering.directory, inspect });
+  const exported = yield* exportNewest({ clock, snapshots, tiering: member.tiering, inspect });
   if (exported === null) throw new SnapshotUnavailable("the snapshot is still loading");
   try {
     const problem = kind === "checkpoint" ? null : yield* decodingProblemOf(context, path);

@@ -1,12 +1,18 @@
 // Applies committed entries in log order, in time slices.
 
 import type { Clock } from "../../base/clock.ts";
-import type { LogIndex } from "../../raft/types.ts";
+import { isAfter, type LogIndex } from "../../raft/types.ts";
 import type { EntryRunner } from "./entry-runner.ts";
 import type { Proposer } from "./proposer.ts";
 import type { Replica } from "./replica.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { EntryPrefetch } from "./entry-prefetch.ts";
+import { CorruptValueError, corruptValueText } from "../../base/corrupt-value.ts";
+import { haltErrors } from "../../resp/halt-errors.ts";
+import { answerUnknown, answerWithError } from "../requests/refusals.ts";
+import { CommandFailure, type NamedCommand, withCorruptKey } from "./command-failure.ts";
+import { haltBefore, hasCorruptPages } from "./corrupt-entries.ts";
+import type { EntryPlan } from "./state-machine.ts";
 
 export interface ApplierOptions {
   readonly clock: Clock;
@@ -15,6 +21,8 @@ export interface ApplierOptions {
   readonly proposer: Proposer;
   /** Asks for another turn. */
   readonly wake: () => void;
+  /** The node has halted at a corrupt value. */
+  readonly halted: () => void;
   readonly failed: (error: unknown) => void;
 }
 
@@ -59,10 +67,39 @@ export class Applier {
         }
       }
     } catch (error) {
-      failed(error);
+      const cause = error instanceof CommandFailure ? error.cause : error;
+      if (cause instanceof CorruptValueError)
+        this.#discardState(cause, error instanceof CommandFailure ? error.command : null);
+      else failed(error);
       return null;
     }
     return nowMs;
+  }
+
+  /** The entry begun last has met a corrupt value, and may be half applied. */
+  #discardState({ key, page }: CorruptValueError, command: NamedCommand | null): void {
+    const { guard, stateMachine } = this.#replica;
+    const index = stateMachine.appliedIndex;
+    const unanswered = this.#options.runner.abandon(true);
+    stateMachine.discardState(index - 1);
+    guard.haltAtCorruption({ command: withCorruptKey(command ?? index, key), keys: null, page });
+    answerWithError(unanswered.splice(0, 1), haltErrors.metCorruptValue(corruptValueText(key)));
+    answerUnknown({ requests: unanswered, refusal: null });
+    this.#options.halted();
+  }
+
+  /** An entry that may have been answered is tried, because a command that names a key need not read its corrupt page. */
+  #haltsBefore(index: LogIndex, plan: EntryPlan | null): boolean {
+    const { guard, log, stateMachine } = this.#replica;
+    const isNew = !isAfter(guard.lastApplied, { index, position: 0 }) && log.entry(index).kind === "command";
+    const entry = isNew ? { index, body: log.body(index) } : null;
+    const halt =
+      entry === null ? null : haltBefore(stateMachine.keyspace, this.#options.commands, entry, plan);
+    if (halt === null) return false;
+    const isFirst = guard.corruption === null;
+    guard.haltAtCorruption(halt);
+    if (isFirst) this.#options.halted();
+    return true;
   }
 
   /** Runs an entry, or as much of it as fits before `untilMs`. False when it may not be applied yet. */
@@ -71,7 +108,9 @@ export class Applier {
     const { proposer, runner } = this.#options;
     if (!this.#prefetch.advance()) return false;
     const plan = guard.planFor(index);
-    if (plan === "wait") return false;
+    if (plan === "wait" || (hasCorruptPages(stateMachine.keyspace) && this.#haltsBefore(index, plan)))
+      return false;
+    guard.corruption = null;
     const entry = log.entry(index);
     stateMachine.beginEntry(entry, plan, true);
     // The node that proposed the entry still has its parsed requests, and clients that wait for the replies.

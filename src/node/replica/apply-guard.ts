@@ -5,6 +5,7 @@
 //   third run    the node halts: it applies everything before that command's entry and no more, and still takes part in Raft
 //
 // The halt ends when a skip of the command is committed, or when a snapshot that covers the entry arrives (node/halt-recovery.ts).
+// A node also halts, without any crash, before an entry that needs a corrupt value (node/repair/value-repair.ts).
 
 import type { Logger } from "../../base/logger.ts";
 import type { CommandTable } from "../../engine/table.ts";
@@ -16,6 +17,7 @@ import { commandAt } from "../requests/batch-reader.ts";
 import { commandText, type NamedCommand, namedCommand } from "./command-failure.ts";
 import { planForSkips, type Skip, skipsIn } from "./skipped-commands.ts";
 import type { EntryPlan, StateMachine } from "./state-machine.ts";
+import type { DatabaseKey } from "../../keyspace/keyspace.ts";
 
 export interface ApplyGuardOptions {
   readonly raft: Pick<Raft, "commitIndex" | "id" | "membership">;
@@ -30,7 +32,17 @@ export interface ApplyGuardOptions {
 /** Entries that one write of the marker covers. */
 const entriesPerMarker = 8;
 
+/** A halt at a corrupt value. */
+export interface CorruptionHalt {
+  readonly command: NamedCommand;
+  /** The keys that the entry may need, if it has not been begun. Otherwise it has failed at `page`, and the state is discarded. */
+  readonly keys: readonly DatabaseKey[] | null;
+  readonly page: number;
+}
+
 export class ApplyGuard {
+  /** Null unless that is why the node has halted. */
+  corruption: CorruptionHalt | null = null;
   readonly #options: ApplyGuardOptions;
   /** Where the previous process died. */
   #found: FoundMarker;
@@ -55,6 +67,7 @@ export class ApplyGuard {
 
   /** The command before whose entry this node has halted; null while it applies the log. */
   get halt(): NamedCommand | null {
+    if (this.corruption !== null) return this.corruption.command;
     if (this.#halt !== null && this.#options.stateMachine.appliedIndex >= this.#halt.index) this.#halt = null;
     return this.#options.stateMachine.isLoaded ? this.#halt : this.#loadingHalt;
   }
@@ -62,6 +75,15 @@ export class ApplyGuard {
   /** The node is halted until it has a state: see undecodable-values.ts. */
   haltWhileLoading(halt: NamedCommand): void {
     this.#loadingHalt = halt;
+  }
+
+  /** Sets `corruption`. The commands before the halt may have been answered. */
+  haltAtCorruption(halt: CorruptionHalt): void {
+    const { index, position } = halt.command;
+    const before = { index, position: halt.keys === null ? Math.max(0, position - 1) : 0 };
+    if (isAfter(before, this.#lastApplied)) this.#lastApplied = before;
+    this.corruption = halt;
+    this.#mark(0);
   }
 
   /** This node has answered no command after this one, in this run of the process or in an earlier one. */
@@ -99,7 +121,7 @@ export class ApplyGuard {
     }
     if (this.#markedIndex === 0 || index >= this.#markedIndex + entriesPerMarker) this.#mark(index);
     const isSuspect = this.#found.index > 0 && index >= found.index && index < found.index + entriesPerMarker;
-    return isSuspect ? { skipped: plan?.skipped ?? [], watcher: this.#watcher } : plan;
+    return isSuspect ? { skipped: [], losses: [], ...plan, watcher: this.#watcher } : plan;
   }
 
   /** To be called after commands were applied, and before any of their replies leaves. */

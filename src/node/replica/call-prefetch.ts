@@ -12,6 +12,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { FetchWait } from "../../keyspace/tier/tier-store.ts";
 import { type NamedArguments, prefetchValue } from "../../keyspace/tier/value-prefetch.ts";
 import { anyCommand, anyWrite } from "../../values/pages/forkable.ts";
+import { needsValue, valueFlagsOf } from "../../engine/needed-values.ts";
 
 /** The keyspace must have a tier. */
 export function prefetchCall(
@@ -34,8 +35,7 @@ export function prefetchCall(
       for (const at of keysOfSpec(spec, givenIn(call)) ?? []) {
         const key = argumentsOf(givenIn(call))[at]!;
         if (keyspace.db(dbIndex).tieredValueOf(key) === null) continue;
-        if (needsValue(spec.flagsOf?.(call.args) ?? spec.flags))
-          prefetchKey(keyspace, call, { dbIndex, key }, wait);
+        if (needsValue(valueFlagsOf(spec, call.args))) prefetchKey(keyspace, call, { dbIndex, key }, wait);
       }
 }
 
@@ -52,11 +52,6 @@ function prefetchKey(
     return all;
   };
   prefetchValue(keyspace.tier!, { database: keyspace.db(dbIndex), key, namedArguments: named }, wait);
-}
-
-/** By the flags of a key specification: not if the key is only overwritten or removed. */
-function needsValue(flags: readonly string[]): boolean {
-  return flags.includes("access") || !(flags.includes("OW") || flags.includes("RM"));
 }
 
 function dataCommandOf(commands: CommandTable, args: readonly string[]): DataCommand | null {

@@ -7,7 +7,7 @@ import { defaultUserName } from "../../engine/permissions/user.ts";
 import { keysOf } from "../../engine/keys-of.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { transactionOf } from "../../engine/transactions/codec.ts";
-import type { CommandPosition } from "../../raft/types.ts";
+import type { CommandPosition, LogIndex } from "../../raft/types.ts";
 import type { LoggedCall } from "../requests/batch.ts";
 import { escapedBytes } from "../../base/byte-strings.ts";
 
@@ -19,6 +19,8 @@ export interface NamedCommand extends CommandPosition {
   readonly dbIndex: number;
   /** Null when the log does not record it: for the node's own commands, and for most below feature level 9. */
   readonly user: string | null;
+  /** Set if the command needs a corrupt value: its key, or "" if that is not known. */
+  readonly corruptKey?: string;
 }
 
 /** Applying a command has thrown. The state may be half changed, so the process must exit. */
@@ -57,6 +59,15 @@ export function namedCommand(
     dbIndex,
     user: caller.user === "" ? unnamed : escaped(caller.user),
   };
+}
+
+/** As a halt at a value of `key` names it. Without a command, the value was needed before the first of the entry at `index`. */
+export function withCorruptKey(command: NamedCommand | LogIndex, key: string | null): NamedCommand {
+  const named =
+    typeof command === "object"
+      ? command
+      : { index: command, position: 0, name: "", key: null, dbIndex: 0, user: null };
+  return { ...named, corruptKey: escaped(key ?? "") };
 }
 
 /** For a sentence: `SET of key "k" by user "ann" (log index 12, position 3)`. */

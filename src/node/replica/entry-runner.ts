@@ -71,9 +71,9 @@ export class EntryRunner {
     return isDone;
   }
 
-  /** Another state takes the place of the one at hand: gives the requests that will not run. */
-  abandon(): readonly Request[] {
-    const rest = this.#requests?.slice(this.#at) ?? [];
+  /** Another state takes the place of the one at hand: gives the requests that will not run, after the one that has thrown if `hasFailed`. */
+  abandon(hasFailed: boolean = false): Request[] {
+    const rest = this.#requests?.slice(this.#at - Number(hasFailed)) ?? [];
     this.#requests = null;
     return rest;
   }

@@ -3,11 +3,13 @@
 //
 // A replica that gets to a skip without having left out its command has applied the command before the skip was in its log. Its state
 // differs from the others' from then on, so it must be replaced.
+//
+// A *loss* is the same kind of entry. It skips no command, but gives some keys lost values before the entry that it names (engine/lost-keys.ts).
 
-import type { CommandPosition, LogIndex, MembershipRecord } from "../../raft/types.ts";
+import type { LogIndex, MembershipRecord, SkipDecision } from "../../raft/types.ts";
 import type { EntryPlan } from "./state-machine.ts";
 
-export interface Skip extends CommandPosition {
+export interface Skip extends SkipDecision {
   /** Index of the membership entry that skips the command. */
   readonly skipIndex: LogIndex;
 }
@@ -22,8 +24,11 @@ export function skipsIn(memberships: readonly MembershipRecord[]): Skip[] {
 /** How to apply the entry at `index` so that the commands are left out which `skips` name in it; null when they name none. */
 export function planForSkips(skips: readonly Skip[], index: LogIndex): EntryPlan | null {
   if (skips.length === 0) return null;
-  const skipped = skips.filter((skip) => skip.index === index).map(({ position }) => position);
-  return skipped.length === 0 ? null : { skipped, watcher: null };
+  const named = skips.filter((skip) => skip.index === index);
+  const skipped = named.flatMap(({ loss, position }) => (loss === undefined ? position : []));
+  return named.length === 0
+    ? null
+    : { skipped, losses: named.flatMap(({ loss }) => loss ?? []), watcher: null };
 }
 
 /**
@@ -36,5 +41,5 @@ export function isBeforeSkip(skips: readonly Skip[], index: LogIndex): boolean {
 
 /** Whether an operator has dropped the values that cannot be decoded from the snapshot at `index`. */
 export function dropsValuesOf(skips: readonly Skip[], index: LogIndex): boolean {
-  return skips.some((skip) => skip.index === index + 1 && skip.position === 0);
+  return skips.some((skip) => skip.index === index + 1 && skip.position === 0 && skip.loss === undefined);
 }

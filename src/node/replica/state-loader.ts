@@ -26,10 +26,15 @@ export interface LoadedState {
   readonly size: SnapshotSize;
   /** The keys that were left out; see undecodable-values.ts. */
   readonly dropped: readonly DroppedValue[];
+  /** As the source's. The node may have used those values for any later entry. */
+  readonly corruptCount?: number | undefined;
 }
 
 /** A file whose chunks are read once. */
-export type StateSource = Pick<SnapshotReader, "close" | "head" | "next" | "offset" | "path" | "size">;
+export type StateSource = Pick<SnapshotReader, "close" | "head" | "next" | "offset" | "path" | "size"> & {
+  /** At least so many of its lost values are only corrupt in these files. */
+  readonly corruptCount?: number;
+};
 
 /** Gives a new keyspace its tier, with pauses. For a checkpoint, it returns the pages of its manifest. Throws StorageError or DiskError. */
 export type PrepareTier = (keyspace: Keyspace, head: SnapshotHead) => Sliced<Uint32Array[]>;
@@ -71,7 +76,13 @@ export class StateLoader {
     for (let chunk = reader.next(); chunk !== null; chunk = reader.next()) yield loader.load(chunk);
     loader.finish();
     checkpoint?.finish(pages!);
-    this.#result = { keyspace, head, size: reader.size, dropped: loader.dropped ?? [] };
+    this.#result = {
+      keyspace,
+      head,
+      size: reader.size,
+      dropped: loader.dropped ?? [],
+      corruptCount: reader.corruptCount,
+    };
     reader.close();
   }
 

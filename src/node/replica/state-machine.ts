@@ -13,13 +13,15 @@ import { isFutureWaiter } from "../../engine/waiting/waiter-ids.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import { lookAheadMax } from "../../keyspace/table/key-table.ts";
-import { Keyspace } from "../../keyspace/keyspace.ts";
+import { type DatabaseKey, Keyspace } from "../../keyspace/keyspace.ts";
 import { abandonedStaging } from "../../keyspace/staging-upkeep.ts";
 import { argsForTheRest } from "../../keyspace/waiters.ts";
 import {
   type CommandPosition,
   type Entry,
+  isAfter,
   levelOf,
+  type Loss,
   type LogIndex,
   type NodeId,
   type Term,
@@ -31,11 +33,13 @@ import { stateDiverged } from "../../storage/errors.ts";
 import { batchProblem, bodyStart } from "../requests/batch-reader.ts";
 import { isOfOtherShard, type KeptReplies } from "../requests/kept-replies.ts";
 import { CallInEntry } from "./call-in-entry.ts";
-import { CommandFailure, namedCommand } from "./command-failure.ts";
+import { CommandFailure, type NamedCommand, namedCommand } from "./command-failure.ts";
 import { prefetch } from "./key-prefetch.ts";
 import type { LoadedState } from "./state-loader.ts";
 import { StreamConsumer } from "./stream-consumer.ts";
 import { resetTime } from "../../engine/time-reset.ts";
+import { errors } from "../../resp/errors.ts";
+import { takeBackReply } from "../../engine/interrupted-reply.ts";
 
 /** What the state machine asks of an entry before its commands. */
 export type EntryHead = Pick<Entry, "index" | "stampMs" | "term"> & Partial<Pick<Entry, "membership">>;
@@ -53,6 +57,8 @@ export interface PassedWrites {
 export interface EntryPlan {
   /** Positions of the commands to leave out, from 1. */
   readonly skipped: readonly number[];
+  /** They take effect before the entry. */
+  readonly losses: readonly Loss[];
   /** Is called for each of the other commands. */
   readonly watcher: { began(index: LogIndex, position: number): void; ended(): void } | null;
 }
@@ -78,6 +84,9 @@ export class StateMachine {
   kept: KeptReplies | null = null;
   /** How much of the replication stream is kept. */
   backlogBytes = (): number => 0;
+  /** Is told of a command that may have been answered and cannot be repeated, and of the keys that are lost for it. */
+  unrepeatable: (command: NamedCommand, keys: readonly DatabaseKey[], isScript: boolean) => void = () =>
+    undefined;
   readonly #commands: CommandTable;
   readonly #events: ExecutionEvents;
   #keyspace = new Keyspace(databaseCount);
@@ -89,6 +98,10 @@ export class StateMachine {
   #leftOut: CommandPosition[] = [];
   /** What is left to do of an entry that resets the time; null within any other. */
   #reset: Generator<void, void, undefined> | null = null;
+  /** The last command that may have been answered before a loss; null once it has run. */
+  #answered: CommandPosition | null = null;
+  /** With `#answered`: the last command whose first run cannot have met a lost value. */
+  #unrefused: CommandPosition = { index: 0, position: 0 };
   /** The next commands of the body that is being run, whose keys are prefetched together. */
   readonly #calls: CallInEntry[] = [];
 
@@ -133,8 +146,28 @@ export class StateMachine {
     this.isLoaded = false;
   }
 
+  /** The entry begun last may be half applied, so nothing is read or applied until `restore`. */
+  discardState(index: LogIndex): void {
+    this.isWithinEntry = false;
+    this.#reset = null;
+    this.awaitState(index);
+    this.dropReads();
+  }
+
+  /** Ends this state machine between two entries. Its keyspace is then like one that was loaded, for `restore` of another. */
+  release(): Keyspace {
+    const keyspace = this.#keyspace;
+    keyspace.changes.subscribe("effects", null);
+    keyspace.resume(
+      keyspace.clockMs,
+      keyspace.revision,
+      keyspace.databases.map(({ lastSequence }) => lastSequence),
+    );
+    return keyspace;
+  }
+
   /** Continues from a loaded state. */
-  restore({ keyspace, head, dropped }: LoadedState): void {
+  restore({ keyspace, head, dropped, corruptCount = 0 }: Omit<LoadedState, "size">): void {
     // Blocked reads are not part of the new state.
     this.dropReads();
     // The counters for INFO, the observer and the access frequencies belong to this node, and carry over.
@@ -152,6 +185,8 @@ export class StateMachine {
     this.isLoaded = true;
     this.#reset = null;
     this.#leftOut = dropped.length === 0 ? [] : [{ index: head.point.index + 1, position: 0 }];
+    this.#answered = corruptCount > 0 ? { index: Infinity, position: 0 } : null;
+    this.#unrefused = { index: keyspace.lostCount > corruptCount ? 0 : Infinity, position: 0 };
     this.kept?.restored(head.point.index);
     for (const { index } of keyspace.databases) keyspace.observer?.databaseChanged(index);
     this.#events.settingsChanged(keyspace.settings);
@@ -171,6 +206,8 @@ export class StateMachine {
     this.#position = 0;
     this.stampMs = stampMs;
     this.#keyspace.replicationStream?.trim(this.backlogBytes());
+    if (this.#answered !== null) this.#followAnswered(this.#answered);
+    if (plan !== null) this.#lose(plan.losses);
     this.#execution.beginEntry(index, membership?.timeReset?.fromMs ?? stampMs, term);
     if (membership === null) return;
     this.#execution.setLevel(levelOf(membership));
@@ -224,11 +261,14 @@ export class StateMachine {
   /** Runs one command of the entry begun last. Returns as `Execution.run`. Throws CommandFailure. */
   run(call: Call, reply: Reply): number {
     this.#position++;
+    if (this.#answered !== null) this.#followAnswered(this.#answered);
+    const { sizeBytes } = reply;
     try {
       return this.#plan === null
         ? this.#execution.run(call, reply)
         : this.#runAsPlanned(this.#plan, call, reply);
     } catch (error) {
+      takeBackReply(error, this.#keyspace, call, { reply, sizeBytes });
       const at = { index: this.#begunIndex, position: this.#position };
       throw new CommandFailure(namedCommand(at, call, this.#commands, this.#keyspace.level), error);
     }
@@ -236,6 +276,7 @@ export class StateMachine {
 
   /** Runs a read on the applied state. Returns as `run`. */
   read(call: Call, reply: Reply, options: ReadOptions): number {
+    if (!this.isLoaded) return (reply.error(errors.loading), 0);
     return this.#execution.read(call, reply, options);
   }
 
@@ -277,7 +318,39 @@ export class StateMachine {
   #newExecution(): Execution {
     const execution = new Execution(this.#keyspace, this.#commands, this.#events);
     execution.effects.consumers.push(new StreamConsumer(this.#keyspace));
+    execution.lostKeys.leftOut = ({ args, dbIndex }, keys, hasScript) => {
+      const at = { index: this.#begunIndex, position: this.#position };
+      const named = namedCommand(
+        at,
+        { args, dbIndex, caller: execution.caller },
+        this.#commands,
+        this.#keyspace.level,
+      );
+      this.unrepeatable(named, keys, hasScript);
+    };
     return execution;
+  }
+
+  #lose(losses: readonly Loss[]): void {
+    for (const { answered, keys } of losses) {
+      this.#leftOut.push({ index: this.#begunIndex, position: 0 });
+      if (this.#answered === null)
+        this.#unrefused = this.#keyspace.hasLostKeys ? { index: 0, position: 0 } : answered;
+      else if (isAfter(this.#unrefused, answered)) this.#unrefused = answered;
+      if (this.#answered === null || isAfter(answered, this.#answered)) this.#answered = answered;
+      this.#followAnswered(this.#answered);
+      this.#execution.lostKeys.lose(keys);
+    }
+  }
+
+  #followAnswered(answered: CommandPosition): void {
+    const { lostKeys } = this.#execution;
+    const at = { index: this.#begunIndex, position: this.#position };
+    lostKeys.wasAnswered = !isAfter(at, answered);
+    lostKeys.mayHaveBeenRefused = isAfter(at, this.#unrefused);
+    if (lostKeys.wasAnswered) return;
+    // A replica that has loaded a later snapshot knows neither.
+    this.#answered = lostKeys.exactRevision = null;
   }
 
   #runAsPlanned({ skipped, watcher }: EntryPlan, call: Call, reply: Reply): number {

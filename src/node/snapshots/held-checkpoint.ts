@@ -2,14 +2,10 @@
 
 import { dirname } from "node:path";
 import { completed, type Sliced } from "../../base/slices.ts";
-import { databaseCount } from "../../keyspace/database-count.ts";
 import { expandedChunks } from "../../keyspace/snapshots/checkpoint-expansion.ts";
-import { DecodedKeys } from "../../keyspace/snapshots/decoded-keys.ts";
 import type { Chunks } from "../../keyspace/snapshots/snapshot-writer.ts";
-import { storedPagesIn } from "../../keyspace/tier/value-codec.ts";
-import type { Reference } from "../../keyspace/snapshots/references.ts";
 import { tierName } from "../../storage/data-directory.ts";
-import { type Disk, DiskError } from "../../storage/disk/disk.ts";
+import type { Disk } from "../../storage/disk/disk.ts";
 import {
   type ReadFile,
   type SnapshotHead,
@@ -18,12 +14,16 @@ import {
 import { TierDirectory } from "../../storage/tier/tier-directory.ts";
 import { TierFiles } from "../../storage/tier/tier-files.ts";
 import type { StateSource } from "../replica/state-loader.ts";
-import { corruptValues, keyText, readManifest, readerOf } from "../tier/checkpoint-files.ts";
+import { readManifest, readerOf } from "../tier/checkpoint-files.ts";
+import { CorruptValueError } from "../../base/corrupt-value.ts";
+import { StorageError } from "../../storage/errors.ts";
 
 /** Its methods throw StorageError or DiskError. */
 export class HeldCheckpoint {
   /** Of the snapshot. */
   readonly head: SnapshotHead;
+  /** Whether later chunks have lost values in place of corrupt ones. Each page is then read twice. Otherwise they throw CorruptValueError. */
+  losesCorruptValues = false;
   readonly #file: ReadFile;
   readonly #manifest: number;
   readonly #store: TierFiles;
@@ -38,7 +38,7 @@ export class HeldCheckpoint {
     this.head = { point, membership, owner };
     this.#file = file;
     this.#manifest = manifest!;
-    this.#store = new TierFiles(directory, () => undefined);
+    this.#store = new TierFiles(directory);
     this.#numbers = [...(directory.filesOf(manifest!) ?? [])];
     for (const number of this.#numbers) directory.retain(number);
   }
@@ -50,22 +50,19 @@ export class HeldCheckpoint {
 
   /** As `expandedChunks`. `checkpoint` is one of this file's readers. */
   chunks(readsAhead: boolean, checkpoint: SnapshotReader = this.newReader()): Chunks {
-    return expandedChunks(checkpoint, this.#store, readsAhead);
+    const isIntact = this.losesCorruptValues
+      ? (page: number): boolean => this.#store.pages.check(page)
+      : null;
+    return expandedChunks(checkpoint, { store: this.#store, readsAhead, isIntact });
+  }
+
+  /** The pages that were found corrupt. Without reading ahead, that is one for each key at most. */
+  get corruptCount(): number {
+    return this.#store.corrupt.size;
   }
 
   newReader(): SnapshotReader {
     return readerOf(this.#file);
-  }
-
-  /** Reads all values at once, and returns the keys of those that are not intact, as text for people. */
-  corruptKeys(): string[] {
-    const decoded = new DecodedKeys(this.newReader(), null);
-    const keys: string[] = [];
-    for (let dbIndex = 0; dbIndex < databaseCount; dbIndex++)
-      for (const key of decoded.of(dbIndex))
-        if (key?.reference != null && !this.#isIntact(key.reference))
-          keys.push(keyText(dbIndex, key.stored.key));
-    return keys;
   }
 
   close(): void {
@@ -74,19 +71,14 @@ export class HeldCheckpoint {
     for (const number of this.#numbers) this.#store.directory.release(number);
     this.#numbers = [];
   }
-
-  #isIntact(reference: Reference): boolean {
-    const store = this.#store;
-    const isIntact = (number: number): boolean => store.pages.problemOf(number) === null;
-    if (reference.kind !== "cold")
-      return reference.kind === "tables" && storedPagesIn(reference.bytes).every(isIntact);
-    const { hasPages, stored } = reference.cold;
-    return isIntact(stored) && (!hasPages || storedPagesIn(store.read(stored, true)).every(isIntact));
-  }
 }
 
-/** For a stopped node: takes over the reader of its snapshot or checkpoint, and gives the chunks of a snapshot. Changes no file. */
-export function storedSnapshot(disk: Disk, opened: SnapshotReader): StateSource {
+/** For a stopped node: takes over the reader of its snapshot or checkpoint, and gives the chunks of a snapshot. Changes no file. See `HeldCheckpoint` for the flag. */
+export function storedSnapshot(
+  disk: Disk,
+  opened: SnapshotReader,
+  losesCorruptValues: boolean = true,
+): StateSource {
   const { head, path } = opened;
   if (head.kind !== "checkpoint") return opened;
   const clock = { monotonicMs: () => 0, after: () => ({ cancel: () => undefined }) };
@@ -103,6 +95,7 @@ export function storedSnapshot(disk: Disk, opened: SnapshotReader): StateSource 
       failed: () => undefined,
     });
     held = new HeldCheckpoint(disk.open(path), head, directory);
+    held.losesCorruptValues = losesCorruptValues;
     completed(held.open());
     return held.chunks(false, opened);
   };
@@ -111,6 +104,9 @@ export function storedSnapshot(disk: Disk, opened: SnapshotReader): StateSource 
     path,
     get offset() {
       return opened.offset;
+    },
+    get corruptCount() {
+      return held?.corruptCount ?? 0;
     },
     get size() {
       return opened.size;
@@ -122,8 +118,9 @@ export function storedSnapshot(disk: Disk, opened: SnapshotReader): StateSource 
           if (step.value.length > 0) return step.value;
         return null;
       } catch (error) {
-        if (!(error instanceof DiskError) || error.leavesOpen || chunks === null) throw error;
-        throw corruptValues(error, held!.corruptKeys());
+        throw error instanceof CorruptValueError
+          ? new StorageError("VALUES_CORRUPT", path, error.message)
+          : error;
       }
     },
     close() {

@@ -8,11 +8,12 @@ import { DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { SnapshotSize, SnapshotWriter } from "../../storage/snapshots/snapshot-file.ts";
 import { pageGrowth } from "../../values/pages/page.ts";
+import { CorruptValueError } from "../../base/corrupt-value.ts";
 
 /** A snapshot, or an RDB file. */
 export type ChunkFile = Pick<SnapshotWriter, "add" | "close" | "end" | "isSyncDue" | "syncInBackground">;
 
-export type WriteFailure = DiskError | SnapshotFormatError | StorageError;
+export type WriteFailure = CorruptValueError | DiskError | SnapshotFormatError | StorageError;
 
 export interface LiveSnapshotOptions {
   readonly clock: Clock;
@@ -88,6 +89,8 @@ export class LiveSnapshot {
         if (clock.monotonicMs() - beganMs >= stepMsMax) break;
       }
     } catch (error) {
+      if (error instanceof CorruptValueError)
+        return this.#end(keyspace.tier?.corruptKeys.name(error) ?? error);
       if (!(
         error instanceof DiskError ||
         error instanceof SnapshotFormatError ||

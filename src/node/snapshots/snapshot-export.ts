@@ -12,8 +12,9 @@ import { DiskError } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import { type ReadFile, type SnapshotSize, SnapshotWriter } from "../../storage/snapshots/snapshot-file.ts";
 import type { SnapshotStore } from "../../storage/snapshots/snapshot-store.ts";
-import type { TierDirectory } from "../../storage/tier/tier-directory.ts";
+import type { Tiering } from "../tier/tiering.ts";
 import { HeldCheckpoint } from "./held-checkpoint.ts";
+import { CorruptValueError, orCorrupt } from "../../base/corrupt-value.ts";
 
 export interface ExportedFile extends Pick<ReadFile, "close" | "read"> {
   /** Whether `read` can give these bytes now. If not, `ready` is called when that may have changed, unless the file is closed before. */
@@ -23,6 +24,8 @@ export interface ExportedFile extends Pick<ReadFile, "close" | "read"> {
 export interface SnapshotExport {
   readonly point: ChainPoint;
   readonly size: SnapshotSize;
+  /** It has lost values in their place. */
+  readonly hasCorruptValues?: boolean;
   /** It stays as it is when another snapshot takes its place. */
   readonly file: ExportedFile & Pick<ReadFile, "readInBackground">;
 }
@@ -30,7 +33,9 @@ export interface SnapshotExport {
 export interface ExportOptions {
   readonly clock: Clock;
   readonly snapshots: SnapshotStore;
-  readonly directory: TierDirectory;
+  readonly tiering: Pick<Tiering, "corruption" | "directory">;
+  /** For a backup. Any other reader would get another state than the log gives, so its export fails instead. */
+  readonly losesCorruptValues?: boolean;
   /** Is given each chunk of the state that is made from a checkpoint, in the first pass. */
   readonly inspect?: ((chunk: Uint8Array) => void) | undefined;
 }
@@ -45,23 +50,35 @@ const aheadBytes = 4 * 1024 * 1024;
 /** Null unless a snapshot is in force and has been loaded or made by this process. It pauses only for a checkpoint. Throws DiskError. */
 export function* exportNewest({
   clock,
-  directory,
   inspect,
+  losesCorruptValues = false,
   snapshots,
+  tiering,
 }: ExportOptions): Task<SnapshotExport | null> {
   const { newest } = snapshots;
   if (newest === null || newest.checksum === null) return null;
   const { checksum, kind, path, point, sizeBytes } = newest;
+  const [corrupt] = kind === "checkpoint" ? tiering.corruption.keys : [];
+  if (corrupt !== undefined && !losesCorruptValues)
+    throw readError(new CorruptValueError(0).of(corrupt.key), path);
   const file = snapshots.openNewest();
   if (kind !== "checkpoint") return { point, size: { sizeBytes, checksum }, file };
-  let held: HeldCheckpoint | null = new HeldCheckpoint(file, newest, directory);
+  let held: HeldCheckpoint | null = new HeldCheckpoint(file, newest, tiering.directory);
+  held.losesCorruptValues = corrupt !== undefined;
   let pass: Pass | null = null;
   try {
     for (const _ of held.open()) yield* callback<void>((done) => clock.endOfTurn(done));
-    pass = new Pass(held, () => undefined, inspect);
-    while (!pass.slice(clock, Infinity)) yield* callback<void>((done) => clock.after(1, done));
+    for (pass = new Pass(held, () => undefined, inspect); pass.size === null;) {
+      const isDone = orCorrupt(() => pass!.slice(clock, Infinity));
+      if (isDone === false) yield* callback<void>((done) => clock.after(1, done));
+      if (!(isDone instanceof CorruptValueError)) continue;
+      if (!losesCorruptValues || held.losesCorruptValues) throw isDone;
+      held.losesCorruptValues = true;
+      pass = new Pass(held, () => undefined);
+    }
     const exported = {
       point,
+      hasCorruptValues: held.corruptCount > 0,
       size: pass.size!,
       file: new ExpandedFile(clock, held, path, pass.size!.sizeBytes),
     };
@@ -73,6 +90,11 @@ export function* exportNewest({
     pass?.end();
     held?.close();
   }
+}
+
+/** Whether another snapshot might not fail with this error of an export. It would for a key that was known to be corrupt. */
+export function isSnapshotInDoubt({ cause, leavesOpen }: DiskError): boolean {
+  return !leavesOpen && !(cause instanceof CorruptValueError && cause.page === 0);
 }
 
 /** Makes the bytes of the snapshot once, in their order. */
@@ -233,7 +255,12 @@ function ignore(): void {}
 /** Readers of a file know one kind of error. Any unexpected one is thrown on. */
 function readError(error: unknown, path: string): DiskError {
   if (error instanceof DiskError) return error;
-  if (!(error instanceof StorageError || error instanceof SnapshotFormatError)) throw error;
+  if (!(
+    error instanceof StorageError ||
+    error instanceof SnapshotFormatError ||
+    error instanceof CorruptValueError
+  ))
+    throw error;
   const finding = error instanceof StorageError ? error.finding : error.message;
   return new DiskError(`make a snapshot (${finding}) from`, path, "EBADMSG", error);
 }

@@ -7,8 +7,12 @@ import type { SnapshotHead } from "../../storage/snapshots/snapshot-file.ts";
 import type { Replica } from "../replica/replica.ts";
 
 /** To be called between two entries. Null if the log is corrupt at the applied one. */
-export function headOfState(replica: Replica, files: NodeFiles): SnapshotHead | null {
-  const { appliedIndex: index, stampMs } = replica.stateMachine;
+export function headOfState(
+  replica: Replica,
+  files: NodeFiles,
+  machine: Replica["stateMachine"] = replica.stateMachine,
+): SnapshotHead | null {
+  const { appliedIndex: index, stampMs } = machine;
   const crc = replica.log.soundCrcAt(index);
   if (crc === null) return null;
   const point = { index, term: replica.log.termAt(index), stampMs, crc };

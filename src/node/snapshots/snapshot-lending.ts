@@ -21,13 +21,11 @@ import { confirmState } from "../replica/read-barrier.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Tiering } from "../tier/tiering.ts";
 import type { Compactor } from "./compactor.ts";
-import { type ExportedFile, exportNewest } from "./snapshot-export.ts";
+import { type ExportedFile, exportNewest, isSnapshotInDoubt } from "./snapshot-export.ts";
 import { LiveSnapshot, type ChunkFile } from "./live-snapshot.ts";
 import { writeRdb } from "../../rdb/rdb-writer.ts";
-import type { ExportedSnapshot } from "../../engine/ports/snapshots-port.ts";
-
-/** `snapshot` is what a node restarts from, `rdb` a file that Redis loads. */
-export type SnapshotFormat = "snapshot" | "rdb";
+import type { ExportedSnapshot, SnapshotFormat } from "../../engine/ports/snapshots-port.ts";
+import { CorruptValueError } from "../../base/corrupt-value.ts";
 
 /** The member whose state is lent. */
 export interface LendingMember {
@@ -36,7 +34,7 @@ export interface LendingMember {
   readonly waitRefusal: string;
   readonly replica: Replica;
   readonly compactor: Compactor;
-  readonly tiering: Pick<Tiering, "directory">;
+  readonly tiering: Pick<Tiering, "corruption" | "directory">;
   /** See followers/catch-up.ts. */
   readonly catchUp: { wait(done: (hasCaughtUp: boolean) => void): boolean };
 }
@@ -158,6 +156,7 @@ export class SnapshotLending {
 
   #begin(): void {
     const { member, commands } = this.#options;
+    if (this.#orders[0]!.format === "member") return this.#make();
     if (member.disposition !== "serve") return this.#catchUp(1);
     confirmState(member.replica, commands, (isConfirmed) =>
       isConfirmed ? this.#make() : this.#end({ error: errors.clusterDown }),
@@ -191,14 +190,17 @@ export class SnapshotLending {
       const exported = yield* exportNewest({
         clock,
         snapshots: files.snapshots,
-        directory: member.tiering.directory,
+        tiering: member.tiering,
+        losesCorruptValues: this.#orders[0]!.format === "snapshot",
       });
-      if (exported === null) this.#end({ error: errors.snapshotFailed });
-      else this.#lend(exported.file, exported.point.index, exported.size);
+      if (exported === null) return this.#end({ error: errors.snapshotFailed });
+      const mayLackValues =
+        exported.hasCorruptValues === true || member.replica.stateMachine.keyspace.mayHaveLostKeys;
+      this.#lend(exported.file, exported.point.index, { ...exported.size, mayLackValues });
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      if (!error.leavesOpen) member.compactor.renew();
-      this.#fail(error.message);
+      if (isSnapshotInDoubt(error)) member.compactor.renew();
+      this.#fail(error);
     }
   }
 
@@ -215,7 +217,7 @@ export class SnapshotLending {
         this.#useDisk(() => {
           if (!(result instanceof Error)) return this.#lend(openUnnamed(disk, path), appliedIndex, result);
           disk.remove(path);
-          this.#fail(result.message);
+          this.#fail(result);
         });
       };
       const chunks = writeRdb(keyspace, { nowMs: keyspace.clockMs, usedMemoryBytes: keyspace.dataBytes });
@@ -224,16 +226,17 @@ export class SnapshotLending {
     });
   }
 
-  #lend(file: ExportedFile, index: number, size: SnapshotSize): void {
+  #lend(file: ExportedFile, index: number, size: Omit<ExportedSnapshot, "id" | "index">): void {
     const { clock, random } = this.#options;
     const id = randomHex(random, 16);
     this.#loans.set(id, { file, usedAtMs: clock.monotonicMs(), waiting: new Set() });
     this.#end({ ...size, id, index });
   }
 
-  #fail(reason: string): void {
-    this.#options.logger.warning(`Could not export a snapshot to a client: ${reason}`);
-    this.#end({ error: errors.snapshotFailed });
+  #fail(error: Error): void {
+    const corrupt = [error, error.cause].find((each) => each instanceof CorruptValueError);
+    this.#options.logger.warning(`Could not export a snapshot to a client: ${error.message}`);
+    this.#end({ error: corrupt?.reply ?? errors.snapshotFailed });
   }
 
   #end(result: Parameters<Done>[0]): void {
@@ -248,7 +251,7 @@ export class SnapshotLending {
       work();
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      this.#fail(error.message);
+      this.#fail(error);
     }
   }
 }

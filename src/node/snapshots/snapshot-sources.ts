@@ -21,7 +21,12 @@ import { type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
 import type { RemoteAnswer } from "../requests/resp-client.ts";
 import type { Tiering } from "../tier/tiering.ts";
 import type { Compactor } from "./compactor.ts";
-import { type ExportedFile, exportNewest, type SnapshotExport } from "./snapshot-export.ts";
+import {
+  type ExportedFile,
+  exportNewest,
+  isSnapshotInDoubt,
+  type SnapshotExport,
+} from "./snapshot-export.ts";
 import { headOfState } from "./snapshot-head.ts";
 import { writeStateFile } from "./state-file.ts";
 
@@ -65,6 +70,7 @@ export class SnapshotSources {
   readonly #preparations = new Map<NodeId, Preparation>();
   /** Followers that could not use their last difference. */
   readonly #needingWhole = new Set<NodeId>();
+  #lastProblem = "";
 
   constructor(options: SnapshotSourcesOptions) {
     this.#options = options;
@@ -183,12 +189,14 @@ export class SnapshotSources {
     const { path = "", point } = snapshots.newest ?? {};
     preparation.index = point?.index ?? Infinity;
     try {
-      const exported = yield* exportNewest({ clock, snapshots, directory: member.tiering.directory });
+      const exported = yield* exportNewest({ clock, snapshots, tiering: member.tiering });
       return exported === null ? null : sourceOf(exported, path);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      logger.warning(error.message);
-      if (!error.leavesOpen) member.compactor.renew();
+      if (error.message !== this.#lastProblem)
+        logger.warning(`A follower cannot get the data: ${error.message}`);
+      this.#lastProblem = error.message;
+      if (isSnapshotInDoubt(error)) member.compactor.renew();
       yield* this.#pause(failurePauseMs);
       return null;
     }

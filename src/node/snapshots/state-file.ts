@@ -27,6 +27,7 @@ import type { TierFiles } from "../../storage/tier/tier-files.ts";
 import { storageErrorOf } from "../replica/state-loader.ts";
 import { filesOf } from "../tier/tiering.ts";
 import { LiveSnapshot } from "./live-snapshot.ts";
+import { CorruptValueError } from "../../base/corrupt-value.ts";
 
 export interface StateFileOptions {
   readonly clock: Clock;
@@ -54,7 +55,9 @@ const segmentPollMs = 1;
 
 /** Whether a state of that feature level is to be written as a checkpoint, with the tier of this keyspace. */
 export function needsCheckpoint(keyspace: Keyspace, level: number = keyspace.level): boolean {
-  return keyspace.hasColdValues && keyspace.tier!.budgetBytes < Infinity && rulesAt(level).writesCheckpoints;
+  if (!keyspace.hasColdValues || !rulesAt(level).writesCheckpoints) return false;
+  // A corrupt value cannot return to memory, nor be written to a snapshot.
+  return keyspace.tier!.budgetBytes < Infinity || keyspace.tier!.store.corrupt.size > 0;
 }
 
 /** Writes a checkpoint if the head has that kind. It begins at once. Throws DiskError or StorageError, and leaves the file at `path` then. */
@@ -81,6 +84,9 @@ function* writeCheckpoint(options: StateFileOptions, files: TierFiles): Task<Sta
     numbers.push(...segments.map(({ number }) => number));
     for (const segment of segments) yield* makeDurable(options.clock, files, segment);
     requireFiles(files, segments);
+    // The last checkpoint and the log can still repair that.
+    if (files.hasUnnamedCorruption)
+      throw new StorageError("VALUES_CORRUPT", directory.options.path, "a new value in the tier is corrupt");
     options.disk.makeDirectory(directory.options.path);
     const head = { ...options.head, kind: "manifest" } as const;
     yield* writeVerified({
@@ -104,7 +110,6 @@ function* writeCheckpoint(options: StateFileOptions, files: TierFiles): Task<Sta
   }
 }
 
-/** A page that is corrupt ends the process, while the last checkpoint and the log can still repair it. */
 function* makeDurable(clock: Clock, files: TierFiles, segment: Segment): Task<void> {
   const { segments } = files;
   while (segment.unwritten.length > 0 || segment.isSyncing) {
@@ -147,6 +152,7 @@ function* write({ chunks, clock, disk, head, keyspace, path }: StateFileOptions)
     if (result instanceof Error) throw result;
     return result;
   } catch (error) {
+    if (error instanceof CorruptValueError) throw new StorageError("VALUES_CORRUPT", path, error.message);
     throw error instanceof SnapshotFormatError ? storageErrorOf(error, path) : error;
   } finally {
     if (job === null) file.close();

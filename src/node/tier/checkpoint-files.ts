@@ -1,13 +1,13 @@
 // Opens the files of a checkpoint in the tier, and says what is wrong with them.
 
-import { escapedBytes } from "../../base/byte-strings.ts";
+import { keyText } from "../../base/corrupt-value.ts";
+import type { DatabaseKey } from "../../keyspace/keyspace.ts";
 import type { Sliced } from "../../base/slices.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
 import { checkpointAdvice, StorageError } from "../../storage/errors.ts";
 import { type ReadFile, type SnapshotHead, SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import type { TierFiles } from "../../storage/tier/tier-files.ts";
 
-const shownKeyBytesMax = 128;
 const shownKeysMax = 100;
 
 /** Reads a file from its start. Closing the reader leaves the file open. */
@@ -44,11 +44,12 @@ export function* readManifest(
   return yield* store.restore(reader);
 }
 
-/** Throws StorageError if a segment that the manifest names is missing or too short. */
-export function checkSegmentFiles({ segments }: TierFiles): void {
-  for (const { file, path, sizeBytes } of segments.all)
-    if ((file?.sizeBytes ?? -1) < sizeBytes)
-      throw lostFile(path, file === null ? "cannot be opened" : "is truncated");
+/** Throws StorageError if a segment that the manifest names is missing. One that is too short only has corrupt pages. */
+export function checkSegmentFiles({ directory, segments }: TierFiles): void {
+  for (const { file, number, path, sizeBytes } of segments.all) {
+    if (file === null) throw lostFile(path, "cannot be opened");
+    if (file.sizeBytes < sizeBytes) directory.suspect(number);
+  }
 }
 
 function lostFile(path: string, finding: string): StorageError {
@@ -56,23 +57,8 @@ function lostFile(path: string, finding: string): StorageError {
   return new StorageError("SNAPSHOT_DAMAGED", path, text);
 }
 
-/** For values of a checkpoint that cannot be read back. `keys` are from `keyText`; null if they are not known. */
-export function corruptValues({ message, path }: DiskError, keys: readonly string[] | null): StorageError {
-  const names = keys === null ? "vlot check names their keys" : `the keys are ${keysText(keys)}`;
-  return new StorageError(
-    "SNAPSHOT_DAMAGED",
-    path,
-    `values of the checkpoint are corrupt (${message}); ${names}. ${checkpointAdvice}`,
-  );
-}
-
-/** A key as a message names it. */
-export function keyText(dbIndex: number, key: string): string {
-  return `"${escapedBytes(key, shownKeyBytesMax)}" in database ${dbIndex}`;
-}
-
-/** A list of what `keyText` returns. */
-export function keysText(keys: readonly string[]): string {
+/** Keys as a message lists them. */
+export function keysText(keys: readonly DatabaseKey[]): string {
   const more = keys.length > shownKeysMax ? `, and ${keys.length - shownKeysMax} more` : "";
-  return keys.slice(0, shownKeysMax).join(", ") + more;
+  return keys.slice(0, shownKeysMax).map(keyText).join(", ") + more;
 }

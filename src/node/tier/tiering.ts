@@ -19,8 +19,6 @@ export interface TieringOptions extends ResidentLimitOptions, CorruptionOptions 
   readonly clock: Clock;
   readonly disk: Disk;
   readonly files: Pick<NodeFiles, "snapshots" | "tierPath">;
-  /** The one in use. */
-  readonly keyspace: () => Keyspace;
 }
 
 const sliceMs = 2;
@@ -34,8 +32,8 @@ const secondShare = 1 / 8;
 export class Tiering {
   readonly directory: TierDirectory;
   readonly scrub: Scrub;
+  readonly corruption: Corruption;
   readonly #options: TieringOptions;
-  readonly #corruption: Corruption;
   #timer: Timer | null = null;
   /** On the monotonic clock. */
   #listedMs = 0;
@@ -49,9 +47,9 @@ export class Tiering {
       ...options,
       path: files.tierPath,
       manifest: files.snapshots.newest?.manifest,
-      failed: (failure) => this.#corruption.found(failure),
+      failed: (failure) => this.corruption.failed(failure),
     });
-    this.#corruption = new Corruption(options);
+    this.corruption = new Corruption(options);
     this.scrub = new Scrub(options.clock, config);
     for (const name of ["tier-memory", "tier-max-resident"] as const)
       config.onChange(name, () => this.poll());
@@ -78,6 +76,8 @@ export class Tiering {
       deadBytes: Math.max(0, sizeBytes - liveBytes),
       retainedBytes: this.directory.retainedBytes,
       corruptPageCount: filesOf(tier).pages.corrupt.size,
+      corruptKeys: this.corruption.keys,
+      lostKeys: keyspace().lostKeys,
       hits: Math.max(0, counters.accesses - counters.coldAccesses),
       misses: counters.coldAccesses,
       writeError: failure?.code ?? "",
@@ -88,14 +88,14 @@ export class Tiering {
     this.directory.counters = new TierCounters();
   }
 
-  /** As `PrepareTier`. Whoever does not put the keyspace in use closes its tier. */
-  *prepare(keyspace: Keyspace, head: SnapshotHead): Sliced<Uint32Array[]> {
-    const { manifest } = head;
+  /** As `PrepareTier`; without `head` for an empty state. Whoever does not put the keyspace in use closes its tier. */
+  *prepare(keyspace: Keyspace, head: SnapshotHead | null): Sliced<Uint32Array[]> {
+    const manifest = head?.manifest;
     const budgetBytes = this.#options.config.get("tier-memory") || Infinity;
     if (manifest === undefined && budgetBytes === Infinity) return [];
     const freeBytes = budgetBytes - (this.#options.keyspace().tier?.memoryBytes ?? 0);
     const files = filesOf(this.#addTier(keyspace, Math.max(freeBytes, budgetBytes * secondShare)));
-    if (manifest === undefined) return [];
+    if (head === null || manifest === undefined) return [];
     const pages = yield* readManifest(files, manifest, head);
     checkSegmentFiles(files);
     const numbers = [manifest, ...files.segments.all.map(({ number }) => number)];
@@ -112,14 +112,16 @@ export class Tiering {
   poll(): void {
     const keyspace = this.#options.keyspace();
     const budgetBytes = this.#options.config.get("tier-memory") || Infinity;
-    if (this.#isStopped || (keyspace.tier === null && budgetBytes === Infinity)) return;
+    // INFO reports lost keys with the tier, also on a node that has none otherwise.
+    if (this.#isStopped || (keyspace.tier === null && budgetBytes === Infinity && !keyspace.hasLostKeys))
+      return;
     const tier = keyspace.tier ?? this.#addTier(keyspace, budgetBytes);
     tier.budgetBytes = budgetBytes;
     const files = filesOf(tier);
     this.#findMissing();
     files.poll();
     this.scrub.poll(files);
-    this.#corruption.poll(keyspace, files);
+    this.corruption.poll(tier, files);
     this.#reportFailure(tier);
     checkResidentLimit(tier, this.#options);
     this.#timer ??= this.#options.clock.after(0, this.#work);
@@ -128,7 +130,7 @@ export class Tiering {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
-    this.#corruption.stop();
+    this.corruption.stop();
     this.#options.keyspace().tier?.close();
     this.directory.close();
   }

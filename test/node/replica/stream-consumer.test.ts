@@ -60,7 +60,7 @@ test("renewals keep the id and write one PING a period; without them the stream 
 test("a skipped command ends the stream", () => {
   const log = new Log();
   log.apply(0, renewal("a"));
-  log.apply(0, ["SET", "a", "1"], 0, { skipped: [1], watcher: null });
+  log.apply(0, ["SET", "a", "1"], 0, { skipped: [1], losses: [], watcher: null });
   expect(log.machine.keyspace.replicationStream).toBeNull();
 });
 

@@ -65,6 +65,8 @@ import { FollowerQueries } from "./search/follower-queries.ts";
 import type { Tiering } from "./tier/tiering.ts";
 import { MemberReports } from "./agreement/member-reports.ts";
 import { ProgressWatch } from "./agreement/progress-watch.ts";
+import { ValueRepair } from "./repair/value-repair.ts";
+import { corruptionRefusalOf } from "./replica/corrupt-entries.ts";
 
 export class ClusterMember {
   readonly id: NodeId;
@@ -94,6 +96,7 @@ export class ClusterMember {
   readonly lag: ApplyLag;
   readonly stoppedScripts: StoppedScripts;
   readonly haltRecovery: HaltRecovery;
+  readonly valueRepair: ValueRepair;
   readonly ownSettings: OwnSettings;
   readonly blocked: BlockedRequests;
   readonly limits: LeaderLimits;
@@ -152,6 +155,7 @@ export class ClusterMember {
     this.limits = new LeaderLimits({ ...options, member: this });
     this.ownSettings = new OwnSettings({ ...options, member: this });
     this.haltRecovery = new HaltRecovery({ ...options, member: this });
+    this.valueRepair = new ValueRepair({ ...options, member: this });
     const slotsReopened = (): void => this.#slotsReopened();
     this.sharding = new Sharding({ ...options, member: this, linkOptions, slotsReopened });
     this.#roleAnnouncer = new RoleAnnouncer(this, logger);
@@ -224,6 +228,7 @@ export class ClusterMember {
         truncating: () => this.transport.dropQueuedEntries(),
         applied: (index, tookMs) => this.#reactions.applied(index, tookMs),
         restored: () => this.#reactions.restored(),
+        halted: () => this.valueRepair.wake(),
         failed: (error) => events.failed(error),
       },
     });
@@ -244,6 +249,7 @@ export class ClusterMember {
     this.ticks.stop();
     this.catchUp.stop();
     this.#reactions.loading?.cancel();
+    this.valueRepair.stop();
     this.exchange.stop();
     this.lending.stop();
     this.archiver?.stop();
@@ -296,6 +302,7 @@ export class ClusterMember {
   /** The error reply to what needs this node's data while it has halted at a command; null while it has not. */
   get haltError(): string | null {
     const { halt } = this.replica.guard;
+    if (halt?.corruptKey !== undefined) return haltErrors.haltedAtCorruption(halt.index);
     return halt === null ? null : haltErrors.halted(halt.index, halt.position);
   }
 
@@ -309,6 +316,7 @@ export class ClusterMember {
     const { keyspace } = this.replica.stateMachine;
     return (
       this.limits.refusalOf(request) ??
+      corruptionRefusalOf(keyspace, this.#options.commands, request) ??
       this.indexing.refusalOf(request) ??
       this.stoppedScripts.refusalOf(request, keyspace)
     );

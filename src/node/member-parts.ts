@@ -150,7 +150,7 @@ export function newTiering(member: ClusterMember, options: ClusterMemberOptions)
   return new Tiering({
     ...options,
     keyspace: () => member.replica.stateMachine.keyspace,
-    hasPeers: () => member.raft.membership.members.some(({ id }) => id !== member.id),
+    found: (hasSearched) => member.valueRepair.wake(hasSearched),
     failed: (error) => {
       member.replica.guard.excuse();
       options.events.failed(error);

@@ -116,6 +116,7 @@ export class MemberReactions {
     const member = this.#member;
     // This node's own snapshot may still be loading, and would replace the newer one.
     this.loading?.cancel();
+    member.valueRepair.restored();
     member.compactor.abandon();
     member.exchange.sources.stop();
     member.lending.restart();
@@ -151,6 +152,7 @@ export class MemberReactions {
     member.proxyTarget.checkHeld(config.get("leader-wait-timeout"));
     member.administration.tick();
     member.haltRecovery.poll();
+    member.valueRepair.poll();
     if (this.#undecodable?.isDropped === true) this.#dropValues(this.#undecodable);
     member.ownSettings.poll();
     this.leaderPriority.tick();

@@ -17,6 +17,7 @@ import type { TierCounters } from "../storage/tier/tier-directory.ts";
 import type { Problem } from "../base/problems.ts";
 import type { LostWrites } from "../storage/notes/replacement-note.ts";
 import type { ForeignCall } from "./membership/foreign-calls.ts";
+import type { DatabaseKey } from "../keyspace/keyspace.ts";
 
 /** The life of a node, in RedisRaft's words, and two of ours: `replacing` a node whose files are damaged, and `diverged` from its cluster. */
 export type NodeState = "uninitialized" | "joining" | "replacing" | "diverged" | "loading" | "up";
@@ -234,6 +235,9 @@ export interface TierStatus extends Readonly<TierCounters> {
   readonly retainedBytes: number;
   /** Found by the scrub, and still in use. */
   readonly corruptPageCount: number;
+  /** Keys that are corrupt on this node, and keys that are lost on all. */
+  readonly corruptKeys: readonly DatabaseKey[];
+  readonly lostKeys: readonly DatabaseKey[];
   /** Uses of keys that needed no cold value, and those that did. */
   readonly hits: number;
   readonly misses: number;

@@ -1,11 +1,10 @@
 // Has the member write snapshots, and exports them to clients.
 
 import type { Clock } from "../../base/clock.ts";
-import type { ExportedSnapshot, SnapshotsPort } from "../../engine/ports/snapshots-port.ts";
+import type { ExportedSnapshot, SnapshotFormat, SnapshotsPort } from "../../engine/ports/snapshots-port.ts";
 import type { Connection, ConnectionHandlers } from "../../peer/connection.ts";
 import type { Done } from "../requests/request.ts";
 import { RdbTransfer } from "../snapshots/rdb-transfer.ts";
-import type { SnapshotFormat } from "../snapshots/snapshot-lending.ts";
 import type { MemberSource } from "./member-source.ts";
 
 type Source = MemberSource<"compactor" | "lending">;

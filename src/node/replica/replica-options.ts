@@ -59,6 +59,8 @@ export interface ReplicaEvents {
   applied(index: LogIndex, tookMs: number): void;
   /** A snapshot has taken the place of log and state: what was under way in either has come to nothing, or nobody can tell. */
   restored(): void;
+  /** The node has halted at a corrupt value. Called while an entry is applied. */
+  halted?(): void;
   /** The disk failed in a way that no node may survive, or a command could not be applied: stop at once, acknowledge nothing. */
   failed(error: Error): void;
 }

@@ -144,6 +144,7 @@ export class Replica {
       runner: this.#runner,
       proposer: this.#proposer,
       wake,
+      halted: () => this.#events.halted?.(),
       failed,
     });
     this.#receiver = new EntryReceiver({ ...options, askRoom: (question) => this.#ask(question), failed });
@@ -293,8 +294,9 @@ export class Replica {
     return isInstalled;
   }
 
-  /** Ends a halt: continues from another member's state after a committed entry of this log. */
-  resumeFrom(state: LoadedState): void {
+  /** Ends a halt or a repair: continues from another state, after a committed entry of this log that is not before the applied one. */
+  resumeFrom(state: Omit<LoadedState, "size">): void {
+    if (state.head.point.index > this.stateMachine.appliedIndex) this.#proposer.giveUpAll();
     this.stateMachine.restore(state);
     this.raft.applied(state.head.point.index);
     this.#events.restored();

@@ -139,13 +139,15 @@ export class Compactor {
     this.tick();
   }
 
-  /** The current snapshot may be corrupt: writes another, even at the same entry. This is done once for each snapshot. */
-  renew(): void {
+  /** The current snapshot may be corrupt: writes another, even at the same entry. This is done once for each snapshot, unless it `isOutdated` for certain. */
+  renew(isOutdated: boolean = false): void {
     const { files, tiering } = this.#options;
     const path = files.snapshots.newest?.path ?? "";
-    if (path === this.#doubted) return;
-    this.#doubted = path;
-    tiering.scrub.hurry();
+    if (!isOutdated) {
+      if (path === this.#doubted) return;
+      this.#doubted = path;
+      tiering.scrub.hurry();
+    }
     this.#isInDoubt = true;
     this.#retryAtMs = 0;
     this.tick();

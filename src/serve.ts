@@ -48,7 +48,7 @@ import { nodeName } from "./storage/data-directory.ts";
 import { DiskError } from "./storage/disk/disk.ts";
 import { explainedMessage } from "./storage/disk/explanation.ts";
 import { permissionProblemIn } from "./storage/disk/permissions.ts";
-import { isForeign, StorageError } from "./storage/errors.ts";
+import { isDamage, isForeign, StorageError } from "./storage/errors.ts";
 import { ApplyMarkerFile } from "./storage/notes/apply-marker.ts";
 import { SystemDisk } from "./storage/disk/system-disk.ts";
 import { CertificateError } from "./tls/certificate-files.ts";
@@ -333,7 +333,9 @@ class ServingProcess {
             `Exiting immediately: ${explainedMessage(error, this.#options.rootDirectory)}`,
           );
           if (error instanceof CommandFailure) this.#logStacks(error.cause);
-          this.#exit(statusOf(error));
+          // Supervisors do not restart a node after the status for corrupt files.
+          const isRepairable = isDamage(error) && this.#serving.node.life.isRepairedByRestart;
+          this.#exit(isRepairable ? diskExitStatus : statusOf(error));
         },
       },
     });

@@ -129,6 +129,11 @@ export class NodeLife implements LifePort {
     return this.#directory?.files?.identity.clusterId ?? "";
   }
 
+  /** Corruption has been recorded, and the next start will have this node replaced. */
+  get isRepairedByRestart(): boolean {
+    return (this.#directory?.replacement ?? null) !== null;
+  }
+
   /** The leader of the cluster that is to replace this node; null while none is known. */
   get replacingLeader(): Address | null {
     return this.#replacement?.leader ?? null;

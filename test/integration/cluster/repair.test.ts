@@ -97,9 +97,9 @@ long(scenario)(
     await damaged.kill();
     flipByte(damaged, "snapshots");
 
-    // It is found while the snapshot is loaded, which ends the process as all damage does that is found at work.
+    // It is found while the snapshot is loaded, which ends the process as all damage does that is found at work. Supervisors restart after this status.
     damaged.launch();
-    expect(await damaged.exited).toBe(4);
+    expect(await damaged.exited).toBe(6);
     await damaged.start();
     await cluster.settled();
     expect(await damaged.field("node_id")).not.toBe(oldId);

@@ -25,6 +25,7 @@ import { statusOfFindings } from "./failures.ts";
 import { printUsage, subcommandFlags } from "./flags.ts";
 import { Progress } from "./progress.ts";
 import { counted } from "./terminal.ts";
+import { keyText } from "../base/corrupt-value.ts";
 
 const usage = `Usage: vlot check <directory> [--json]
        vlot check FILE|FOLDER|URL|- [--json]
@@ -89,10 +90,14 @@ function isBackupFolder({ kind, path }: CheckReport): boolean {
   );
 }
 
-/** Builds the keyspace with the loader of a node, and drops it. */
-function loadAsNode(reader: SnapshotReader): void {
+/** Builds the keyspace with the loader of a node, and drops it. Returns the finding if values are corrupt. */
+function loadAsNode(reader: SnapshotReader): StorageError | null {
   const loader = new StateLoader(storedSnapshot(new ReadOnlyDisk(), reader));
   while (loader.step());
+  const { lostKeys } = loader.keyspace;
+  if (lostKeys.length === 0) return null;
+  const text = `${reader.path} has corrupt values; the keys are ${lostKeys.map(keyText).join(", ")}.`;
+  return new StorageError("VALUES_CORRUPT", reader.path, text);
 }
 
 /** The exit status for what was found. */
@@ -159,6 +164,8 @@ function verdictOf(report: CheckReport): string {
   const repairs = count("repair");
   switch (statusOf(report)) {
     case damagedExitStatus:
+      if (count("damage") === 1 && report.findings.some(({ code }) => code === "VALUES_CORRUPT"))
+        return "DAMAGED (1 finding): the other keys are intact. Start the node, and delete, overwrite or restore the corrupt keys unless it repairs them.";
       if (
         report.node !== null &&
         count("damage") === 1 &&

@@ -31,6 +31,7 @@ import {
 } from "./founding.ts";
 import { checkedBootstrapLevel } from "./bootstrap-level.ts";
 import { counted, isConfirmed } from "./terminal.ts";
+import { leaveOutLostKeys } from "./backup/left-out-keys.ts";
 
 const usage = `Usage: vlot recover --dir DIRECTORY --force-new-cluster [--to-index N] [--yes] [--addr host:port]
 
@@ -99,6 +100,7 @@ export async function recover(args: readonly string[], env: Environment): Promis
     if (state instanceof CommandFailure) return failAt(state.command.index, state.message);
     // It may lack the end of the log, and with that the word that slots have gone to other shards.
     leaveOthers(state.keyspace);
+    leaveOutLostKeys(state.keyspace);
     const identity = founderAt(address ?? files.identity.address, config);
     const { keptAt } = directory.supersede(identity, level, stateOf(state.keyspace, state.point, level));
     directory.close();

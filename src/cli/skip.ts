@@ -77,11 +77,11 @@ function nothingToSkip({ nodes }: ClusterView): string {
 /** What went wrong; null when the command was skipped. */
 async function skipIn(
   { nodes }: ClusterView,
-  { index, position, text }: HaltView,
+  { corruptKey, index, position, text }: HaltView,
   { flags, login }: { readonly flags: ReadonlyMap<string, string>; readonly login: Credentials | null },
 ): Promise<string | null> {
   const halted = nodes.filter(({ halt }) => halt?.index === index).map(({ address }) => address);
-  const isValue = position === 0;
+  const isValue = position === 0 && corruptKey === undefined;
   console.log(printable(`${halted.join(", ")}: ${isValue ? "cannot decode" : "halted at"} ${text}.`));
   if (isValue)
     console.log(

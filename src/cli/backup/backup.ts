@@ -15,14 +15,17 @@ import { megabytes, Progress } from "../progress.ts";
 import { endpointUsage, storeOptionsOf } from "./backup-url.ts";
 import { backupToStandardOutput, backupToUrl } from "./send-backup.ts";
 import { backupShards, shardNodes } from "./shard-backups.ts";
-import { copySnapshot, type SnapshotSource } from "./snapshot-copy.ts";
+import { type CopiedSnapshot, copySnapshot, type SnapshotSource } from "./snapshot-copy.ts";
 import { DownloadError } from "./snapshot-download.ts";
+import { counted } from "../terminal.ts";
+import { reportLeftOut } from "./left-out-keys.ts";
 
 const usage = `Usage: vlot backup NODE FILE|URL|- [--rdb] [--quiet]
 
 Writes a snapshot of a running cluster to FILE. The snapshot includes every write acknowledged before the backup began, and
 does not block clients. Give any node: vlot finds the leader, and resumes if the connection breaks. For a sharded cluster,
 FILE is a directory with one snapshot per shard, and cross-shard writes wait for a moment while the snapshots begin.
+Keys whose values are corrupt are left out. Each gets a line on standard error that begins with "left out:", also with --quiet.
 
 With - the backup goes to standard output. With s3://bucket/name or file:///path it becomes one object, and never replaces an
 existing one. In both cases it is first written under TMPDIR, and the snapshots of several shards are sent as one tar archive.
@@ -83,16 +86,24 @@ async function writeBackup(
     if (nodes.length > 0) {
       const snapshots = await backupShards({ nodes, login, folder: path, progress });
       const bytes = snapshots.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-      return `all data of ${nodes.length} shards, ${megabytes(bytes)}`;
+      return `all data of ${nodes.length} shards${leftOutText(snapshots, progress)}, ${megabytes(bytes)}`;
     }
     const partial = `${path}${partialEnd}`;
     const show = (received: number, total: number): void => progress.show(received, total);
-    const { index, sizeBytes } = await copySnapshot({ ...source, progress: show }, partial);
+    const snapshot = await copySnapshot({ ...source, progress: show }, partial);
     const disk = new SystemDisk();
     disk.rename(partial, path);
     disk.syncDirectory(dirname(path));
-    return `all data up to index ${index}, ${megabytes(sizeBytes)}`;
+    return `all data up to index ${snapshot.index}${leftOutText([snapshot], progress)}, ${megabytes(snapshot.sizeBytes)}`;
   } finally {
     progress.clear();
   }
+}
+
+/** Reports the keys that the snapshots lack, and returns the words for them in the description. */
+function leftOutText(snapshots: readonly CopiedSnapshot[], progress: Progress): string {
+  const keys = snapshots.flatMap(({ leftOut }) => leftOut);
+  progress.clear();
+  reportLeftOut(keys);
+  return keys.length === 0 ? "" : ` except ${counted(keys.length, "corrupt key", "corrupt keys")}`;
 }

@@ -17,6 +17,8 @@ import { withScratchFolder } from "./scratch-folder.ts";
 import { shardFiles } from "./shard-backups.ts";
 import { slotSources } from "./slot-sources.ts";
 import { loadedSnapshot } from "./snapshot-files.ts";
+import type { DatabaseKey } from "../../keyspace/keyspace.ts";
+import { leftOutLine } from "./left-out-keys.ts";
 
 /** A file that has been loaded. */
 export interface BackupFile {
@@ -29,6 +31,8 @@ export interface BackupFile {
   readonly time: string | null;
   /** The slots that its shard owned. */
   readonly slots: string | null;
+  /** The keys whose values were corrupt when it was made, if there are any. They do not count among `keys`. */
+  readonly leftOut?: readonly DatabaseKey[];
 }
 
 export interface BackupFinding {
@@ -74,6 +78,7 @@ export function backupReportText({ status, path, files, findings }: BackupReport
       if (format === "rdb") return `${name}: an RDB file, ${contents}`;
       return `${name}: a snapshot, ${contents}, up to index ${index} at ${time}, slots ${slots === "" ? "none" : slots}`;
     }),
+    ...files.flatMap(({ leftOut = [] }) => leftOut.map(leftOutLine)),
     ...findings.map(({ severity, text }) => `${severity}: ${text}`),
     verdicts[status] ?? "UNKNOWN: the backup could not be verified.",
   ].join("\n");
@@ -161,12 +166,14 @@ class BackupCheck {
   #loadSnapshot(path: string, name: string): void {
     const { keyspace, head, size } = loadedSnapshot(path, this.#options.progress);
     const shard = keyspace.shard ?? Shard.first(path);
+    const leftOut = keyspace.lostKeys;
     this.#shards.push(shard);
     this.files.push({
       name,
       format: "snapshot",
       sizeBytes: size.sizeBytes,
-      keys: sizeOf(keyspace),
+      keys: sizeOf(keyspace) - leftOut.length,
+      ...(leftOut.length > 0 && { leftOut }),
       index: head.point.index,
       time: new Date(head.point.stampMs).toISOString(),
       slots: formatSlots(rangesOf((slot) => shard.table.ownerOf(slot) === shard.id)),

@@ -12,6 +12,7 @@ import type { FoundingData } from "../founding.ts";
 import type { Progress } from "../progress.ts";
 import type { Takeover } from "./rejoin-steps.ts";
 import { addKeys, loadedSnapshot, pinsOfFile } from "./snapshot-files.ts";
+import { leaveOutLostKeys } from "./left-out-keys.ts";
 
 export interface RejoinData extends Omit<FoundingData, "slots"> {
   /** Whose state it continues. */
@@ -25,6 +26,7 @@ export function rejoinData(files: readonly string[], takeover: Takeover, progres
     fates[slot]?.owner === replaced && fates[slot].source === at;
   const base = newestOwnSource(takeover);
   const { keyspace, head } = loadedSnapshot(files[base] ?? "", progress);
+  leaveOutLostKeys(keyspace);
   const { editions } = keyspace;
   const kept = new Shard(replaced, shardedClusterId);
   for (const range of rangesOf((slot) => isFrom(base, slot)))

@@ -27,6 +27,7 @@ import { restoreKeys } from "./restore-keys.ts";
 import { openSource, type RestoreSource } from "./restore-source.ts";
 import { RoutedClient } from "./routed-client.ts";
 import { withScratchFolder } from "./scratch-folder.ts";
+import { leaveOutLostKeys } from "./left-out-keys.ts";
 
 const usage = `Usage: vlot restore SOURCE --dir DIRECTORY [--at TIME] [--port 6379]
        vlot restore SOURCE --keys PATTERN --into NODE [--at TIME] [--replace]
@@ -108,6 +109,7 @@ export async function restore(args: readonly string[], env: Environment): Promis
       if (directory !== null && flags.has("rejoin")) return rejoin(source, flags, config, directory);
       const data = await source.data();
       if (data === null) return startExitStatus;
+      leaveOutLostKeys(data.keyspace);
       // Before the keys of other shards are dropped, so that all runs with --shard agree.
       holdAtLevel(data.keyspace, level);
       console.log(

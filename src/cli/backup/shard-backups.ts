@@ -13,8 +13,8 @@ import { askNode, type Unanswered } from "../ask-node.ts";
 import { isEncrypting } from "../encryption.ts";
 import type { Progress } from "../progress.ts";
 import { isOvertaken, slotSources } from "./slot-sources.ts";
-import { copySnapshot } from "./snapshot-copy.ts";
-import { DownloadError, type LentSnapshot } from "./snapshot-download.ts";
+import { type CopiedSnapshot, copySnapshot } from "./snapshot-copy.ts";
+import { DownloadError } from "./snapshot-download.ts";
 import { shardOfFile } from "./snapshot-files.ts";
 
 /** A slot is handed over in milliseconds. */
@@ -58,7 +58,7 @@ export async function backupShards({
   login,
   folder,
   progress,
-}: ShardBackups): Promise<readonly LentSnapshot[]> {
+}: ShardBackups): Promise<readonly CopiedSnapshot[]> {
   const partial = `${folder}.partial`;
   const files = nodes.map((_, at) => join(partial, `${at + 1}${fileEnd}`));
   for (let attempt = 1; ; attempt++) {
@@ -107,7 +107,7 @@ async function quiesce(
 async function copyAll(
   { nodes, login, progress }: Omit<ShardBackups, "folder">,
   files: readonly string[],
-): Promise<readonly LentSnapshot[]> {
+): Promise<readonly CopiedSnapshot[]> {
   const received = nodes.map(() => 0);
   const totals = nodes.map(() => 0);
   const copies = nodes.map((address, at) =>

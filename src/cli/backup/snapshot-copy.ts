@@ -5,14 +5,21 @@ import { SystemDisk } from "../../storage/disk/system-disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import { filePieces } from "./shard-bundle.ts";
 import { downloadSnapshot, type LentSnapshot, type SnapshotDownload } from "./snapshot-download.ts";
-import { verifiedSize } from "./snapshot-files.ts";
+import { lostKeysOfFile, verifiedSize } from "./snapshot-files.ts";
+import type { DatabaseKey } from "../../keyspace/keyspace.ts";
 
 export interface SnapshotSource extends Pick<SnapshotDownload, "address" | "login" | "format"> {
   readonly progress: SnapshotDownload["progress"];
 }
 
+/** What was copied. */
+export interface CopiedSnapshot extends LentSnapshot {
+  /** The keys whose values are corrupt. */
+  readonly leftOut: readonly DatabaseKey[];
+}
+
 /** Writes the file at `path`; removes it again when that fails. */
-export async function copySnapshot(source: SnapshotSource, path: string): Promise<LentSnapshot> {
+export async function copySnapshot(source: SnapshotSource, path: string): Promise<CopiedSnapshot> {
   const disk = new SystemDisk();
   let file: DiskFile = disk.create(path, 0);
   try {
@@ -30,7 +37,7 @@ export async function copySnapshot(source: SnapshotSource, path: string): Promis
         ? filePieces(path).reduce((crc, piece) => Bun.hash.crc32(piece, crc), 0)
         : verifiedSize(path).checksum;
     if (checksum !== snapshot.checksum) throw notAsSent(path);
-    return snapshot;
+    return { ...snapshot, leftOut: snapshot.mayLackValues === true ? lostKeysOfFile(path) : [] };
   } catch (error) {
     disk.remove(path);
     throw error;

@@ -164,10 +164,10 @@ function reasonOf(error: string): string {
 function lentSnapshot(address: Address, reply: ReplyValue): LentSnapshot | null {
   if (reply.kind !== "array") return null;
   const [id, ...numbers] = reply.items;
-  const [index, sizeBytes, checksum] = numbers.map((item) =>
+  const [index, sizeBytes, checksum, mayLackValues] = numbers.map((item) =>
     item.kind === "integer" ? Number(item.value) : NaN,
   );
   if (id?.kind !== "bulk" || index === undefined || sizeBytes === undefined || checksum === undefined)
     return null;
-  return { address, id: id.text, index, sizeBytes, checksum };
+  return { address, id: id.text, index, sizeBytes, checksum, mayLackValues: mayLackValues === 1 };
 }

@@ -2,7 +2,7 @@
 
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { StoredKey } from "../../keyspace/key-entry.ts";
-import { Keyspace } from "../../keyspace/keyspace.ts";
+import { type DatabaseKey, Keyspace } from "../../keyspace/keyspace.ts";
 import { definitionsIn, pinsIn, shardIn } from "../../keyspace/snapshots/shard-in-snapshot.ts";
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import type { KeyReceiver } from "../../keyspace/snapshots/snapshot-loader.ts";
@@ -13,6 +13,7 @@ import { Shard } from "../../sharding/state/shard.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import type { Progress } from "../progress.ts";
+import { reportLeftOut } from "./left-out-keys.ts";
 
 /** The shard's state in the file. For an unsharded cluster, a shard that owns all slots. Throws StorageError. */
 export function shardOfFile(path: string): Shard {
@@ -82,7 +83,22 @@ export function addKeys(
     loader.finish();
   });
   reader.close();
+  reportLeftOut(
+    loader.lostKeys.filter(({ dbIndex, key }) => isWanted(slotOfKey(pins, dbIndex, key), dbIndex, key)),
+  );
   return { rest, stampMs: reader.head.point.stampMs };
+}
+
+/** The keys that have lost values in the file. It decodes all values, one at a time. Throws StorageError. */
+export function lostKeysOfFile(path: string): readonly DatabaseKey[] {
+  const loader = snapshotLoader(
+    new Keyspace(0),
+    keyReceivers(() => undefined),
+  );
+  readFile(path, (chunks) => {
+    for (const chunk of chunks) loader.load(chunk);
+  });
+  return loader.lostKeys;
 }
 
 /** For a loader whose keys go to `take` instead of into databases. */

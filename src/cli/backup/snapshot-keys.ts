@@ -19,6 +19,7 @@ import {
   verifiedSize,
   withFormatFaults,
 } from "./snapshot-files.ts";
+import { reportLeftOut } from "./left-out-keys.ts";
 
 export interface SnapshotKey extends Pick<StoredKey, "key" | "value" | "expireAtMs"> {
   readonly dbIndex: number;
@@ -70,9 +71,10 @@ export class SnapshotKeys {
     for (const [at, path] of this.#files.entries()) {
       const found: SnapshotKey[] = [];
       const pins = pinsOfFile(path);
+      const isTaken = (key: string, dbIndex: number): boolean =>
+        isWanted(key, dbIndex) && this.#sources[slotOfKey(pins, dbIndex, key)] === at;
       const receivers = keyReceivers((dbIndex, { key, value, expireAtMs }) => {
-        if (isWanted(key, dbIndex) && this.#sources[slotOfKey(pins, dbIndex, key)] === at)
-          found.push({ dbIndex, key, value, expireAtMs });
+        if (isTaken(key, dbIndex)) found.push({ dbIndex, key, value, expireAtMs });
       });
       const loader = snapshotLoader(new Keyspace(0), receivers);
       const reader = new SnapshotReader(new ReadOnlyDisk(), path);
@@ -84,6 +86,7 @@ export class SnapshotKeys {
           yield* found.splice(0);
         }
         withFormatFaults(path, () => loader.finish());
+        reportLeftOut(loader.lostKeys.filter(({ dbIndex, key }) => isTaken(key, dbIndex)));
         doneBytes += reader.sizeBytes;
       } finally {
         reader.close();

@@ -13,6 +13,7 @@ import {
   snapshotIndexOfName,
   unfinishedEnd,
 } from "../snapshots/snapshot-store.ts";
+import type { StorageError } from "../errors.ts";
 
 /** A snapshot that is whole. */
 export interface CheckedSnapshot {
@@ -26,7 +27,7 @@ export interface CheckedSnapshot {
 }
 
 /** Reads all chunks of a snapshot that was just opened, and closes it in any case. Throws StorageError or DiskError. */
-export type SnapshotLoad = (reader: SnapshotReader) => void;
+export type SnapshotLoad = (reader: SnapshotReader) => StorageError | null | void;
 
 export interface SnapshotCheckOptions {
   readonly disk: Disk;
@@ -56,7 +57,7 @@ export function checkSnapshots(options: SnapshotCheckOptions, findings: Findings
     else findings.add("note", { path }, "not a vlot file");
   }
   if (inForce === undefined) return null;
-  const checked = findings.catching(() => readThrough(options, `${directory}/${inForce}`));
+  const checked = findings.catching(() => readThrough(options, `${directory}/${inForce}`, findings));
   if (checked === null) return null;
   const problem = isInstalling ? installationProblem(checked, securedIndex) : null;
   if (problem !== null) findings.addError(problem);
@@ -79,6 +80,7 @@ export function namedSnapshotIndex(disk: Disk, directory: string): LogIndex {
 function readThrough(
   { disk, clusterId, load }: SnapshotCheckOptions,
   path: string,
+  findings: Findings,
 ): Omit<CheckedSnapshot, "isInstalling"> {
   const reader = new SnapshotReader(disk, path, true);
   const problem = clusterId === null ? null : clusterProblem(path, reader.head, clusterId);
@@ -86,7 +88,8 @@ function readThrough(
     reader.close();
     throw problem;
   }
-  load(reader);
+  const damage = load(reader);
+  if (damage != null) findings.addError(damage);
   const { point, membership } = reader.head;
   return { path, sizeBytes: reader.size.sizeBytes, point, membership };
 }

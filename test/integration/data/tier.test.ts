@@ -71,10 +71,8 @@ long(scenario)(
     for (const keys of batches) await writeMixed(client, keys, rounds);
     const state = await stateOf(node);
     for (const name of readdirSync(path)) truncateSync(`${path}/${name}`, 100);
-    await expect(checkAll(node, rounds)).rejects.toThrow(/connection/i);
-    expect([await node.exited, node.log]).toEqual([6, expect.stringContaining("The tier cannot be read")]);
-    await node.start();
-    await until("its data", async () => (await node.field("state")) === "up");
+    await expect(checkAll(node, rounds)).rejects.toThrow(/is corrupt/);
+    await until("the repair", () => node.log.includes("Rebuilt the state"));
     await checkAll(node, rounds);
 
     await node.ask("CONFIG", "SET", "log-max-file-size", "64mb");

@@ -1,4 +1,4 @@
-// Nodes that have halted at a command which crashed them twice, and what is to be done about it.
+// Nodes that have halted at a command which crashed them twice or needs a corrupt value, and what is to be done about it.
 
 import type { Finding } from "./finding.ts";
 import type { HaltView, NodeView } from "./node-view.ts";
@@ -24,12 +24,24 @@ export function haltedNodes(nodes: readonly NodeView[]): readonly Finding[] {
       severity: "risk",
       text: `${address} has halted: it ${causeOf(halt!)}.`,
       advice:
-        halt!.position === 0
-          ? "Another node has the data, and the halted node will copy its state automatically. If that fails on the same key, save the key with DUMP, delete it, and run BGSAVE on the leader."
-          : "Another node has applied that command, and the halted node will copy its state automatically. See the halted node's log for the cause of the crash: it may have too little memory.",
+        halt!.corruptKey !== undefined
+          ? "Another node has applied that entry, and the halted node will copy its state automatically. If that node has corrupt keys too, delete or overwrite those."
+          : halt!.position === 0
+            ? "Another node has the data, and the halted node will copy its state automatically. If that fails on the same key, save the key with DUMP, delete it, and run BGSAVE on the leader."
+            : "Another node has applied that command, and the halted node will copy its state automatically. See the halted node's log for the cause of the crash: it may have too little memory.",
       command: "",
     }));
   const there = halted.filter(({ halt }) => halt?.index === toSkip.index).map(({ address }) => address);
+  if (toSkip.corruptKey !== undefined)
+    return [
+      {
+        severity: "down",
+        text: `Reads and writes fail: ${there.join(", ")} ${causeOf(toSkip)}, and no node that answers has applied it.`,
+        advice:
+          "Start all members. If none has the value, the leader declares the key lost and continues by itself. Below feature level 17 it cannot do that for a command that may have been acknowledged: remove max-feature-level, and finish the upgrade.",
+        command: "",
+      },
+    ];
   const isValue = toSkip.position === 0;
   return [
     {
@@ -43,6 +55,7 @@ export function haltedNodes(nodes: readonly NodeView[]): readonly Finding[] {
   ];
 }
 
-function causeOf({ position, text }: HaltView): string {
+function causeOf({ corruptKey, position, text }: HaltView): string {
+  if (corruptKey !== undefined) return `needs the corrupt value of key ${corruptKey} for ${text}`;
   return position === 0 ? `cannot decode ${text}` : `crashed twice while applying ${text}`;
 }

@@ -22,7 +22,9 @@ export interface TierView {
   readonly readMs: number;
   /** "" while the files can be written. */
   readonly writeError: string;
-  readonly corruptPageCount: number;
+  readonly corruptKeyCount: number;
+  /** The first of them, for people. */
+  readonly corruptKeys: readonly string[];
 }
 
 interface TieredNode {
@@ -32,6 +34,7 @@ interface TieredNode {
 
 /** Fewer reads say little. */
 const readCountMin = 1000;
+const shownKeysMax = 10;
 const slowReadMs = 5;
 const blockingShareMax = 0.25;
 const nearLimitShare = 0.8;
@@ -41,7 +44,11 @@ const excessBytesMin = 16 * 1024 * 1024;
 /** Null for a node without a tier. */
 export function tierIn(text: (field: string) => string): TierView | null {
   const number = (field: string): number => Number(text(`tier_${field}`));
-  if (text("tier_memory") === "" || number("memory") + number("cold_bytes") === 0) return null;
+  if (
+    text("tier_memory") === "" ||
+    number("memory") + number("cold_bytes") + number("corrupt_keys") + number("corrupt_pages") === 0
+  )
+    return null;
   return {
     budgetBytes: number("memory"),
     hotBytes: number("hot_bytes"),
@@ -58,7 +65,12 @@ export function tierIn(text: (field: string) => string): TierView | null {
     blockingReadCount: number("blocking_reads"),
     readMs: number("usec_per_read") / 1000,
     writeError: text("tier_write_error"),
-    corruptPageCount: number("corrupt_pages"),
+    // An older version counts only pages, and names no key.
+    corruptKeyCount: number(text("tier_corrupt_keys") === "" ? "corrupt_pages" : "corrupt_keys"),
+    corruptKeys: Array.from({ length: shownKeysMax }).flatMap((_, at) => {
+      const [, dbIndex, key] = /^db=(\d+),key=(.*)$/.exec(text(`tier_corrupt_key_${at}`)) ?? [];
+      return key === undefined ? [] : `"${key}" in database ${dbIndex}`;
+    }),
   };
 }
 
@@ -82,11 +94,13 @@ export function tierFinding({ address, tier }: TieredNode): Finding | null {
     advice,
     command: "",
   });
-  if (tier.corruptPageCount > 0)
+  const { corruptKeyCount, corruptKeys } = tier;
+  const moreCount = corruptKeyCount - corruptKeys.length;
+  if (corruptKeyCount > 0)
     return found(
       "risk",
-      `has corrupt values in its tier, and stops when one is read (tier_corrupt_pages: ${tier.corruptPageCount})`,
-      "Its log names the keys. Delete or overwrite them and run BGSAVE, or restore a backup. Then replace the disk.",
+      `has corrupt values, and commands that need them fail: ${[...corruptKeys, ...(moreCount > 0 ? [`${moreCount} more that its log names`] : [])].join(", ")}`,
+      "Unless another member has the values, delete or overwrite the keys, or restore them with vlot restore --keys --replace. Until then backups leave them out, and new members and Redis replicas may not get the data. Then check the disk.",
     );
   if (writeError !== "")
     return found(

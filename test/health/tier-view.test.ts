@@ -23,3 +23,12 @@ test("near the limit of resident data, the finding names the largest keys", asyn
     /are "a\\x2cb" \(5.*MB\), "jobs" \(2.*MB\)\. Delete keys, or raise tier-max-resident/,
   );
 });
+
+test("corrupt keys are named until they are gone", async () => {
+  const tier = { tier_memory: "1000", tier_reads: "0", tier_corrupt_pages: "2" };
+  const findingOf = async (more) => tierFinding((await seen([{ info: { ...tier, ...more } }])).nodes[0]);
+  const { advice, text } = await findingOf({ tier_corrupt_keys: "2", tier_corrupt_key_0: "db=3,key=k" });
+  expect(text).toContain('"k" in database 3, 1 more');
+  expect(advice).toContain("vlot restore --keys --replace");
+  expect(await findingOf({ tier_corrupt_keys: "0" })).toBeNull();
+});

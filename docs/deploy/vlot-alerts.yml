@@ -46,7 +46,7 @@ groups:
         for: 30s
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} has halted at a command that crashed it twice."
+          summary: "{{ $labels.instance }} has halted at a command that crashed it twice, or that needs a corrupt value."
           description: "`vlot doctor` names the command, and `vlot skip` skips it."
 
       - alert: VlotNodeCannotServe
@@ -64,6 +64,14 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.instance }} is not set, or differs from those of the other nodes."
           description: "Synchronize the clock with NTP."
+
+      - alert: VlotCorruptValues
+        expr: vlot_tier_corrupt_keys > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} keys with corrupt values, and commands that need them fail."
+          description: "`vlot doctor` names the keys. Delete or overwrite them, or restore them with `vlot restore --keys --replace`."
 
       - alert: VlotNodeDown
         expr: up == 0 and on (job) group(vlot_raft_term) by (job)

@@ -265,6 +265,8 @@ export interface HaltView {
   readonly position: number;
   /** Names the command, its first key and its user, for people. At position 0 it names a value that cannot be decoded. */
   readonly text: string;
+  /** The quoted key whose corrupt value the command needs; left out for a halt with another cause. */
+  readonly corruptKey?: string;
 }
 
 /** From a node's INFO; null when it has not halted. */
@@ -272,6 +274,8 @@ function haltIn(info: InfoSections): HaltView | null {
   if (info.get("raft_halted") !== "yes") return null;
   const index = Number(info.get("raft_halted_index"));
   const position = Number(info.get("raft_halted_position"));
+  const corruptKey = info.get("raft_halted_corrupt_key");
+  if (corruptKey !== "" && position === 0) return { index, position, corruptKey, text: `log index ${index}` };
   if (position === 0) {
     const key = `key "${info.get("raft_halted_key")}" of database ${info.get("raft_halted_db")}`;
     return { index, position, text: `${key} in the snapshot at index ${index - 1}` };
@@ -279,7 +283,12 @@ function haltIn(info: InfoSections): HaltView | null {
   const part = (words: string, field: string): string =>
     info.get(field) === "" ? "" : ` ${words} "${info.get(field)}"`;
   const what = `${info.get("raft_halted_command")}${part("of key", "raft_halted_key")}${part("by user", "raft_halted_user")}`;
-  return { index, position, text: `${what} (log index ${index}, position ${position})` };
+  return {
+    index,
+    position,
+    text: `${what} (log index ${index}, position ${position})`,
+    ...(corruptKey !== "" && { corruptKey }),
+  };
 }
 
 /** The transaction that has held its locks in a node's shard for longest. */

@@ -82,6 +82,7 @@ function haltFields({ halt }: RaftStatus): readonly Field[] {
     ["raft_halted_key", halt.key ?? ""],
     ["raft_halted_db", halt.dbIndex],
     ["raft_halted_user", halt.user ?? ""],
+    ...(halt.corruptKey === undefined ? [] : [["raft_halted_corrupt_key", `"${halt.corruptKey}"`] as const]),
   ];
 }
 

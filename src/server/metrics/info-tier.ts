@@ -5,6 +5,7 @@ import type { TierStatus } from "../../node/status.ts";
 import type { Field, Section } from "./info-section.ts";
 
 const keyBytesMax = 128;
+const corruptKeysMax = 100;
 
 /** It is left out on a node without a tier. */
 export function tierSection(status: () => TierStatus | null): Section {
@@ -24,13 +25,18 @@ function fieldsOf(tier: TierStatus | null): readonly Field[] | null {
     ["tier_max_resident", Number.isFinite(tier.residentLimitBytes) ? tier.residentLimitBytes : 0],
     ...tier.largestStaying.map(({ bytes, key }, at): Field => [
       `tier_resident_key_${at}`,
-      `bytes=${bytes},key=${escapedBytes(key, keyBytesMax).replaceAll(",", "\\x2c").replaceAll("=", "\\x3d")}`,
+      `bytes=${bytes},key=${fieldKey(key)}`,
     ]),
     ["tier_file_bytes", tier.fileBytes],
     ["tier_dead_bytes", tier.deadBytes],
     ["tier_retained_bytes", tier.retainedBytes],
     ["tier_scrubbed_bytes", tier.scrubbedBytes],
     ["tier_corrupt_pages", tier.corruptPageCount],
+    ["tier_corrupt_keys", tier.corruptKeys.length + tier.lostKeys.length],
+    ["tier_lost_keys", tier.lostKeys.length],
+    ...[...tier.corruptKeys.slice(0, corruptKeysMax), ...tier.lostKeys.slice(0, corruptKeysMax)]
+      .slice(0, corruptKeysMax)
+      .map(({ dbIndex, key }, at): Field => [`tier_corrupt_key_${at}`, `db=${dbIndex},key=${fieldKey(key)}`]),
     ["tier_hits", hits],
     ["tier_misses", misses],
     ["tier_hit_rate", (misses === 0 ? 1 : hits / (hits + misses)).toFixed(4)],
@@ -42,4 +48,8 @@ function fieldsOf(tier: TierStatus | null): readonly Field[] | null {
     ["tier_written_bytes", tier.writtenBytes],
     ["tier_write_error", tier.writeError],
   ];
+}
+
+function fieldKey(key: string): string {
+  return escapedBytes(key, keyBytesMax).replaceAll(",", "\\x2c").replaceAll("=", "\\x3d");
 }

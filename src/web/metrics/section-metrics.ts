@@ -34,6 +34,8 @@ const tierMetrics: readonly FieldMetric[] = [
   ["retained_bytes", "Size of the files that only the checkpoint still needs."],
   ["scrubbed_bytes_total", "Bytes that the scrub has verified."],
   ["corrupt_pages", "Pages in use whose checksum is wrong."],
+  ["corrupt_keys", "Keys whose values cannot be read on this node."],
+  ["lost_keys", "Corrupt keys that no member can read any more."],
   ["hits_total", "Uses of keys that needed no value from disk."],
   ["misses_total", "Uses of keys that needed a value from disk."],
   ["reads_total", "Reads of values for commands."],

@@ -55,3 +55,14 @@ export function leaveBehind(shard, follower, change) {
 export function allValues(world, name) {
   return new Talk(world, name).ask(...numbers(keyCount).map((at) => `GET s${at}`));
 }
+
+/** Flips a bit in the stored value of that string, and returns the path of its file. */
+export function flipValue(machine, at) {
+  const [name, bytes] = [...machine.disk.files(tierPath)].find(([, each]) =>
+    Buffer.from(each).includes(valueOf(at)),
+  );
+  machine.damage((disk) =>
+    disk.damage(`${tierPath}/${name}`, Buffer.from(bytes).indexOf(valueOf(at)) + 100, 1),
+  );
+  return `${tierPath}/${name}`;
+}

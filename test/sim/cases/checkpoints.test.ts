@@ -5,6 +5,7 @@ import { sized } from "../../support/long-tests.ts";
 import {
   allValues,
   checkpointWorld,
+  flipValue,
   keyCount,
   memberOf,
   numbers,
@@ -26,17 +27,6 @@ function restart(world, machine) {
   machine.cutPower();
   machine.start();
   world.settle();
-}
-
-/** Flips a bit in the stored value of that string, and returns the path of its file. */
-function flipValue(machine, at) {
-  const [name, bytes] = [...machine.disk.files(tierPath)].find(([, each]) =>
-    Buffer.from(each).includes(valueOf(at)),
-  );
-  machine.damage((disk) =>
-    disk.damage(`${tierPath}/${name}`, Buffer.from(bytes).indexOf(valueOf(at)) + 100, 1),
-  );
-  return `${tierPath}/${name}`;
 }
 
 test("a restart reads and writes no cold value, and a checkpoint after one SET writes none", () => {
@@ -199,19 +189,16 @@ test("a single node names a corrupt key, serves the others, and is whole once th
   expect(allValues(world, "n1")).toEqual(valuesOf(0));
 });
 
-test("a single node halts before it answers with a corrupt value, and does not start without a segment", () => {
+test("a single node answers with an error for a corrupt value, and does not start without a segment", () => {
   const failures = [];
   const world = checkpointWorld(1, { failed: (_, error) => failures.push(error) });
   const [machine] = world.machines;
   const path = flipValue(machine, 3);
-  expect(new Talk(world, "n1").ask("GET s3")).toEqual(["lost"]);
+  expect(new Talk(world, "n1").ask("GET s3")[0]).toStartWith('-ERR the value of key "s3" is corrupt');
+  machine.kill();
   machine.disk.remove(path);
   machine.start();
   world.run(500);
-  expect([machine.isRunning, ...failures.map(({ code }) => code)]).toEqual([
-    false,
-    "SNAPSHOT_DAMAGED",
-    "SNAPSHOT_DAMAGED",
-  ]);
+  expect([machine.isRunning, ...failures.map(({ code }) => code)]).toEqual([false, "SNAPSHOT_DAMAGED"]);
   for (const { message } of failures) expect(message).toContain(path);
 });

@@ -78,22 +78,18 @@ test.each(["n1", "n2"])(
   },
 );
 
-test("a corrupt value ends the process before any reply, and no restart takes that for a crash of the command", () => {
-  const failures = [];
-  const world = newWorld({ machines: 1, failed: (_, error) => failures.push(error.code) });
-  const machine = world.machine("n1");
-  for (let round = 1; round <= 3; round++) {
-    machine.process.hasDamagedTier = true;
-    for (const name of machine.disk.list(tierPath)) {
-      const path = `${tierPath}/${name}`;
-      for (let at = 0; at < machine.disk.sizeOf(path); at += 100) machine.disk.damage(path, at, 1);
-    }
-    expect(new Talk(world, "n1").ask(`APPEND s${round} y`)).toEqual(["lost"]);
-    machine.start();
-    world.run(1000);
-    expect(new Talk(world, "n1").ask(`STRLEN s${round}`, "GET s9")).toEqual(["301", valueOf(9)]);
+test("a single node rebuilds corrupt values that no checkpoint names from its log, without a restart", () => {
+  const world = newWorld({ machines: 1 });
+  const { disk, process } = world.machine("n1");
+  process.hasDamagedTier = true;
+  for (const name of disk.list(tierPath)) {
+    const path = `${tierPath}/${name}`;
+    for (let at = 0; at < disk.sizeOf(path); at += 100) disk.damage(path, at, 1);
   }
-  expect(failures).toEqual(["EBADMSG", "EBADMSG", "EBADMSG"]);
+  expect(new Talk(world, "n1").ask("APPEND s1 y")).toEqual(["301"]);
+  world.run(1000);
+  expect(new Talk(world, "n1").ask("STRLEN s1", "GET s9")).toEqual(["301", valueOf(9)]);
+  expect(world.machine("n1").process === process).toBe(true);
 });
 
 test("a node continues when its tier's directory is deleted", () => {

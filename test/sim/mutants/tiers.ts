@@ -12,6 +12,37 @@ export const tiers: readonly Mutant[] = [
         find: "if (checksumOf(bytes) === place.checksum) ",
         replace: "if (bytes.length >= 0) ",
       },
+      {
+        file: "storage/tier/stored-pages.ts",
+        find: "if (checksumOf(bytes) !== place.checksum) ",
+        replace: "if (bytes.length < 0) ",
+      },
+      {
+        file: "storage/tier/stored-pages.ts",
+        find: "checksumOf(frame.subarray(frameHeadBytes)) !== place.checksum",
+        replace: "frame.length < 0",
+      },
+    ],
+  },
+  {
+    name: "loss-forgets-answered-writes",
+    summary:
+      "a replay leaves out an acknowledged write that needs a lost value, and its other keys look intact",
+    histories: "corruption",
+    edits: [
+      {
+        file: "engine/lost-keys.ts",
+        find: "if (key.dbIndex < keyspace.databases.length) this.#lose(key, false);",
+        replace: "if (key.dbIndex < 0) this.#lose(key, false);",
+      },
+    ],
+  },
+  {
+    name: "script-half-applied",
+    summary: "a script that meets a lost value keeps its earlier writes",
+    histories: "corruption",
+    edits: [
+      { file: "engine/lost-keys.ts", find: "if (refusal !== null) attempts.stop(refusal);", replace: "" },
     ],
   },
   {

@@ -8,6 +8,7 @@ const runs = {
   machines: ["--machines", "--seeds", "30"],
   shards: ["--shards", "--seeds", "30"],
   "cross-shard": ["--cross-shard", "--seeds", "30"],
+  corruption: ["--corruption", "--seeds", "18"],
 };
 
 /** Those that one of the first seeds finds. `npm run sim -- --mutants` hunts all. */
@@ -62,6 +63,8 @@ const plantedBugs = [
   "tier-drops-changed-value",
   "segment-not-synced",
   "segment-deleted-early",
+  "script-half-applied",
+  "loss-forgets-answered-writes",
 ];
 const seedsPerBugMax = 200;
 

@@ -8,12 +8,14 @@ import { runRandomMerges } from "../sharding/state/random-merges.ts";
 import { resultWithout, runSeed, type SeedResult } from "./history.ts";
 import { runMachineSeed } from "./machines/machine-history.ts";
 import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
+import { runCorruptionSeed } from "./corruption-history.ts";
 
 /**
  * Of a cluster, of several that are shards of one, or of their bare logs: moves between them (test/sharding/state/random-moves.ts), and how they come
  * together (random-merges.ts there).
  */
-export type HistoryKind = "cluster" | "machines" | "shards" | "crossShard" | "logs" | "shardedClusters";
+export type HistoryKind =
+  "cluster" | "machines" | "shards" | "crossShard" | "corruption" | "logs" | "shardedClusters";
 
 const runs: Readonly<
   Record<HistoryKind, (...args: Parameters<typeof runSeed>) => SeedResult | Promise<SeedResult>>
@@ -22,6 +24,7 @@ const runs: Readonly<
   machines: runMachineSeed,
   shards: runShardedSeed,
   crossShard: runCrossShardSeed,
+  corruption: runCorruptionSeed,
   logs: (seed) => runBare(seed, runRandomMoves),
   shardedClusters: (seed) => runBare(seed, runRandomMerges),
 };

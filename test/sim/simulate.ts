@@ -9,6 +9,7 @@
 //
 // `--shards` runs histories of several shards, between which slots move; `--cross-shard` the same with transactions over them.
 // `--machines` runs histories in which disks are cloned, restored and wiped, and clocks are wrong by a year.
+// `--corruption` runs clusters of one or two nodes with corrupt values.
 // `--beyond` adds faults that are beyond what is promised (fault-kinds.ts). `--jobs` is the number of processes, by default one a core; `--lines` how much text of a failing history to print.
 // Exit status 1 when a seed failed, or when there were faults that never struck.
 
@@ -22,6 +23,7 @@ import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
 import { huntMutants } from "./mutants/mutant-hunt.ts";
 import { runSeeds } from "./seed-pool.ts";
 import { describeSeed, SeedReport } from "./seed-report.ts";
+import { runCorruptionSeed } from "./corruption-history.ts";
 
 const usualSeeds = 1000;
 const usualLines = 150;
@@ -43,15 +45,20 @@ const { values } = parseArgs({
     shards: { type: "boolean", default: false },
     machines: { type: "boolean", default: false },
     "cross-shard": { type: "boolean", default: false },
+    corruption: { type: "boolean", default: false },
     mutants: { type: "boolean", default: false },
     only: { type: "string", multiple: true },
   },
 });
-const oneCluster = values.machines ? "machines" : "cluster";
+const oneCluster = values.machines ? "machines" : values.corruption ? "corruption" : "cluster";
 const histories = values["cross-shard"] ? "crossShard" : values.shards ? "shards" : oneCluster;
-const flags = { cluster: "", machines: " --machines", shards: " --shards", crossShard: " --cross-shard" }[
-  histories
-];
+const flags = {
+  cluster: "",
+  machines: " --machines",
+  corruption: " --corruption",
+  shards: " --shards",
+  crossShard: " --cross-shard",
+}[histories];
 const linesMax = numberOf("lines", values.lines) ?? usualLines;
 const seed = numberOf("seed", values.seed);
 const jobs = numberOf("jobs", values.jobs) ?? availableParallelism();
@@ -69,6 +76,7 @@ async function simulateOne(only: number): Promise<number> {
   const run = {
     cluster: runSeed,
     machines: runMachineSeed,
+    corruption: runCorruptionSeed,
     shards: runShardedSeed,
     crossShard: runCrossShardSeed,
   }[histories];

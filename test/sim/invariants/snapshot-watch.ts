@@ -88,7 +88,7 @@ export class SnapshotWatch {
 
 /** The state in the snapshot or checkpoint at `path`. Throws StorageError, or DiskError. */
 export function loadedFrom(disk: Disk, path: string): LoadedState {
-  const loader = new StateLoader(storedSnapshot(disk, new SnapshotReader(disk, path, true)));
+  const loader = new StateLoader(storedSnapshot(disk, new SnapshotReader(disk, path, true), false));
   while (loader.step());
   return loader.result;
 }

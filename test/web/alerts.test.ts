@@ -79,6 +79,16 @@ const cases = [
   ],
   ["slots have no owner", { a1: { redis_cluster_slots_assigned: 8192 } }, [["VlotSlotsNotServed", {}]]],
   ["a node has halted", { a2: { vlot_raft_halted: 1 } }, [["VlotHalted", { instance: "a2" }]]],
+  [
+    "a node has diverged",
+    { a2: { 'vlot_raft_problem{problem="diverged"}': 1 } },
+    [["VlotNodeCannotServe", { instance: "a2", problem: "diverged" }]],
+  ],
+  [
+    "a clock is wrong",
+    { a2: { 'vlot_raft_problem{problem="wrong-clock"}': 1 } },
+    [["VlotWrongClock", { instance: "a2" }]],
+  ],
   ["a key is corrupt", { a2: { vlot_tier_corrupt_keys: 1 } }, [["VlotCorruptValues", { instance: "a2" }]]],
   ["a disk is full", { a2: { vlot_raft_disk_full: 1 } }, [["VlotDiskFull", { instance: "a2" }]]],
   [

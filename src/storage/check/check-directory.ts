@@ -37,6 +37,7 @@ import { readReplacementNote, replacementNotePath, replacementPending } from "..
 import { readUsersNote, usersNotePath } from "../notes/users-note.ts";
 import { isDroppedValuesName } from "../notes/dropped-values.ts";
 import { indexMarkerName } from "../notes/index-marker.ts";
+import { termsName } from "../notes/terms-note.ts";
 
 export interface CheckedNode {
   readonly path: string;
@@ -167,7 +168,16 @@ class DirectoryCheck {
     if (log !== null && hardState !== null && log.lastTerm > hardState.currentTerm) {
       findings.addError(hardStateOutdated(hardStatePath(path), hardState.currentTerm, log.lastTerm));
     }
-    const known = [identityName, hardStateName, logName, snapshotsName, usersName, indexesName, tierName];
+    const known = [
+      identityName,
+      hardStateName,
+      logName,
+      snapshotsName,
+      usersName,
+      indexesName,
+      tierName,
+      termsName,
+    ];
     for (const name of names) if (!known.includes(name)) this.#noteOther(`${path}/${name}`);
     const founding = identity === null ? null : foundingMembership(identity, hardState?.level ?? 1);
     const membership =

@@ -10,6 +10,8 @@ import { noteBytes, readNote } from "./note-file.ts";
 
 type TermStarts = readonly (readonly [term: number, firstIndex: number])[];
 
+export const termsName = "terms";
+
 /** The note in a node's folder. Neither method throws. */
 export class TermsFile {
   readonly #disk: Disk;
@@ -17,7 +19,7 @@ export class TermsFile {
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
-    this.#path = `${directory}/terms`;
+    this.#path = `${directory}/${termsName}`;
   }
 
   /** Empty if the file is missing or unusable. */

@@ -88,7 +88,8 @@ class MachineHistory {
         "cluster-name": random.below(2) === 0 ? "" : "production",
       },
       settingsOf: (name) => ({
-        ...(name === "n1" ? { init: "yes" } : { join }),
+        // With `init`, a node uses `join` only after a move.
+        ...{ init: name === "n1" ? "yes" : "no", join },
         ...(hasIds && names.includes(name) ? { id: name.slice(1) } : {}),
         "follower-proxy": swarm.proxies.has(name) ? "yes" : "no",
       }),

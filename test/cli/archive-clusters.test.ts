@@ -3,8 +3,9 @@
 import { expect, test } from "bun:test";
 import { clustersAt } from "../../src/cli/archive/history-source.ts";
 import { newestState } from "../../src/cli/archive/restore-plan.ts";
+import { Catalog } from "../../src/archive/catalog.ts";
 
-const shard = (shardId, last, stampMs) => ({ shardId, catalog: { snapshots: [{ last, stampMs }] } });
+const shard = (shardId, last, stampMs) => ({ shardId, catalog: new Catalog([{ last, stampMs }], [], []) });
 
 test.each([30, 20, 10])(
   "clustersAt() follows a shard whose first snapshot after joining has index %d",

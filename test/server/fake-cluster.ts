@@ -99,9 +99,14 @@ export class FakeCluster implements ClusterPort, StatusSource {
     );
   }
 
+  claimError(): null {
+    return null;
+  }
+
   moveNode(
     id: number,
     { host, port }: { readonly host: string; readonly port: number },
+    _asker: string,
     done: (result: { readonly id: number; readonly clusterId: string } | { readonly error: string }) => void,
   ): void {
     const { clusterId } = this;

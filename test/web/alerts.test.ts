@@ -87,7 +87,7 @@ const cases = [
   [
     "a clock is wrong",
     { a2: { 'vlot_raft_problem{problem="wrong-clock"}': 1 } },
-    [["VlotWrongClock", { instance: "a2" }]],
+    [["VlotWrongClock", { instance: "a2", problem: "wrong-clock" }]],
   ],
   ["a key is corrupt", { a2: { vlot_tier_corrupt_keys: 1 } }, [["VlotCorruptValues", { instance: "a2" }]]],
   ["a disk is full", { a2: { vlot_raft_disk_full: 1 } }, [["VlotDiskFull", { instance: "a2" }]]],

@@ -32,7 +32,7 @@ interface Stream {
 /** One connection of the impostor's: first a hello, then frames. */
 export class ImpostorLink {
   readonly channel: Channel;
-  /** What came before the frames, as text; "+OK\r\n" on a link that was accepted. */
+  /** What came before the frames, as text; "+OK" and a name on a link that was accepted. */
   greeting = "";
   isOver = false;
   #stream: Stream | null = null;
@@ -43,10 +43,6 @@ export class ImpostorLink {
   constructor(channel: Channel, seen: (frame: SeenFrame, link: ImpostorLink) => void) {
     this.channel = channel;
     this.#seen = seen;
-  }
-
-  get isAccepted(): boolean {
-    return this.greeting.endsWith("+OK\r\n") && !this.greeting.includes("-");
   }
 
   opened(stream: Stream): void {
@@ -143,8 +139,19 @@ export class PeerImpostor {
   /** Opens a link to machine `target` in the name of node `from`. */
   link(target: string, channel: Channel, from: number): ImpostorLink {
     const node = this.world.machine(target).process?.node;
+    // Any other process is refused while the target has a link to the member. Without a name, its messages are not held for a report.
+    const member = this.world.running.find((each) => each.process?.node.nodeId === from);
+    const isLinked = node?.member?.transport.isWhereListed(from) === true;
+    const process = isLinked ? member?.process?.node.life.process : undefined;
     const hello = encodeHello(
-      { version: peerVersion, clusterId: node?.clusterId ?? "", from, to: node?.nodeId ?? 1, channel },
+      {
+        version: peerVersion,
+        clusterId: node?.clusterId ?? "",
+        from,
+        to: node?.nodeId ?? 1,
+        channel,
+        ...(process !== undefined && { process }),
+      },
       null,
     );
     const link = this.connect(target, channel);

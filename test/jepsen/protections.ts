@@ -53,7 +53,7 @@ export const protections: readonly Protection[] = [
     edits: [
       {
         file: "node/replica/applier.ts",
-        find: ' else if (entry.kind === "command") runner.runBody(index, untilMs);\n',
+        find: ' else if (entry.kind === "command" || stateMachine.isResetting) runner.runBody(index, untilMs);\n',
         replace: "\n",
       },
     ],
@@ -420,7 +420,7 @@ export const protections: readonly Protection[] = [
     edits: [
       {
         file: receivedEntries,
-        find: "entries[0].stampMs < stampAt(log, prevLogIndex)",
+        find: "!followsInTime(entries[0], stampAt(log, prevLogIndex))",
         replace: "entries[0].index < 0",
       },
     ],

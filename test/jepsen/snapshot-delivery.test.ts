@@ -238,6 +238,7 @@ test("redisraft #487: nor does one end a node to which it is sent", () => {
   const impostor = new PeerImpostor(world, "evil");
   for (const other of othersThan(world, straggler.name)) world.network.cut(other, straggler.name);
   expect(straggler.start()).toBe(true);
+  world.run(50);
   const before = straggler.process?.node.diagnostics.digest();
   const link = impostor.link(straggler.name, "bulk", leader.process?.node.nodeId ?? 0);
   sendSnapshot(link, { term, id: snapshotIdOf(head.point, newer), bytes: newer });

@@ -149,8 +149,8 @@ export const snapshotProtections: readonly Protection[] = [
     edits: [
       {
         file: "node/member-reactions.ts",
-        find: "    this.loading?.cancel();\n    member.compactor",
-        replace: "    member.compactor",
+        find: "    this.loading?.cancel();\n    member.valueRepair",
+        replace: "    member.valueRepair",
       },
     ],
   },

@@ -39,7 +39,8 @@ Bootstraps a new cluster from this node's data, after a cluster has permanently 
 with the newest last log entry (vlot check), and stop it first. Writes that only the lost nodes had are lost. The node's old files
 are kept in the directory, as recovered-<id>.
 
-It also makes a separate cluster out of a copy of a node's directory: give the copy's address with --addr.
+It also makes a separate cluster out of a copy of a node's directory: give the copy's address with --addr. That has the keys of one
+shard. For all shards, put their copies into one folder as shard-1, shard-2 and so on, and run vlot restore on that folder.
 
 Never restart other nodes of the old cluster with their old files: join them to the new cluster with empty directories.
 

@@ -155,6 +155,6 @@ export function copyError(
     directory,
     `node ${nodeId} of cluster ${clusterId} ${finding}, so ${directory} is a copy of its data directory. ` +
       `To make a separate cluster from the copy, run: vlot recover --dir ${directory} --force-new-cluster --addr ${formatAddress(address)}. ` +
-      "To add this machine to a cluster, start it with an empty directory and --join.",
+      "To add this machine to a cluster, start it with an empty directory and --join. With several shards, see vlot recover --help.",
   );
 }

@@ -126,8 +126,8 @@ function mismatches({ node, info }: Subject): readonly Finding[] {
         return [
           {
             ...finding,
-            text: `${both} have different values of cluster-name, and cannot work together from feature level 17 on.`,
-            advice: "Restart the nodes with the same cluster-name. A node without one works with any.",
+            text: `${both} have different values of cluster-name, which can keep them from working together.`,
+            advice: "Restart the nodes with the same cluster-name.",
           },
         ];
       case "other-history":

@@ -113,7 +113,7 @@ export function followOptions(config: Config, raft: Raft, linkOptions: Transport
   for (const name of linkOptionNames) {
     config.onChange(name, () =>
       Object.assign(linkOptions, transportOptionsOf(config, linkOptions.advertisedAddress), {
-        hasMoved: linkOptions.hasMoved,
+        place: linkOptions.place,
       }),
     );
   }

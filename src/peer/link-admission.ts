@@ -3,8 +3,8 @@
 //   - The process at the end of our own link to a member is that member. Any other process with its id is refused.
 //   - Without such a link, a process at the member's recorded address is accepted, as after a restart. A process at another address is
 //     accepted once the recorded one has been silent for `claimDelayMs` (outgoing-peer.ts).
-//   - The cluster names must be equal. Between members at their recorded addresses, no name matches any name, so that a running cluster can
-//     be given one; and different names only keep a cluster below level 17, where they were not checked.
+//   - The cluster names must be equal. So that a running cluster can be given one, no name matches any name on a node that is where it has
+//     joined, as no copy is. Below level 17, where they were not checked, different names only hold the level.
 
 import { rulesAt } from "../base/level-rules.ts";
 import { isNodeId } from "../raft/types.ts";
@@ -42,16 +42,21 @@ export function helloRefusal(environment: LinkEnvironment, hello: Hello, sender:
   return sender.peer?.refusalOf(hello) ?? null;
 }
 
-/** Whether the sender and this node both have a cluster name, and not the same. */
-export function hasOtherName({ options }: LinkEnvironment, { clusterName = "" }: Hello): boolean {
-  return clusterName !== options.clusterName && clusterName !== "" && options.clusterName !== "";
+/** Whether the sender has told its cluster name, and that is not this node's. */
+export function hasOtherName({ options }: LinkEnvironment, { clusterName }: Hello): boolean {
+  return clusterName !== undefined && clusterName !== options.clusterName;
 }
 
 function isNameAccepted(environment: LinkEnvironment, hello: Hello, { peer }: Sender): boolean {
   const { clusterLevel, options } = environment;
-  if (hello.clusterName === undefined || hello.clusterName === options.clusterName) return true;
+  if (!hasOtherName(environment, hello)) return true;
   const claimed = claimedAddress(hello);
   const hasSenderMoved = peer !== undefined && claimed !== null && !isSameAddress(claimed, peer.member);
-  if (hasSenderMoved || options.hasMoved) return false;
-  return !hasOtherName(environment, hello) || !rulesAt(clusterLevel()).comparesMembers;
+  if (hasSenderMoved || options.place === "moving") return false;
+  if (!rulesAt(clusterLevel()).comparesMembers) return true;
+  return (
+    peer !== undefined &&
+    options.place === "original" &&
+    [hello.clusterName, options.clusterName].includes("")
+  );
 }

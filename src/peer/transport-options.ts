@@ -24,8 +24,8 @@ export interface TransportOptions {
   tlsPort: number;
   /** A byte string. */
   clusterName: string;
-  /** The membership records this node at another address than `advertisedAddress`. */
-  hasMoved: boolean;
+  /** `moving` while the membership records this node at another address than `advertisedAddress`; `moved` if it has joined at another. */
+  place: "original" | "moving" | "moved";
   /** For how long a member's recorded address must have been silent before the member is accepted at another one. */
   claimDelayMs: number;
   /** Unsent bytes of votes, heartbeats and responses on one link; over it, the oldest are dropped. */
@@ -50,7 +50,7 @@ export const defaultTransportOptions: Readonly<TransportOptions> = {
   advertisedAddress: null,
   tlsPort: 0,
   clusterName: "",
-  hasMoved: false,
+  place: "original",
   claimDelayMs: 3000,
   controlQueueBytesMax: 1024 * 1024,
   bulkQueueBytesMax: 64 * 1024 * 1024,

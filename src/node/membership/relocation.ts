@@ -82,7 +82,8 @@ export class Relocation {
     links.advertisedAddress = wanted;
     const isListed = wanted === formatAddress(listed);
     this.#wanted = isListed ? "" : wanted;
-    links.hasMoved = !isListed;
+    const isOriginal = wanted === formatAddress(this.#options.identity.address);
+    links.place = isListed ? (isOriginal ? "original" : "moved") : "moving";
     if (isListed) {
       if (before !== "") logger.notice(`The cluster has updated this node's address to ${wanted}`);
       this.#timer?.cancel();

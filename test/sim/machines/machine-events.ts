@@ -136,7 +136,9 @@ export class MachineEvents {
   #clone() {
     const { supervisor, swarm } = this.#context;
     const originals = this.#someMachines();
-    const isCalm = this.#context.chance(50) && this.#calmDown();
+    const isCalm = (this.#isMoved || this.#context.chance(50)) && this.#calmDown();
+    // A node whose move has not been recorded could not find the copies.
+    if (this.#isMoved && !isCalm) return false;
     if (!isCalm && this.#context.chance(50)) this.#switchOff(originals[0], 6 * swarm.electionTimeoutMs);
     const images = originals.map(imageOf);
     for (const [at, clone] of this.#startClones(originals, {}).entries()) {

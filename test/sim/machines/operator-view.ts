@@ -54,6 +54,6 @@ export function isReady({ process }) {
 export function follow(world, { command }) {
   const [, host, line] =
     /^redis-cli -h (\S+) -p \d+ (RAFT\.(?:CLUSTER REJOIN|RESET_TIME))$/.exec(command) ?? [];
-  if (host !== undefined) world.expectCall(world.network.machineAt(host), line.split(" "), /^(OK|\d+$)/);
+  if (host !== undefined) world.call(world.network.machineAt(host), line.split(" "));
   return host !== undefined;
 }

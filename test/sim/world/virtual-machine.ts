@@ -150,6 +150,11 @@ export class VirtualMachine {
     this.#applyMarker = new VirtualApplyMarker();
   }
 
+  /** For the processes started from now on. */
+  reconfigure(settings: Settings): void {
+    Object.assign(this.#options.settings, settings);
+  }
+
   /** Changes the disk behind everybody's back, as `how` does. */
   damage(how: (disk: MemoryDisk) => void): void {
     how(this.#disk);

@@ -61,6 +61,8 @@ export class ForeignCalls {
       return false;
     const hasSameName =
       hello.clusterName === undefined ? null : hello.clusterName === this.#config.get("cluster-name");
+    // Copies of the cluster's disks, which run under another name, call too.
+    if (hasSameName === false && this.fromOwnCluster !== null) return true;
     this.#last = { clusterId: hello.clusterId, nodeId: hello.to, address, hasSameName };
     this.#lastMs = this.#clock.monotonicMs();
     return true;

@@ -52,6 +52,32 @@ function contractOf(disk: Disk, root: string): void {
     expect(disk.list(path)).toEqual([]);
   });
 
+  test("an allocated file takes the space that was last asked for", () => {
+    const path = `${freshDirectory()}/reserve`;
+    expect(disk.allocatedBytes(path)).toBe(0);
+    for (const sizeBytes of [65_536, 1_048_576, 8192, 0]) {
+      disk.allocate(path, sizeBytes);
+      // Not every system can allocate.
+      expect(process.platform === "linux" ? [sizeBytes] : [sizeBytes, 0]).toContain(
+        disk.allocatedBytes(path),
+      );
+    }
+    expect(disk.freeBytesAt(root)).toBeGreaterThan(0);
+  });
+
+  test("an open file knows when it has been deleted, moved or replaced", () => {
+    const path = freshDirectory();
+    const [kept, deleted, moved, replaced] = ["a", "b", "c", "d"].map((name) =>
+      fileWith(`${path}/${name}`, [1]),
+    );
+    kept!.rename(`${path}/e`);
+    disk.remove(deleted!.path);
+    disk.rename(moved!.path, replaced!.path);
+    const files = [kept!, deleted!, moved!, replaced!];
+    expect(files.map((file) => file.isNamed())).toEqual([true, false, false, false]);
+    for (const file of files) file.close();
+  });
+
   test("what is not there is empty, null, or removed already", () => {
     const path = freshDirectory();
     expect([disk.list(`${path}/none`), disk.list(`${path}/none/none`)]).toEqual([[], []]);

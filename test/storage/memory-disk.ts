@@ -17,16 +17,17 @@ import {
   type SyncEnded,
 } from "../../src/storage/disk/disk.ts";
 import {
-  carryOut,
   DirectoryNode,
+  eachFile,
   extended,
   FileNode,
-  type Kept,
+  find,
+  findDurable,
   onlyExtends,
   partsOf,
   type PendingWrite,
   sectorBytes,
-  settleFile,
+  settleTree,
   store,
   type TreeNode,
   zeros,
@@ -54,8 +55,10 @@ interface Description {
 }
 
 export class MemoryDisk implements Disk {
-  /** Bytes that files may still grow by before `ENOSPC`. */
+  /** Bytes that files may still grow by before `ENOSPC`. What is deleted does not add to them: another process takes that at once. */
   freeBytes = Number.MAX_SAFE_INTEGER;
+  /** The size of the volume: files get `ENOSPC` beyond it too, and space that they free can be used again. */
+  capacityBytes = Infinity;
   /** Operations that change something, so far. */
   operations = 0;
   /** Files opened and not closed since the last crash. */
@@ -76,6 +79,8 @@ export class MemoryDisk implements Disk {
   #unreadable: { readonly file: TreeNode | null; readonly offset: number; readonly code: string } | null =
     null;
   #root = new DirectoryNode();
+  /** The files of the open handles, which take space also without a name. */
+  readonly #opened = new Map<Description, FileNode>();
   readonly #schedule: (complete: () => void, syncedPath?: string) => void;
   #waiting: (() => void)[] = [];
   readonly #writingBack = new Set<() => void>();
@@ -91,6 +96,7 @@ export class MemoryDisk implements Disk {
   copy(copy = new MemoryDisk()): MemoryDisk {
     copy.#root = this.#root.copy(new Map());
     copy.freeBytes = this.freeBytes;
+    copy.capacityBytes = this.capacityBytes;
     return copy;
   }
 
@@ -106,7 +112,7 @@ export class MemoryDisk implements Disk {
       if (random.below(100) >= chance) return 0;
       return this.tearsSectors && random.below(4) === 0 ? random.below(length) : length;
     };
-    this.#settle(this.#root, kept);
+    settleTree(this.#root, kept);
     this.killProcess();
     this.#powerCutAt = Number.MAX_SAFE_INTEGER;
   }
@@ -115,9 +121,10 @@ export class MemoryDisk implements Disk {
   killProcess(): void {
     this.#epoch++;
     this.openFiles = 0;
+    this.#opened.clear();
     this.#waiting = [];
     this.#writingBack.clear();
-    this.#eachFile(this.#root, (file) => {
+    eachFile(this.#root, (file) => {
       file.mappings = 0;
       file.locked = false;
     });
@@ -156,7 +163,7 @@ export class MemoryDisk implements Disk {
     this.#nextWriteError = { code, keptBytes, after };
   }
 
-  /** Ends what was to fail or to run out; what is damaged stays so. */
+  /** Ends what was to fail or to run out; what is damaged stays so, and so does the capacity. */
   mend(): void {
     this.#nextSyncError = null;
     this.#nextWriteError = null;
@@ -166,12 +173,12 @@ export class MemoryDisk implements Disk {
 
   /** Reading over this place fails, wherever the file is moved. */
   makeUnreadable(path: string, offset: number, code = "EIO"): void {
-    this.#unreadable = { file: this.#find(path), offset, code };
+    this.#unreadable = { file: find(this.#root, path), offset, code };
   }
 
   /** What a process sees in a file; not to be changed. Empty when there is none. */
   contents(path: string): Uint8Array {
-    const file = this.#find(path);
+    const file = find(this.#root, path);
     return file instanceof FileNode ? file.live : new Uint8Array(0);
   }
 
@@ -207,15 +214,22 @@ export class MemoryDisk implements Disk {
 
   // ── What a test may look at ───────────────────────────────────────────────────────────────────────────────────────
 
+  /** The space that all files take. O(files). */
+  get usedBytes(): number {
+    const files = new Set(this.#opened.values());
+    eachFile(this.#root, (file) => files.add(file));
+    return files.values().reduce((sum, file) => sum + file.usedBytes, 0);
+  }
+
   /** What a power cut now would leave of the file at `path` for sure, as a view; null when not even its name. */
   durable(path: string): Uint8Array | null {
-    const node = this.#findDurable(path);
+    const node = findDurable(this.#root, path);
     return node instanceof FileNode ? node.durable : null;
   }
 
   /** The names in the directory at `path` that a power cut now would leave for sure. */
   durableNames(path: string): string[] {
-    const node = this.#findDurable(path);
+    const node = findDurable(this.#root, path);
     return node instanceof DirectoryNode ? [...node.durable.keys()] : [];
   }
 
@@ -223,7 +237,7 @@ export class MemoryDisk implements Disk {
 
   makeDirectory(path: string): void {
     this.#begin();
-    if (this.#find(path) instanceof FileNode) throw new DiskError("make the directory", path, "EEXIST");
+    if (find(this.#root, path) instanceof FileNode) throw new DiskError("make the directory", path, "EEXIST");
     const parents: DirectoryNode[] = [];
     let directory = this.#root;
     for (const name of partsOf(path)) {
@@ -245,11 +259,11 @@ export class MemoryDisk implements Disk {
   }
 
   list(path: string): string[] {
-    return this.#find(path) === null ? [] : [...this.#directory(path).live.keys()].sort();
+    return find(this.#root, path) === null ? [] : [...this.#directory(path).live.keys()].sort();
   }
 
   read(path: string): Uint8Array | null {
-    const file = this.#find(path);
+    const file = find(this.#root, path);
     if (file === null) return null;
     if (this.#unreadable?.file === file) throw new DiskError("read", path, this.#unreadable.code);
     return this.#file(path).live.slice();
@@ -292,7 +306,7 @@ export class MemoryDisk implements Disk {
 
   remove(path: string): void {
     this.#begin();
-    if (this.#find(dirname(path)) === null) return;
+    if (find(this.#root, dirname(path)) === null) return;
     const { directory, name } = this.#parent(path);
     directory.change([name, null]);
     this.#step();
@@ -306,7 +320,7 @@ export class MemoryDisk implements Disk {
 
   syncDirectoryInBackground(path: string, done: SyncEnded): void {
     const epoch = this.#epoch;
-    const directory = this.#find(path) === null ? null : this.#directory(path);
+    const directory = find(this.#root, path) === null ? null : this.#directory(path);
     const started = directory?.pending.slice() ?? [];
     this.#schedule(() => {
       if (epoch !== this.#epoch) return;
@@ -317,13 +331,33 @@ export class MemoryDisk implements Disk {
   }
 
   lock(path: string): DiskLock | null {
-    if (this.#find(path) === null) this.create(path, 0).close();
-    const file = this.#find(path);
+    if (find(this.#root, path) === null) this.create(path, 0).close();
+    const file = find(this.#root, path);
     assert(file instanceof FileNode, `${path} to be a file`);
     if (file.locked) return null;
     file.locked = true;
     file.live = new TextEncoder().encode("1\n");
     return { release: () => void (file.locked = false) };
+  }
+
+  freeBytesAt(): number {
+    const { capacityBytes, freeBytes } = this;
+    if (capacityBytes === Infinity) return freeBytes;
+    return Math.max(0, Math.min(freeBytes, capacityBytes - this.usedBytes));
+  }
+
+  allocatedBytes(path: string): number {
+    const file = find(this.#root, path);
+    return file instanceof FileNode ? file.usedBytes : 0;
+  }
+
+  allocate(path: string, sizeBytes: number): void {
+    this.#begin();
+    const { directory, name } = this.#parent(path);
+    if (!directory.live.has(name)) directory.change([name, new FileNode()]);
+    const file = this.#file(path);
+    this.#take(path, sizeBytes - file.allocatedBytes);
+    file.allocatedBytes = sizeBytes;
   }
 
   // ── Inside ────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -338,9 +372,9 @@ export class MemoryDisk implements Disk {
     /** Background syncs have opened the file once more. */
     let isOpenTwice = false;
     let isMapped = false;
-    let dwindledBytes = 0;
     let closed = false;
     this.openFiles++;
+    this.#opened.set(foreground, file);
     const check = () => {
       assert(epoch === disk.#epoch, `${path} not to be used after a crash`);
     };
@@ -353,7 +387,7 @@ export class MemoryDisk implements Disk {
         return path;
       },
       get sizeBytes() {
-        return file.live.length;
+        return Math.max(0, file.live.length - file.dwindledBytes);
       },
       read: (into, offset) => {
         checkOpen();
@@ -429,6 +463,7 @@ export class MemoryDisk implements Disk {
         disk.rename(path, to);
         path = to;
       },
+      isNamed: () => disk.#problemOfName(path, file) === null,
       map: () => {
         checkOpen();
         const problem = disk.#problemOfName(path, file);
@@ -444,15 +479,16 @@ export class MemoryDisk implements Disk {
       },
       dwindle: (sizeBytes) => {
         checkOpen();
-        if (dwindledBytes === 0) for (const image of [file.live, file.durable]) image.fill(0);
+        if (file.dwindledBytes === 0) for (const image of [file.live, file.durable]) image.fill(0);
         file.pending = [];
-        dwindledBytes += sizeBytes;
-        return dwindledBytes < file.live.length;
+        file.dwindledBytes += sizeBytes;
+        return file.dwindledBytes < file.live.length;
       },
       close: () => {
         if (closed || epoch !== disk.#epoch) return;
         closed = true;
         disk.openFiles--;
+        disk.#opened.delete(foreground);
         if (isMapped) file.mappings--;
       },
     };
@@ -474,8 +510,7 @@ export class MemoryDisk implements Disk {
     const growth = offset + bytes.length - file.live.length;
     if (growth > 0) {
       assert(file.mappings === 0, "a mapped file does not grow");
-      if (growth > this.freeBytes) throw new DiskError("write", path, "ENOSPC");
-      this.freeBytes -= growth;
+      this.#take(path, growth);
       file.live = extended(file.live, offset + bytes.length);
     }
     const failure = this.#takeWriteError();
@@ -487,6 +522,12 @@ export class MemoryDisk implements Disk {
     this.watch?.("write", path, stored);
     this.#step();
     if (failure !== null) throw new DiskError("write", path, failure.code);
+  }
+
+  #take(path: string, bytes: number): void {
+    if (bytes <= 0) return;
+    if (bytes > this.freeBytesAt()) throw new DiskError("write", path, "ENOSPC");
+    this.freeBytes -= bytes;
   }
 
   #sync(path: string, file: FileNode, writes: readonly PendingWrite[], description: Description): void {
@@ -526,59 +567,21 @@ export class MemoryDisk implements Disk {
     if (this.operations >= this.#powerCutAt) throw new PowerCut("the power went");
   }
 
-  #settle(directory: DirectoryNode, kept: Kept): void {
-    for (const change of directory.pending) if (kept(1) > 0) carryOut(change, directory.durable);
-    directory.pending = [];
-    directory.live = new Map(directory.durable);
-    for (const node of directory.live.values()) {
-      if (node instanceof DirectoryNode) this.#settle(node, kept);
-      else settleFile(node, kept);
-    }
-  }
-
-  #eachFile(directory: DirectoryNode, visit: (file: FileNode) => void): void {
-    for (const node of directory.live.values()) {
-      if (node instanceof DirectoryNode) this.#eachFile(node, visit);
-      else visit(node);
-    }
-  }
-
-  #find(path: string): TreeNode | null {
-    let node: TreeNode = this.#root;
-    for (const name of partsOf(path)) {
-      if (node instanceof FileNode) throw new DiskError("find", path, "ENOTDIR");
-      const next = node.live.get(name);
-      if (next === undefined) return null;
-      node = next;
-    }
-    return node;
-  }
-
-  #findDurable(path: string): TreeNode | null {
-    let node: TreeNode = this.#root;
-    for (const name of partsOf(path)) {
-      const next: TreeNode | undefined = node instanceof DirectoryNode ? node.durable.get(name) : undefined;
-      if (next === undefined) return null;
-      node = next;
-    }
-    return node;
-  }
-
   #file(path: string): FileNode {
-    const file = this.#find(path);
+    const file = find(this.#root, path);
     if (file instanceof FileNode) return file;
     throw new DiskError("open", path, file === null ? "ENOENT" : "EISDIR");
   }
 
   #directory(path: string): DirectoryNode {
-    const directory = this.#find(path);
+    const directory = find(this.#root, path);
     if (directory instanceof DirectoryNode) return directory;
     throw new DiskError("find", path, directory === null ? "ENOENT" : "ENOTDIR");
   }
 
   /** Why `file`, opened as `path`, cannot be opened or mapped by that name any more; null when it can. */
   #problemOfName(path: string, file: FileNode): DiskError | null {
-    const found = this.#find(path);
+    const found = find(this.#root, path);
     return found === file ? null : new DiskError("open", path, found === null ? "ENOENT" : "ESTALE");
   }
 

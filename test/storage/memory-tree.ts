@@ -1,6 +1,8 @@
 // What a disk in memory consists of: files and directories, each with its live and its durable image and the changes between the
 // two (memory-disk.ts).
 
+import { DiskError } from "../../src/storage/disk/disk.ts";
+
 export const sectorBytes = 512;
 
 export interface PendingWrite {
@@ -17,12 +19,21 @@ export class FileNode {
   /** Handles that have mapped it and are open. */
   mappings = 0;
   locked = false;
+  /** Space that it takes without contents (`Disk.allocate`). */
+  allocatedBytes = 0;
+  /** Space that it has given back since it was removed. */
+  dwindledBytes = 0;
+
+  get usedBytes(): number {
+    return Math.max(0, this.live.length + this.allocatedBytes - this.dwindledBytes);
+  }
 
   copy(): FileNode {
     const copy = new FileNode();
     copy.live = this.live.slice();
     copy.durable = this.durable.slice();
     copy.pending = [...this.pending];
+    copy.allocatedBytes = this.allocatedBytes;
     copy.failures.push(...this.failures);
     return copy;
   }
@@ -66,7 +77,7 @@ export class DirectoryNode {
 }
 
 /** Makes `change` in one of the images. */
-export function carryOut(change: Change, names: Map<string, TreeNode>): void {
+function carryOut(change: Change, names: Map<string, TreeNode>): void {
   for (const [name, node] of change) {
     if (node === null) names.delete(name);
     else names.set(name, node);
@@ -74,9 +85,47 @@ export function carryOut(change: Change, names: Map<string, TreeNode>): void {
 }
 
 /** How many of `length` bytes, or of one change of a directory, a power cut leaves: those from the beginning. */
-export type Kept = (length: number) => number;
+type Kept = (length: number) => number;
 
-export function settleFile(file: FileNode, kept: Kept): void {
+export function settleTree(directory: DirectoryNode, kept: Kept): void {
+  for (const change of directory.pending) if (kept(1) > 0) carryOut(change, directory.durable);
+  directory.pending = [];
+  directory.live = new Map(directory.durable);
+  for (const node of directory.live.values()) {
+    if (node instanceof DirectoryNode) settleTree(node, kept);
+    else settleFile(node, kept);
+  }
+}
+
+export function eachFile(directory: DirectoryNode, visit: (file: FileNode) => void): void {
+  for (const node of directory.live.values()) {
+    if (node instanceof DirectoryNode) eachFile(node, visit);
+    else visit(node);
+  }
+}
+
+export function find(root: DirectoryNode, path: string): TreeNode | null {
+  let node: TreeNode = root;
+  for (const name of partsOf(path)) {
+    if (node instanceof FileNode) throw new DiskError("find", path, "ENOTDIR");
+    const next = node.live.get(name);
+    if (next === undefined) return null;
+    node = next;
+  }
+  return node;
+}
+
+export function findDurable(root: DirectoryNode, path: string): TreeNode | null {
+  let node: TreeNode = root;
+  for (const name of partsOf(path)) {
+    const next: TreeNode | undefined = node instanceof DirectoryNode ? node.durable.get(name) : undefined;
+    if (next === undefined) return null;
+    node = next;
+  }
+  return node;
+}
+
+function settleFile(file: FileNode, kept: Kept): void {
   for (const { offset, bytes } of file.pending) {
     for (let at = 0; at < bytes.length;) {
       const end = Math.min(bytes.length, at + sectorBytes - ((offset + at) % sectorBytes));

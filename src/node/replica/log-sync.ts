@@ -167,6 +167,7 @@ export class LogSync {
     try {
       // Unwritten entries would otherwise be lost with the process.
       if (log.isNaming) log.sync();
+      else log.requireFiles(raft.stableIndex);
     } catch (error) {
       return events.failed(error);
     }

@@ -20,6 +20,11 @@ export class DiskError extends Error {
     return shortages.has(this.code);
   }
 
+  /** The volume is full, or this user's quota. */
+  get lacksSpace(): boolean {
+    return this.code === "ENOSPC" || this.code === "EDQUOT";
+  }
+
   /** What could not be read may be in order: this user may not read it, or the system lacks something. */
   get leavesOpen(): boolean {
     return this.isShortage || this.code === "EACCES" || this.code === "EPERM";
@@ -101,6 +106,8 @@ export interface DiskFile {
   syncInBackground(done: SyncEnded, isLast?: boolean): void;
   /** As `Disk.rename`; the file goes by `to` from now on. */
   rename(to: string): void;
+  /** False once `path` leads to no file or to another: somebody has deleted, moved or replaced it. One system call. */
+  isNamed(): boolean;
   /** A view of the whole file that shows later writes too; read only. Valid until `close`. */
   map(): Uint8Array;
   /** What was read through views need not count as this process's memory any more; they show the same as before. */
@@ -114,9 +121,9 @@ export interface DiskFile {
   /**
    * Gives about so much of the space of a removed file back without stopping the loop, unless the last of it is still on its way; false when
    * nothing is left to do but `close`. Its views show zeros from the first call on, and nobody else may have it mapped. A file that has
-   * another name, as in a copy by hard links, keeps its bytes there.
+   * another name, as in a copy by hard links, keeps its bytes there. With `isAtOnce`, the space is free on return.
    */
-  dwindle(sizeBytes: number): boolean;
+  dwindle(sizeBytes: number, isAtOnce?: boolean): boolean;
   /** Waits for a background sync under way by itself; its `done` is still called. */
   close(): void;
 }
@@ -150,6 +157,15 @@ export interface Disk {
   syncDirectoryInBackground(path: string, done: SyncEnded): void;
   /** Takes an advisory lock and leaves the process id in the file; null when another process holds it. */
   lock(path: string): DiskLock | null;
+  /** The free space of the volume for this process; Infinity when the system does not tell. */
+  freeBytesAt(path: string): number;
+  /** The space that the file takes on its volume; 0 when there is none, or the system does not tell. */
+  allocatedBytes(path: string): number;
+  /**
+   * Makes a file, which need not exist, take `sizeBytes` without writing to it. It does not grow on a file system that cannot do that.
+   * Not synced. Throws DiskError.
+   */
+  allocate(path: string, sizeBytes: number): void;
 }
 
 /** 256 kB of zeros, from which the free part of a segment is written. Not to be changed. */

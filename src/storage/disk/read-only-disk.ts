@@ -47,6 +47,20 @@ export class ReadOnlyDisk implements Disk {
     return lockFileShared(path);
   }
 
+  /** Nothing can be written. */
+  freeBytesAt(): number {
+    return 0;
+  }
+
+  /** So a reserve is of no use. */
+  allocatedBytes(): number {
+    return 0;
+  }
+
+  allocate(path: string): void {
+    refuse("allocate", path);
+  }
+
   makeDirectory(path: string): void {
     refuse("make the directory", path);
   }
@@ -94,6 +108,11 @@ class ReadOnlyFile implements DiskFile {
   /** Leaves it all to `read`. */
   readInBackground(_into: Uint8Array, _offset: number, done: (count: number) => void): void {
     queueMicrotask(() => done(0));
+  }
+
+  /** Only a writer needs to know. */
+  isNamed(): boolean {
+    return true;
   }
 
   /** A copy of the file's bytes. */

@@ -10,6 +10,7 @@ import {
   constants,
   fstatSync,
   ftruncate,
+  ftruncateSync,
   mkdirSync,
   openSync,
   read,
@@ -25,6 +26,7 @@ import {
 } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { assert } from "../../base/assert.ts";
+import { orNull } from "../../base/or-null.ts";
 import { platform } from "../../platform/platform.ts";
 import { DescriptorReserve } from "./descriptor-reserve.ts";
 import {
@@ -39,6 +41,7 @@ import {
   zeros,
 } from "./disk.ts";
 import { lockFile, readFully } from "./system-calls.ts";
+import { allocate, allocatedBytes, freeBytesAt } from "./system-space.ts";
 
 /** Files are private to the user who runs the server. */
 const fileMode = 0o600;
@@ -55,10 +58,10 @@ export class SystemDisk implements Disk {
     );
     // From the target up each is a name in its parent. Those that were there may be as new: a process made them and was
     // killed before it synced. Where this one may not read the parent, or no directory can be synced, they are left alone.
-    for (let path = target; path !== dirname(path); path = dirname(path)) {
-      const isNew = first !== undefined && path.length >= first.length;
-      if (isNew) this.syncDirectory(dirname(path));
-      else unlessImpossible(() => this.syncDirectory(dirname(path)));
+    for (let each = target; each !== dirname(each); each = dirname(each)) {
+      const isNew = first !== undefined && each.length >= first.length;
+      if (isNew) this.syncDirectory(dirname(each));
+      else unlessImpossible(() => this.syncDirectory(dirname(each)));
     }
   }
 
@@ -129,6 +132,25 @@ export class SystemDisk implements Disk {
   lock(path: string): DiskLock | null {
     return lockFile(path);
   }
+
+  freeBytesAt(path: string): number {
+    return freeBytesAt(path);
+  }
+
+  allocatedBytes(path: string): number {
+    return allocatedBytes(path);
+  }
+
+  allocate(path: string, sizeBytes: number): void {
+    attempt("allocate", path, () => {
+      const fd = descriptors.use(() => openSync(path, constants.O_WRONLY | constants.O_CREAT, fileMode));
+      try {
+        allocate(fd, path, sizeBytes);
+      } finally {
+        closeSync(fd);
+      }
+    });
+  }
 }
 
 class SystemFile implements DiskFile {
@@ -141,6 +163,8 @@ class SystemFile implements DiskFile {
   #backgroundFd: number | null = null;
   #keepsBackgroundFd = false;
   #sizeBytes: number;
+  /** Of the open file, once it was needed. */
+  #identity: Stats | null = null;
   /** What `map` has given, as long as it shows the file. */
   #views: Uint8Array[] = [];
   /** Reads, writes and truncations in the background. */
@@ -281,6 +305,14 @@ class SystemFile implements DiskFile {
     this.path = to;
   }
 
+  isNamed(): boolean {
+    try {
+      return isSameFile((this.#identity ??= fstatSync(this.#open)), statSync(this.path));
+    } catch (error) {
+      return !["ENOENT", "ENOTDIR", "ESTALE"].includes(codeOf(error));
+    }
+  }
+
   map(): Uint8Array {
     const fd = this.#open;
     const bytes = attempt("map", this.path, () =>
@@ -301,14 +333,15 @@ class SystemFile implements DiskFile {
     platform.freeBlocks(this.#open, offset, sizeBytes);
   }
 
-  dwindle(sizeBytes: number): boolean {
+  dwindle(sizeBytes: number, isAtOnce = false): boolean {
     const fd = this.#open;
     if (this.#busyCount > 0) return true;
     this.#views = this.#views.filter((view) => !platform.detachFromFile(view));
     if (this.#views.length > 0 || this.#sizeBytes === 0 || !isNameless(fd)) return false;
-    this.#busyCount++;
     this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes);
     // Should it fail, the space comes back with the close.
+    if (isAtOnce) return orNull(() => ftruncateSync(fd, this.#sizeBytes), Error) !== null;
+    this.#busyCount++;
     ftruncate(fd, this.#sizeBytes, () => this.#endBusy());
     return true;
   }

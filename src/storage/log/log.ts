@@ -27,21 +27,21 @@
 import { assert } from "../../base/assert.ts";
 import type { Entry, LogIndex, LogView, MembershipRecord, NodeId, Term } from "../../raft/types.ts";
 import { completed, type Sliced } from "../../base/slices.ts";
-import { type Disk, DiskError, failureOf, type SyncEnded } from "../disk/disk.ts";
+import { type Disk, DiskError, type SyncEnded } from "../disk/disk.ts";
 import { logMissing } from "../errors.ts";
 import type { Owner } from "../owner.ts";
+import { DroppedSegments, type DroppedSegmentsOptions } from "./dropped-segments.ts";
 import { type ChainPoint, chainStart, recordSizeBytes } from "./record.ts";
-import { paddedBytes, RecordWriter } from "./record-writer.ts";
+import { RecordWriter } from "./record-writer.ts";
 import { type RecoveredLog, type RecoveryReport, recoverLog } from "./recovery.ts";
-import { makeSegment } from "./segment-files.ts";
+import { deletedAfter, makeSegment } from "./segment-files.ts";
 import { SegmentNaming } from "./segment-naming.ts";
+import { fittingCount, limitedSize } from "./segment-room.ts";
 import { SegmentRow } from "./segment-row.ts";
-import { RemovedFiles } from "../disk/removed-files.ts";
 import {
   checkedSegmentSize,
   commandBytes,
   isControl,
-  reservedBytesOf,
   Segment,
   segmentHeader,
   segmentHeaderBytes,
@@ -54,8 +54,7 @@ import { TruncationIntent } from "./truncation-intent.ts";
 /** The first segments grow to the full size, so that a new node is ready at once: 64 MiB of zeros take up to 0.6 s. */
 const firstSegmentSizeBytes = 4 * 1024 * 1024;
 
-export interface LogOptions {
-  readonly disk: Disk;
+export interface LogOptions extends DroppedSegmentsOptions {
   /** Holds nothing but the log. */
   readonly directory: string;
   readonly clusterId: string;
@@ -84,11 +83,14 @@ export class Log implements LogView {
   readonly #disk: Disk;
   /** Where its files are. */
   readonly directory: string;
+  /** As configured. */
+  readonly segmentSizeBytes: number;
   readonly #owner: Owner;
-  readonly #segmentSizeBytes: number;
+  /** The size of new segments, unless one record needs more; see `limitSegments`. */
+  segmentLimitBytes: number;
   #row: SegmentRow;
   readonly #intent: TruncationIntent;
-  readonly #removed = new RemovedFiles();
+  readonly #dropped: DroppedSegments;
   #spare: SpareSegment;
   /** Of the last segment, or of one before it that is over. */
   #naming: SegmentNaming | null = null;
@@ -105,9 +107,11 @@ export class Log implements LogView {
     this.#disk = options.disk;
     this.directory = options.directory;
     this.#owner = { clusterId: options.clusterId, nodeId: options.nodeId };
-    this.#segmentSizeBytes = checkedSegmentSize(options.segmentSizeBytes);
+    this.segmentSizeBytes = checkedSegmentSize(options.segmentSizeBytes);
+    this.segmentLimitBytes = this.segmentSizeBytes;
     this.#row = recovered.row;
     this.#intent = intent;
+    this.#dropped = new DroppedSegments(options, (error) => this.#poison(error));
     this.#spare = this.#newSpare();
     this.#durableIndex = recovered.row.lastIndex;
   }
@@ -121,7 +125,8 @@ export class Log implements LogView {
     disk.makeDirectory(directory);
     TruncationIntent.open(disk, directory).close();
     const sizeBytes = Math.min(checkedSegmentSize(options.segmentSizeBytes), firstSegmentSizeBytes);
-    makeSegment({ disk, directory, owner: { clusterId, nodeId } }, before, sizeBytes);
+    const place = { disk, directory, owner: { clusterId, nodeId } };
+    makeSegment(place, before, limitedSize(sizeBytes, disk.freeBytesAt(directory) / 2));
   }
 
   /** Opens a log and repairs what a crash left. Everything in it is durable then. Throws StorageError or DiskError. */
@@ -179,6 +184,21 @@ export class Log implements LogView {
   /** Size of the segment that takes the next records. */
   get activeSegmentBytes(): number {
     return this.#row.active.sizeBytes;
+  }
+
+  /** Its segments; valid until the log changes. */
+  get row(): Pick<SegmentRow, "commandRoomBytes" | "fileBytesUpTo" | "segments"> {
+    return this.#row;
+  }
+
+  /** The disk space of the segments and the spare. O(segments). */
+  get fileBytes(): number {
+    return this.#row.fileBytesUpTo(this.lastIndex) + this.activeSegmentBytes + this.#spare.sizeBytes;
+  }
+
+  /** The disk space of deleted segments that is not free yet. */
+  get removedBytes(): number {
+    return this.#dropped.sizeBytes;
   }
 
   /** Bytes of memory at which its files are mapped, which the runtime counts as used. O(segments). */
@@ -294,29 +314,7 @@ export class Log implements LogView {
    * which the first of them would go; what they overwrite makes room. O(entries).
    */
   fitting(entries: readonly Entry[]): number {
-    const first = entries[0];
-    if (first === undefined) return 0;
-    let { roomBytes, reservedBytes } = this.#roomFrom(first.index);
-    for (let at = 0; at < entries.length; at++) {
-      const entry = entries[at] as Entry;
-      assert(entry.record !== null, "entries with their records");
-      roomBytes -= paddedBytes(entry.record);
-      if (roomBytes < (isControl(entry) ? 0 : reservedBytes)) return at;
-    }
-    return entries.length;
-  }
-
-  /** Room for the entries from `index` on, in the segment where the first of them would go. */
-  #roomFrom(index: LogIndex): { roomBytes: number; reservedBytes: number } {
-    let segment = this.#row.active;
-    let { endOffset } = segment;
-    if (index <= this.lastIndex) {
-      // The segments without an entry before `index` will be gone, but for the first one.
-      const isFirst = index === this.firstIndex;
-      segment = this.#row.segmentOf(isFirst ? index : index - 1);
-      endOffset = isFirst ? segmentHeaderBytes : segment.endOf(index - 1);
-    }
-    return { roomBytes: segment.sizeBytes - endOffset, reservedBytes: reservedBytesOf(segment.sizeBytes) };
+    return fittingCount(this.#row, entries);
   }
 
   #reserve(sizeBytes: number, roomBytes: number): void {
@@ -380,6 +378,7 @@ export class Log implements LogView {
       // It gives up its name, and is closed.
       if (full.isEmpty) this.#naming.finish();
       this.#row.add(next);
+      if (full.isEmpty) this.#dropped.add(full.file);
     } catch (error) {
       throw this.#poison(error);
     }
@@ -390,10 +389,30 @@ export class Log implements LogView {
     this.#spare.complete(this.#sizeOfNext(recordBytes));
   }
 
-  /** Twice the one before, up to the full size; and room for a record of `recordBytes`. */
+  /** Twice the one before, up to the limit; and room for a record of `recordBytes`. */
   #sizeOfNext(recordBytes: number): number {
-    const grown = Math.min(this.#row.active.sizeBytes * 2, this.#segmentSizeBytes);
+    const grown = Math.min(this.#row.active.sizeBytes * 2, this.segmentLimitBytes);
     return Math.max(grown, sizeWithReserve(segmentHeaderBytes + recordBytes));
+  }
+
+  /** New segments are to take at most `bytes`, which may be any number. */
+  limitSegments(bytes: number): void {
+    this.segmentLimitBytes = limitedSize(this.segmentSizeBytes, bytes);
+  }
+
+  /**
+   * Gives up a spare that is far above the limit, and ends such an active segment, so that a snapshot can free it. That takes three syncs.
+   * Throws DiskError, as `reserve` does.
+   */
+  shrink(): void {
+    this.#checkUsable();
+    const bytesMax = 2 * this.segmentLimitBytes;
+    if (this.#spare.sizeBytes > bytesMax) this.#spare.discard();
+    const { active } = this.#row;
+    if (active.sizeBytes <= bytesMax || active.isEmpty) return;
+    this.reserveNext(0);
+    this.#addSegment(0);
+    this.#finishNaming();
   }
 
   // ── Truncation ──────────────────────────────────────────────────────────────────────────────────────────────────
@@ -436,12 +455,12 @@ export class Log implements LogView {
       removed.push(segment);
     }
     if (removed.length > 0) this.#disk.syncDirectory(this.directory);
-    for (const { file } of removed) this.#removed.add(file);
+    for (const { file } of removed) this.#dropped.add(file);
   }
 
   /** Gives some of the space back that removed segments still take; true while there is more. */
   freeRemoved(): boolean {
-    return !this.#closed && this.#removed.step();
+    return !this.#closed && this.#dropped.step();
   }
 
   /** To be called now and then: see `SegmentRow.releaseOne`. */
@@ -458,25 +477,11 @@ export class Log implements LogView {
   dropBefore(index: LogIndex, done: DropDone): void {
     this.#checkUsable();
     assert(index <= this.#durableIndex + 1, "a snapshot of what was durable");
-    this.#dropNext(index, 0, done);
-  }
-
-  #dropNext(index: LogIndex, freedBytes: number, done: DropDone): void {
     // One with a name has to stay.
-    const isLast = this.isNaming && this.#row.segments[0] === this.#naming?.full;
-    const segment = this.#failure !== null || isLast ? null : this.#row.takeOffBefore(index);
-    if (segment === null) return done(this.#failure, freedBytes);
-    const removed: SyncEnded = (error) => {
-      if (error !== null) this.#poison(error);
-      // Its name may come back with a power cut, and then it must be whole.
-      if (this.#closed || error !== null) segment.file.close();
-      else this.#removed.add(segment.file);
-      if (!this.#closed) this.#dropNext(index, freedBytes + segment.sizeBytes, done);
-    };
-    const refusal = failureOf(() => this.#disk.remove(segment.path));
-    if (refusal !== null) return removed(refusal);
-    // After each: of several removals a power cut could undo any, and leave a gap.
-    this.#disk.syncDirectoryInBackground(this.directory, removed);
+    const isLast = (): boolean => this.isNaming && this.#row.segments[0] === this.#naming?.full;
+    const next = (): Segment | null =>
+      this.#failure !== null || isLast() ? null : this.#row.takeOffBefore(index);
+    this.#dropped.dropAll(next, (freedBytes) => done(this.#failure, freedBytes));
   }
 
   /**
@@ -487,13 +492,13 @@ export class Log implements LogView {
     this.#checkUsable();
     this.#finishNaming();
     try {
-      this.#spare.close();
+      this.#spare.discard();
       const { segments } = this.#row;
       for (const { path } of segments) this.#disk.remove(path);
       const place = { disk: this.#disk, directory: this.directory, owner: this.#owner };
-      const path = makeSegment(place, point, Math.min(this.#segmentSizeBytes, firstSegmentSizeBytes));
+      const path = makeSegment(place, point, Math.min(this.segmentLimitBytes, firstSegmentSizeBytes));
       this.#row = new SegmentRow([new Segment(this.#disk.open(path), this.#owner)]);
-      for (const { file } of segments) this.#removed.add(file);
+      for (const { file } of segments) this.#dropped.add(file);
     } catch (error) {
       throw this.#poison(error);
     }
@@ -513,7 +518,14 @@ export class Log implements LogView {
     this.#checkUsable();
     if (this.isNaming) this.#finishNaming();
     else if (this.#durableIndex !== this.#row.lastIndex) this.#syncActive();
+    this.requireFiles(this.#durableIndex);
     this.#durableIndex = this.#row.lastIndex;
+  }
+
+  /** Throws DeletedFileError, which is final, unless the segments with the entries after `index` still have their names. */
+  requireFiles(index: LogIndex): void {
+    const deleted = deletedAfter(this.#row, index);
+    if (deleted !== null) throw this.#poison(deleted);
   }
 
   #syncActive(): void {
@@ -550,6 +562,7 @@ export class Log implements LogView {
     const ended: SyncEnded = (error) => {
       this.#syncing = false;
       if (this.#closed) return;
+      this.#failure ??= error === null ? deletedAfter(this.#row, this.#durableIndex) : null;
       if (error !== null) this.#poison(error);
       const index = this.#coveredBySync;
       if (this.#failure === null) this.#durableIndex = Math.max(this.#durableIndex, index);
@@ -563,7 +576,7 @@ export class Log implements LogView {
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
-    this.#removed.close();
+    this.#dropped.close();
     this.#naming?.close();
     this.#spare.close();
     this.#intent.close();
@@ -578,7 +591,9 @@ export class Log implements LogView {
   /** Refuses all work from now on: what the disk holds is no longer known. Returns what to throw. */
   #poison(error: unknown): unknown {
     if (!(error instanceof DiskError)) return error;
-    this.#failure ??= error;
-    return error;
+    // Any call may be the first to fail when the directory has been deleted.
+    const cause = error.code === "ENOENT" ? (deletedAfter(this.#row, this.lastIndex) ?? error) : error;
+    this.#failure ??= cause;
+    return cause;
   }
 }

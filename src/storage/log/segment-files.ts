@@ -4,10 +4,12 @@
 
 import type { Sliced } from "../../base/slices.ts";
 import type { LogIndex } from "../../raft/types.ts";
+import { DeletedFileError } from "../disk/deleted-file.ts";
 import { type Disk, DiskError, type DiskFile } from "../disk/disk.ts";
 import { LogDamagedError, rejoinAdvice, StorageError } from "../errors.ts";
 import type { Owner } from "../owner.ts";
 import type { ChainPoint } from "./record.ts";
+import type { SegmentRow } from "./segment-row.ts";
 import {
   firstIndexOfName,
   readSegmentHeader,
@@ -61,6 +63,19 @@ export function makeSegment(
   }
   disk.syncDirectory(directory);
   return path;
+}
+
+/** The error for a segment with entries after `index`, or the last one, that has lost its name; null if none has. */
+export function deletedAfter(
+  { segments }: Pick<SegmentRow, "segments">,
+  index: LogIndex,
+): DeletedFileError | null {
+  for (let at = segments.length - 1; at >= 0; at--) {
+    const { file, firstIndex } = segments[at]!;
+    if (!file.isNamed()) return new DeletedFileError(file.path);
+    if (firstIndex <= index + 1) break;
+  }
+  return null;
 }
 
 /** Opens a segment and reads all of it. Throws StorageError when it is not what its name and `owner` promise. */

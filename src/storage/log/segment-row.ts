@@ -17,7 +17,7 @@ import {
   recordSizeBytes,
   termAt,
 } from "./record.ts";
-import { type Segment, segmentHeaderBytes } from "./segment.ts";
+import { commandBytes, type Segment, segmentHeaderBytes } from "./segment.ts";
 
 /** The entries of a log; see the file's header. There is always at least one segment, the last one may be empty. */
 export class SegmentRow {
@@ -49,6 +49,11 @@ export class SegmentRow {
     return this.#active;
   }
 
+  /** Bytes of records of commands that it still takes. */
+  get commandRoomBytes(): number {
+    return commandBytes(this.#active);
+  }
+
   get firstIndex(): LogIndex {
     return (this.#segments[0] as Segment).firstIndex;
   }
@@ -77,6 +82,14 @@ export class SegmentRow {
   get mappedBytes(): number {
     let total = 0;
     for (const segment of this.#segments) total += segment.bytes.length;
+    return total;
+  }
+
+  /** The disk space of the segments that a snapshot at `index` makes unnecessary. O(segments). */
+  fileBytesUpTo(index: LogIndex): number {
+    let total = 0;
+    for (const segment of this.#segments)
+      if (segment !== this.#active && segment.lastIndex <= index) total += segment.sizeBytes;
     return total;
   }
 
@@ -180,9 +193,9 @@ export class SegmentRow {
     this.#lastStampMs = entry.stampMs;
   }
 
-  /** Adds the next segment; one without entries, whose name it has taken over, goes. */
+  /** Adds the next segment; one without entries, whose name it has taken over, is taken off. */
   add(segment: Segment): void {
-    if (this.#active.isEmpty) this.#segments.pop()?.file.close();
+    if (this.#active.isEmpty) this.#segments.pop();
     this.#segments.push(segment);
     this.#active = segment;
   }

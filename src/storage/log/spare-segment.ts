@@ -3,7 +3,7 @@
 // would stall for seconds. Until it has the name of a segment (segment-naming.ts) it holds nothing durable, so a spare that is found at
 // startup is deleted.
 
-import { type Disk, type DiskError, type DiskFile, type SyncEnded, zeros } from "../disk/disk.ts";
+import { type Disk, DiskError, type DiskFile, failureOf, type SyncEnded, zeros } from "../disk/disk.ts";
 
 export const spareName: string = "spare";
 
@@ -72,6 +72,11 @@ export class SpareSegment {
     this.#failed = failed;
   }
 
+  /** The space that it takes. */
+  get sizeBytes(): number {
+    return this.#filledBytes;
+  }
+
   /**
    * Does one slice of the work for a spare of `sizeBytes`, for records of about `recordBytes`; true while some is left. Throws DiskError
    * (`ENOSPC`).
@@ -90,7 +95,7 @@ export class SpareSegment {
     return true;
   }
 
-  /** Makes the spare at least `sizeBytes` large, here and now. Throws DiskError (`ENOSPC`) and keeps what there is. */
+  /** Makes the spare at least `sizeBytes` large, here and now. Throws DiskError (`ENOSPC`), and there is no spare then. */
   complete(sizeBytes: number): void {
     this.#fill(sizeBytes);
   }
@@ -103,12 +108,29 @@ export class SpareSegment {
     return spare;
   }
 
+  /** Frees its space. If the name cannot be removed, the next spare replaces the file. */
+  discard(): void {
+    if (this.#spare !== null) failureOf(() => this.#disk.remove(this.#path));
+    this.close();
+  }
+
   close(): void {
     this.#spare?.close();
     this.#spare = null;
+    this.#filledBytes = 0;
   }
 
   #fill(sizeBytes: number): SpareFile {
+    try {
+      return this.#extend(sizeBytes);
+    } catch (error) {
+      // It would keep the last space of the volume from a smaller segment, and from a snapshot.
+      if (error instanceof DiskError && error.isShortage) this.discard();
+      throw error;
+    }
+  }
+
+  #extend(sizeBytes: number): SpareFile {
     this.#spare ??= new SpareFile(this.#disk.create(this.#path, 0));
     const { file } = this.#spare;
     if (sizeBytes - this.#filledBytes > writtenAtOnceMax) {

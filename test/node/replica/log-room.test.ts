@@ -72,7 +72,8 @@ test("LogRoom refuses a leader's batches from the first that has no room, asks a
 test("LogRoom refuses a huge batch for itself, and is full when a usual one has no room either", () => {
   const full = new FullDisk();
   // The huge one wants more than the megabyte that counts as usual, which is there.
-  full.disk.freeBytes = 1_300_000;
+  full.disk.mend();
+  full.disk.capacityBytes = full.disk.usedBytes + 1_300_000;
   expect(full.room.admits(2_000_000)).toBe(false);
   expect([full.room.room, full.said]).toEqual(["all", []]);
   expect(full.room.admits(1000)).toBe(true);

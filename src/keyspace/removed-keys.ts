@@ -38,6 +38,11 @@ export class RemovedKeys {
     this.#swappedAt = new Float64Array(databaseCount).fill(revision);
   }
 
+  /** About the most that it takes in a snapshot. */
+  get storedBytesMax(): number {
+    return this.#hashes.byteLength + this.#versions.byteLength;
+  }
+
   /** The key was removed, and `version` was its last. */
   add(dbIndex: number, key: ByteString, version: number): void {
     this.#put(hashOfName(dbIndex, key), version);

@@ -2,6 +2,7 @@
 //
 //   LOCK              held as long as the process lives; the process id inside
 //   apply-marker      which command the process is applying; never synced (apply-marker.ts)
+//   reserve           space for the next snapshot and the log, without contents; it may be deleted (disk/disk-reserve.ts)
 //   node/             the files of this node, once it belongs to a cluster
 //     identity          who it is (identity.ts)
 //     hard-state        term and vote (hard-state.ts)
@@ -39,11 +40,12 @@ import { assert } from "../base/assert.ts";
 import { completed, type Sliced } from "../base/slices.ts";
 import { type LogIndex, type Membership, type NodeId, noNode } from "../raft/types.ts";
 import { type Disk, DiskError, type DiskLock, type SyncEnded } from "./disk/disk.ts";
+import { DiskReserve, lastResortBytes } from "./disk/disk-reserve.ts";
 import { hardStateOutdated, isDamage, StorageError } from "./errors.ts";
 import { founderPromisePath, readFounderPromise, writeFounderPromise } from "./notes/founder-promise.ts";
 import { type FoundingState, writeFoundingState } from "./snapshots/founding-state.ts";
 import { HardStateFile } from "./notes/hard-state.ts";
-import { type Identity, readIdentity, writeIdentity } from "./notes/identity.ts";
+import { type Identity, identityPath, readIdentity, writeIdentity } from "./notes/identity.ts";
 import { Log } from "./log/log.ts";
 import { readableMembership } from "./readable-membership.ts";
 import type { ChainPoint } from "./log/record.ts";
@@ -98,6 +100,9 @@ export interface NodeFiles {
   readonly snapshots: SnapshotStore;
   readonly users: UsersFile;
   readonly terms: TermsFile;
+  readonly reserve: DiskReserve;
+  /** The files beside the log and the snapshots without which the node cannot start. */
+  readonly requiredPaths: readonly string[];
   /** These directories need not exist. */
   readonly indexesPath: string;
   readonly tierPath: string;
@@ -110,6 +115,7 @@ export class DataDirectory {
   readonly path: string;
   readonly #options: DataDirectoryOptions;
   readonly #lock: DiskLock;
+  readonly #reserve: DiskReserve;
   #files: NodeFiles | null = null;
   #founderPromise = "";
   #damage: DamagedNode | null = null;
@@ -117,7 +123,8 @@ export class DataDirectory {
 
   private constructor(options: DataDirectoryOptions, lock: DiskLock) {
     this.path = options.path;
-    this.#options = options;
+    this.#reserve = new DiskReserve(options.disk, options.path);
+    this.#options = { ...options, disk: this.#reserve.disk };
     this.#lock = lock;
   }
 
@@ -224,6 +231,7 @@ export class DataDirectory {
     const files = this.#files;
     if (files === null) throw new Error("there is no node here to archive");
     this.#closeNode();
+    this.#reserve.remove();
     return this.#putAside("removed", files.identity.nodeId);
   }
 
@@ -285,6 +293,7 @@ export class DataDirectory {
 
   /** The damaged node is no member any more and nobody takes its place: the next start finds a node without cluster. */
   giveUpReplacement(): string | null {
+    this.#reserve.remove();
     const keptAt = this.#putDamagedAside(this.#noted());
     this.#removeReplacement();
     return keptAt;
@@ -351,6 +360,8 @@ export class DataDirectory {
     const files = this.#files;
     if (files === null) throw new Error("there is no node here to install a snapshot");
     const { log, snapshots } = files;
+    // The old segments are freed only after the new one has been made.
+    this.#reserve.release(lastResortBytes);
     log.restartAfter(snapshots.beginInstallation(path, size).point);
     return snapshots.finishInstallation();
   }
@@ -421,7 +432,12 @@ export class DataDirectory {
     const hardState = HardStateFile.open(disk, hardStatePath(this.#nodePath), identity);
     try {
       const logOptions = this.#logOptions(this.#nodePath, identity);
-      const snapshots = SnapshotStore.open(disk, snapshotsPath(this.#nodePath), identity.clusterId);
+      const snapshots = SnapshotStore.open(
+        this.#reserve.snapshotDisk,
+        snapshotsPath(this.#nodePath),
+        identity.clusterId,
+        this.#reserve,
+      );
       if (snapshots.installing !== null) {
         const problem = installationProblem(snapshots.installing, hardState.requiredIndex);
         if (problem !== null) throw problem;
@@ -454,6 +470,8 @@ export class DataDirectory {
         snapshots,
         users,
         terms: new TermsFile(disk, this.#nodePath),
+        reserve: this.#reserve,
+        requiredPaths: [identityPath(this.#nodePath), hardStatePath(this.#nodePath)],
         indexesPath: `${this.#nodePath}/${indexesName}`,
         tierPath: `${this.#nodePath}/${tierName}`,
         recovery,
@@ -478,7 +496,7 @@ export class DataDirectory {
   #logOptions(nodePath: string, identity: Identity) {
     const { disk, segmentSizeBytes } = this.#options;
     const { clusterId, nodeId } = identity;
-    const options = { disk, directory: `${nodePath}/log`, clusterId, nodeId };
+    const options = { disk, directory: `${nodePath}/log`, clusterId, nodeId, reserve: this.#reserve };
     return segmentSizeBytes === undefined ? options : { ...options, segmentSizeBytes };
   }
 }

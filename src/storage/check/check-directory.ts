@@ -26,6 +26,7 @@ import {
   succeededId,
   unfinishedName,
 } from "../data-directory.ts";
+import { reserveName } from "../disk/disk-reserve.ts";
 import type { Disk, DiskLock } from "../disk/disk.ts";
 import { hardStateOutdated, StorageError } from "../errors.ts";
 import { applyMarkerName } from "../notes/apply-marker.ts";
@@ -207,7 +208,7 @@ class DirectoryCheck {
     let promise = "";
     for (const name of names) {
       const path = `${this.#path}/${name}`;
-      if ([lockName, nodeName, applyMarkerName, indexMarkerName].includes(name)) continue;
+      if ([lockName, nodeName, applyMarkerName, indexMarkerName, reserveName].includes(name)) continue;
       if (isDroppedValuesName(name)) continue;
       if (name === unfinishedName) {
         findings.add("repair", { path }, "incomplete node files that were never used: will be removed");

@@ -17,8 +17,12 @@ export function lockFile(path: string): DiskLock | null {
     ftruncateSync(fd, 0);
     writeSync(fd, `${process.pid}\n`);
   } catch (error) {
-    closeSync(fd);
-    throw new DiskError("write the process id to", path, codeOf(error), error);
+    const failure = new DiskError("write the process id to", path, codeOf(error), error);
+    // A node has to start on a full disk, so that it can be emptied.
+    if (!failure.lacksSpace) {
+      closeSync(fd);
+      throw failure;
+    }
   }
   return { release: () => closeSync(fd) };
 }

@@ -9,9 +9,10 @@
 
 import { assert } from "../../base/assert.ts";
 import type { LogIndex, SnapshotPoint } from "../../raft/types.ts";
-import { type Disk, type DiskFile, failureOf, type SyncEnded } from "../disk/disk.ts";
+import { type Disk, type DiskFile, failureOf, type SyncEnded, unlessMissing } from "../disk/disk.ts";
 import { StorageError } from "../errors.ts";
 import type { ChainPoint } from "../log/record.ts";
+import type { DiskReserve } from "../disk/disk-reserve.ts";
 import { RemovedFiles } from "../disk/removed-files.ts";
 import type { SnapshotHead, SnapshotSize } from "./snapshot-file.ts";
 import { type ReadFile, snapshotDamaged, SnapshotReader } from "./snapshot-file.ts";
@@ -46,11 +47,12 @@ export class SnapshotStore {
   #installing: StoredSnapshot | null = null;
   /** Of the newest. */
   #holding: Holding = { readers: 0, removed: null };
-  readonly #removed = new RemovedFiles();
+  readonly #removed: RemovedFiles;
   #unfinishedCount = 0;
   #isClosed = false;
 
-  private constructor(disk: Disk, directory: string, clusterId: string) {
+  private constructor(disk: Disk, directory: string, clusterId: string, reserve?: DiskReserve) {
+    this.#removed = new RemovedFiles(reserve);
     this.#disk = disk;
     this.#directory = directory;
     this.clusterId = clusterId;
@@ -60,8 +62,8 @@ export class SnapshotStore {
    * Opens the snapshots in `directory`, which need not exist, and removes what was not completed. Throws StorageError when
    * the one in force is no such file, DiskError when the disk refuses.
    */
-  static open(disk: Disk, directory: string, clusterId: string): SnapshotStore {
-    const store = new SnapshotStore(disk, directory, clusterId);
+  static open(disk: Disk, directory: string, clusterId: string, reserve?: DiskReserve): SnapshotStore {
+    const store = new SnapshotStore(disk, directory, clusterId, reserve);
     const names = disk.list(directory);
     // What a killed process renamed shows, but may not be durable yet.
     if (names.length > 0) disk.syncDirectory(directory);
@@ -147,6 +149,17 @@ export class SnapshotStore {
     };
   }
 
+  /** Removes a file from `newPath` that nobody reads any more; `freeRemoved` frees its space. */
+  discard(path: string): void {
+    failureOf(() => this.#removed.add(this.#disk.open(path)));
+    this.#disk.remove(path);
+  }
+
+  /** The space that `freeRemoved` has yet to free. */
+  get removedBytes(): number {
+    return this.#removed.sizeBytes;
+  }
+
   /** Gives some of the space back that replaced snapshots still take; true while there is more. */
   freeRemoved(): boolean {
     return this.#removed.step();
@@ -188,7 +201,7 @@ export class SnapshotStore {
   #replace(path: string): void {
     const holding = this.#holding;
     this.#holding = { readers: 0, removed: null };
-    holding.removed = this.#disk.open(path);
+    holding.removed = unlessMissing(null, () => this.#disk.open(path));
     this.#disk.remove(path);
     this.#freeUnlessRead(holding);
   }

@@ -76,16 +76,22 @@ export class Compaction {
     this.#reading = this.#segment = null;
   }
 
+  /** Less than `share` while the disk has no space for so many dead bytes. */
+  #limited(share: number): number {
+    const { deadBytesMax, liveBytes } = this.#segments;
+    return share * Math.min(1, (deadBytesMax ?? Infinity) / (liveBytes * dueShare));
+  }
+
   #hasDead(share: number): boolean {
     const { liveBytes, sizeBytes } = this.#segments;
-    return sizeBytes - liveBytes > liveBytes * share + deadBlocksMin * this.#blockBytes();
+    return sizeBytes - liveBytes > liveBytes * this.#limited(share) + deadBlocksMin * this.#blockBytes();
   }
 
   /** The segment to read from next; null if there are too few dead bytes, or no space to move live ones to. */
   #segmentAbove(share: number): Segment | null {
     const segments = this.#segments;
     if (this.#pauseCount > 0) return null;
-    const isFull = segments.failure !== null;
+    const isFull = segments.failure !== null || segments.deadBytesMax === null;
     const areTooMany = segments.all.length > segmentCountMax;
     if (this.#segment?.liveBytes === 0) this.stop();
     const isDue = (): boolean => this.isEmptying || isFull || areTooMany || this.#hasDead(share);
@@ -108,7 +114,8 @@ export class Compaction {
       if (segment.isLeaving || (segment.unwritten.length > 0 && segment !== segments.current)) continue;
       if (best === null || rankOf(segment) < rankOf(best)) best = segment;
     }
-    if (best === null || (rankOf === liveShareOf && liveShareOf(best) * (1 + dueShare) > 1)) return;
+    if (best === null || (rankOf === liveShareOf && liveShareOf(best) * (1 + this.#limited(dueShare)) > 1))
+      return;
     this.#begin(best);
   }
 

@@ -85,6 +85,12 @@ export class Segments {
     this.#blockBytes = blockBytes;
   }
 
+  /** As in TierDirectoryOptions. */
+  get deadBytesMax(): number | null {
+    const { deadBytesMax } = this.#directory.options;
+    return deadBytesMax === undefined ? Infinity : deadBytesMax();
+  }
+
   /** The address that the next `append` gives. */
   get end(): number {
     return this.#end;

@@ -3,6 +3,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { type Disk, DiskError, type DiskFile, failureOf } from "../disk/disk.ts";
+import type { DiskReserve } from "../disk/disk-reserve.ts";
 import { RemovedFiles } from "../disk/removed-files.ts";
 
 /** What has gone wrong with a file. */
@@ -20,6 +21,10 @@ export interface TierDirectoryOptions {
   readonly temporaryPrefix?: string;
   /** The manifest of the checkpoint in force, if there is one. */
   readonly manifest?: number | undefined;
+  /** Gets the space of deleted files first. */
+  readonly reserve?: DiskReserve;
+  /** The dead bytes that the disk has space for; null while it has none to move pages to. No limit without it. */
+  readonly deadBytesMax?: () => number | null;
   readonly failed: (failure: TierFailure) => void;
 }
 
@@ -56,7 +61,7 @@ export class TierDirectory {
   readonly #known = new Map<number, KnownFile>();
   /** By the number of a manifest: its files, itself included. */
   readonly #named = new Map<number, ReadonlySet<number>>();
-  readonly #removed = new RemovedFiles();
+  readonly #removed: RemovedFiles;
   #lastNumber = 0;
   #isFreeing = false;
 
@@ -64,6 +69,7 @@ export class TierDirectory {
   constructor(options: TierDirectoryOptions) {
     const { disk, manifest, path, temporaryPrefix } = options;
     this.options = options;
+    this.#removed = new RemovedFiles(options.reserve);
     if (manifest !== undefined) this.#keepAllFor(manifest);
     else if (temporaryPrefix === undefined) failureOf(() => disk.list(path).length > 0 && disk.remove(path));
   }
@@ -83,6 +89,11 @@ export class TierDirectory {
     for (const [number, { file, userCount }] of this.#known)
       if (userCount === 0 && !this.#named.has(number)) bytes += file?.sizeBytes ?? 0;
     return bytes;
+  }
+
+  /** The space of deleted files that is not free yet. */
+  get removedBytes(): number {
+    return this.#removed.sizeBytes;
   }
 
   pathOf(number: number): string {

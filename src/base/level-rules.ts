@@ -207,6 +207,10 @@ export const ruleLevels = {
   resetsTime: 17,
   /** The log can declare keys lost whose values no member can read, and a node with corrupt values asks another member for its state. */
   losesKeys: 17,
+  /** A follower tells its leader by how much the data may still grow on its disk. */
+  reportsDiskSpace: 17,
+  /** The log says when a command that runs others may add no data because of the disks, and its error names that cause. */
+  logsDiskShortage: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -171,7 +171,14 @@ export function sendAcknowledgement(state: RaftState): void {
     full: state.isFull,
   };
   const leaseEndMs = state.promise.leaseEndIn(state.currentTerm);
-  state.messages.push(withLoading(state, leaseEndMs > 0 ? { ...response, leaseEndMs } : response));
+  const withLease = leaseEndMs > 0 ? { ...response, leaseEndMs } : response;
+  state.messages.push(withGrowth(state, withLoading(state, withLease)));
+}
+
+function withGrowth(state: RaftState, response: AppendEntriesResponse): AppendEntriesResponse {
+  const growthBytes = state.growthBytes();
+  const isTold = growthBytes < Infinity && rulesAt(levelOf(state.memberships.effective)).reportsDiskSpace;
+  return isTold ? { ...response, growthBytes } : response;
 }
 
 function withLoading(state: RaftState, response: AppendEntriesResponse): AppendEntriesResponse {

@@ -112,7 +112,8 @@ function isResponse(response: AppendEntriesResponse): boolean {
     !isCount(rejectedIndex) ||
     !isCount(round) ||
     !isCount(leaseEndMs) ||
-    !isCount(diskMs)
+    !isCount(diskMs) ||
+    !isCount(response.growthBytes ?? 0)
   )
     return false;
   return isCount(hintIndex) && isCount(hintTerm) && hintTerm <= response.term;

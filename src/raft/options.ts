@@ -67,6 +67,8 @@ export interface RaftOptions extends RaftTuning {
   readonly newestSnapshot: () => SnapshotPoint | null;
   /** What the log has room for at start; see `Raft.setRoom`. */
   readonly room: Room;
+  /** As `AppendEntriesResponse.growthBytes`, or Infinity; asked for each answer. Without it there is no limit. */
+  readonly growthBytes?: () => number;
   readonly random: Random;
   /** The monotonic clock now, in milliseconds; later calls hand in later times. */
   readonly nowMs: number;

@@ -100,7 +100,7 @@ export class Peers {
 
   /**
    * The voter that is to lead next: one with room if there is any, then one that has answered since `sinceMs`, then one that is not
-   * loading, then that whose log reaches furthest, then that which has answered last. Undefined if there is no other voter.
+   * loading, then one with much more disk space, then that whose log reaches furthest, then that which has answered last. Undefined if there is no other voter.
    */
   successor(sinceMs: number): Progress | undefined {
     let best: Progress | undefined;
@@ -163,6 +163,28 @@ export class Peers {
     let count = 0;
     for (const voter of this.#voters) if (voter.full && voter.matchIndex < index - 1) count++;
     return count * 2 > this.#voters.length + (this.#selfVotes ? 1 : 0);
+  }
+
+  /** As `Raft.majorityGrowthBytes`. A voter that is silent counts as the one with the least space. */
+  majorityGrowthBytes(
+    selfBytes: number,
+    silentSinceMs: number,
+    lagBytes: (matchIndex: LogIndex) => number,
+  ): number {
+    const count = this.#begin(selfBytes);
+    const unknown = -1;
+    let leastBytes = selfBytes;
+    for (let i = 0; i < this.#voters.length; i++) {
+      const { growthBytes, heardMs, matchIndex } = this.#voterAt(i);
+      this.#scratch[i] = unknown;
+      if (growthBytes === null || heardMs <= silentSinceMs) continue;
+      const bytes = growthBytes === Infinity ? Infinity : Math.max(0, growthBytes - lagBytes(matchIndex));
+      this.#scratch[i] = bytes;
+      leastBytes = Math.min(leastBytes, bytes);
+    }
+    for (let i = 0; i < this.#voters.length; i++)
+      if (this.#scratch[i] === unknown) this.#scratch[i] = leastBytes;
+    return this.#majorityOf(count, selfBytes);
   }
 
   /** The greatest index that a majority of voters has stored, the leader up to `selfIndex`. */
@@ -236,6 +258,8 @@ function isRather(one: Progress, other: Progress, sinceMs: number): boolean {
   const isInTouch = one.heardMs >= sinceMs;
   if (isInTouch !== other.heardMs >= sinceMs) return isInTouch;
   if (one.loading !== other.loading) return other.loading;
+  const [oneBytes, otherBytes] = [one.growthBytes ?? Infinity, other.growthBytes ?? Infinity];
+  if (oneBytes > 2 * otherBytes || otherBytes > 2 * oneBytes) return oneBytes > otherBytes;
   return (
     one.matchIndex > other.matchIndex || (one.matchIndex === other.matchIndex && one.heardMs > other.heardMs)
   );

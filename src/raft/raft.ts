@@ -27,7 +27,7 @@ import { changeMembership } from "./membership.ts";
 import type { ChangeRefusal, MembershipChange } from "./membership.ts";
 import { type MessageFault, termMax } from "./message-fault.ts";
 import type { RaftOptions, RaftTuning } from "./options.ts";
-import { assertTuning, leaderLostSpreadMs } from "./options.ts";
+import { assertTuning, leaderLostSpreadMs, resendAfterHeartbeats } from "./options.ts";
 import type { PeerStatus } from "./peers.ts";
 import { advanceCommitIndex, announceCommit, beat, replicate, tickLeader } from "./replication.ts";
 import { appendAsLeader, appendMembership } from "./roles.ts";
@@ -323,6 +323,7 @@ export class Raft {
   peerUnreachable(id: NodeId): void {
     const progress = this.#state.peers.get(id);
     if (progress === undefined) return;
+    progress.growthBytes = null;
     const hasLearnedOfRemoval = progress.leavingIndex > 0 && progress.matchIndex >= progress.leavingIndex;
     if (hasLearnedOfRemoval) this.#state.peers.forget(id);
     else progress.lost();
@@ -521,6 +522,15 @@ export class Raft {
   /** Why a leader's log, or those of a majority, cannot take commands; null when they can. O(voters). */
   get fullness(): "no-room" | "majority-full" | null {
     return this.#state.role === "leader" ? this.#state.fullness : null;
+  }
+
+  /**
+   * By how much the data may grow on a majority of the voters, if they may by `ownBytes` here. Only a leader knows of others. `lagBytes` tells
+   * what a follower has yet to store of the committed entries. O(voters).
+   */
+  majorityGrowthBytes(ownBytes: number, lagBytes: (matchIndex: LogIndex) => number): number {
+    const { heartbeatIntervalMs, nowMs, peers } = this.#state;
+    return peers.majorityGrowthBytes(ownBytes, nowMs - resendAfterHeartbeats * heartbeatIntervalMs, lagBytes);
   }
 
   /** What the log has room for, as told last. */

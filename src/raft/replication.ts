@@ -6,6 +6,7 @@
 // Heartbeats carry no entries and refer to the entry that the follower is known to have, so they always match; they may
 // take another connection and overtake the entries, and a leader busy with a slow follower still proves that it is alive.
 // A follower that needs what is compacted away gets a snapshot. Its bytes are the node's business: the core names it.
+// So does a full follower that lacks what the snapshot covers: the data may have shrunk, and the entries on the way there may never fit.
 
 import { assert } from "../base/assert.ts";
 import { changeMembership } from "./membership.ts";
@@ -97,6 +98,10 @@ export function replicate(state: RaftState): void {
 function sendEntries(state: RaftState, progress: Progress): void {
   const { log, tuning } = state;
   const lastIndex = lastIndexFor(state, progress);
+  if (progress.state !== "snapshot" && skipsEntries(state, progress)) {
+    progress.becomeSnapshot();
+    sendSnapshot(state, progress);
+  }
   while (progress.maySend(lastIndex, tuning.appendMaxInflight)) {
     if (progress.nextIndex < log.firstIndex) {
       progress.becomeSnapshot();
@@ -132,12 +137,20 @@ function sendSnapshot(state: RaftState, progress: Progress): void {
   });
 }
 
+/** Whether a full follower is to get the snapshot in the place of a command that the log still has. */
+function skipsEntries(state: RaftState, { full, matchIndex, nextIndex }: Progress): boolean {
+  if (!full || nextIndex > matchIndex + 1 || nextIndex < state.log.firstIndex) return false;
+  return (state.newestSnapshot()?.index ?? 0) > matchIndex && !isControlEntry(state, matchIndex + 1);
+}
+
 /** How far `progress` may be sent entries now. */
 function lastIndexFor(state: RaftState, progress: Progress): LogIndex {
   // A removed member gets only what has committed without it: what it held beyond that, it could hold against the rest.
   const lastIndex = progress.leavingIndex === 0 ? state.log.lastIndex : state.commitIndex;
   const isSearching = progress.nextIndex > progress.matchIndex + 1;
   if (!progress.full || isSearching || progress.nextIndex < state.log.firstIndex) return lastIndex;
+  // Nothing commits without it, so it is asked again whenever its entries are overdue: it may have kept space for a snapshot.
+  if (progress.voting && state.isMajorityFull) return lastIndex;
   // A full follower has room set aside for what is no command, and a leader needs that on a majority to serve at all.
   let index = progress.matchIndex;
   while (index < lastIndex && isControlEntry(state, index + 1)) index++;
@@ -212,7 +225,10 @@ export function handleAppendEntriesResponse(state: RaftState, response: AppendEn
   if (response.leaseEndMs !== undefined)
     progress.leaseEndMs = Math.max(progress.leaseEndMs, response.leaseEndMs);
   // The heartbeat thread of a busy follower answers with index 0, and does not know whether its node is loading.
-  if (response.success && response.matchIndex > 0) progress.loading = response.loading === true;
+  if (response.success && response.matchIndex > 0) {
+    progress.loading = response.loading === true;
+    progress.growthBytes = response.growthBytes ?? Infinity;
+  }
   if (response.success) noteMatch(state, progress, response.matchIndex);
   else noteRejection(state, progress, response);
   if (progress.noteRoom(response.full)) state.replicationDue = true;
@@ -227,7 +243,9 @@ function noteRound(state: RaftState, progress: Progress, round: number): void {
 
 function noteMatch(state: RaftState, progress: Progress, matchIndex: LogIndex): void {
   // Its own log, or a snapshot that it got, reaches far enough again. (Not if this log has been compacted further since.)
-  if (progress.state === "snapshot" && matchIndex + 1 >= state.log.firstIndex) progress.becomeProbe();
+  const isStillSkipping = matchIndex <= progress.matchIndex && skipsEntries(state, progress);
+  if (progress.state === "snapshot" && matchIndex + 1 >= state.log.firstIndex && !isStillSkipping)
+    progress.becomeProbe();
   const advanced = progress.acknowledged(matchIndex, state.nowMs);
   if (progress.nextIndex <= state.log.lastIndex) state.replicationDue = true;
   if (advanced && progress.voting) advanceCommitIndex(state);

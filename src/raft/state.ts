@@ -62,6 +62,8 @@ export class RaftState {
   appliedIndex: LogIndex;
   /** What this node's log has room for, as far as the core was told. */
   room: Room;
+  /** As in RaftOptions. */
+  readonly growthBytes: () => number;
   /** As told by `Raft.setLoading`. */
   isLoading = false;
   /** When a message of the current leader last came; `-Infinity` when there is none to be loyal to. */
@@ -140,6 +142,7 @@ export class RaftState {
     this.appliedIndex = options.appliedIndex ?? options.committedIndex;
     this.matchedIndex = options.committedIndex;
     this.room = options.room;
+    this.growthBytes = options.growthBytes ?? (() => Infinity);
     this.resetElectionDeadline();
   }
 
@@ -238,8 +241,12 @@ export class RaftState {
   /** Why this leader's log, or those of a majority, cannot take a command; null when they can. */
   get fullness(): "no-room" | "majority-full" | null {
     if (this.isFull) return "no-room";
-    const silentSinceMs = this.nowMs - this.tuning.electionTimeoutMs;
-    return this.peers.isMajorityFull(silentSinceMs) ? "majority-full" : null;
+    return this.isMajorityFull ? "majority-full" : null;
+  }
+
+  /** As `Peers.isMajorityFull`. */
+  get isMajorityFull(): boolean {
+    return this.peers.isMajorityFull(this.nowMs - this.tuning.electionTimeoutMs);
   }
 
   /** Whether the effective configuration may still be overwritten: then no other may follow it (§4.1). */

@@ -226,7 +226,7 @@ export interface AppendEntriesResponse extends MessageBase {
   readonly hintIndex: LogIndex;
   readonly hintTerm: Term;
   readonly round: number;
-  /** The follower's log has no room for commands: they are not to be sent before it says otherwise. */
+  /** The follower's log has no room for commands: they are not to be sent before it says otherwise, unless no majority is left. */
   readonly full: boolean;
   /** The follower has promised to elect nobody else: the latest `leaseEndMs` of this term. Left out when it was not asked to. */
   readonly leaseEndMs?: number;
@@ -234,6 +234,8 @@ export interface AppendEntriesResponse extends MessageBase {
   readonly diskMs?: number;
   /** The follower could not serve soon as a leader (`Raft.setLoading`). From feature level 16 on. */
   readonly loading?: true;
+  /** By how much the data may still grow on the follower's disk. Left out while that is no concern. From feature level 17 on. */
+  readonly growthBytes?: number;
 }
 
 export interface RequestVote extends MessageBase {

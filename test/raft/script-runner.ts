@@ -20,7 +20,8 @@
 //    sync-by-hand <id> | sync <id>      entries count as stable only when told so | now
 //    room <id> all|control|none         what its log has room for
 //    unreachable <id> <peer> | reachable <id> <peer> | leader-lost <id>
-//    compact <id> <index> | crash <id> | restart <id>        takes a snapshot at the index and drops the log up to it
+//    compact <id> <index> [<first kept>]                     takes a snapshot at the index and drops the log up to it
+//    crash <id> | restart <id>
 //    status [<id>…] | log <id>… | peers <id> | ports <id> | waiting
 //    quietly <command>                  prints nothing
 //
@@ -107,7 +108,8 @@ export class ScriptRunner {
     "leader-lost": (id) =>
       this.#on(this.#node(id), ({ raft }, nowMs) => show("", raft.leaderUnreachable(nowMs))),
     "hurry-reads": (id) => this.#on(this.#node(id), ({ raft }, nowMs) => show("", raft.hurryReads(nowMs))),
-    compact: (id, index) => this.#node(id).node.compact(Number(index)),
+    compact: (id, index, firstKept) =>
+      this.#node(id).node.compact(Number(index), Number(firstKept ?? Number(index) + 1)),
     crash: (id) => this.#crash(this.#node(id)),
     restart: (id) => this.#restart(this.#node(id)),
     status: (...ids) => this.#each(ids, (scripted) => this.#status(scripted)),

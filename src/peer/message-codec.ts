@@ -58,6 +58,8 @@ export function encodeMessage(message: FramedMessage): HeaderField[] {
       const { success, matchIndex, rejectedIndex, hintIndex, hintTerm, round, full, leaseEndMs, diskMs } =
         message;
       const fields = [from, to, term, success, matchIndex, rejectedIndex, hintIndex, hintTerm, round, full];
+      if (message.growthBytes !== undefined)
+        return [...fields, leaseEndMs ?? 0, diskMs ?? 0, message.loading === true, message.growthBytes];
       if (message.loading === true) return [...fields, leaseEndMs ?? 0, diskMs ?? 0, true];
       return diskMs === undefined ? withLast(fields, leaseEndMs) : [...fields, leaseEndMs ?? 0, diskMs];
     }
@@ -169,7 +171,8 @@ function readAppendEntriesResponse(reader: FieldReader): AppendEntriesResponse {
   if (!reader.hasMore) return { ...message, leaseEndMs };
   const diskMs = reader.count("diskMs");
   const isLoading = reader.hasMore && reader.boolean("loading");
-  return { ...message, leaseEndMs, diskMs, ...(isLoading ? { loading: true } : null) };
+  const growth = reader.hasMore ? { growthBytes: reader.count("growthBytes") } : null;
+  return { ...message, leaseEndMs, diskMs, ...(isLoading ? { loading: true } : null), ...growth };
 }
 
 function readRequestVote(reader: FieldReader): RequestVote {

@@ -58,6 +58,9 @@ describe("encodeMessage() and decodeMessage()", () => {
       expect(decodeWith(message, (changed) => changed.push(1))).toBeString();
       expect(decodeWith(message, (changed) => (changed[changed.length - 1] = -1))).toBeString();
     }
+    const short = { ...answering, growthBytes: 0 };
+    expect(decodeWith(short, () => undefined)).toEqual(short);
+    expect(decodeWith(short, (changed) => (changed[changed.length - 1] = -1))).toBeString();
     expect(decodeWith(asking, (changed) => changed.pop())).toBeString();
     const { diskMs: _, ...promising } = answering;
     expect(decodeWith(answering, (changed) => changed.pop())).toEqual(promising);

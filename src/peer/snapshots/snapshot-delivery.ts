@@ -13,7 +13,7 @@ import type { NodeId, Term } from "../../raft/types.ts";
 import { framePrefixBytes, frameType } from "../frame.ts";
 import { headerBytesMax } from "../header-codec.ts";
 import type { Link } from "../link.ts";
-import { chunkBytesMax, encodeChunk } from "./snapshot-codec.ts";
+import { type SnapshotProgress, chunkBytesMax, encodeChunk } from "./snapshot-codec.ts";
 import type { SnapshotId, SnapshotSource } from "./snapshot-file.ts";
 import type { TransportOptions } from "../transport-options.ts";
 
@@ -35,6 +35,7 @@ export class SnapshotDelivery implements DeliveryStatus {
   readonly #options: TransportOptions;
   /** 0 before the first. */
   #run = 0;
+  #firstRun = Infinity;
   #asking = false;
   deliveredBytes = 0;
   /** Where the next chunk begins. */
@@ -58,15 +59,19 @@ export class SnapshotDelivery implements DeliveryStatus {
    */
   ask(link: Link, run: number, nowMs: number): void {
     if (!this.#asking) this.#run = run;
+    this.#firstRun = Math.min(this.#firstRun, run);
     this.#asking = true;
     this.#underWay = [];
     this.movedMs = nowMs;
     this.#send(link, this.deliveredBytes, noBytes);
   }
 
-  /** Whether an answer is to what has been sent since the last question. */
-  isCurrent(term: Term, run: number): boolean {
-    return term === this.term && run === this.#run;
+  /**
+   * Whether an answer is to what has been sent since the last question. A failure counts in any run: on a slow link, the next question
+   * always leaves before the first chunk has been refused.
+   */
+  isCurrent({ run, state, term }: SnapshotProgress): boolean {
+    return term === this.term && (state === "failed" ? run >= this.#firstRun : run === this.#run);
   }
 
   /** The follower has everything before `offset`: sends as much more as may be under way. Throws what the source throws. */

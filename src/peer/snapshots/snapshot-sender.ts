@@ -101,7 +101,7 @@ export class SnapshotSender {
     const progress = decodeProgress(frame.fields, frame.body.length);
     if (typeof progress === "string") return `malformed snapshot progress: ${progress}`;
     const delivery = this.#deliveries.get(from);
-    if (delivery === undefined || !delivery.isCurrent(progress.term, progress.run)) return null;
+    if (delivery === undefined || !delivery.isCurrent(progress)) return null;
     const { state, offset } = progress;
     if (offset > delivery.id.sizeBytes) return "snapshot progress beyond the end";
     if (!this.#host.leads(delivery.term)) this.#end(from);

@@ -182,6 +182,8 @@ export interface DataCommand extends CommandFacts, ShardFacts {
   readonly goesByLevel?: true;
   /** It runs the commands of a live import, which are the only writes that are allowed while the import lasts. */
   readonly bringsData?: true;
+  /** Whether a call stores data although `maxmemory` does not refuse it. It is refused while the disk is nearly full. */
+  readonly storesData?: (args: readonly string[]) => boolean;
   /** The database to which it adds a key without needing memory, as MOVE does. It is refused if that database has the maximum number of keys. */
   readonly targetDatabase?: (args: readonly string[]) => number;
   /**
@@ -390,6 +392,7 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   isTransaction: undefined,
   goesByLevel: undefined,
   bringsData: undefined,
+  storesData: undefined,
   targetDatabase: undefined,
   withoutCluster: undefined,
   beforeLogging: undefined,

@@ -39,7 +39,7 @@ import { type ExecutionEvents, noEvents, type ScriptStops } from "./execution-ev
 import { FeedWriter } from "./feeds/writer.ts";
 import { unheardCalls } from "./inner-calls.ts";
 import { keysOf } from "./keys-of.ts";
-import { MemoryGuard, needsMemory } from "./limits/memory-guard.ts";
+import { MemoryGuard, needsMemory, shortageError } from "./limits/memory-guard.ts";
 import { CallPermissions } from "./permissions/call-permissions.ts";
 import { defaultUserName } from "./permissions/user.ts";
 import { runWatched } from "./slots/migration-watcher.ts";
@@ -336,7 +336,7 @@ export class Execution implements DataContext {
           : this.attempts.obstacleTo({ command, args: stringsOf(args) }, this.#isOfScript);
       if (this.#conflictsWithImport(command)) reply.error(errors.following);
       else if (refusal !== null) missing = this.attempts.refuse(refusal, this.#call!);
-      else if (this.#isOfScript && this.#mayOverfill(command)) reply.error(errors.outOfMemory);
+      else if (this.#isOfScript && this.#mayOverfill(command)) reply.error(shortageError(this.caller));
       else if (this.#isLimited && this.#memory.isAllowanceUsed) this.#performUnlessGrowing(command, args);
       else this.#perform(command, args);
     } finally {

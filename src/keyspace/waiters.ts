@@ -47,6 +47,8 @@ export interface Caller {
   readonly user: string;
   /** More memory than `maxmemory` was in use when the leader logged the command: none may need more. */
   readonly noMemory: boolean;
+  /** With `noMemory`: the cause is not the memory, but a disk that is nearly full. From feature level 17 on. */
+  readonly noDiskSpace?: boolean;
   /**
    * All nodes had feature level 5 when the leader logged the command: its scripts run under the wider limits. What else a command
    * does otherwise since that level goes by this as well.

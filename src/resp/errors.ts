@@ -235,6 +235,8 @@ export const errors = {
   outOfMemory: "OOM command not allowed when used memory > 'maxmemory'.",
   tierFull:
     "OOM command not allowed when the data that cannot move to disk exceed 'tier-max-resident'. vlot doctor names the largest keys",
+  diskNearlyFull:
+    "MISCONF The disk is nearly full, so commands that add data are refused. Delete keys or free disk space; vlot doctor names the node and the amount",
   libraryLineMissing: "ERR Missing library metadata",
   libraryLineInvalid: "ERR Invalid library metadata",
   libraryNameMissing: "ERR Library name was not given",

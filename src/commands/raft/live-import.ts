@@ -14,6 +14,7 @@ import { sharedSettingsLevel } from "../../base/version.ts";
 import { appendCalls, callsIn, type InnerCall } from "../../engine/transactions/codec.ts";
 import type { LiveImport } from "../../keyspace/live-import.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { shortageError } from "../../engine/limits/memory-guard.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
@@ -104,7 +105,7 @@ function isMigrating({ outgoingMigrations, incomingMigrations }: Shard): boolean
 function runCalls(context: DataContext, calls: readonly InnerCall[] | null, reached: LiveImport): void {
   const { reply, keyspace } = context;
   if (calls === null) return reply.error(errors.syntax);
-  if (context.caller.noMemory) return reply.error(errors.outOfMemory);
+  if (context.caller.noMemory) return reply.error(shortageError(context.caller));
   let problem: string | null = null;
   const answer: Reply = Object.assign(Object.create(noReply), {
     error: (text: string) => {

@@ -8,6 +8,7 @@ import { errorOfUnexecutedScript, type MissingKey } from "../../engine/slots/mis
 import type { Budget, ScriptHost } from "../../script/script-engine.ts";
 import type { ValueWriter } from "../../script/value-writer.ts";
 import { crossShardErrors, scriptNeedsKeyMark } from "../../resp/cross-shard-errors.ts";
+import { shortageError } from "../../engine/limits/memory-guard.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -229,7 +230,7 @@ export class CommandHost implements ScriptHost {
       !this.#hasWritten &&
       found.command.flags.includes("denyoom")
     ) {
-      return errors.outOfMemory;
+      return shortageError(this.#context.caller);
     }
     return null;
   }

@@ -6,6 +6,7 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { configuredLimits, type ScriptLimits, tightLimits, wideLimits } from "../../script/limits.ts";
 import type { Program, ScriptArguments } from "../../script/script-engine.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { shortageError } from "../../engine/limits/memory-guard.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { scriptErrorFor, scriptErrors } from "../../resp/script-errors.ts";
@@ -130,5 +131,5 @@ function refusalFor(
 ): string | null {
   if (flags.has("no-writes")) return null;
   if (isReadOnly) return errors.scriptMayWrite;
-  return caller.noMemory && !flags.has("allow-oom") ? errors.outOfMemory : null;
+  return caller.noMemory && !flags.has("allow-oom") ? shortageError(caller) : null;
 }

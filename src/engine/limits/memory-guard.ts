@@ -12,6 +12,7 @@ import { evictDownTo } from "../../keyspace/immediate-eviction.ts";
 import type { ChangingCommand } from "../../keyspace/keyspace-observer.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { excessBytes, hasEvictableKeys, usedMemory } from "../../keyspace/memory-limit.ts";
+import type { Caller } from "../../keyspace/waiters.ts";
 import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import type { Invocation } from "../call-refusal.ts";
@@ -79,6 +80,11 @@ export class MemoryGuard {
 /** Whether a command needs memory, by its flag. Scripts do not have it: they learn of a shortage by `Caller.noMemory`. */
 export function needsMemory({ command }: Pick<Invocation, "command">): boolean {
   return command.flags.includes("denyoom");
+}
+
+/** The error reply to a command that needs memory, for a caller with `noMemory`. */
+export function shortageError({ noDiskSpace }: Caller): string {
+  return noDiskSpace === true ? errors.diskNearlyFull : errors.outOfMemory;
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   callerHeaderBytes,
   commandItem,
   formatVersion,
+  hadNoDiskSpace,
   hadNoMemory,
   itemHeaderBytes,
   type LoggedCall,
@@ -85,6 +86,7 @@ export class BatchItem implements LoggedCall {
       noMemory: (flags & hadNoMemory) !== 0,
       mayRunLong: (flags & mightRunLong) !== 0,
       ...((flags & sawOneServer) === 0 ? {} : { seesOneServer: true }),
+      ...((flags & hadNoDiskSpace) === 0 ? {} : { noDiskSpace: true }),
       ...((flags & wasNode) === 0 ? {} : { isNode: true }),
     };
     this.#knownFlags = flags;

@@ -29,6 +29,7 @@ export const hadNoMemory = 1;
 export const mightRunLong = 2;
 export const sawOneServer = 4;
 export const wasNode = 8;
+export const hadNoDiskSpace = 16;
 export const itemHeaderBytes = 6;
 export const callerHeaderBytes = 3;
 export const originBytes = 12;
@@ -176,7 +177,7 @@ export class BatchBuilder {
 }
 
 /** Bytes that `call` takes in a body. */
-function itemBytesOf({ caller, origin = null }: LoggedCall, args: Arguments): number {
+export function itemBytesOf({ caller, origin = null }: LoggedCall, args: Arguments): number {
   let bytes = itemHeaderBytes + 4 * args.length;
   for (let i = 0; i < args.length; i++) bytes += args[i]!.length;
   if (caller !== nobody) bytes += callerHeaderBytes + caller.user.length;
@@ -186,12 +187,13 @@ function itemBytesOf({ caller, origin = null }: LoggedCall, args: Arguments): nu
 /** Returns where the next field goes. */
 function writeCaller(
   buffer: Buffer,
-  { user, noMemory, mayRunLong, seesOneServer, isNode }: Caller,
+  { user, noMemory, noDiskSpace, mayRunLong, seesOneServer, isNode }: Caller,
   at: number,
 ): number {
   assert(user.length <= userBytesMax, "a user whose name fits into an entry");
   buffer[at] =
     (noMemory ? hadNoMemory : 0) +
+    (noDiskSpace === true ? hadNoDiskSpace : 0) +
     (mayRunLong ? mightRunLong : 0) +
     (seesOneServer === true ? sawOneServer : 0) +
     (isNode === true ? wasNode : 0);

@@ -43,6 +43,7 @@ export const migrationEntryCommand = dataCommand({
   effects: "from-handler",
   summary: "Internal: advances a slot migration by one step.",
   complexity: "O(N) with N keys that arrive, leave or are copied",
+  storesData: ([, word]) => word === "piece",
   // Keys must not arrive in a shard that is locked as a whole. Nor may they be staged: the lock may be for a change of the pins, which
   // gives keys other slots. The empty name conflicts with that lock, and with almost no other.
   footprint([, word], { pinsPrefixes }) {

@@ -317,7 +317,7 @@ function* execute(session: Session, { args, report }: Request): Task<string> {
     report.reads = { current: reads.flatMap(namedKeysOf).map(({ key }) => key), rewritten: [] };
   }
   const reply = yield* runTransaction(session, { watched: transaction.watched, calls });
-  return /^-(OOM|NOPERM) /.test(reply)
+  return /^-(OOM|NOPERM|MISCONF The disk) /.test(reply)
     ? errorReply(errorFor.transactionDiscarded(reply.slice(1, -2)))
     : reply;
 }

@@ -3,6 +3,7 @@
 
 import { hasChanged } from "../../../engine/transactions/watch-tokens.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
+import { shortageError } from "../../../engine/limits/memory-guard.ts";
 import { isOutOfMemory } from "../../../keyspace/memory-limit.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { errors } from "../../../resp/errors.ts";
@@ -78,7 +79,7 @@ function refusalOf(context: DataContext, shard: Shard, prepare: Prepare): string
   );
   if (typeRefusal !== null && prepare.home !== shard.id) return typeRefusal;
   const isFull = caller.noMemory || isOutOfMemory(keyspace, keyspace.limits);
-  return refusalOfOpening(context, prepare) ?? (prepare.needsMemory && isFull ? errors.outOfMemory : null);
+  return refusalOfOpening(context, prepare) ?? (prepare.needsMemory && isFull ? shortageError(caller) : null);
 }
 
 /** Blocked clients are served between the commands of a pipeline, so for those it is enough that a key may be reserved by then. */

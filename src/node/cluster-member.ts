@@ -13,7 +13,7 @@ import { haltErrors } from "../resp/halt-errors.ts";
 import { Administration } from "./membership/administration.ts";
 import type { Archiver } from "./archiving/archiver.ts";
 import { BlockedRequests } from "./requests/blocked-requests.ts";
-import { Compactor } from "./snapshots/compactor.ts";
+import type { Compactor } from "./snapshots/compactor.ts";
 import { CopyWaits } from "./requests/copy-waits.ts";
 import { followOptions, onLinksEncrypted, tlsPortOf, transportOptionsOf } from "./configured.ts";
 import { DataLoading, type LoadingStatus } from "./replica/data-loading.ts";
@@ -31,6 +31,7 @@ import { LogRoom } from "./replica/log-room.ts";
 import type { ClusterMemberOptions, MemberDisposition } from "./member-options.ts";
 import {
   newArchiver,
+  newCompactor,
   newExchange,
   newIndexing,
   newProxyOrigin,
@@ -53,6 +54,8 @@ import type { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
 import { SnapshotLending } from "./snapshots/snapshot-lending.ts";
 import { Sharding } from "../sharding/coordination/sharding.ts";
 import { SharedSettings } from "./replica/shared-settings.ts";
+import { DiskSpace } from "./snapshots/disk-space.ts";
+import { EntryGate } from "./space/entry-gate.ts";
 import { StaleReads } from "./followers/stale-reads.ts";
 import { startRaft } from "./replica/start-raft.ts";
 import { StateMachine } from "./replica/state-machine.ts";
@@ -81,6 +84,7 @@ export class ClusterMember {
   readonly followerReads: FollowerReads;
   readonly catchUp: CatchUp;
   readonly compactor: Compactor;
+  readonly space: DiskSpace;
   /** Null without `archive-url`. */
   readonly archiver: Archiver | null;
   readonly exchange: SnapshotExchange;
@@ -110,6 +114,7 @@ export class ClusterMember {
   #successorId: NodeId = noNode;
   readonly #options: ClusterMemberOptions;
   readonly #relocation: Relocation;
+  readonly #gate: EntryGate;
   #members: readonly Member[] = [];
   readonly #dataLoading: DataLoading;
   readonly #reactions: MemberReactions;
@@ -123,7 +128,9 @@ export class ClusterMember {
     this.#options = options;
     this.id = nodeId;
     const room = new LogRoom(log, clock, logger);
-    this.raft = startRaft(options, room);
+    this.space = new DiskSpace({ ...options, member: this });
+    this.#gate = new EntryGate({ ...options, space: this.space, member: this });
+    this.raft = startRaft(options, room, () => this.space.reportedGrowthBytes);
     this.trace = new WriteTrace({
       ...options,
       id: nodeId,
@@ -165,14 +172,7 @@ export class ClusterMember {
       dataLoading: this.#dataLoading,
       changed: () => this.#changed(),
     });
-    this.compactor = new Compactor({
-      ...options,
-      replica: this.replica,
-      tiering: this.tiering,
-      neededIndex: () => this.exchange.neededIndex,
-      unarchivedIndex: () => this.archiver?.unarchivedIndex ?? Infinity,
-      failed: (error) => options.events.failed(error),
-    });
+    this.compactor = newCompactor(this, options);
     this.archiver = newArchiver(this, options);
     this.lending = new SnapshotLending({ ...options, member: this });
     this.administration = new Administration({ member: this, config, clock, logger, random, log, clusterId });
@@ -213,6 +213,8 @@ export class ClusterMember {
       ...files,
       raft: this.raft,
       room,
+      space: this.space,
+      gate: this.#gate,
       blocked,
       stateMachine,
       guard: new ApplyGuard({ ...this.#options, raft: this.raft, stateMachine }),
@@ -257,6 +259,7 @@ export class ClusterMember {
     this.indexing.stop();
     this.followerQueries.stop();
     this.compactor.stop();
+    this.#gate.stop();
     this.#relocation.stop();
     this.replica.stop();
     this.replica.guard.rest();

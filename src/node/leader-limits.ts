@@ -1,4 +1,4 @@
-// What a leader does about the limits on memory and work. It writes them to the log (leader-options.ts), has keys evicted, and
+// What a leader does about the limits on memory, disk space and work. It writes them to the log (leader-options.ts), has keys evicted, and
 // refuses writes before they reach the log when their refusal is already certain.
 
 import { humanBytes } from "../base/numbers/human-bytes.ts";
@@ -8,14 +8,18 @@ import { Eviction, type EvictionOptions } from "./eviction.ts";
 import { LeaderOptions, limitOptions, seriesOptions, streamOptions } from "./leader-options.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import type { Request } from "./requests/request.ts";
-import { admitWrite, refusalWhenFull } from "./requests/write-admission.ts";
+import { admitWrite, refusalWhenFull, refusalWithoutDiskSpace } from "./requests/write-admission.ts";
+import { GrowthLimit, type GrowthLimitOptions } from "./space/growth-limit.ts";
 
-export type LeaderLimitsOptions = EvictionOptions & Pick<ClusterMemberOptions, "commands" | "logger">;
+export type LeaderLimitsOptions = EvictionOptions &
+  GrowthLimitOptions &
+  Pick<ClusterMemberOptions, "commands">;
 
 /** Data that hover around the limit must not fill the node's log with lines about it. */
 const reportIntervalMs = 10_000;
 
 export class LeaderLimits {
+  readonly growth: GrowthLimit;
   readonly #options: LeaderLimitsOptions;
   readonly #eviction: Eviction;
   readonly #limits: LeaderOptions<Limits>;
@@ -26,6 +30,7 @@ export class LeaderLimits {
 
   constructor(options: LeaderLimitsOptions) {
     this.#options = options;
+    this.growth = new GrowthLimit(options);
     this.#eviction = new Eviction(options);
     this.#limits = new LeaderOptions(limitOptions, options);
     this.#groups = [
@@ -40,6 +45,7 @@ export class LeaderLimits {
     this.#replicateOptions();
     this.#eviction.poll(this.#usable);
     this.#report();
+    this.growth.poll();
   }
 
   /** The error reply to a write that must not enter the log; null for others. */
@@ -49,9 +55,15 @@ export class LeaderLimits {
     const { commands, member } = this.#options;
     const { keyspace } = member.replica.stateMachine;
     const isMemoryFull = isOutOfMemory(keyspace, this.#usable);
-    const refusal = admitWrite(request, commands, member.level);
+    const refusal = admitWrite(request, commands, member.level) ?? this.#diskRefusalOf(request);
     if (refusal !== null || !(isMemoryFull || keyspace.isFull)) return refusal;
     return refusalWhenFull(request, commands, member.level, keyspace);
+  }
+
+  #diskRefusalOf(request: Request): string | null {
+    const { commands, member } = this.#options;
+    if (this.growth.admits(request)) return null;
+    return refusalWithoutDiskSpace(request, commands, member.level, this.growth.isExceeded);
   }
 
   /** The configured limits, without eviction while a member's build is too old for it. */

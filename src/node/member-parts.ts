@@ -16,6 +16,7 @@ import { allowedLevel } from "./membership/feature-level.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { IndexFiles } from "./search/index-files.ts";
 import { TemporaryIndexes } from "./search/temporary-indexes.ts";
+import { Compactor } from "./snapshots/compactor.ts";
 import { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
 import { Tiering } from "./tier/tiering.ts";
 
@@ -89,6 +90,21 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
   });
 }
 
+/** Compacts the member's log. */
+export function newCompactor(member: ClusterMember, options: ClusterMemberOptions): Compactor {
+  return new Compactor({
+    ...options,
+    disk: options.files.reserve.snapshotDisk,
+    replica: member.replica,
+    space: member.space,
+    tiering: member.tiering,
+    isReceiving: () => member.transport.snapshotReceiver.status !== null,
+    neededIndex: () => member.exchange.neededIndex,
+    unarchivedIndex: () => member.archiver?.unarchivedIndex ?? Infinity,
+    failed: (error) => options.events.failed(error),
+  });
+}
+
 /** Null without `archive-url`. */
 export function newArchiver(member: ClusterMember, options: ClusterMemberOptions): Archiver | null {
   const { archive, events } = options;
@@ -149,6 +165,9 @@ export function newIndexing(member: ClusterMember, options: ClusterMemberOptions
 export function newTiering(member: ClusterMember, options: ClusterMemberOptions): Tiering {
   return new Tiering({
     ...options,
+    disk: options.files.reserve.disk,
+    reserve: options.files.reserve,
+    deadBytesMax: () => member.space.deadBytesMax,
     keyspace: () => member.replica.stateMachine.keyspace,
     found: (hasSearched) => member.valueRepair.wake(hasSearched),
     failed: (error) => {

@@ -9,6 +9,7 @@ import { LeaderPriority } from "./membership/leader-priority.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { type LoadedState, type Loading, loadState, type PrepareTier } from "./replica/state-loader.ts";
 import { SlowDiskHandover } from "./replica/slow-disk-handover.ts";
+import { DeletedFiles } from "./space/deleted-files.ts";
 import { UndecodableValues } from "./replica/undecodable-values.ts";
 import { UsersInForce } from "./replica/users-in-force.ts";
 import type { LogIndex } from "../raft/types.ts";
@@ -32,6 +33,7 @@ export class MemberReactions {
   readonly #options: MemberReactionsOptions;
   readonly #users: UsersInForce;
   readonly #slowDiskHandover: SlowDiskHandover;
+  readonly #deletedFiles: DeletedFiles;
   readonly #lostSubscribers: LostSubscribers;
   readonly #commitAnnouncer: CommitAnnouncer;
   /** Null unless the node has halted at its own snapshot. */
@@ -43,6 +45,11 @@ export class MemberReactions {
     this.#users = new UsersInForce({ ...options.files, ...options.events, logger: options.logger });
     this.#slowDiskHandover = new SlowDiskHandover({ ...options, replica: member.replica });
     this.leaderPriority = new LeaderPriority({ ...options, member });
+    this.#deletedFiles = new DeletedFiles({
+      ...options,
+      member,
+      failed: (error) => options.events.failed(error),
+    });
     this.#lostSubscribers = new LostSubscribers(member);
     this.#commitAnnouncer = new CommitAnnouncer(options.clock, member.replica);
   }
@@ -72,7 +79,7 @@ export class MemberReactions {
 
   #continueFrom(state: LoadedState): void {
     this.#member.replica.stateMachine.restore(state);
-    this.#member.compactor.triggers.covered();
+    this.#member.compactor.loaded();
     this.#member.tiering.poll();
     this.#followUsers();
     this.#options.logger.notice(`Loaded the snapshot at index ${state.head.point.index}`);
@@ -105,6 +112,7 @@ export class MemberReactions {
     member.followerReads.applied();
     member.catchUp.applied();
     if (member.disposition === "wait") changed();
+    member.space.applied();
     limits.poll();
     member.sharding.poll();
     member.indexing.poll();
@@ -140,6 +148,9 @@ export class MemberReactions {
     member.progress.tick();
     member.unheard.retry();
     member.copyWaits.check();
+    this.#deletedFiles.poll();
+    if (member.isStopped) return;
+    member.space.tick();
     limits.poll();
     member.sharding.poll();
     member.indexing.poll();

@@ -81,16 +81,22 @@ testHistories(
   falseSnapshots,
 );
 
-test("a snapshot without end costs the space that there is, and gives it back", () => {
+test("a snapshot that cannot fit costs no space, and one that runs out of space gives it back", () => {
   const { world, liar } = worldWithLiar(3);
   const machine = world.machine(world.leader?.name === "n2" ? "n3" : "n2");
   const node = machine.process!.node;
   const link = liar.peer.ownLink(machine.name, "bulk", liar.id);
   const id = { index: 1000, term: node.currentTerm, sizeBytes: snapshotBytesMax, checksum: 1 };
   const body = new Uint8Array(32 * 1024);
-  machine.disk.freeBytes = 20.5 * body.length;
+  machine.disk.freeBytes = snapshotBytesMax / 2;
+  link.say(frameType.snapshotChunk, encodeChunk({ term: node.currentTerm, run: 1, id, offset: 0 }), [body]);
+  world.run(50);
+  expect(machine.disk.list(snapshotsPath).filter((file) => file.startsWith("received-"))).toEqual([]);
+  machine.disk.mend();
+  world.run(300);
   let mostBytes = 0;
   for (let piece = 0; piece < 30; piece++) {
+    if (piece === 1) machine.disk.freeBytes = 19.5 * body.length;
     const fields = encodeChunk({ term: node.currentTerm, run: 1, id, offset: piece * body.length });
     link.say(frameType.snapshotChunk, fields, [body]);
     world.run(50);

@@ -1,7 +1,7 @@
 // A disk for one node that a test can fill and clear. Where the system lets us mount (as root), it is a small tmpfs with a
 // file that takes all that is free: writes fail with ENOSPC. Elsewhere the size of the process' files is limited to that of
-// the largest segment, so that the next one, which is twice as large, cannot be made: writes fail with EFBIG, which is the
-// same to a node.
+// the largest segment, so that the next one, which is twice as large, cannot be made: writes fail with EFBIG, which a node
+// notices only when its log is full.
 
 import { closeSync, mkdirSync, openSync, readdirSync, rmSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
@@ -21,13 +21,14 @@ export class SmallDisk {
   readonly flags: readonly string[];
   readonly #ballast: string;
 
-  /** The disk of the node called `name`, which has not been started yet. */
-  constructor(place: Place, name: string) {
+  /** The disk of the node called `name`, which has not been started yet. `EFBIG` limits the files in any case, which no reserve helps with. */
+  constructor(place: Place, name: string, code: "ENOSPC" | "EFBIG" = "ENOSPC") {
     const directory = join(place.folder, name);
     mkdirSync(directory);
     this.#ballast = join(directory, "ballast");
     const options = `size=${diskBytes},mode=700`;
-    this.code = runs("mount", "-t", "tmpfs", "-o", options, "tmpfs", directory) ? "ENOSPC" : "EFBIG";
+    const isMounted = code === "ENOSPC" && runs("mount", "-t", "tmpfs", "-o", options, "tmpfs", directory);
+    this.code = isMounted ? "ENOSPC" : "EFBIG";
     this.flags = this.code === "EFBIG" ? ["--log-segment-size", "64mb"] : [];
     if (this.code === "EFBIG") return;
     mounted.add(directory);
@@ -37,7 +38,7 @@ export class SmallDisk {
   /** Leaves nothing free, for the process of `node` that runs now. */
   fill(node: VlotProcess): void {
     if (this.code === "EFBIG") return limitFiles(node, String(largestSegmentBytes(node)));
-    const file = openSync(this.#ballast, "w");
+    const file = openSync(this.#ballast, "a");
     const zeros = new Uint8Array(64 * 1024);
     try {
       for (let length = zeros.length; length > 0;) {

@@ -268,6 +268,7 @@ export const innerRooms: Readonly<Record<string, readonly string[]>> = {
   "node/tier": ["status.ts"],
   "node/snapshots": ["requests", "replica", "tier"],
   "node/repair": ["requests", "replica", "snapshots", "tier", "cluster-member.ts", "halt-recovery.ts"],
+  "node/space": ["requests", "replica", "snapshots", "cluster-member.ts"],
   "node/archiving": ["replica", "snapshots", "tier"],
   "node/membership": ["requests", "configured.ts"],
   "server/messaging": [],

@@ -1,13 +1,14 @@
 // Decodes and checks the entries of an AppendEntries message before the Raft core sees them, and keeps those that the log has space for.
 
 import type { AppendEntries, Entry } from "../../raft/types.ts";
+import { paddedBytes } from "../../storage/log/record-writer.ts";
 import type { LogRoom } from "./log-room.ts";
 import { holds, readEntries } from "./received-entries.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
 
 export interface EntryReceiverOptions extends Pick<
   ReplicaOptions,
-  "holdsWrites" | "log" | "logger" | "stateMachine"
+  "gate" | "holdsWrites" | "log" | "logger" | "stateMachine"
 > {
   /** Asks about free space; null if the disk has failed. */
   readonly askRoom: (question: (room: LogRoom) => number) => number | null;
@@ -17,6 +18,8 @@ export interface EntryReceiverOptions extends Pick<
 
 /** One for each replica. */
 export class EntryReceiver {
+  /** Entries of the last message were left out only for now. */
+  isWaiting = false;
   readonly #options: EntryReceiverOptions;
 
   constructor(options: EntryReceiverOptions) {
@@ -25,10 +28,13 @@ export class EntryReceiver {
 
   /** The message with the entries in `records` that may be stored now; null if it is to be dropped. */
   withEntries(message: AppendEntries, records: Uint8Array): AppendEntries | null {
+    this.isWaiting = false;
     const entries = this.#read(message, records);
     if (entries === null) return null;
+    // The core rejects them, so they say nothing about the space for the next entry.
+    if (message.prevLogIndex > this.#options.log.lastIndex) return { ...message, entries };
     // Entries that do not fit count as not sent: the rest of the message is handled, and the leader is told.
-    const count = this.#options.askRoom((room) => room.storable(this.#allowed(entries), records.length));
+    const count = this.#options.askRoom((room) => this.#storable(room, entries, records.length));
     if (count === null) return null;
     if (count === entries.length) return { ...message, entries };
     return { ...message, entries: entries.slice(0, count), lastEntryIndex: message.prevLogIndex + count };
@@ -51,9 +57,27 @@ export class EntryReceiver {
 
   readonly #bodyProblem = (body: Uint8Array): string | null => this.#options.stateMachine.bodyProblem(body);
 
-  /** While writes wait for a snapshot, only the entries before the first write. */
-  #allowed(entries: readonly Entry[]): readonly Entry[] {
-    const firstWrite = this.#options.holdsWrites() ? entries.findIndex(({ kind }) => kind === "command") : -1;
-    return firstWrite === -1 ? entries : entries.slice(0, firstWrite);
+  /** How many of the entries are stored now. Those before the first new write never wait. */
+  #storable(room: LogRoom, entries: readonly Entry[], recordsBytes: number): number {
+    const { gate, holdsWrites, log } = this.#options;
+    if (!holdsWrites() && gate.fits(recordsBytes)) return room.storable(entries, recordsBytes);
+    const isNew = ({ index, term }: Entry): boolean => index >= log.firstIndex && !holds(log, index, term);
+    let count = entries.findIndex((entry) => entry.kind === "command" && isNew(entry));
+    if (count === -1) return room.storable(entries, bytesOf(entries.filter(isNew)));
+    const firstBytes = paddedBytes(entries[count]!.record!);
+    const allowance = holdsWrites() ? 0 : gate.allowance(firstBytes);
+    let leftBytes = allowance === "full" ? 0 : allowance;
+    const first = count;
+    while (count < entries.length && (leftBytes -= paddedBytes(entries[count]!.record!)) >= 0) count++;
+    gate.took(bytesOf(entries.slice(first, count)));
+    const allowed = entries.slice(0, count);
+    const stored = room.storable(allowed, bytesOf(allowed.filter(isNew)));
+    if (allowance === "full") room.refuse(firstBytes);
+    else this.isWaiting = stored === count && count < entries.length && !holdsWrites();
+    return stored;
   }
+}
+
+function bytesOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { record }) => sum + paddedBytes(record!), 0);
 }

@@ -2,20 +2,24 @@
 // refuses at once for that reason.
 
 import type { Logger } from "../../base/logger.ts";
+import { humanBytes } from "../../base/numbers/human-bytes.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { errorFor } from "../../resp/errors.ts";
 import type { Request } from "../requests/request.ts";
 import type { LogRoom } from "./log-room.ts";
+import type { ReplicaOptions } from "./replica-options.ts";
 import { writeBegan } from "../requests/pending-work.ts";
 
 export class Fullness {
   readonly #raft: Raft;
   readonly #room: LogRoom;
   readonly #logger: Logger;
+  readonly #space: ReplicaOptions["space"];
   #reason: Raft["fullness"] = null;
   #refused: Request[] = [];
 
-  constructor(raft: Raft, room: LogRoom, logger: Logger) {
+  constructor({ logger, raft, room, space }: Pick<ReplicaOptions, "logger" | "raft" | "room" | "space">) {
+    this.#space = space;
     this.#raft = raft;
     this.#room = room;
     this.#logger = logger;
@@ -42,7 +46,13 @@ export class Fullness {
   /** The error reply to a write that is refused. */
   readonly error = (): string => {
     const isOwn = this.#room.room !== "all" || this.#reason !== "majority-full";
-    return errorFor.logUnwritable(isOwn ? this.#room.cause : "ENOSPC on a majority of the nodes");
+    if (!isOwn)
+      return errorFor.logUnwritable(
+        "ENOSPC on a majority of the nodes. vlot doctor says how much space to free",
+      );
+    const { missingBytes } = this.#space;
+    const advice = missingBytes === 0 ? "" : `. Free ${humanBytes(missingBytes)} on the leader's disk`;
+    return errorFor.logUnwritable(this.#room.cause + advice);
   };
 
   /** Takes a write that is to be refused; false when its requester waits for other answers before. */

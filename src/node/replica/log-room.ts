@@ -49,7 +49,12 @@ export class LogRoom {
     return this.#cause;
   }
 
-  /** Finds out at a start, for a node in `membership`. */
+  /** The size of the entry that had no room; 0 while there is room. */
+  get wantedBytes(): number {
+    return this.#wantedBytes;
+  }
+
+  /** Finds out at a start or after a snapshot has replaced the log, for a node in `membership`. */
   begin(membership: Membership): void {
     this.admits(startBatchBytes);
     this.keepReserve(membership);
@@ -86,6 +91,13 @@ export class LogRoom {
     if (shortage === null) return this.#stored(entries, held, entries.length);
     this.#setWanted(refused.record?.length ?? 1, shortage);
     return count;
+  }
+
+  /** A follower's next entry, of `bytes`, is not stored because the space is needed for a snapshot. */
+  refuse(bytes: number): void {
+    this.#cause = "ENOSPC";
+    this.#retryAtMs = this.#clock.monotonicMs() + retryAfterMs;
+    this.#setWanted(bytes, "the rest of the disk is kept for a snapshot");
   }
 
   /** Of `entries` those in `[from, to)` will be stored: if they are not control entries only, there is room again. */
@@ -144,14 +156,14 @@ export class LogRoom {
     }
   }
 
-  #setWanted(wantedBytes: number, shortage: DiskError | null): void {
+  #setWanted(wantedBytes: number, shortage: DiskError | string | null): void {
     const wasFull = this.#wantedBytes > 0;
     this.#wantedBytes = wantedBytes;
     if (wasFull === wantedBytes > 0) return;
     if (wasFull) this.#logger.notice("The log accepts new entries again");
     else
       this.#logger.warning(
-        `The log cannot accept new entries until disk space is freed: ${shortage?.message ?? this.#cause}`,
+        `The log cannot accept new entries until disk space is freed: ${shortage instanceof DiskError ? shortage.message : (shortage ?? this.#cause)}`,
       );
   }
 }

@@ -13,7 +13,7 @@ import type { Request } from "../requests/request.ts";
 import type { Fullness } from "./fullness.ts";
 import type { LogTime } from "./log-time.ts";
 import type { Reads } from "./reads.ts";
-import type { ReplicaEvents } from "./replica-options.ts";
+import type { ReplicaEvents, SpaceGate } from "./replica-options.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 export interface ProposerOptions {
@@ -29,6 +29,7 @@ export interface ProposerOptions {
   readonly events: Pick<ReplicaEvents, "changed" | "repliesWritten">;
   /** As in ReplicaOptions. */
   readonly holdsWrites: () => boolean;
+  readonly gate: Pick<SpaceGate, "holds">;
   /** Reserves space in this node's log for a batch; false when there is none. */
   readonly reserve: (bodyBytes: number) => boolean;
   /** Stores and sends what the core has ready. */
@@ -65,10 +66,11 @@ export class Proposer {
 
   /** Proposes the writes gathered so far, unless the group commit holds them back. */
   flush(): void {
-    const { groupCommit, handleReady, holdsWrites, intake, raft, wake } = this.#options;
+    const { gate, groupCommit, handleReady, holdsWrites, intake, raft, wake } = this.#options;
     // Only a full batch is followed by another in the same turn. If the first is handed back, so are all later ones.
     for (let more = true; more && !intake.isBatchEmpty;) {
       if (holdsWrites() || !groupCommit.mayPropose(intake.batchSizeBytes)) return;
+      if (gate.holds(intake.batchSizeBytes)) return;
       if (intake.batchSizeBytes >= largeBatchBytes) {
         raft.beat();
         handleReady();

@@ -24,6 +24,9 @@ export interface ReplicaOptions extends Pick<OpenQueriesOptions, "askFollowers" 
   readonly raft: Raft;
   readonly log: Log;
   readonly room: LogRoom;
+  /** As in snapshots/disk-space.ts. */
+  readonly space: { readonly isTight: boolean; readonly missingBytes: number; update(): void };
+  readonly gate: SpaceGate;
   readonly hardState: HardStateFile;
   readonly stateMachine: StateMachine;
   readonly guard: ApplyGuard;
@@ -37,6 +40,17 @@ export interface ReplicaOptions extends Pick<OpenQueriesOptions, "askFollowers" 
   /** Of when entries are where. */
   readonly trace?: WriteTrace;
   readonly events: ReplicaEvents;
+}
+
+/** Decides which entries the disk has space for; see space/entry-gate.ts. */
+export interface SpaceGate {
+  fits(bytes: number): boolean;
+  holds(bytes: number): boolean;
+  awaitsSpace(): boolean;
+  allowance(firstBytes: number): number | "full";
+  took(bytes: number): void;
+  refuses(bytes: number): boolean;
+  resumeSoon(): void;
 }
 
 /** A leader's snapshot that has arrived, whole and durable. */

@@ -67,6 +67,8 @@ export class Replica {
   readonly #logger: Logger;
   readonly #hardState: HardStateFile;
   readonly #room: LogRoom;
+  readonly #space: ReplicaOptions["space"];
+  readonly #gate: ReplicaOptions["gate"];
   readonly #events: ReplicaEvents;
 
   readonly #intake = new Intake();
@@ -85,6 +87,8 @@ export class Replica {
   #receivedSnapshot: ReceivedSnapshot | null = null;
   /** The latest entries from a new leader, until its term is durable here. */
   #deferred: { readonly message: AppendEntries; readonly records: Uint8Array } | null = null;
+  /** Entries that wait for disk space. The leader would send them again only after a timeout. */
+  #waiting: { readonly message: AppendEntries; readonly records: Uint8Array } | null = null;
   #stopped = false;
 
   constructor(options: ReplicaOptions) {
@@ -98,7 +102,9 @@ export class Replica {
     this.#logger = options.logger;
     this.#hardState = options.hardState;
     this.#room = options.room;
-    this.#fullness = new Fullness(options.raft, options.room, options.logger);
+    this.#space = options.space;
+    this.#gate = options.gate;
+    this.#fullness = new Fullness(options);
     this.#blocked = options.blocked;
     this.#events = options.events;
     this.sync = new LogSync({
@@ -168,6 +174,28 @@ export class Replica {
   /** This node leads, and its log or those of a majority are full. */
   get refusesWrites(): boolean {
     return this.#fullness.refusesWrites;
+  }
+
+  /** Bytes of the entries that are not applied yet. */
+  get unappliedBytes(): number {
+    const { firstIndex, lastIndex } = this.log;
+    return this.log.sizeBytesAfter(
+      Math.max(firstIndex - 1, Math.min(this.stateMachine.appliedIndex, lastIndex)),
+    );
+  }
+
+  /** The same with the writes that are not proposed yet, and how many entries those will be. */
+  get pendingBytes(): number {
+    return this.unappliedBytes + this.#intake.sizeBytes;
+  }
+
+  get pendingBatches(): number {
+    return this.#intake.batchCount;
+  }
+
+  /** A batch of `bytes` takes no more writes. */
+  limitBatches(bytes: number): void {
+    this.#intake.batchBytesLimit = bytes;
   }
 
   /** Takes up work: the only voter of a cluster leads at once, and a founder's first entries are on disk on return. */
@@ -264,12 +292,28 @@ export class Replica {
     const hasEntries = message.kind === "AppendEntries" && records !== null;
     const complete = hasEntries ? this.#receiver.withEntries(message, records) : message;
     if (complete === null) return;
+    if (hasEntries && this.#receiver.isWaiting) this.#keepWaiting(message, records);
     const refusal = this.raft.step(complete, this.#clock.monotonicMs());
     if (refusal !== null)
       this.#logger.verbose(`Ignored ${message.kind} from node ${message.from}: ${refusal}`);
     const isNews = this.raft.hasReady && !(message.kind === "AppendEntries" && this.#isUpToDate);
     this.#handleReady();
     if (isNews || this.#hasWaiting) this.#schedule();
+  }
+
+  #keepWaiting(message: AppendEntries, records: Uint8Array): void {
+    this.#waiting = { message, records: new Uint8Array(records) };
+    this.#gate.resumeSoon();
+  }
+
+  /** Offers the entries again that wait for disk space. */
+  resume(): void {
+    if (this.#hasFailed()) return;
+    this.#schedule();
+    const waiting = this.#waiting;
+    if (waiting === null || this.#gate.awaitsSpace()) return;
+    this.#waiting = null;
+    if (waiting.message.term === this.raft.currentTerm) this.#step(waiting.message, waiting.records);
   }
 
   /** On a follower: all that it has heard of is stored and applied, and a heartbeat is done with its answer. */
@@ -307,7 +351,7 @@ export class Replica {
   tick(): void {
     if (this.#hasFailed()) return;
     this.#ask((room) => {
-      room.retry(this.#ledTerm !== 0);
+      if (!this.#gate.refuses(room.wantedBytes)) room.retry(this.#ledTerm !== 0);
       room.keepReserve(this.raft.membership);
     });
     if (this.#stopped) return;
@@ -356,7 +400,7 @@ export class Replica {
     if (this.reads.isBehind || (hasAnswered && this.#intake.hasReads)) this.#schedule();
     this.#events.repliesWritten();
     this.groupCommit.answered(this.stateMachine.appliedIndex);
-    this.log.prepareAhead();
+    if (!this.#space.isTight) this.log.prepareAhead();
   }
 
   /** Once the earliest deadline has passed, moves the replicated clock, also when nobody writes. True if it shall move. */
@@ -424,11 +468,14 @@ export class Replica {
     assert(received !== null, "a snapshot that the core was told of");
     this.#receivedSnapshot = null;
     this.#events.truncating();
+    // The size of the new log's first segment depends on it.
+    this.#space.update();
     received.install();
     this.stateMachine.restore(received.state);
     answerUnknown({ requests: this.#runner.abandon(), refusal: null });
     this.#proposer.giveUpAll();
     this.#events.restored();
+    if (this.isDiskFull) this.#room.begin(this.raft.membership);
   }
 
   /** Whether this node has stopped, or has to: a sync in the background may have failed that nobody waits for. */

@@ -20,7 +20,7 @@ export interface RaftStart {
 }
 
 /** The core, as it goes on from what is on disk, where `room` is made sure of. */
-export function startRaft(start: RaftStart, room: LogRoom): Raft {
+export function startRaft(start: RaftStart, room: LogRoom, growthBytes: () => number): Raft {
   const { config, clock, random, files } = start;
   const { identity, log, hardState, snapshots } = files;
   const { nodeId } = identity;
@@ -44,6 +44,7 @@ export function startRaft(start: RaftStart, room: LogRoom): Raft {
     appliedIndex: coveredIndex,
     newestSnapshot: () => snapshots.newestPoint,
     room: room.room,
+    growthBytes,
     random,
     nowMs: clock.monotonicMs(),
   });

@@ -31,12 +31,15 @@ const batchCommandsMax = commandsPerEntryMax / 2;
 
 /** The intake of one replica; all operations are O(1) but those that move reads, which are O(reads of the turn). */
 export class Intake {
+  /** Takes the place of `batchBytesMax` if it is less. */
+  batchBytesLimit = Infinity;
   #builder = new BatchBuilder(recordHeaderBytes);
   /** Holds the record of the batch taken last: what comes in while that enters the log must not touch it. */
   #taken = new BatchBuilder(recordHeaderBytes);
   #batch: Request[] = [];
   /** Batches of this turn that are full, oldest first. */
   #full: { readonly builder: BatchBuilder; readonly requests: readonly Request[] }[] = [];
+  #fullBytes = 0;
   #needsClock = false;
   #reads: Request[] = [];
   /** The requesters whose writes under way end with a sequence of returnable ones, and the one whose sequence is the newest of the batch. */
@@ -58,6 +61,15 @@ export class Intake {
     return (this.#full[0]?.builder ?? this.#builder).sizeBytes;
   }
 
+  /** Bytes of all batches. */
+  get sizeBytes(): number {
+    return this.#fullBytes + this.#builder.sizeBytes;
+  }
+
+  get batchCount(): number {
+    return this.#full.length + Number(this.#batch.length > 0);
+  }
+
   /** Does the work for one very large command of the next batch ahead of `takeBatch`; false when none is left. */
   encodeLate(): boolean {
     return (this.#full[0]?.builder ?? this.#builder).encodeLate();
@@ -76,7 +88,8 @@ export class Intake {
     const { requester } = request;
     if (requester.pendingReads > 0 && !this.#moveReads(requester)) return false;
     writeBegan(requester);
-    if (this.#builder.sizeBytes >= batchBytesMax || this.#builder.count >= batchCommandsMax)
+    const bytesMax = Math.min(batchBytesMax, this.batchBytesLimit);
+    if (this.#builder.sizeBytes >= bytesMax || this.#builder.count >= batchCommandsMax)
       this.#beginNextBatch();
     this.#builder.add(request);
     if (request.returnable === "first")
@@ -157,8 +170,10 @@ export class Intake {
    */
   takeBatch(): Batch {
     const full = this.#full.shift();
-    if (full !== undefined)
+    if (full !== undefined) {
+      this.#fullBytes -= full.builder.sizeBytes;
       return { kind: "command", record: full.builder.record(), requests: full.requests };
+    }
     const requests = this.#batch;
     const builder = this.#builder;
     this.#builder = this.#taken;
@@ -175,6 +190,7 @@ export class Intake {
   takeAll(): readonly Request[] {
     const requests = [...this.#full.flatMap((batch) => batch.requests), ...this.#batch];
     this.#full = [];
+    this.#fullBytes = 0;
     this.#batch = [];
     this.#openSequence = null;
     this.#builder.clear();
@@ -188,6 +204,7 @@ export class Intake {
   }
 
   #beginNextBatch(): void {
+    this.#fullBytes += this.#builder.sizeBytes;
     this.#full.push({ builder: this.#builder, requests: this.#batch });
     this.#builder = new BatchBuilder(recordHeaderBytes);
     this.#batch = [];

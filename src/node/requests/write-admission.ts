@@ -7,7 +7,7 @@ import { redis8Level } from "../../base/version.ts";
 import { nobody } from "../../engine/call.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import { type Invocation, refusalOfCalls } from "../../engine/call-refusal.ts";
-import { isBetweenNodes } from "../../engine/command.ts";
+import { type DataCommand, isBetweenNodes } from "../../engine/command.ts";
 import { keysOf } from "../../engine/keys-of.ts";
 import { needsMemory } from "../../engine/limits/memory-guard.ts";
 import type { CommandTable } from "../../engine/table.ts";
@@ -83,6 +83,28 @@ export function refusalWhenFull(
   });
 }
 
+/**
+ * As `refusalWhenFull`, while the disks have no space for more data. As above maxmemory, a script that has deleted something may add data, and so
+ * may a read of a consumer group. `isStrict` refuses those too.
+ */
+export function refusalWithoutDiskSpace(
+  request: Request,
+  commands: CommandTable,
+  level: number,
+  isStrict: boolean,
+): string | null {
+  const refusal = refusalOfCalls(request, commands, errors.diskNearlyFull, (call) => {
+    const { command } = call;
+    if (needsMemory(call) || command.storesData?.(call.args) === true) return true;
+    return (
+      isStrict && (isGroupRead(command) || (command.runsOthers === true && command.group === "scripting"))
+    );
+  });
+  if (refusal === null && request.command.runsOthers === true)
+    request.caller = { ...request.caller, noMemory: true, noDiskSpace: rulesAt(level).logsDiskShortage };
+  return refusal;
+}
+
 /** The error reply to the write `command` while the cluster runs at a level that does not have it; null when it does. */
 function levelRefusal(request: Request, clusterLevel: number): string | null {
   const { name, level = 1 } = request.command;
@@ -110,11 +132,14 @@ function addsPendingEntries(
   dbIndex: number,
   { args, command }: Invocation,
 ): boolean {
-  if (command.group !== "stream" || !command.flags.includes("blocking") || !command.flags.includes("write"))
-    return false;
+  if (!isGroupRead(command)) return false;
   return keysOf(command, args).some((at) => {
     const entry = keyspace.databases[dbIndex]?.peek(args[at]!, true);
     const value = entry === undefined || entry.isCold ? null : entry.value;
     return value instanceof StreamValue && value.groups.bytes > coldBytesMax;
   });
+}
+
+function isGroupRead({ flags, group }: DataCommand): boolean {
+  return group === "stream" && flags.includes("blocking") && flags.includes("write");
 }

@@ -13,6 +13,7 @@ import type { Indexes } from "../../search/indexes.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError } from "../../storage/disk/disk.ts";
+import type { DiskSpace } from "../snapshots/disk-space.ts";
 import type { Replica } from "../replica/replica.ts";
 import { fileNameOf, IndexStore } from "./index-store.ts";
 import { escapedBytes } from "../../base/byte-strings.ts";
@@ -26,6 +27,7 @@ export interface IndexFilesOptions {
   readonly member: {
     readonly isLoading: boolean;
     readonly replica: Pick<Replica, "isDiskFull" | "stateMachine">;
+    readonly space: Pick<DiskSpace, "marginBytes" | "slackBytes">;
   };
   /** For simulations. */
   readonly indexFilePace?: IndexFilePace | undefined;
@@ -103,7 +105,7 @@ export class IndexFiles {
     if (indexes.all !== this.#known || (!isLoading && this.#unclaimed.size > 0))
       this.#follow(indexes.all, isLoading);
     for (const [name, loaded] of this.#claimed) this.#offer(name, loaded);
-    if (replica.isDiskFull && this.#claimed.size === 0) this.#makeSpace();
+    if ((replica.isDiskFull || this.#spareBytes < 0) && this.#claimed.size === 0) this.#makeSpace();
   }
 
   /** To be called when an index has done work. */
@@ -217,7 +219,7 @@ export class IndexFiles {
       const { name, definition } = index;
       const { appliedIndex, appliedTerm, isWithinEntry } = member.replica.stateMachine;
       if (this.#indexes!.named(name) !== index || index.suspension !== null) continue;
-      if (index.unfinishedKey !== null) continue;
+      if (index.unfinishedKey !== null || index.contents.bytes > this.#spareBytes) continue;
       const head = {
         owner: this.#owner,
         name,
@@ -241,6 +243,12 @@ export class IndexFiles {
         this.#options.wake();
       }
     }
+  }
+
+  /** The disk space that the files may take before the data would need it. */
+  get #spareBytes(): number {
+    const { marginBytes, slackBytes } = this.#options.member.space;
+    return slackBytes - marginBytes;
   }
 
   /** The log needs the space more. */

@@ -7,7 +7,8 @@
 //
 // Some of the log that it covers is kept: a quarter of that size, so that a follower which is a little behind still finds its
 // entries; and what a follower needs that is getting a snapshot now, or it would never catch up, up to twice that size.
-// What the archive lacks is kept too, up to `archive-backlog-size` on top of the limits below, unless the disk is filling up.
+// What the archive lacks is kept too, up to `archive-backlog-size` on top of the limits below. All of that is kept only as far as
+// the disk has space for it (disk-space.ts).
 //
 // Should more be written than the snapshots can keep up with, writes wait once the log is four times that size. So log
 // and snapshots never take more of the disk than six times `log-max-file-size` (or the snapshot's size) and the snapshot
@@ -16,6 +17,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
+import { humanBytes } from "../../base/numbers/human-bytes.ts";
 import { callback, type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { Config } from "../../config/config.ts";
 import { checkpointChunks } from "../../keyspace/snapshots/checkpoint.ts";
@@ -23,12 +25,13 @@ import { keyspaceChunks } from "../../keyspace/snapshots/snapshot.ts";
 import type { LogIndex, Term } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
-import { type Disk, DiskError } from "../../storage/disk/disk.ts";
+import { type Disk, DiskError, failureOf } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import type { SnapshotHead, SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
 import type { Replica } from "../replica/replica.ts";
 import { isBeforeSkip } from "../replica/skipped-commands.ts";
 import type { Done } from "../requests/request.ts";
+import type { DiskSpace } from "./disk-space.ts";
 import type { Tiering } from "../tier/tiering.ts";
 import { headOfState } from "./snapshot-head.ts";
 import { SnapshotTriggers } from "./snapshot-triggers.ts";
@@ -41,11 +44,14 @@ export interface CompactorOptions {
   readonly disk: Disk;
   readonly files: NodeFiles;
   readonly replica: Replica;
+  readonly space: DiskSpace;
   readonly tiering: Pick<Tiering, "scrub" | "snapshotReplaced">;
   /** The first entry that a follower still needs which is getting a snapshot; Infinity when there is none. */
   readonly neededIndex: () => LogIndex;
   /** The first entry that may not be in the archive; Infinity without an archive. */
   readonly unarchivedIndex: () => LogIndex;
+  /** A snapshot of another node is arriving or being loaded. */
+  readonly isReceiving: () => boolean;
   /** The disk failed in a way that no node may survive. */
   readonly failed: (error: Error) => void;
 }
@@ -60,6 +66,8 @@ interface Making {
   readonly revision: number;
   /** On the monotonic clock. */
   readonly sinceMs: number;
+  /** `DiskSpace.fit` when it was begun. */
+  readonly fit: number;
 }
 
 const keptBehindFraction = 4;
@@ -68,6 +76,9 @@ const heldFactor = 4;
 /** The delay before a retry, which doubles with each failure. */
 const firstRetryMs = 1000;
 const retryMsMax = 60_000;
+/** Writes that lack disk space wait for so many retries of a snapshot that nearly fits, because they would take its space. */
+const awaitedRetriesMax = 2;
+const awaitedFitMin = 0.9;
 /** While more of the log is on its way to the disk, no snapshot is begun. */
 const unsyncedBytesMax = 16 * 1024 * 1024;
 /** An entry so long that it is applied in slices ends soon. */
@@ -75,6 +86,8 @@ const withinEntryPauseMs = 2;
 /** Between two steps, of half a megabyte each: 100 MB/s. */
 const freeingPauseMs = 5;
 const syncPauseMs = 2;
+/** Writes that lack disk space wait so long for a follower that needs the covered log, or as long as two snapshots take. */
+const followerWaitMsMin = 2000;
 
 export class Compactor {
   readonly triggers: SnapshotTriggers;
@@ -87,6 +100,10 @@ export class Compactor {
   #last: { readonly tookSeconds: number; readonly atSeconds: number } | null = null;
   #failures = 0;
   #retryAtMs = 0;
+  /** The `DiskSpace.fit` from which a snapshot that has lacked space is tried again at once. */
+  #retryFit = Infinity;
+  /** Files up to this entry have been deleted from outside, or with 0 only the snapshot; null when none has. */
+  #deletedIndex: LogIndex | null = null;
   /** The current snapshot may be corrupt; and the path of the last snapshot for which that was reported. */
   #isInDoubt = false;
   #doubted = "";
@@ -95,6 +112,8 @@ export class Compactor {
   /** The log may have entries that are kept only for the archive; and some of them are being removed. */
   #hasBacklog: boolean;
   #isDroppingBacklog = false;
+  /** From then on, what followers need is dropped too; Infinity while the log does not lack space. */
+  #followersDueMs = Infinity;
   #stopped = false;
 
   constructor(options: CompactorOptions) {
@@ -118,9 +137,36 @@ export class Compactor {
     return this.#last;
   }
 
-  /** So much has been logged since the last snapshot that writes wait for the one being written. */
+  /** Writes wait for a snapshot: so much has been logged since the last one, or a restart would fail without it. */
   get holdsWrites(): boolean {
-    return this.#holdsWrites;
+    return this.#holdsWrites || this.isReplacingFiles;
+  }
+
+  get isReplacingFiles(): boolean {
+    return this.#deletedIndex !== null;
+  }
+
+  /** Disk space is about to be freed. */
+  get isBusy(): boolean {
+    const { clock, space } = this.#options;
+    const isRetried =
+      this.#failures <= awaitedRetriesMax &&
+      clock.monotonicMs() < this.#retryAtMs &&
+      space.fit >= awaitedFitMin;
+    return (
+      this.#making !== null ||
+      this.#isFreeing ||
+      this.#isDroppingBacklog ||
+      isRetried ||
+      this.#waitsForFollowers
+    );
+  }
+
+  /** A follower that writes its own snapshot falls behind for a while, and may not have the space for the leader's. */
+  get #waitsForFollowers(): boolean {
+    const { clock, files, neededIndex } = this.#options;
+    if (this.#followersDueMs === Infinity || clock.monotonicMs() >= this.#followersDueMs) return false;
+    return files.log.row.fileBytesUpTo(this.#coveredIndex) > files.log.row.fileBytesUpTo(neededIndex() - 1);
   }
 
   /** Whether the last attempt succeeded; true before the first. */
@@ -153,12 +199,33 @@ export class Compactor {
     this.tick();
   }
 
-  /** Time has passed, or the log has grown. */
+  /** Segments up to the entry at `index` have been deleted from outside, or the snapshot has: writes one that needs none of them. */
+  replaceFiles(index: LogIndex): void {
+    this.#deletedIndex = index;
+    this.#retryAtMs = 0;
+    this.poll();
+  }
+
+  /** Time has passed. */
   tick(): void {
-    if (!this.#isFreeing) this.#free();
     this.#options.files.log.releaseMemory();
+    this.poll();
+  }
+
+  /** The log has grown, or needs disk space. */
+  poll(): void {
+    const { clock, space } = this.#options;
+    if (this.#stopped) return;
+    const waitMs = Math.max(followerWaitMsMin, 2000 * (this.#last?.tookSeconds ?? 0));
+    const lacksSpace = space.isStarved && this.#making === null;
+    this.#followersDueMs = lacksSpace
+      ? Math.min(this.#followersDueMs, clock.monotonicMs() + waitMs)
+      : Infinity;
+    if (!this.#isFreeing) this.#free();
+    if (space.isTight) this.#shrinkLog();
+    if (space.isStarved) this.#dropBacklog();
     this.#beginWhenDue();
-    if (this.#hasBacklog) this.#dropBacklog();
+    if (this.#hasBacklog || space.isTight) this.#dropBacklog();
     this.#holdsWrites = this.#making !== null && this.triggers.logSizes >= heldFactor;
   }
 
@@ -170,14 +237,27 @@ export class Compactor {
     if (this.#isFreeing) clock.after(freeingPauseMs, () => this.#free());
   }
 
+  #shrinkLog(): void {
+    const { failed, files } = this.#options;
+    const error = failureOf(() => files.log.shrink());
+    if (error !== null && files.log.failure !== null) failed(error);
+  }
+
   #beginWhenDue(): void {
-    const { clock, replica } = this.#options;
-    if (this.#stopped || this.#making !== null || clock.monotonicMs() < this.#retryAtMs) return;
+    const { clock, replica, space } = this.#options;
+    if (this.#stopped || this.#making !== null || (space.isFreeing && space.fit < 2)) return;
+    if (clock.monotonicMs() < this.#retryAtMs && space.fit <= this.#retryFit) return;
     if (!replica.stateMachine.isLoaded || this.#isDroppingBacklog) return;
+    if ((space.fit < 2 && this.#options.isReceiving()) || this.#waitsForFollowers) return;
     const { triggers } = this;
-    const wantedIndex = Math.max(this.#waiting.at(-1)?.index ?? 0, triggers.slowIndex);
-    const isRenewal = this.#isInDoubt || triggers.isOutdated;
-    if (wantedIndex === 0 && !isRenewal && !triggers.isLogLong) return;
+    const wantedIndex = Math.max(
+      this.#waiting.at(-1)?.index ?? 0,
+      triggers.slowIndex,
+      this.#deletedIndex ?? 0,
+    );
+    const isRenewal = this.#isInDoubt || this.isReplacingFiles || triggers.isOutdated || space.isTierDue;
+    const isDue = triggers.isLogLong || space.isSnapshotDue || triggers.isWantedByFollower;
+    if (wantedIndex === 0 && !isRenewal && !isDue) return;
     const toIndex = Math.min(replica.stateMachine.appliedIndex, this.#storedIndex);
     // Syncing a directory waits for all pending writes of the file system, which stalls a node for a second with 500 MB.
     if (replica.log.sizeBytesAfter(replica.log.durableIndex) > unsyncedBytesMax) return replica.syncSoon();
@@ -189,15 +269,24 @@ export class Compactor {
     else this.#begin();
   }
 
+  /** The applied state has been loaded from the snapshot in force. */
+  loaded(): void {
+    const { space } = this.#options;
+    this.triggers.covered();
+    space.snapshotBegun();
+    space.snapshotEnded(true);
+  }
+
   /** A snapshot from the leader has been installed. It covers the entries for which a snapshot was requested here. */
   abandon(): void {
     this.#job?.cancel();
     this.#job = null;
-    this.triggers.covered();
+    this.loaded();
+    this.#deletedIndex = null;
     const making = this.#making;
     this.#making = null;
     this.#holdsWrites = false;
-    if (making !== null) this.#useDisk(() => this.#options.disk.remove(making.path));
+    if (making !== null) this.#useDisk(() => this.#options.files.snapshots.discard(making.path));
     this.#answer(this.#coveredIndex, null);
   }
 
@@ -217,7 +306,7 @@ export class Compactor {
   }
 
   #begin(): void {
-    const { clock, files, logger, replica } = this.#options;
+    const { clock, files, logger, replica, space } = this.#options;
     const { appliedIndex: index, keyspace } = replica.stateMachine;
     const head = headOfState(replica, files);
     if (head === null) return this.#fail(`the log is corrupt at index ${index}`);
@@ -230,10 +319,12 @@ export class Compactor {
         toTerm: head.point.term,
         revision,
         sinceMs: clock.monotonicMs(),
+        fit: space.fit,
       };
       const isCheckpoint = needsCheckpoint(keyspace);
       this.#making = making;
       this.triggers.covered();
+      space.snapshotBegun();
       logger.notice(
         `Compacting the log: creating a ${isCheckpoint ? "checkpoint" : "snapshot"} up to index ${index}`,
       );
@@ -275,9 +366,14 @@ export class Compactor {
   #shortenLog(making: Making, size: SnapshotSize): void {
     this.#isInDoubt = false;
     this.#options.tiering.snapshotReplaced();
-    this.#options.replica.log.dropBefore(this.#firstKept(this.#coveredIndex), (error, freedBytes) => {
-      if (this.#goesOn(making, error)) this.#succeed(making, size, freedBytes);
-    });
+    this.#options.space.snapshotEnded(true);
+    const { keptBytesMax } = this.#options.space;
+    this.#options.replica.log.dropBefore(
+      this.#firstKept(this.#coveredIndex, keptBytesMax),
+      (error, freedBytes) => {
+        if (this.#goesOn(making, error)) this.#succeed(making, size, freedBytes);
+      },
+    );
   }
 
   /** After a step in the background, which has ended with `error`. */
@@ -294,7 +390,10 @@ export class Compactor {
     replica.stateMachine.savedRevision = making.revision;
     this.#created++;
     this.#failures = 0;
+    this.#retryAtMs = 0;
     const index = this.#coveredIndex;
+    if (index >= (this.#deletedIndex ?? 0)) this.#deletedIndex = null;
+    if (!this.#isFreeing) this.#free();
     const tookSeconds = (clock.monotonicMs() - making.sinceMs) / 1000;
     this.#last = { tookSeconds, atSeconds: Math.floor(clock.wallMs() / 1000) };
     logger.notice(
@@ -305,10 +404,21 @@ export class Compactor {
   }
 
   /** The first entry that the log keeps; see the file's header. */
-  #firstKept(coveredIndex: LogIndex): LogIndex {
+  #firstKept(coveredIndex: LogIndex, bytesMax: number): LogIndex {
+    const { clock, neededIndex, replica, space } = this.#options;
+    const forFollowers = clock.monotonicMs() < this.#followersDueMs ? neededIndex() : Infinity;
+    const usualBytes = space.isTight ? 0 : Math.min(this.triggers.enoughBytes, bytesMax) / keptBehindFraction;
+    return Math.max(
+      this.#firstWanted(coveredIndex, usualBytes),
+      Math.min(forFollowers, replica.log.firstIndexWithin(coveredIndex, bytesMax)),
+      Math.min(coveredIndex, this.#deletedIndex ?? 0) + 1,
+    );
+  }
+
+  #firstWanted(coveredIndex: LogIndex, usualBytes: number): LogIndex {
     const { config, replica, unarchivedIndex } = this.#options;
     const { log, isDiskFull } = replica;
-    const usual = log.firstIndexWithin(coveredIndex, this.triggers.enoughBytes / keptBehindFraction);
+    const usual = log.firstIndexWithin(coveredIndex, usualBytes);
     const forFollowers = this.#firstKeptForFollowers(coveredIndex, usual);
     // Whatever followers need: a new leader assumes that they lack everything.
     this.#hasBacklog = unarchivedIndex() < usual && !isDiskFull && log.prepareError === null;
@@ -317,17 +427,22 @@ export class Compactor {
     return Math.min(forFollowers, Math.max(unarchivedIndex(), limit));
   }
 
-  /** Removes what was kept for the archive and is no longer needed, without waiting for the next snapshot. */
+  /** Removes what was kept for the archive and is no longer needed, or what the disk has no space for, without waiting for the next snapshot. */
   #dropBacklog(): void {
-    const { log, stateMachine } = this.#options.replica;
+    const { replica, space } = this.#options;
+    const { log, stateMachine } = replica;
     if (this.#stopped || this.#making !== null || this.#isDroppingBacklog || !stateMachine.isLoaded) return;
     if (this.#coveredIndex < log.firstIndex || this.#coveredIndex > log.durableIndex) return;
     this.#isDroppingBacklog = true;
     this.#useDisk(() =>
-      log.dropBefore(this.#firstKept(this.#coveredIndex), (error) => {
-        this.#isDroppingBacklog = false;
-        if (error !== null && !this.#stopped) this.#options.failed(error);
-      }),
+      log.dropBefore(
+        this.#firstKept(this.#coveredIndex, space.isStarved ? 0 : space.keptBytesMax),
+        (error) => {
+          this.#isDroppingBacklog = false;
+          if (!this.#isFreeing) this.#free();
+          if (error !== null && !this.#stopped) this.#options.failed(error);
+        },
+      ),
     );
   }
 
@@ -343,18 +458,25 @@ export class Compactor {
     return Math.max(neededIndex(), replica.log.firstIndexWithin(coveredIndex, keptBytes));
   }
 
-  #fail(reason: string): void {
-    const { clock, disk, logger } = this.#options;
+  #fail(reason: string, lacksSpace = false): void {
+    const { clock, files, logger, space } = this.#options;
     const making = this.#making;
     this.#making = null;
     this.#holdsWrites = false;
     const pauseMs = Math.min(firstRetryMs * 2 ** this.#failures, retryMsMax);
     this.#failures++;
     this.#retryAtMs = clock.monotonicMs() + pauseMs;
+    const fit = making?.fit ?? space.fit;
+    this.#retryFit = lacksSpace ? Math.min(2 * fit, fit < 1 ? 1 : Infinity) : Infinity;
+    const advice =
+      lacksSpace && space.missingBytes > 0
+        ? `. Delete keys, or free ${humanBytes(space.missingBytes)} on that volume`
+        : "";
     logger.warning(
-      `Could not create a snapshot, so the log is not compacted; retrying in ${pauseMs / 1000} s: ${reason}`,
+      `Could not create a snapshot, so the log is not compacted; retrying in ${pauseMs / 1000} s: ${reason}${advice}`,
     );
-    if (making !== null) this.#useDisk(() => disk.remove(making.path));
+    if (making !== null) this.#useDisk(() => files.snapshots.discard(making.path));
+    space.snapshotEnded(false);
     this.#answer(Infinity, errors.snapshotFailed);
   }
 
@@ -374,7 +496,7 @@ export class Compactor {
   }
 
   #refused(error: DiskError | StorageError): void {
-    if (error instanceof DiskError && error.isShortage) this.#fail(error.message);
+    if (error instanceof DiskError && error.isShortage) this.#fail(error.message, error.lacksSpace);
     else this.#options.failed(error);
   }
 }

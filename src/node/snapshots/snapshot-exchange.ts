@@ -21,6 +21,7 @@ import { snapshotDamaged, SnapshotReader, type SnapshotSize } from "../../storag
 import { clusterProblem, snapshotPointOf } from "../../storage/snapshots/snapshot-store.ts";
 import type { Replica } from "../replica/replica.ts";
 import { type LoadedState, type Loading, loadState, type PrepareTier } from "../replica/state-loader.ts";
+import type { DiskSpace } from "./disk-space.ts";
 import type { Tiering } from "../tier/tiering.ts";
 import type { Compactor } from "./compactor.ts";
 import { SnapshotSources, type SnapshotSourcesOptions } from "./snapshot-sources.ts";
@@ -34,6 +35,7 @@ export interface ExchangingMember {
   readonly transport: Transport;
   readonly compactor: Compactor;
   readonly tiering: Tiering;
+  readonly space: Pick<DiskSpace, "fit" | "require">;
 }
 
 export interface SnapshotExchangeOptions extends Omit<SnapshotSourcesOptions, "prepared"> {
@@ -49,6 +51,8 @@ interface Incoming {
   /** Set if it was merged here. */
   readonly merged?: StateFile;
 }
+
+const compactionPauseMs = 10;
 
 /** The exchange of one member; see the file's header. */
 export class SnapshotExchange implements SnapshotHost {
@@ -117,10 +121,11 @@ export class SnapshotExchange implements SnapshotHost {
     );
   }
 
-  create(): SnapshotSink {
-    const { disk, files } = this.#options;
-    const path = files.snapshots.newPath("received");
-    const file = disk.create(path, 0);
+  create({ sizeBytes }: SnapshotId): SnapshotSink {
+    const { reserve, snapshots } = this.#options.files;
+    const path = snapshots.newPath("received");
+    this.#options.member.space.require(path, sizeBytes);
+    const file = reserve.snapshotDisk.create(path, 0);
     const incoming = { path, file };
     this.#incoming = incoming;
     return { write: (bytes, offset) => file.write(bytes, offset), discard: () => this.#discard(incoming) };
@@ -161,12 +166,16 @@ export class SnapshotExchange implements SnapshotHost {
 
   /** Null unless the file is a difference. That is discarded once it has been merged. */
   *#merged(received: Incoming): Task<Incoming | null> {
-    const { clock, disk, files, member } = this.#options;
+    const { clock, files, member } = this.#options;
+    const { disk } = files.reserve;
     const reader = new SnapshotReader(disk, received.path, true);
     let path = "";
     try {
       const { kind, membership, owner, point } = reader.head;
       if (kind === undefined) return null;
+      // The disk may not have the space for two new snapshots.
+      while (member.compactor.making !== null && member.space.fit < 2)
+        yield* callback<void>((done) => clock.after(compactionPauseMs, done));
       const { isLoaded, keyspace } = member.replica.stateMachine;
       if (kind !== "difference" || !isLoaded)
         throw snapshotDamaged(received.path, 0, `this node cannot use a ${kind} now`);

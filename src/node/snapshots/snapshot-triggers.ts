@@ -7,6 +7,9 @@
 //   the data have shrunk  to half, or the segments that only the checkpoint needs take a quarter as much as the live ones
 //   the tier was changed  a node with a tier has a snapshot, or one without has a checkpoint
 //   a file was deleted    that the checkpoint needs, once compaction has moved its pages
+//   a follower is full    and a snapshot may fit where its entries do not: the data have shrunk, or those entries are large
+//
+// When disk space is short, disk-space.ts asks for further ones.
 
 import type { Config } from "../../config/config.ts";
 import type { LogIndex } from "../../raft/types.ts";
@@ -18,7 +21,7 @@ import { needsCheckpoint } from "./state-file.ts";
 export interface SnapshotTriggersOptions {
   readonly config: Config;
   readonly files: Pick<NodeFiles, "identity" | "snapshots">;
-  readonly replica: Pick<Replica, "log" | "stateMachine">;
+  readonly replica: Pick<Replica, "log" | "raft" | "stateMachine">;
 }
 
 const checkpointFactor = 3;
@@ -31,6 +34,9 @@ const usualTurnShare = 1 / 3;
 const replayMsMin = 1000;
 const snapshotBytesPerMs = 50_000;
 const retainedShareMax = 0.25;
+/** For a full follower: the share by which the data have shrunk from their peak, and their share that its missing entries take. */
+const shrunkShareMin = 1 / 8;
+const missingShareMin = 1 / 4;
 
 /** One for each compactor. Nothing is due while `log-max-file-size` is 0. */
 export class SnapshotTriggers {
@@ -40,6 +46,8 @@ export class SnapshotTriggers {
   #slowIndex: LogIndex = 0;
   /** The size of the data in the snapshot in force, or more. */
   #dataBytes = 0;
+  /** The most since then. */
+  #peakBytes = 0;
 
   constructor(options: SnapshotTriggersOptions) {
     this.#options = options;
@@ -88,8 +96,20 @@ export class SnapshotTriggers {
     return directory.retainedBytes > Math.max(bytesMin, segments.liveBytes * retainedShareMax);
   }
 
+  /** This node leads, and a new snapshot may let a full follower continue. */
+  get isWantedByFollower(): boolean {
+    const { log, raft, stateMachine } = this.#options.replica;
+    const { dataBytes } = stateMachine.keyspace;
+    return raft.peers().some(({ full, matchIndex }) => {
+      if (!full || !this.#isOn || matchIndex >= stateMachine.appliedIndex) return false;
+      if (dataBytes < this.#peakBytes * (1 - shrunkShareMin)) return true;
+      return matchIndex >= this.#coveredIndex && log.sizeBytesAfter(matchIndex) > dataBytes * missingShareMin;
+    });
+  }
+
   /** A turn of applying the log has taken `tookMs`. */
   applied(tookMs: number): void {
+    this.#peakBytes = Math.max(this.#peakBytes, this.#options.replica.stateMachine.keyspace.dataBytes);
     this.#replayMs += tookMs * (tookMs < slowTurnMs ? usualTurnShare : 1);
     if (this.#replayMs < replayMsMin || this.#slowIndex > this.#coveredIndex) return;
     const { appliedIndex, isWithinEntry, keyspace } = this.#options.replica.stateMachine;
@@ -102,6 +122,7 @@ export class SnapshotTriggers {
   covered(): void {
     this.#replayMs = 0;
     this.#dataBytes = this.#options.replica.stateMachine.keyspace.dataBytes;
+    this.#peakBytes = this.#dataBytes;
   }
 
   get #isOn(): boolean {

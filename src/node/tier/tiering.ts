@@ -7,7 +7,7 @@ import { Tier } from "../../keyspace/tier/tier.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 import type { SnapshotHead } from "../../storage/snapshots/snapshot-file.ts";
-import { TierCounters, TierDirectory } from "../../storage/tier/tier-directory.ts";
+import { TierCounters, TierDirectory, type TierDirectoryOptions } from "../../storage/tier/tier-directory.ts";
 import { TierFiles } from "../../storage/tier/tier-files.ts";
 import type { TierStatus } from "../status.ts";
 import { checkSegmentFiles, readManifest } from "./checkpoint-files.ts";
@@ -15,7 +15,8 @@ import { Corruption, type CorruptionOptions } from "./corruption.ts";
 import { checkResidentLimit, residentLimitOf, type ResidentLimitOptions } from "./resident-limit.ts";
 import { Scrub } from "./scrub.ts";
 
-export interface TieringOptions extends ResidentLimitOptions, CorruptionOptions {
+export interface TieringOptions
+  extends ResidentLimitOptions, CorruptionOptions, Pick<TierDirectoryOptions, "deadBytesMax" | "reserve"> {
   readonly clock: Clock;
   readonly disk: Disk;
   readonly files: Pick<NodeFiles, "snapshots" | "tierPath">;

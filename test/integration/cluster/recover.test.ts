@@ -37,11 +37,17 @@ scenario("what one node has goes on as a new cluster, after a yes", 60, async (p
   expect([asked.status, asked.errors]).toEqual([1, expect.stringContaining("--yes")]);
   for (const word of [`Node ${id}`, leader.address, lost.address, "is lost", "two clusters"])
     expect(asked.output).toContain(word);
-  expect(readdirSync(survivor.directory).sort()).toEqual(["LOCK", "apply-marker", "node"]);
+  expect(readdirSync(survivor.directory).sort()).toEqual(["LOCK", "apply-marker", "node", "reserve"]);
 
   const done = await runVlot(place, [...line, "--yes"]);
   expect([done.status, done.errors]).toEqual([0, ""]);
-  expect(readdirSync(survivor.directory).sort()).toEqual(["LOCK", "apply-marker", "node", `recovered-${id}`]);
+  expect(readdirSync(survivor.directory).sort()).toEqual([
+    "LOCK",
+    "apply-marker",
+    "node",
+    `recovered-${id}`,
+    "reserve",
+  ]);
   expect((await runVlot(place, ["check", join(survivor.directory, `recovered-${id}`)])).status).toBe(0);
   await survivor.start();
   expect(await contentsOf(survivor.port)).toEqual(contents);

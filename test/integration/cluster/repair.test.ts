@@ -70,6 +70,7 @@ scenario(
       "apply-marker",
       `damaged-${oldId}`,
       "node",
+      "reserve",
     ]);
     expect(await leader.field("num_voting_nodes")).toBe("3");
 
@@ -108,6 +109,7 @@ long(scenario)(
       "apply-marker",
       `damaged-${oldId}`,
       "node",
+      "reserve",
     ]);
 
     await other.kill();

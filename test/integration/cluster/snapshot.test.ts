@@ -66,10 +66,12 @@ class Overwriting {
 }
 
 /** Bytes of all files of the node, except those that go away while this looks. */
+/** Without the reserve, which lies beside `node`. */
 function diskBytes(node: VlotProcess): number {
+  const directory = join(node.directory, "node");
   let bytes = 0;
-  for (const name of readdirSync(node.directory, { recursive: true, encoding: "utf8" }))
-    bytes += statSync(join(node.directory, name), { throwIfNoEntry: false })?.size ?? 0;
+  for (const name of readdirSync(directory, { recursive: true, encoding: "utf8" }))
+    bytes += statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0;
   return bytes;
 }
 

@@ -1,11 +1,16 @@
 // Full disks under the built executable: what clients see, who leads, and how everything goes on by itself.
 
 import { expect } from "bun:test";
+import { rmSync } from "node:fs";
+import { errors } from "../../../src/resp/errors.ts";
 import { Cluster } from "../../support/cluster.ts";
+import { long } from "../../support/long-tests.ts";
+import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { SmallDisk } from "../../support/small-disk.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { expectTimeBelow } from "../../support/time-limits.ts";
 import { expectTimeBelow } from "../../support/time-limits.ts";
 
 const value = "x".repeat(200_000);
@@ -31,10 +36,45 @@ function timesIn(node: VlotProcess, text: string): number {
 }
 
 scenario(
-  "full disks: another leads, reads go on with all of them full, and it ends by itself",
+  "a disk that is full of the node's own data can be emptied; a deleted directory stops the node",
   60,
   async (place) => {
-    const disks = new Map(["n1", "n2", "n3"].map((name) => [name, new SmallDisk(place, name)]));
+    const disk = new SmallDisk(place, "n1");
+    const node = await (await Cluster.form(place, 1, { flags: disk.flags })).leader();
+    // A limit on the size of files leaves the free space as it is.
+    if (disk.code === "ENOSPC") {
+      const taken: string[] = [];
+      expect(await fillLog(node, taken)).toBe(`-${errors.diskNearlyFull}`);
+      expect(taken.length).toBeGreaterThan(15);
+      await until(
+        "the snapshots have ended",
+        async () => (await node.field("snapshot_in_progress")) === "no",
+      );
+      expect((await runVlot(place, ["doctor", node.address])).output).toMatch(
+        /Delete keys, or free at least [\d.]+ [KM]B/,
+      );
+      await node.stop();
+      disk.fill(node);
+      await node.start();
+      // More than the disk holds.
+      for (let write = 0; write < 70; write++) expect(await node.ask("DEL", value)).toBe(0);
+      expect(await node.ask("DEL", ...taken.splice(5))).toBeGreaterThan(10);
+      await until("writes resume", async () => (await node.ask("SET", "again", value)) === "OK");
+      await expectAll(node, taken);
+    }
+    const client = await node.connect();
+    rmSync(`${node.directory}/node`, { recursive: true });
+    expect(await client.ask("SET", "lost", "1").catch(() => "closed")).toBe("closed");
+    expect(await node.exited).toBe(6);
+    expect(node.log).toContain("has been deleted, moved or replaced while this node was running");
+  },
+);
+
+long(scenario)(
+  "logs that cannot grow: another leads, reads go on with all of them full, and it ends by itself",
+  60,
+  async (place) => {
+    const disks = new Map(["n1", "n2", "n3"].map((name) => [name, new SmallDisk(place, name, "EFBIG")]));
     const diskOf = (node: VlotProcess): SmallDisk => disks.get(node.name) as SmallDisk;
     const flags = ["--election-timeout", "500", ...(disks.get("n1")?.flags ?? [])];
     const cluster = await Cluster.form(place, 3, { flags });

@@ -42,7 +42,7 @@ long(scenario)(
   90,
   async (place) => {
     const names = ["n1", "n2", "n3"];
-    const disks = new Map(names.map((name) => [name, new SmallDisk(place, name)]));
+    const disks = new Map(names.map((name) => [name, new SmallDisk(place, name, "EFBIG")]));
     const clocks = canSetWallClocks ? new WallClocks(place) : null;
     const ports = freePorts(names.length);
     const cluster = await Cluster.form(place, names.length, {

@@ -1,4 +1,5 @@
-// Full disks: writes are refused with a clear error, leadership goes to a node with room, reads go on, and everything is
+// Disks on which another process takes every byte that is freed, so that even deletions have no space in the end (nearly-full-disk.test.ts
+// has the usual case). Writes are refused with a clear error, leadership goes to a node with room, reads go on, and everything is
 // as before within about a second of there being space again; whoever is full, and whatever is restarted meanwhile.
 
 import { expect, test } from "bun:test";
@@ -11,8 +12,10 @@ import { CheckedLoad } from "../workload/checked-load.ts";
 import { sized } from "../../support/long-tests.ts";
 
 const plentyBytes = 1e9;
-const ownDiskFull = "-MISCONF Errors writing to the Raft log: ENOSPC";
-const majorityFull = "-MISCONF Errors writing to the Raft log: ENOSPC on a majority of the nodes";
+const ownDiskFull =
+  /^-MISCONF Errors writing to the Raft log: ENOSPC\. Free [\d.]+[KM] on the leader's disk$/;
+const majorityFull =
+  "-MISCONF Errors writing to the Raft log: ENOSPC on a majority of the nodes. vlot doctor says how much space to free";
 /** A tenth of a segment. */
 const fillerBytes = 100_000;
 const filler = "x".repeat(fillerBytes);
@@ -31,11 +34,11 @@ function ask(world: VirtualWorld, target: string, ...args: string[]): string {
   return textOf(world.call(target, args));
 }
 
-/** Writes through `target` until an answer is not OK, and returns that. */
-function fill(world: VirtualWorld, target: string, value = filler, writes = writesMax): string {
+/** Deletes a missing key through `target` until that is refused, and returns the refusal; "OK" if there is none. */
+function fill(world: VirtualWorld, target: string, key = filler, writes = writesMax): string {
   for (let write = 0; write < writes; write++) {
-    const answer = ask(world, target, "SET", "filler", value);
-    if (answer !== "OK") return answer;
+    const answer = ask(world, target, "DEL", key);
+    if (answer !== "0") return answer;
   }
   return "OK";
 }
@@ -65,25 +68,25 @@ test("a single node refuses writes, serves reads, also after restarts, and goes 
   machine.disk.freeBytes = 0;
   // To the last byte: after a restart it takes again what is small enough.
   for (let sizeBytes = fillerBytes; sizeBytes >= 1; sizeBytes = Math.floor(sizeBytes / 10)) {
-    expect(fill(world, "n1", "x".repeat(sizeBytes))).toBe(ownDiskFull);
+    expect(fill(world, "n1", "x".repeat(sizeBytes))).toMatch(ownDiskFull);
     machine.kill();
     machine.start();
     world.runUntil("it leads", () => world.leader === machine, 1000);
   }
   for (let restart = 0; restart < 30; restart++) {
     expect(ask(world, "n1", "GET", "k")).toBe("v");
-    expect(ask(world, "n1", "SET", "k", "w")).toBe(ownDiskFull);
+    expect(ask(world, "n1", "DEL", "k")).toMatch(ownDiskFull);
     if (restart % 2 === 0) machine.kill();
     else machine.cutPower();
     machine.start();
     world.runUntil("it leads", () => world.leader === machine, 1000);
   }
-  expect(ask(world, "n1", "SET", "filler", filler)).toBe(ownDiskFull);
+  expect(ask(world, "n1", "DEL", filler)).toMatch(ownDiskFull);
   expect(ask(world, "n1", "INFO", "persistence")).toContain("aof_last_write_status:err");
   expect(ask(world, "n1", "RAFT.INFO")).toContain("disk_full:yes");
   // No entry can say that the key is gone, so nobody says that it is there.
   world.run(2000);
-  expect(ask(world, "n1", "GET", "due")).toBe(ownDiskFull);
+  expect(ask(world, "n1", "GET", "due")).toMatch(ownDiskFull);
   expect(ask(world, "n1", "GET", "k")).toBe("v");
   machine.disk.freeBytes = plentyBytes;
   expect(recoveryMs(world, () => "n1")).toBeLessThan(1000);
@@ -93,24 +96,25 @@ test("a single node refuses writes, serves reads, also after restarts, and goes 
 
 test("replies keep their order when the disk becomes full in the middle of a pipeline", () => {
   const world = worldOf(1);
-  world.machine("n1").disk.freeBytes = 0;
   const client = world.connect("n1");
   const answers: string[] = [];
   const count = 40;
+  for (let write = 0; write < count; write++) ask(world, "n1", "SET", `k${write}`, "v");
+  world.machine("n1").disk.freeBytes = 0;
   for (let write = 0; write < count; write++) {
-    client.send(["SET", `k${write}`, filler], (reply) => answers.push(`SET ${reply && textOf(reply)}`));
+    client.send(["DEL", `k${write}`, filler], (reply) => answers.push(`DEL ${reply && textOf(reply)}`));
     client.send(["EXISTS", `k${write}`], (reply) => answers.push(`EXISTS ${reply && textOf(reply)}`));
   }
   world.runUntil("all is answered", () => answers.length === 2 * count);
-  const taken = answers.filter((answer) => answer === "SET OK").length;
+  const taken = answers.filter((answer) => answer === "DEL 1").length;
   expect(taken).toBeGreaterThan(5);
   expect(taken).toBeLessThan(20);
   for (let write = 0; write < count; write++) {
     const [written, existing] = [answers[2 * write], answers[2 * write + 1]];
-    if (write < taken) expect([written, existing]).toEqual(["SET OK", "EXISTS 1"]);
-    else expect(written).toBe(`SET ${ownDiskFull}`);
-    // The read behind the write that found the disk full shares its batch.
-    if (write > taken + 1) expect(existing).toBe("EXISTS 0");
+    if (write < taken) expect([written, existing]).toEqual(["DEL 1", "EXISTS 0"]);
+    else expect(written?.slice("DEL ".length)).toMatch(ownDiskFull);
+    // The reads that arrived while the last entries were applied share their batches with the writes that found the disk full.
+    if (write > taken + 5) expect(existing).toBe("EXISTS 1");
   }
 });
 
@@ -119,7 +123,7 @@ test("a leader that is full lets another lead, follows it, and catches up when i
   const full = world.leader as VirtualMachine;
   full.disk.freeBytes = 0;
   const refusal = fill(world, full.name);
-  expect(refusal === ownDiskFull || refusal.startsWith("-MOVED")).toBe(true);
+  expect(ownDiskFull.test(refusal) || refusal.startsWith("-MOVED")).toBe(true);
   world.runUntil("another leads", () => world.leader !== undefined && world.leader !== full, 1000);
   const successor = leaderName(world);
   expect(fill(world, successor, filler, overflowWrites)).toBe("OK");
@@ -163,19 +167,19 @@ test("a follower that is full hears its leader, is not flooded, and makes a majo
   // With the other one lost nothing can be stored by a majority: what is under way remains so, what comes is refused.
   const client = world.connect(leader.name);
   const open: string[] = [];
-  client.send(["SET", "k", "pending"], (reply) => open.push(reply === null ? "lost" : textOf(reply)));
+  client.send(["RENAME", "k", "pending"], (reply) => open.push(reply === null ? "lost" : textOf(reply)));
   world.run(500);
   // What the same client sends after it waits for its turn, and nobody else waits for that.
   for (const args of [
     ["GET", "k"],
-    ["SET", "k", "later"],
+    ["DEL", "k"],
     ["GET", "k"],
   ])
     client.send(args, (reply) => open.push(reply === null ? "lost" : textOf(reply)));
   world.run(500);
   expect(open).toEqual([]);
   const startMs = world.time.nowMs;
-  expect(ask(world, leader.name, "SET", "k", "refused")).toBe(majorityFull);
+  expect(ask(world, leader.name, "DEL", "k")).toBe(majorityFull);
   expect(ask(world, leader.name, "GET", "k")).toBe("v4");
   expect(world.time.nowMs - startMs).toBeLessThan(50);
   world.runUntil("the write is given up", () => open.length === 4, 3000);
@@ -186,7 +190,7 @@ test("a follower that is full hears its leader, is not flooded, and makes a majo
   // It commits after all, before anything new.
   full.disk.freeBytes = plentyBytes;
   expect(recoveryMs(world, () => leaderName(world))).toBeLessThan(1000);
-  expect(ask(world, leaderName(world), "GET", "k")).toBe("pending");
+  expect(ask(world, leaderName(world), "GET", "pending")).toBe("v4");
   world.settle();
 });
 
@@ -194,13 +198,16 @@ test("with all disks full reads go on, through a leader's death and a power cut 
   const world = worldOf(3);
   for (const { disk } of world.machines) disk.freeBytes = 0;
   // One after the other finds out and hands over, until those who have are a majority: the last one stays.
-  world.runUntil("a majority is full", () => fill(world, leaderName(world)) === majorityFull);
+  world.runUntil("a majority is full", () => {
+    fill(world, leaderName(world));
+    world.run(500);
+    return world.machines.filter(isFull).length >= 2 && world.leader !== undefined;
+  });
   const last = world.leader as VirtualMachine;
-  for (const machine of world.machines) expect(isFull(machine)).toBe(machine !== last);
+  for (const machine of world.machines) if (machine !== last) expect(isFull(machine)).toBe(true);
   world.run(3000);
   expect(world.leader).toBe(last);
-  const refused = (): void =>
-    expect(ask(world, leaderName(world), "SET", "filler", filler)).toStartWith("-MISCONF ");
+  const refused = (): void => expect(ask(world, leaderName(world), "DEL", filler)).toStartWith("-MISCONF ");
   const served = (): void => expect(ask(world, leaderName(world), "GET", "k")).toBe("v");
   refused();
   served();
@@ -224,7 +231,7 @@ test("with all disks full reads go on, through a leader's death and a power cut 
 
 for (const size of [3, 5])
   test(`a leader of ${size} that comes back with more than full nodes could store does not keep the rest from serving`, () => {
-    const world = worldOf(size);
+    const world = worldOf(size, { "log-segment-size": "256kb" });
     const leader = world.leader as VirtualMachine;
     const others = world.machines.filter((machine) => machine !== leader);
     for (const { disk } of others.slice(0, (size + 1) / 2)) disk.freeBytes = 0;
@@ -232,10 +239,10 @@ for (const size of [3, 5])
     let refused = false;
     while (!refused) {
       for (const client of clients)
-        client.send(["SET", "filler", filler], (reply) => {
+        client.send(["DEL", filler], (reply) => {
           if (reply !== null && textOf(reply) === majorityFull) refused = true;
         });
-      world.run(20);
+      world.run(200);
     }
     expect(ask(world, leader.name, "GET", "k")).toBe("v");
     leader.kill();
@@ -258,9 +265,9 @@ test("a change of the membership that full nodes cannot come to is answered in t
   const others = world.machines.filter((machine) => machine !== leader);
   for (const { disk } of others) disk.freeBytes = 0;
   const clients = [1, 2, 3, 4].map(() => world.connect(leader.name));
-  while (ask(world, leader.name, "SET", "k", "v") === "OK") {
-    for (const client of clients) client.send(["SET", "filler", filler], () => undefined);
-    world.run(20);
+  while (ask(world, leader.name, "DEL", "missing") === "0") {
+    for (const client of clients) client.send(["DEL", filler], () => undefined);
+    world.run(200);
   }
   const id = String(others[0]?.process?.node.raftStatus().nodeId);
   let answer = "none";
@@ -280,12 +287,13 @@ test("a write that is refused is told why, also when the reason goes away at tha
   const clients = [1, 2, 3, 4, 5, 6].map(() => world.connect(leader.name));
   const answers = new Set<string>();
   const write = (client: VirtualClient, value: string): void =>
-    client.send(["SET", "k", value], (reply) => answers.add(reply === null ? "" : textOf(reply)));
+    client.send(["DEL", value], (reply) => answers.add(reply === null ? "" : textOf(reply)));
   for (let stepMs = 0.12; stepMs < 0.145; stepMs += 0.01) {
     for (const { disk } of others) disk.freeBytes = 0;
     // Written by others, who then wait behind what no majority can store.
     world.runUntil("writes are refused", () => {
       write(world.connect(leader.name), filler);
+      world.run(100);
       return answers.has(majorityFull);
     });
     for (const { disk } of others) disk.freeBytes = plentyBytes;
@@ -312,13 +320,17 @@ function underFullDisks(seed: number, proxy: boolean): Counts {
   for (let round = 0; round < rounds; round++) {
     for (const { disk } of world.machines) disk.freeBytes = world.random.below(3) > 0 ? 0 : plentyBytes;
     faults.run(round % 3 === 0 ? 400 : 0, 200);
-    world.run(400);
+    // Growth is refused long before a log is full.
+    for (let write = 0; write < 16; write++, world.run(100))
+      if (world.leader !== undefined)
+        world.connect(world.leader.name).send(["DEL", filler.slice(0, 8000)], () => undefined);
     const full = world.machines.filter((machine) => isFull(machine) === true).length;
     if (full > 0) counts["full"]!++;
     if (full > 1) counts["majorityFull"]!++;
   }
   faults.end();
   for (const { disk } of world.machines) disk.freeBytes = plentyBytes;
+  world.run(600);
   world.settle();
   load.finish();
   counts["refused"] = load.errors.get("-MISCONF") ?? 0;

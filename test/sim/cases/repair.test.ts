@@ -242,7 +242,7 @@ test("with a full disk, wherever it runs out: the next start with space goes on,
     endings.add(
       victim.disk
         .list(dataPath)
-        .filter((name) => name !== "LOCK")
+        .filter((name) => name !== "LOCK" && name !== "reserve")
         .join(" "),
     );
     victim.disk.freeBytes = Number.MAX_SAFE_INTEGER;
@@ -352,7 +352,7 @@ describe("a damaged node", () => {
     damageLog(victim, new SeededRandom(1));
     expect(victim.start()).toBe(false);
     expect(failures).toEqual(["LOG_DAMAGED"]);
-    expect(victim.disk.list(dataPath)).toEqual(["LOCK", "node"]);
+    expect(victim.disk.list(dataPath)).toEqual(["LOCK", "node", "reserve"]);
   });
 
   test("of two nodes stops, as the other cannot replace it", () => {
@@ -455,7 +455,7 @@ describe("a damaged node", () => {
       expect(errors.map(({ message }) => message)).toEqual([
         expect.stringMatching(/^the log is corrupt: entry \d+ /),
       ]);
-      expect(leader.disk.list(dataPath)).toEqual(["LOCK", "node", "replacement"]);
+      expect(leader.disk.list(dataPath)).toEqual(["LOCK", "node", "replacement", "reserve"]);
       leader.start();
       untilWhole(world);
       expectReplaced(world, leader, oldId);

@@ -28,8 +28,8 @@ export const archive = [
     summary: "compaction removes entries that the archive lacks",
     edits: [
       {
-        file: "node/cluster-member.ts",
-        find: "this.archiver?.unarchivedIndex ?? Infinity",
+        file: "node/member-parts.ts",
+        find: "member.archiver?.unarchivedIndex ?? Infinity",
         replace: "Infinity",
       },
     ],

@@ -99,6 +99,21 @@ groups:
           summary: "The disk of {{ $labels.instance }} is full: the node cannot append to its log."
           description: Free disk space; the node resumes automatically.
 
+      - alert: VlotGrowthRefused
+        expr: vlot_raft_disk_refuses_growth == 1
+        labels: { severity: page }
+        annotations:
+          summary: "The shard that {{ $labels.instance }} leads refuses commands that add data, because disks are nearly full."
+          description: Delete keys or free disk space; writes resume automatically. vlot doctor names the nodes and the amounts.
+
+      - alert: VlotDiskNearlyFull
+        expr: vlot_raft_disk_nearly_full == 1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has no space for more data."
+          description: Delete keys, or free at least vlot_raft_disk_missing_bytes on that node.
+
       - alert: VlotSlowDisk
         expr: histogram_quantile(0.9, sum by (job, instance, le) (rate(vlot_raft_sync_seconds_bucket[5m]))) > 0.05
         for: 10m

@@ -34,8 +34,7 @@ export function nodeRules(nodes: readonly NodeView[], answers: readonly NodeAnsw
 }
 
 const rules: readonly NodeRule[] = [
-  diskFull,
-  diskNearlyFull,
+  (subject) => diskFull(subject) ?? growthRefused(subject) ?? diskNearlyFull(subject),
   slowSyncs,
   memoryNearlyFull,
   ({ node }) => tierFinding(node),
@@ -67,27 +66,56 @@ function plainClientsRedirected({ node, number }: Subject): Finding | null {
   };
 }
 
-function diskFull({ node }: Subject): Finding | null {
+function diskFull(subject: Subject): Finding | null {
+  const { node } = subject;
   if (!node.isDiskFull) return null;
   const leads = node.role === "leader";
   return {
     severity: leads ? "down" : "risk",
     text: `The disk of ${node.address} is full, so the node cannot append to its log. ${leads ? "It is the leader, so writes fail." : "Writes continue while a majority has free space."}`,
-    advice: "Free disk space on that node; it resumes automatically.",
+    advice: `Free ${spaceToFree(subject)} on that node${leads ? "" : ", or delete keys"}; it resumes automatically.`,
     command: "df -h",
   };
+}
+
+function growthRefused(subject: Subject): Finding | null {
+  const { node, text } = subject;
+  const refuses = text("raft_disk_refuses_growth") === "yes";
+  const consequence = refuses
+    ? "Commands that add data are refused; reads and deletions work."
+    : "Commands that add data are refused once that is so on a majority of the nodes.";
+  if (text("raft_disk_nearly_full") === "yes")
+    return {
+      severity: refuses ? "down" : "risk",
+      text: `The disk of ${node.address} is nearly full: the rest is needed for its log and its next snapshot. ${consequence}`,
+      advice: `Delete keys, or free ${spaceToFree(subject)} on that node; writes resume automatically. A disk needs a little more than twice the size of a snapshot.`,
+      command: `redis-cli ${cliAddress(node)} --bigkeys`,
+    };
+  if (!refuses) return null;
+  return {
+    severity: "down",
+    text: `The leader ${node.address} has no majority of reachable nodes with disk space for more data. ${consequence}`,
+    advice:
+      "Delete keys, or free space on the nodes whose disks are nearly full; writes resume automatically.",
+    command: `redis-cli ${cliAddress(node)} --bigkeys`,
+  };
+}
+
+function spaceToFree({ number }: Subject): string {
+  const bytes = number("raft_disk_missing_bytes") ?? 0;
+  return bytes === 0 ? "disk space" : `at least ${bytesText(bytes)}`;
 }
 
 /** Below this share of it the disk is nearly full. */
 const freeShareMin = 0.1;
 
 function diskNearlyFull({ node }: Subject): Finding | null {
-  const { diskFreeBytes, diskTotalBytes, isDiskFull, address } = node;
-  if (diskFreeBytes === null || diskTotalBytes === null || isDiskFull) return null;
+  const { diskFreeBytes, diskTotalBytes, address } = node;
+  if (diskFreeBytes === null || diskTotalBytes === null) return null;
   if (diskFreeBytes >= freeShareMin * diskTotalBytes) return null;
   return {
     severity: "risk",
-    text: `The disk of ${address} has ${bytesText(diskFreeBytes)} left of ${bytesText(diskTotalBytes)}. When it is full, the node cannot append to its log.`,
+    text: `The disk of ${address} has ${bytesText(diskFreeBytes)} left of ${bytesText(diskTotalBytes)}. When that is used up, the node takes no more data.`,
     advice: "Free space, or move the data to a larger disk.",
     command: "df -h",
   };

@@ -27,6 +27,7 @@ type ShownMember = Pick<
   | "id"
   | "holdsLevel"
   | "level"
+  | "limits"
   | "loadingStatus"
   | "members"
   | "proxyOrigin"
@@ -35,6 +36,7 @@ type ShownMember = Pick<
   | "reports"
   | "sharding"
   | "snapshots"
+  | "space"
   | "tlsPortOf"
   | "trace"
   | "transport"
@@ -50,8 +52,6 @@ export function raftStatusOf(
   const replica = member?.replica;
   const members = member?.members ?? [];
   const own = members.find(({ id }) => id === member?.id);
-  // To the leader, and to other shards.
-  const passedOn = member === null ? [] : [member.proxyOrigin, member.sharding.proxy.counts];
   return {
     agreement,
     clusterId,
@@ -93,16 +93,11 @@ export function raftStatusOf(
       slowSyncs: slowSyncsOf(member, nowMs),
       longWait: longWaitOf(member, nowMs),
     },
+    disk: diskOf(member),
     snapshot: snapshotOf(member, nowMs),
     crossShard: member?.sharding.crossShardStatus ?? null,
     archive: member?.archiver?.status ?? null,
-    proxy: {
-      requests: passedOn.reduce((sum, { requests }) => sum + requests, 0),
-      answeredReads: member?.followerReads.answered ?? 0,
-      failedRequests: passedOn.reduce((sum, { failedRequests }) => sum + failedRequests, 0),
-      failedResponses: passedOn.reduce((sum, { failedResponses }) => sum + failedResponses, 0),
-      outstanding: passedOn.reduce((sum, { outstandingCount }) => sum + outstandingCount, 0),
-    },
+    proxy: proxyOf(member),
     counts: {
       appendEntriesReceived: replica?.appendEntriesReceived ?? 0,
       appendEntriesWithEntriesReceived: replica?.appendEntriesWithEntriesReceived ?? 0,
@@ -196,6 +191,27 @@ function mismatchOf({ reports, transport }: ShownMember, id: NodeId): Mismatch |
   return transport.hasOtherName(id)
     ? "other-name"
     : (mismatches.get(transport.statistics(id)?.failure) ?? null);
+}
+
+function proxyOf(member: ShownMember | null): RaftStatus["proxy"] {
+  // To the leader, and to other shards.
+  const passedOn = member === null ? [] : [member.proxyOrigin, member.sharding.proxy.counts];
+  return {
+    requests: passedOn.reduce((sum, { requests }) => sum + requests, 0),
+    answeredReads: member?.followerReads.answered ?? 0,
+    failedRequests: passedOn.reduce((sum, { failedRequests }) => sum + failedRequests, 0),
+    failedResponses: passedOn.reduce((sum, { failedResponses }) => sum + failedResponses, 0),
+    outstanding: passedOn.reduce((sum, { outstandingCount }) => sum + outstandingCount, 0),
+  };
+}
+
+function diskOf(member: ShownMember | null): RaftStatus["disk"] {
+  return {
+    isNearlyFull: member?.space.isNearlyFull ?? false,
+    refusesGrowth: member?.limits.growth.isReached ?? false,
+    missingBytes: member?.space.missingBytes ?? 0,
+    reserveBytes: member?.space.reserveBytes ?? 0,
+  };
 }
 
 /** The databases of a keyspace that hold keys. */

@@ -69,8 +69,18 @@ export interface PeerStatus {
   readonly mismatch: Mismatch | null;
 }
 
+/** As in snapshots/disk-space.ts. */
+interface DiskStatus {
+  readonly isNearlyFull: boolean;
+  /** This node leads, and refuses commands that add data because of its own disk or those of a majority. */
+  readonly refusesGrowth: boolean;
+  readonly missingBytes: number;
+  readonly reserveBytes: number;
+}
+
 export interface RaftStatus {
   readonly agreement: AgreementStatus;
+  readonly disk: DiskStatus;
   /** 32 characters, or "" before INIT and JOIN. */
   readonly clusterId: string;
   /** 0 before INIT and JOIN. */

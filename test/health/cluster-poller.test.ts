@@ -66,6 +66,20 @@ test("a full disk stops writes on the leader, and threatens them elsewhere", asy
   );
 });
 
+test("a nearly full disk is a risk, and refused growth is a failure", async () => {
+  const nearlyFull = { info: { raft_disk_nearly_full: "yes" } };
+  const refusing = { info: { raft_disk_refuses_growth: "yes" } };
+  expect(await findings(well, nearlyFull, well)).toEqual([
+    expect.stringMatching(/^risk: The disk of 10.0.0.1:2 is nearly full: .* once that is so on a majority/),
+  ]);
+  expect(await findings({ info: { ...nearlyFull.info, ...refusing.info } }, well, well)).toEqual([
+    expect.stringMatching(/^down: The disk of 10.0.0.1:1 is nearly full: .* reads and deletions work/),
+  ]);
+  expect((await findings(refusing, nearlyFull, nearlyFull))[0]).toStartWith(
+    "down: The leader 10.0.0.1:1 has no majority of reachable nodes with disk space for more data.",
+  );
+});
+
 test("a clock that is an hour off is that of the odd node, also when it is the first", async () => {
   const ahead = { info: { server_time_usec: (nowMs + 3_600_000) * 1000 } };
   expect((await findings(well, ahead, well))[0]).toStartWith(

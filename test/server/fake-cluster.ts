@@ -383,6 +383,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
       syncAverageMicros: 100.6,
       syncTotalMicros: 503,
     },
+    disk: { isNearlyFull: false, refusesGrowth: false, missingBytes: 0, reserveBytes: 0 },
     snapshot: {
       fileName: "",
       lastIndex: 0,

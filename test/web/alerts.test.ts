@@ -26,6 +26,8 @@ function metricsOf(instance) {
     'vlot_raft_peer_connected{address="y"}': 1,
     ...(leads && { 'vlot_raft_peer_lag_entries{address="x"}': 50 }),
     vlot_raft_disk_full: 0,
+    vlot_raft_disk_nearly_full: 0,
+    vlot_raft_disk_refuses_growth: 0,
     vlot_raft_leader_changes_total: 2,
     'vlot_raft_sync_seconds_bucket{le="0.01"}': "0+100x35",
     'vlot_raft_sync_seconds_bucket{le="1"}': "0+100x35",
@@ -90,6 +92,16 @@ const cases = [
     [["VlotWrongClock", { instance: "a2", problem: "wrong-clock" }]],
   ],
   ["a key is corrupt", { a2: { vlot_tier_corrupt_keys: 1 } }, [["VlotCorruptValues", { instance: "a2" }]]],
+  [
+    "a disk is nearly full",
+    { a2: { vlot_raft_disk_nearly_full: 1 } },
+    [["VlotDiskNearlyFull", { instance: "a2" }]],
+  ],
+  [
+    "a leader refuses growth",
+    { a1: { vlot_raft_disk_refuses_growth: 1 } },
+    [["VlotGrowthRefused", { instance: "a1" }]],
+  ],
   ["a disk is full", { a2: { vlot_raft_disk_full: 1 } }, [["VlotDiskFull", { instance: "a2" }]]],
   [
     "a disk is slow",

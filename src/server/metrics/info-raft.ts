@@ -132,7 +132,7 @@ function leaders({ leaders: { changes } }: RaftStatus): readonly Field[] {
     ]);
 }
 
-function log({ log: status }: RaftStatus): readonly Field[] {
+function log({ disk, log: status }: RaftStatus): readonly Field[] {
   const { slowSyncs } = status;
   return [
     ["raft_log_entries", status.entryCount],
@@ -141,6 +141,10 @@ function log({ log: status }: RaftStatus): readonly Field[] {
     ["raft_last_applied_index", status.lastAppliedIndex],
     ["raft_file_size", status.fileBytes],
     ["raft_disk_full", yesNo(status.isFull)],
+    ["raft_disk_nearly_full", yesNo(disk.isNearlyFull)],
+    ["raft_disk_refuses_growth", yesNo(disk.refusesGrowth)],
+    ["raft_disk_missing_bytes", disk.missingBytes],
+    ["raft_disk_reserve_bytes", disk.reserveBytes],
     ["raft_cache_memory_size", status.cacheBytes],
     ["raft_cache_entries", status.cacheEntries],
     ["raft_client_attached_entries", status.clientAttachedEntries],

@@ -30,6 +30,21 @@ const rows: readonly Row[] = [
     ({ log }) => flag(log.isFull),
   ],
   [
+    "disk_nearly_full",
+    "1 while the node's disk has no space for more data.",
+    ({ disk }) => flag(disk.isNearlyFull),
+  ],
+  [
+    "disk_refuses_growth",
+    "1 while this leader refuses commands that add data, because its disk or those of a majority are nearly full.",
+    ({ disk }) => flag(disk.refusesGrowth),
+  ],
+  [
+    "disk_missing_bytes",
+    "Space to free so that the node can compact its log and take more data.",
+    ({ disk }) => disk.missingBytes,
+  ],
+  [
     "pending_proposals",
     "Writes from this node's clients that are waiting to be committed.",
     ({ log }) => log.clientAttachedEntries,

@@ -13,6 +13,7 @@ import { FaultBudget } from "./faults/fault-budget.ts";
 import { FaultContext } from "./faults/fault-context.ts";
 import { FaultInjector } from "./faults/fault-injector.ts";
 import type { FaultKind } from "./faults/fault-kinds.ts";
+import { SmallDisks } from "./faults/small-disks.ts";
 import type { SnapshotCounts } from "./invariants/world-invariants.ts";
 import { Liveness, type Recovery } from "./liveness.ts";
 import { Operator } from "./operator.ts";
@@ -81,6 +82,7 @@ class History {
   readonly #streamReaders: StreamReaders | null;
   readonly #tiers: TierTrial | null;
   readonly #pages: PageTrial | null;
+  readonly #smallDisks: SmallDisks | null;
   #feed: FeedTrial | null = null;
   #workloadCounts: () => WorkloadCounts = () => ({ sent: 0, acknowledged: 0, unknown: 0, undecided: 0 });
   #recovery: Recovery | null = null;
@@ -91,11 +93,13 @@ class History {
     const swarm = drawSwarm(seed, options.kinds);
     this.#swarm = swarm;
     this.#tiers = TierTrial.of(seed);
+    this.#smallDisks = SmallDisks.of(seed);
     const world = this.#makeWorld();
     this.#world = world;
     this.#archive = ArchiveTrial.of(seed, world);
     this.#streamReaders = StreamReaders.of(seed, world);
-    this.#pages = this.#tiers === null ? null : new PageTrial(seed, world);
+    // Its values alone would fill a small disk.
+    this.#pages = this.#tiers === null || this.#smallDisks !== null ? null : new PageTrial(seed, world);
     this.#random = new SeededRandom(world.random.uint32());
     const operator = new Operator(world);
     const budget = new FaultBudget(world, operator);
@@ -146,6 +150,7 @@ class History {
     this.#feed?.stop();
     this.#streamReaders?.stop();
     this.#pages?.stop();
+    this.#smallDisks?.check(this.#context, () => workload.stop());
     const parts = { world, swarm, supervisor: this.#supervisor, operator: this.#operator, workload };
     this.#recovery = new Liveness(parts).run();
     if (swarm.triesSlowDisks) {
@@ -172,7 +177,7 @@ class History {
     workload.check();
     this.#pages?.check();
     this.#feed?.check();
-    this.#archive?.check(null, Object.fromEntries(this.#injector.counts));
+    this.#archive?.check(null, { ...Object.fromEntries(this.#injector.counts), ...this.#smallDisks?.counts });
   }
 
   #letFaultsStrike(): void {
@@ -183,6 +188,7 @@ class History {
       this.#supervisor.look();
       this.#archive?.strike();
       this.#tiers?.strike(this.#context);
+      this.#smallDisks?.strike(this.#context);
       if (world.time.nowMs >= nextMs) {
         this.#injector.strike();
         nextMs = world.time.nowMs + 1 + this.#random.below(this.#swarm.faultPauseMsMax);
@@ -226,6 +232,7 @@ class History {
         ...this.#feed?.counts,
         ...this.#tiers?.counts,
         ...this.#pages?.counts,
+        ...this.#smallDisks?.counts,
         ...this.#streamReaders?.counts,
         duplicate: world.network.duplicates,
         ...crossings(world.invariants.committedStates.values(), boundaryOf(this.#seed)),

@@ -19,9 +19,12 @@ export interface OpenStep {
   unknown(): void;
 }
 
-/** Errors of commands that were not executed: for the state of the cluster, or for want of something that comes with time. */
+/**
+ * Errors of commands that were not executed: for the state of the cluster, or for want of something that comes with time. Below feature level 17
+ * and across shards, a script gets the error of maxmemory for a nearly full disk.
+ */
 const refusals =
-  /^(MOVED|TRYAGAIN|CLUSTERDOWN|NOCLUSTER|LOADING|THROTTLED|MISCONF|EXECABORT|NOSCRIPT|NOGROUP) |^ERR '\S+' needs feature level/;
+  /^(MOVED|TRYAGAIN|CLUSTERDOWN|NOCLUSTER|LOADING|THROTTLED|MISCONF|EXECABORT|NOSCRIPT|NOGROUP) |^ERR '\S+' needs feature level|^OOM command not allowed when used memory/;
 
 export type Verdict = "answered" | "refused" | "unknown";
 

@@ -107,7 +107,8 @@ export class ArchiveTrial {
     const hasReason =
       this.#store.settings["archive-backlog-size"] !== "1gb" ||
       this.#world.invariants.snapshots.installed > 0 ||
-      faults["disk-full"] > 0;
+      faults["disk-full"] > 0 ||
+      faults["small-disk"] > 0;
     if (gaps.length > 0 && !hasReason)
       throw new Error(`archive: entries ${gaps[0].first} to ${gaps[0].last} are lost without a reason`);
   }

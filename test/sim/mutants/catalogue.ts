@@ -10,6 +10,7 @@ import { leases } from "./lease-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { moves } from "./moves.ts";
 import { slowDisks } from "./slow-disks.ts";
+import { smallDisks } from "./small-disks.ts";
 import { pinsAndSearch } from "./pins-and-search.ts";
 import { shardedClusters } from "./sharded-clusters.ts";
 import { takeovers } from "./takeovers.ts";
@@ -567,6 +568,7 @@ export const mutants: readonly Mutant[] = [
   ...durability,
   ...consensus,
   ...slowDisks,
+  ...smallDisks,
   ...answers,
   ...leases,
   ...followerReads,

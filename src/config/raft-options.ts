@@ -153,7 +153,7 @@ export const raftOptions = [
       ...ranges.size,
       default: "128000000",
       aliases: ["raft-log-max-file-size"],
-      help: "Log growth that triggers a snapshot and log compaction; the size of the last snapshot is used if that is larger. 0 disables compaction. A lower value gives faster restarts and more frequent compaction. A follower that falls behind the start of the log needs a full snapshot.",
+      help: "Log growth that triggers a snapshot and log compaction; the size of the last snapshot is used if that is larger. 0 disables compaction, except when the disk runs out of space. A lower value gives faster restarts and more frequent compaction. A follower that falls behind the start of the log needs a full snapshot.",
     },
     {
       name: "log-fsync",

@@ -27,6 +27,7 @@ export function appendEntriesFault(state: RaftState, request: AppendEntries): Me
   }
   // And a leader never changes what it once said in its term.
   const settledIndex = isFollowing(state, request) ? state.matchedIndex : state.commitIndex;
+  if ((request.forkIndex ?? Infinity) <= settledIndex) return "two-leaders";
   const lastKnown = Math.min(settledIndex, request.lastEntryIndex);
   // Of what is compacted away the last term is still known.
   const firstKnown = Math.max(request.prevLogIndex + 1, state.log.firstIndex - 1);
@@ -88,6 +89,7 @@ export function handleAppendEntries(state: RaftState, request: AppendEntries): v
     reject(state, request, Math.max(hintIndex, state.commitIndex));
     return;
   }
+  if (request.forkIndex === request.prevLogIndex) return reject(state, request, state.commitIndex);
   appendMissing(state, request);
   if (request.lastEntryIndex > state.matchedIndex) state.matchedIndex = request.lastEntryIndex;
 
@@ -118,7 +120,8 @@ function givePromise(state: RaftState, { term, promiseMs = 0, leaseEndMs = 0 }: 
 function appendMissing(state: RaftState, request: AppendEntries): void {
   const { log } = state;
   let index = Math.max(request.prevLogIndex, state.commitIndex) + 1;
-  while (index <= request.lastEntryIndex && log.matches(index, entryAt(request, index).term)) index++;
+  const lastKept = Math.min(request.lastEntryIndex, (request.forkIndex ?? Infinity) - 1);
+  while (index <= lastKept && log.matches(index, entryAt(request, index).term)) index++;
   // An old message may end before this node's log does: entries behind it are no conflict and stay.
   if (index > request.lastEntryIndex) return;
   if (index <= log.lastIndex) {

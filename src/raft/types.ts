@@ -197,6 +197,11 @@ interface MessageBase {
 }
 
 export interface AppendEntries extends MessageBase {
+  /**
+   * Set by the receiver, and never sent: from this index on, or from before it if it is `prevLogIndex`, its log has other entries with the
+   * same terms. A term can have two leaders if a restored disk has forgotten a vote.
+   */
+  readonly forkIndex?: LogIndex;
   readonly kind: "AppendEntries";
   readonly prevLogIndex: LogIndex;
   readonly prevLogTerm: Term;

@@ -1,14 +1,14 @@
 // Decodes and checks the entries of an AppendEntries message before the Raft core sees them, and keeps those that the log has space for.
 
-import type { AppendEntries, Entry } from "../../raft/types.ts";
+import type { AppendEntries, Entry, LogIndex } from "../../raft/types.ts";
 import { paddedBytes } from "../../storage/log/record-writer.ts";
 import type { LogRoom } from "./log-room.ts";
-import { holds, readEntries } from "./received-entries.ts";
+import { forkIndexOf, holds, readEntries } from "./received-entries.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
 
 export interface EntryReceiverOptions extends Pick<
   ReplicaOptions,
-  "gate" | "holdsWrites" | "log" | "logger" | "stateMachine"
+  "gate" | "holdsWrites" | "log" | "logger" | "raft" | "stateMachine"
 > {
   /** Asks about free space; null if the disk has failed. */
   readonly askRoom: (question: (room: LogRoom) => number) => number | null;
@@ -31,6 +31,7 @@ export class EntryReceiver {
     this.isWaiting = false;
     const entries = this.#read(message, records);
     if (entries === null) return null;
+    if (typeof entries === "number") return this.#forked({ ...message, forkIndex: entries }, records);
     // The core rejects them, so they say nothing about the space for the next entry.
     if (message.prevLogIndex > this.#options.log.lastIndex) return { ...message, entries };
     // Entries that do not fit count as not sent: the rest of the message is handled, and the leader is told.
@@ -40,15 +41,27 @@ export class EntryReceiver {
     return { ...message, entries: entries.slice(0, count), lastEntryIndex: message.prevLogIndex + count };
   }
 
-  #read(message: AppendEntries, records: Uint8Array): readonly Entry[] | null {
-    const { failed, log, logger } = this.#options;
+  #forked(message: AppendEntries, records: Uint8Array): AppendEntries | null {
+    const { forkIndex = 0, from, prevLogIndex } = message;
+    if (forkIndex === prevLogIndex) return { ...message, entries: [], lastEntryIndex: prevLogIndex };
+    this.#options.logger.warning(
+      `Replacing the uncommitted entries from ${forkIndex} on by those of node ${from}: their term has had two leaders, because a disk has been restored or cloned`,
+    );
+    return this.withEntries(message, records);
+  }
+
+  /** The entries, or the `forkIndex` of the message; null if it is to be dropped. */
+  #read(message: AppendEntries, records: Uint8Array): readonly Entry[] | LogIndex | null {
+    const { failed, log, logger, raft } = this.#options;
     try {
       const entries = readEntries(message, records, log, this.#bodyProblem);
       if (typeof entries !== "string") return entries;
-      logger.warning(`Dropped entries from node ${message.from}: ${entries}`);
       // The fault may be in this node's own record before them. Reading it throws if so.
       const { prevLogIndex, prevLogTerm } = message;
       if (prevLogIndex >= log.firstIndex && holds(log, prevLogIndex, prevLogTerm)) log.entry(prevLogIndex);
+      const forkIndex = message.forkIndex === undefined ? forkIndexOf(message, records, log) : null;
+      if (forkIndex !== null && forkIndex > raft.commitIndex) return forkIndex;
+      logger.warning(`Dropped entries from node ${message.from}: ${entries}`);
     } catch (error) {
       failed(error);
     }

@@ -30,7 +30,7 @@ export function readEntries(
   log: StoredLog,
   bodyProblem: (body: Uint8Array) => string | null,
 ): readonly Entry[] | string {
-  const { prevLogIndex, prevLogTerm } = request;
+  const { prevLogIndex, prevLogTerm, forkIndex = Infinity } = request;
   const isJoined = holds(log, prevLogIndex, prevLogTerm);
   const decoded = decodeRecords(records, isJoined ? log.crcAt(prevLogIndex) : null);
   if (decoded.kind === "error") return decoded.reason;
@@ -42,12 +42,27 @@ export function readEntries(
     const { index, term, kind } = entry;
     const record = entry.record as Uint8Array;
     // Of one index and term there is one entry; what follows another one follows another history.
-    if (holds(log, index, term) && log.crcAt(index) !== checksumOf(record))
+    if (index < forkIndex && holds(log, index, term) && log.crcAt(index) !== checksumOf(record))
       return `entry ${index} of term ${term} differs from the local entry`;
     const problem = kind === "command" ? bodyProblem(bodyOf(record)) : levelProblem(entry);
     if (problem !== null) return `entry ${index}: ${problem}`;
   }
   return entries;
+}
+
+/** As `AppendEntries.forkIndex`; null unless `records` are intact, and show another history in a term before their leader's. */
+export function forkIndexOf(request: AppendEntries, records: Uint8Array, log: StoredLog): LogIndex | null {
+  const { prevLogIndex, prevLogTerm, term } = request;
+  const decoded = decodeRecords(records, null);
+  if (decoded.kind === "error" || !holds(log, prevLogIndex, prevLogTerm)) return null;
+  const fork =
+    decodeRecords(records, log.crcAt(prevLogIndex)).kind === "error"
+      ? prevLogIndex
+      : decoded.entries.find(
+          (entry) =>
+            holds(log, entry.index, entry.term) && log.crcAt(entry.index) !== checksumOf(entry.record!),
+        )?.index;
+  return fork !== undefined && log.termAt(fork) < term ? fork : null;
 }
 
 /** Whether from `entry` on the cluster does what this build cannot. */

@@ -95,7 +95,7 @@ class MachineHistory {
       }),
       failed: (machine, error) => this.#failed(machine, error),
     });
-    world.network.character = swarm.network;
+
     world.observers.push({
       ...{ started: recordState, stepped: recordState, diskChanged: () => undefined },
       stopped: (machine, end) => end === "power cut" && this.#powerCut.add(machine),
@@ -128,8 +128,9 @@ class MachineHistory {
     world.runUntil("a cluster", () => world.leader !== undefined);
     this.#clusterId = world.leader.process.node.clusterId;
     world.runUntil("all are members", () => this.#unwell().length === 0, repairMsMax);
-    for (const machine of world.machines) machine.diskSpeed = swarm.diskSpeed;
     this.#load = new ListLoad(world, random, 1 + swarm.clients);
+    world.network.character = swarm.network;
+    for (const machine of world.machines) machine.diskSpeed = swarm.diskSpeed;
     this.#events = new MachineEvents(this.#context, this.#load);
     this.#letFaultsStrike();
 

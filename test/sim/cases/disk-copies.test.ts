@@ -1,8 +1,10 @@
-// cluster-name keeps copies of a cluster's disks apart from it, and can still be given to a cluster that runs.
+// Cloned and restored disks, in cases that random histories seldom reach.
 
 import { expect, test } from "bun:test";
+import { runMachineSeed } from "../machines/machine-history.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
+import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
 
 test("copies that have become a cluster in isolation do not take over a member without a name", () => {
   const world = new VirtualWorld({ seed: 1, machines: 3, isWatched: false });
@@ -43,4 +45,37 @@ test("a running cluster is given a name, one node at a time", () => {
     expect(machine.process.config.get("cluster-name")).toBe("production");
     expect(new Talk(world, world.leader.name).ask("INCR n")[0]).toMatch(/^\d$/);
   }
+});
+
+test("followers give up uncommitted entries of a term that has had two leaders", () => {
+  const world = new VirtualWorld({ seed: 1, machines: 3, isWatched: false });
+  world.formCluster();
+  world.settle();
+  const [first, second, third] = world.machines;
+  const image = second.disk.copy();
+  const lead = (machine, ...lines) => {
+    world.run(50);
+    world.expectCall(machine.name, ["RAFT.TIMEOUT_NOW"], /OK/);
+    world.runUntil("it leads", () => machine.process.node.disposition === "serve");
+    const talk = new Talk(world, machine.name);
+    for (const line of lines) talk.ask(line);
+    return machine.process.node.currentTerm;
+  };
+  first.kill();
+  const term = lead(third, ...Array(5).fill("RPUSH list third"));
+  for (const machine of [second, third]) machine.kill();
+  second.putBack(image);
+  for (const machine of [first, second]) machine.start();
+  expect(lead(first, ...Array(3).fill("RPUSH list first"))).toBe(term);
+  for (const machine of [first, second]) machine.cutPower();
+  for (const machine of [second, third]) machine.start();
+  world.runUntil("it leads again", () => third.process.node.disposition === "serve");
+  first.start();
+  world.settle();
+  expect(new Talk(world, third.name).ask("LRANGE list 0 0", "LLEN list")).toEqual(["[third]", "5"]);
+  expect(new Set(world.machines.map(({ process }) => stateDigest(process.node.keyspace))).size).toBe(1);
+});
+
+test.each([1, 3, 4])("the history with seed %d holds", async (seed) => {
+  expect((await runMachineSeed(seed)).failure).toBeNull();
 });

@@ -36,6 +36,7 @@ const plantedBugs = [
   "promise-forgotten-on-restart",
   "promise-ends-with-link",
   "promise-does-not-bind-itself",
+  "growth-until-full",
   "copy-takes-address",
   "history-not-compared",
   "init-ignores-calls",

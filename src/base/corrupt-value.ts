@@ -36,6 +36,11 @@ export function corruptValueText(key: string | null): string {
   return `${subject} is corrupt: delete or overwrite the key, or restore it from a backup with vlot restore --keys --replace`;
 }
 
+/** The error reply while the node is looking for a good copy. */
+export function repairPendingReply(key: string | null): string {
+  return `TRYAGAIN ${key === null ? "a value" : `the value of key ${quotedKey(key)}`} is corrupt on this node, which is looking for a good copy`;
+}
+
 /** A key as a message names it. */
 export function keyText({ dbIndex, key }: { readonly dbIndex: number; readonly key: string }): string {
   return `${quotedKey(key)} in database ${dbIndex}`;

@@ -1,6 +1,6 @@
 // The reply of a command that a corrupt value has interrupted.
 
-import { CorruptValueError } from "../base/corrupt-value.ts";
+import { CorruptValueError, repairPendingReply } from "../base/corrupt-value.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { Call } from "./call.ts";
@@ -18,5 +18,6 @@ export function takeBackReply(
   if (!(error instanceof CorruptValueError)) return null;
   keyspace.tier?.corruptKeys.name(error, call.args);
   reply.truncate?.(sizeBytes);
-  return error.reply;
+  const isPending = error.page !== 0 && keyspace.tier?.corruptKeys.isRepairExpected() === true;
+  return isPending ? repairPendingReply(error.key) : error.reply;
 }

@@ -169,6 +169,7 @@ export function newTiering(member: ClusterMember, options: ClusterMemberOptions)
     reserve: options.files.reserve,
     deadBytesMax: () => member.space.deadBytesMax,
     keyspace: () => member.replica.stateMachine.keyspace,
+    isRepairExpected: () => member.valueRepair.isExpected,
     found: (hasSearched) => member.valueRepair.wake(hasSearched),
     failed: (error) => {
       member.replica.guard.excuse();

@@ -15,6 +15,8 @@ const keysPerStep = 500;
 export class CorruptKeys {
   /** Without their databases, which can be swapped. */
   readonly candidates = new Set<string>();
+  /** Whether this node may yet get good copies, so that nobody should be told to delete the keys. */
+  isRepairExpected: () => boolean = () => false;
   readonly #keyspace: Keyspace;
   readonly #store: TierStore;
 

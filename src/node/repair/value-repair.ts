@@ -66,12 +66,19 @@ export class ValueRepair {
   #failures: FailedCommand[] = [];
   #needsCheckpoint = false;
   #hadKeys = false;
+  /** The last attempt has left the keys corrupt. */
+  #hasFailed = false;
   #unrepeatableCount = 0;
   #isStopped = false;
 
   constructor(options: ValueRepairOptions) {
     this.#options = options;
     options.member.replica.stateMachine.unrepeatable = (...args) => this.#reportUnrepeatable(...args);
+  }
+
+  /** Whether corrupt values may yet be repaired. */
+  get isExpected(): boolean {
+    return this.#isUnnamed || (this.#options.member.members.length > 1 && !this.#hasFailed);
   }
 
   /** Something was found, maybe within a command. `needsCheckpoint`: a replay of the log might need corrupt bytes. */
@@ -100,6 +107,7 @@ export class ValueRepair {
     // The last checkpoint still has the corrupt pages of the keys that are gone.
     this.#needsCheckpoint ||= this.#hadKeys && !hasKeys;
     this.#hadKeys = hasKeys;
+    this.#hasFailed &&= hasKeys;
     if (
       this.#needsCheckpoint &&
       guard.corruption === null &&
@@ -161,6 +169,7 @@ export class ValueRepair {
         return events.failed(error);
       logger.warning(`Could not rebuild the state: ${error.message}`);
     }
+    this.#hasFailed = this.#options.member.tiering.corruption.keys.length > 0;
     this.#isRunning = false;
     this.#nextMs = clock.monotonicMs() + this.#pauseMs;
   }
@@ -169,7 +178,12 @@ export class ValueRepair {
     const { files, member } = this.#options;
     const { guard, raft, stateMachine } = member.replica;
     const states = yield* this.#askAll();
-    if (states === null) return;
+    // The corrupt pages may have been freed meanwhile.
+    if (
+      states === null ||
+      (guard.corruption === null && stateMachine.keyspace.tier?.store.corrupt.size === 0)
+    )
+      return;
     const healthy = states.filter((each) => each.member.id !== member.id && isHealthy(each));
     if (isMajority(healthy, states) && member.tiering.corruption.lastError !== null) return this.#exit();
     const sources = member.rules.losesKeys ? healthy : [];

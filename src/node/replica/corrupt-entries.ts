@@ -1,7 +1,7 @@
 // Finds the commands that may need a value which this node knows to be corrupt: in a write before it enters the log, and in an entry before
 // it is applied. The arguments do not name every key that a command needs, so applying may still fail.
 
-import { corruptValueText } from "../../base/corrupt-value.ts";
+import { corruptValueText, repairPendingReply } from "../../base/corrupt-value.ts";
 import { neededKeyAmong, type UnreadableKeys } from "../../engine/needed-values.ts";
 import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import type { CommandTable } from "../../engine/table.ts";
@@ -30,6 +30,7 @@ export function corruptionRefusalOf(
     ? neededKeyAmong({ keyspace, commands }, call, corruptKeysOf(keyspace, []))
     : null;
   if (needed === null) return null;
+  if (keyspace.tier!.corruptKeys.isRepairExpected()) return repairPendingReply(needed.key);
   const error = `ERR ${corruptValueText(needed.key)}`;
   return call.command.isTransaction === true ? errorFor.transactionDiscarded(error) : error;
 }

@@ -18,6 +18,8 @@ import { Scrub } from "./scrub.ts";
 export interface TieringOptions
   extends ResidentLimitOptions, CorruptionOptions, Pick<TierDirectoryOptions, "deadBytesMax" | "reserve"> {
   readonly clock: Clock;
+  /** As in `CorruptKeys`. */
+  readonly isRepairExpected: () => boolean;
   readonly disk: Disk;
   readonly files: Pick<NodeFiles, "snapshots" | "tierPath">;
 }
@@ -148,11 +150,9 @@ export class Tiering {
 
   #addTier(keyspace: Keyspace, budgetBytes: number): Tier {
     const wallMs = (): number => this.#options.clock.wallMs();
-    return (keyspace.tier = new Tier(keyspace, {
-      store: new TierFiles(this.directory),
-      budgetBytes,
-      wallMs,
-    }));
+    const tier = new Tier(keyspace, { store: new TierFiles(this.directory), budgetBytes, wallMs });
+    tier.corruptKeys.isRepairExpected = this.#options.isRepairExpected;
+    return (keyspace.tier = tier);
   }
 
   readonly #work = (): void => {

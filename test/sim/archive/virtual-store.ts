@@ -73,7 +73,7 @@ export class VirtualStore {
     // The latest time that the node may have computed its retention from.
     let wallMs = 0;
     return this.#archive((method, effect) => {
-      wallMs = Math.max(wallMs, process.clock.wallMs());
+      wallMs = Math.max(wallMs, process.node.life.clock.wallMs());
       const eventual = new Eventual();
       this.#time.after(this.#delayMs(), () => {
         const sinceMs = wallMs - 1000 * process.config.get("archive-retention");

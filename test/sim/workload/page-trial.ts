@@ -47,7 +47,7 @@ export class PageTrial {
     );
     for (const { name, process } of world.running) {
       const { keyspace } = process.node;
-      if (keyspace.tier !== null && keyspace.keptBytes === 0)
+      if (keyspace?.tier != null && keyspace.keptBytes === 0)
         assert(strayPageCount(keyspace) === 0, `no page on ${name} that only a forgotten fork has`);
     }
   }

@@ -196,7 +196,8 @@ export class VirtualWorld {
   /** Nothing is under way in any of its clusters. */
   get isAtRest(): boolean {
     const { running } = this;
-    if (running.some(({ process }) => process?.isStandingStill)) return false;
+    if (running.some(({ process }) => process?.isStandingStill || process?.node.life.opening != null))
+      return false;
     const clusters = new Set(running.map(({ process }) => process?.node.clusterId ?? ""));
     clusters.delete("");
     const isOf = (id: string, { process }: VirtualMachine): boolean => process?.node.clusterId === id;

@@ -303,8 +303,8 @@ export const protections: readonly Protection[] = [
     edits: [
       {
         file: "raft/append-entries.ts",
-        find: "Math.max(request.prevLogIndex, state.commitIndex) + 1;\n  while",
-        replace: "request.prevLogIndex + 1;\n  while",
+        find: "Math.max(request.prevLogIndex, state.commitIndex) + 1;\n  const lastKept",
+        replace: "request.prevLogIndex + 1;\n  const lastKept",
       },
       {
         file: "raft/append-entries.ts",

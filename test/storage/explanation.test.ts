@@ -8,7 +8,7 @@ import { explainedMessage } from "../../src/storage/disk/explanation.ts";
 import { rootOwnershipWarning } from "../../src/storage/disk/permissions.ts";
 import { SystemDisk } from "../../src/storage/disk/system-disk.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "vlot-explanation-"));
+const folder = mkdtempSync(join(isRoot ? "/tmp" : tmpdir(), "vlot-explanation-"));
 chmodSync(folder, 0o755);
 afterAll(() => rmSync(folder, { recursive: true }));
 

@@ -409,6 +409,6 @@ function unlessImpossible(action: () => void): void {
   try {
     action();
   } catch (error) {
-    if (!["EACCES", "EPERM", "EINVAL"].includes(codeOf(error))) throw error;
+    if (!["EACCES", "EPERM", "EINVAL", "ENOTSUP"].includes(codeOf(error))) throw error;
   }
 }

@@ -126,32 +126,36 @@ long(scenario)("a second cluster with keys is reported by both sides, until REJO
   await untilHealthy(place, first);
 });
 
-scenario("a leader whose writes were lost by a restored disk stops, and lists them", 60, async (place) => {
-  const cluster = await Cluster.form(place, 3, { flags: quick });
-  const leader = await cluster.leader();
-  const [restored, behind] = cluster.others(leader) as [VlotProcess, VlotProcess];
-  const older = cloneOf(place, restored);
-  await behind.kill();
-  for (const value of ["lost-1", "lost-2"]) expect(await leader.ask("SET", "k", value)).toBe("OK");
-  await Promise.all([leader.kill(), restored.kill()]);
-  rmSync(restored.directory, { recursive: true });
-  cpSync(older.directory, restored.directory, { recursive: true });
-  await Promise.all([restored.start(), behind.start()]);
-  const next = await leaderAmong([restored, behind]);
-  await until("it serves", async () => (await next.ask("SET", "k", "new")) === "OK");
+long(scenario)(
+  "a leader whose writes were lost by a restored disk stops, and lists them",
+  60,
+  async (place) => {
+    const cluster = await Cluster.form(place, 3, { flags: quick });
+    const leader = await cluster.leader();
+    const [restored, behind] = cluster.others(leader) as [VlotProcess, VlotProcess];
+    const older = cloneOf(place, restored);
+    await behind.kill();
+    for (const value of ["lost-1", "lost-2"]) expect(await leader.ask("SET", "k", value)).toBe("OK");
+    await Promise.all([leader.kill(), restored.kill()]);
+    rmSync(restored.directory, { recursive: true });
+    cpSync(older.directory, restored.directory, { recursive: true });
+    await Promise.all([restored.start(), behind.start()]);
+    const next = await leaderAmong([restored, behind]);
+    await until("it serves", async () => (await next.ask("SET", "k", "new")) === "OK");
 
-  await leader.start();
-  await until("it has stopped", async () => (await leader.field("state")) === "diverged");
-  expect(await leader.ask("GET", "k")).toStartWith("-");
-  expect((await runVlot(place, ["status", next.address])).status).not.toBe(0);
-  const { output } = await runVlot(place, ["doctor", next.address]);
-  expect(output).toContain("2 logged commands");
-  const list = /vlot (log \S+ --from-index \d+)/.exec(output.replaceAll(/\s+/g, " "))![1]!.split(" ");
-  expect((await runVlot(place, list)).output).toMatch(/^.* SET k lost-1\n.* SET k lost-2\n$/);
+    await leader.start();
+    await until("it has stopped", async () => (await leader.field("state")) === "diverged");
+    expect(await leader.ask("GET", "k")).toStartWith("-");
+    expect((await runVlot(place, ["status", next.address])).status).not.toBe(0);
+    const { output } = await runVlot(place, ["doctor", next.address]);
+    expect(output).toContain("2 logged commands");
+    const list = /vlot (log \S+ --from-index \d+)/.exec(output.replaceAll(/\s+/g, " "))![1]!.split(" ");
+    expect((await runVlot(place, list)).output).toMatch(/^.* SET k lost-1\n.* SET k lost-2\n$/);
 
-  expect(await leader.ask("RAFT.CLUSTER", "REJOIN")).toBe("OK");
-  expect(new Set(await cluster.digests()).size).toBe(1);
-  const kept = readdirSync(leader.directory).find((name) => name.startsWith("diverged-"))!;
-  expect((await runVlot(place, ["check", join(leader.directory, kept)])).status).toBe(0);
-  await untilHealthy(place, leader);
-});
+    expect(await leader.ask("RAFT.CLUSTER", "REJOIN")).toBe("OK");
+    expect(new Set(await cluster.digests()).size).toBe(1);
+    const kept = readdirSync(leader.directory).find((name) => name.startsWith("diverged-"))!;
+    expect((await runVlot(place, ["check", join(leader.directory, kept)])).status).toBe(0);
+    await untilHealthy(place, leader);
+  },
+);

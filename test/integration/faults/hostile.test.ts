@@ -183,13 +183,17 @@ scenario(
     const cluster = await attacked.lend(place);
     const [n1, n2] = cluster.nodes as [VlotProcess, VlotProcess, VlotProcess];
     const [dbid, from, to] = [await n1.field("dbid"), await n1.field("node_id"), await n2.field("node_id")];
+    // A member names its process to any node of its cluster.
+    const probe = ["RAFT.PEER", String(peerVersion), dbid, "4711", from, "probe", "", "a".repeat(32), ""];
+    const processName = String(await n1.ask(...probe)).slice("OK ".length);
     const random = new SeededRandom(seed);
     const good = frame(frameType.alive, []);
     const vote = frame(frameType.requestVote, [1, 2, 3, true]);
     for (let connection = 0; connection < 60; connection++) {
       const client = await place.connect(n2.port);
       const channel = ["control", "bulk", "proxy"][connection % 3] ?? "";
-      expect(await client.ask("RAFT.PEER", String(peerVersion), dbid, from, to, channel)).toBe("OK");
+      const hello = ["RAFT.PEER", String(peerVersion), dbid, from, to, channel, "", processName, ""];
+      expect(await client.ask(...hello)).toStartWith("OK ");
       const huge = Buffer.from([0xff, 0xff, 0xff, 0x3f, 0, 0, 0, 0, 1, 1, 4, 0]);
       const lies = [
         randomBytes(random, 300),

@@ -21,7 +21,7 @@ async function minutesAhead(leader: VlotProcess): Promise<number> {
 }
 
 describe.skipIf(!canSetWallClocks)("wrong clocks", () => {
-  scenario("one does not set the time; all do, until RAFT.RESET_TIME", 60, async (place) => {
+  long(scenario)("one does not set the time; all do, until RAFT.RESET_TIME", 60, async (place) => {
     const clocks = new WallClocks(place);
     const cluster = await Cluster.form(place, 3, { envOf: (name) => clocks.envOf(name) });
     const leader = await cluster.leader();

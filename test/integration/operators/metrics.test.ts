@@ -41,6 +41,8 @@ scenario("metrics and health say who leads, before and after the leader is kille
   const asked = new Set(queries.join("\n").match(/\b(?:vlot|redis)_\w+/g));
   // Only who has a certificate knows when it expires.
   asked.delete("vlot_certificate_expires_in_seconds");
+  // Only a node with a tier has it.
+  asked.delete("vlot_tier_corrupt_keys");
   // Only a cluster of several shards has it; ../cross-shard/transactions.test.ts reads it there.
   asked.delete("vlot_cross_shard_oldest_seconds");
   for (const name of asked) expect(text + theirs).toContain(`\n${name}`);

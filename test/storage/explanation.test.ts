@@ -8,11 +8,12 @@ import { explainedMessage } from "../../src/storage/disk/explanation.ts";
 import { rootOwnershipWarning } from "../../src/storage/disk/permissions.ts";
 import { SystemDisk } from "../../src/storage/disk/system-disk.ts";
 
+const isRoot = process.geteuid?.() === 0;
+// Another user cannot enter the test run's own temporary folder.
 const folder = mkdtempSync(join(isRoot ? "/tmp" : tmpdir(), "vlot-explanation-"));
 chmodSync(folder, 0o755);
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const isRoot = process.geteuid?.() === 0;
 const otherId = 65_534;
 
 test("a file system without locks is named", () => {

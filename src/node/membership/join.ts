@@ -48,6 +48,8 @@ export type JoinResult =
 const callTimeoutMs = 5000;
 const retryMs = 100;
 const redirectsMax = 5;
+/** How long the leader may take to notice that its connection to a member has ended. */
+const closeNoticeMs = 1000;
 /** How nodes of feature level 1 answer who tells its own. */
 const levelUnknown = errorFor.wrongArity("raft.node");
 const nonVotingUnknown = `this cluster does not support non-voting replicas yet: upgrade all its nodes, so that it reaches feature level ${memberRolesLevel}`;
@@ -80,6 +82,8 @@ export class Joiner {
   #lastReason = "";
   #toldReason = "";
   #refusals: string[] = [];
+  /** When the leader first said that a running member has this node's address. */
+  #addressInUseSinceMs: number | null = null;
 
   constructor(options: JoinOptions, done: (result: JoinResult) => void) {
     this.#options = options;
@@ -154,8 +158,16 @@ export class Joiner {
       text.startsWith("ERR RAFT.NODE supports") && this.#options.request[1]?.endsWith("-NONVOTING") === true;
     this.#note(address, isTooOld ? nonVotingUnknown : withAddressAdvice(text));
     this.#refusals.push(text);
-    if (isPassing(text)) this.#promising = true;
+    if (isPassing(text) || this.#mayHaveJustEnded(text)) this.#promising = true;
     this.#askNext();
+  }
+
+  /** A node that is restarted on an empty disk can ask before the leader has seen its previous process end. */
+  #mayHaveJustEnded(error: string): boolean {
+    if (!addressInUseForm.test(error)) return false;
+    const nowMs = this.#options.clock.monotonicMs();
+    this.#addressInUseSinceMs ??= nowMs;
+    return nowMs - this.#addressInUseSinceMs < closeNoticeMs;
   }
 
   /** Elections and other changes are over by the next pass: what is not is worth a line. */
@@ -177,9 +189,11 @@ export class Joiner {
   }
 }
 
+const addressInUseForm = /^ERR node (\d+) has this address/;
+
 /** The reply says to remove the member, which is wrong if the new node announces that member's address by mistake. */
 function withAddressAdvice(error: string): string {
-  const id = /^ERR node (\d+) has this address/.exec(error)?.[1];
+  const id = addressInUseForm.exec(error)?.[1];
   if (id === undefined) return error;
   return `this node announces the address of node ${id}, which is running: restart this node with its own address in --addr host:port. To replace node ${id} instead, stop it first`;
 }

@@ -43,9 +43,17 @@ describe("Joiner", () => {
     const refusal = errorFor.addressInUse(3);
     world.listen("n1", () => `-${refusal}\r\n`);
     const { results } = join(world, "n1");
-    world.run(100);
+    world.run(1200);
     const reason = expect.stringMatching(/^n1:6379: this node announces the address of node 3.* --addr /);
     expect(results).toEqual([{ kind: "failed", reason, refusals: [refusal] }]);
+  });
+
+  test("asks again while the leader may not have seen the member at this address end", () => {
+    const world = new ScriptedNetwork();
+    world.listen("n1", () => (world.heard.length < 3 ? `-${errorFor.addressInUse(3)}\r\n` : added));
+    const { results } = join(world, "n1");
+    world.run(500);
+    expect(results).toEqual([{ kind: "added", clusterId }]);
   });
 
   test("asks a node to add this one, and gives the cluster's id", () => {

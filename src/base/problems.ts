@@ -12,6 +12,7 @@ export const problems = {
   "two-clusters": { text: "is a second cluster at a member's address", isReady: false },
   // If it is in the minority, it stalls.
   "other-history": { text: "has another history than a member", isReady: true },
+  "address-taken": { text: "announces another member's address", isReady: true },
   stalled: { text: "applies no new entries", isReady: false },
   "time-ahead": { text: "has a cluster time in the future", isReady: false },
   "wrong-clock": { text: "has a wrong clock", isReady: true },

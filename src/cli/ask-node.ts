@@ -63,7 +63,7 @@ export async function reportOf(
   login: Credentials | null,
   network = commandNetwork,
 ): Promise<NodeReport> {
-  const reply = await askNode(address, login, ["INFO", "raft", "archive"], network);
+  const reply = await askNode(address, login, ["INFO", "raft", "archive", "tier"], network);
   const fields = infoFields(reply);
   if (reply.kind === "unreachable") return { address, problem: reply.reason, fields };
   if (reply.kind === "error") return { address, problem: reply.text, fields };

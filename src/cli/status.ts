@@ -141,6 +141,10 @@ function nodeStatus(report: NodeReport, leaderIndex: number | null): NodeStatus 
 
 function ownProblemsIn(fields: NodeReport["fields"]): string | null {
   const texts = (fields.get("raft_problems") ?? "").split(",").filter(Boolean).map(problemText);
+  if (fields.get("raft_disk_full") === "yes") texts.push("has a full disk");
+  else if (fields.get("raft_disk_refuses_growth") === "yes")
+    texts.push("refuses new data for lack of disk space");
+  if (Number(fields.get("tier_corrupt_keys")) > 0) texts.push("has corrupt values");
   return texts.length === 0 ? null : `${texts.join(", and ")}: see vlot doctor`;
 }
 

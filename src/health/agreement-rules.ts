@@ -40,6 +40,7 @@ function explained(problem: string, subject: Subject): readonly Finding[] {
   if (["two-clusters", "other-history", "time-ahead"].includes(problem)) return [];
   if (problem === "diverged") return [diverged(subject)];
   if (problem === "stalled") return stalled(subject);
+  if (problem === "address-taken") return [addressTaken(subject)];
   if (problem === "wrong-clock" && clockErrorMs(node, nodes) !== 0) return [];
   const text = `${node.address} ${problemText(problem)}.`;
   if (problem === "wrong-clock") return [{ severity: "risk", text, ...clockRemedy }];
@@ -62,6 +63,16 @@ function diverged({ node, info }: Subject): Finding {
       (isCompacted ? " The oldest are only in its snapshot." : "") +
       " Then let the node join again; its files are kept:",
     command: `redis-cli ${cliAddress(node)} RAFT.CLUSTER REJOIN`,
+  };
+}
+
+function addressTaken({ node, info }: Subject): Finding {
+  return {
+    severity: "risk",
+    text: `${node.address} announces the address ${info.get("raft_taken_address")}, which another member announces too.`,
+    advice:
+      "Each node needs its own address, at which the other nodes reach it. Correct addr or the cluster-announce options, and restart the nodes that had the wrong one.",
+    command: "",
   };
 }
 
@@ -106,7 +117,7 @@ function foreignCall({ node, info }: Subject): readonly Finding[] {
 }
 
 /** What a node has found at the addresses of the other members. */
-function mismatches({ node, info }: Subject): readonly Finding[] {
+function mismatches({ node, nodes, info }: Subject): readonly Finding[] {
   return [...info.section("raft_general")].flatMap(([name, value]): readonly Finding[] => {
     const parts = partsOf(/^raft_node\d+$/.test(name) ? value : "");
     const address = formatAddress({ host: parts.get("addr") ?? "", port: Number(parts.get("port")) });
@@ -131,6 +142,8 @@ function mismatches({ node, info }: Subject): readonly Finding[] {
           },
         ];
       case "other-history":
+        // That node has stopped, and has a finding of its own.
+        if (nodes.some((each) => each.address === address && each.role === "diverged")) return [];
         return [
           {
             ...finding,

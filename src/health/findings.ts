@@ -56,6 +56,8 @@ export const recoverAdvice = "If their disks are gone for good, see vlot recover
 /** Without a leader nothing is written, and nothing read. */
 function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   if (nodes.some(({ role }) => role === "leader")) return [];
+  // Such a node knows no members, and has a finding of its own.
+  if (nodes.length === 1 && nodes[0]!.role === "diverged") return [];
   const members = nodes.filter(({ role, isNonVoting }) => role !== "uninitialized" && !isNonVoting);
   if (members.length === 0 && !nodes.some(({ isNonVoting }) => isNonVoting))
     return [
@@ -63,7 +65,7 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
         severity: "down",
         text: "This node belongs to no cluster yet.",
         advice:
-          "If it was started with --join, its log says which nodes it is waiting for, and why. If it belonged to a shard that has lost its data, do not bootstrap it: use vlot restore with --rejoin. Otherwise bootstrap a cluster on one node only, and join the other nodes to it.",
+          "If it was started with --join or --bootstrap-expect, do not bootstrap it: its log says which nodes it is waiting for, and why. If it belonged to a shard that has lost its data, do not bootstrap it: use vlot restore with --rejoin. Otherwise bootstrap a cluster on one node only, and join the other nodes to it.",
         command: `redis-cli ${nodes[0] === undefined ? "" : cliAddress(nodes[0])} RAFT.CLUSTER INIT`,
       },
     ];
@@ -280,7 +282,7 @@ export function tlsAdvice(problem: string): string | null {
   if (problem.startsWith("no TLS"))
     return "Check that this is the node's TLS port, that --cacert is the CA that signed its certificate, and that the certificate is valid for this host.";
   if (/connection closed|ECONNRESET|Protocol error/i.test(problem))
-    return "The node accepts connections and then closes them. If you use --tls, it probably requires a client certificate: give --cert and --key. Otherwise, if it expects TLS, add --tls with --cacert.";
+    return "The node accepts connections and then closes them. If you use --tls, it probably requires a client certificate: give --cert and --key. Otherwise, if it expects TLS, add --tls with --cacert. A node whose clock is wrong refuses all certificates; its log says so.";
   return null;
 }
 

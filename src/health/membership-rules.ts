@@ -23,6 +23,9 @@ export function nodesAway(
       text: `${node.address} does not answer (${node.problem}). ${spare < 0 ? "Fewer than a majority of the nodes answer." : outlook}`,
       advice:
         `Restart the node; it catches up automatically. If its disk is lost, replace it with a new node.${busyHint(node)}` +
+        (node.problem === "connection closed"
+          ? " With TLS, check its clock and its log first: a node whose clock is wrong refuses all certificates."
+          : "") +
         (node.id === null
           ? ""
           : " If the node is permanently gone, remove it, because it still counts as a member:"),

@@ -113,7 +113,7 @@ export class ClusterMember {
   /** Whom this node, as a leader, told last to take over. */
   #successorId: NodeId = noNode;
   readonly #options: ClusterMemberOptions;
-  readonly #relocation: Relocation;
+  readonly relocation: Relocation;
   readonly #gate: EntryGate;
   #members: readonly Member[] = [];
   readonly #dataLoading: DataLoading;
@@ -142,7 +142,7 @@ export class ClusterMember {
     this.unheard = newUnheardAnswers(this);
     this.blocked = new BlockedRequests(clock, this.unheard);
     const linkOptions = transportOptionsOf(config, formatAddress(identity.address));
-    this.#relocation = new Relocation({ ...options, ...files, member: this, links: linkOptions });
+    this.relocation = new Relocation({ ...options, ...files, member: this, links: linkOptions });
     this.exchange = newExchange(this, options);
     this.reports = new MemberReports({ ...options, member: this, faultFound: options.events.historyFault });
     this.progress = new ProgressWatch({ ...options, member: this });
@@ -260,7 +260,7 @@ export class ClusterMember {
     this.followerQueries.stop();
     this.compactor.stop();
     this.#gate.stop();
-    this.#relocation.stop();
+    this.relocation.stop();
     this.replica.stop();
     this.replica.guard.rest();
     this.tiering.stop();
@@ -451,7 +451,7 @@ export class ClusterMember {
     if (members !== this.#members) {
       this.#members = members;
       // First, as the hello of each link says where this node is.
-      this.#relocation.look();
+      this.relocation.look();
       this.transport.setMembers(members);
       this.reports.setClock();
       if (members.length > 0)

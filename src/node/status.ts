@@ -33,6 +33,8 @@ export interface AgreementStatus {
   readonly clockSkewMs: number;
   /** By how much the log's time is ahead of a majority of the clocks; 0 if it is not. */
   readonly timeAheadMs: number;
+  /** As `Relocation.takenAddress`. */
+  readonly takenAddress: string | null;
   /** Null unless the node has diverged. */
   readonly lostWrites: (LostWrites & { readonly path: string }) | null;
   /** Null unless a member of another cluster calls this node. */

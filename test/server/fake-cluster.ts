@@ -336,7 +336,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
     holdsLevel: false,
     agreement: {
       ...{ problems: [], stalledMs: 0, missingIndex: 0, clockSkewMs: 0, timeAheadMs: 0 },
-      ...{ lostWrites: null, foreignCall: null },
+      ...{ lostWrites: null, foreignCall: null, takenAddress: null },
     },
     halt: null,
     loading: cluster.isLoading

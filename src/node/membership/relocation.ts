@@ -48,6 +48,8 @@ export interface RelocationOptions {
 }
 
 const retryMs = 500;
+/** Two nodes that swap their addresses need less time, in election timeouts. */
+const swapTimeouts = 5;
 
 export class Relocation {
   readonly #options: RelocationOptions;
@@ -55,6 +57,7 @@ export class Relocation {
   #timer: Timer | null = null;
   /** Where the cluster is to list it; "" when it does. */
   #wanted = "";
+  #wantedSinceMs = 0;
   /** Those that have yet to answer: one that is dead holds up no other. */
   readonly #asked = new Map<string, Joiner>();
   /** What each said last. */
@@ -69,6 +72,17 @@ export class Relocation {
     this.#stopped = true;
     this.#timer?.cancel();
     for (const joiner of this.#asked.values()) joiner.cancel();
+  }
+
+  /** The address that this node announces, if the cluster has kept another member listed there; otherwise null. */
+  get takenAddress(): string | null {
+    const { clock, config, member } = this.#options;
+    if (clock.monotonicMs() - this.#wantedSinceMs < swapTimeouts * config.get("election-timeout"))
+      return null;
+    const isTaken = member.members.some(
+      (each) => each.id !== member.id && formatAddress(each) === this.#wanted,
+    );
+    return isTaken ? this.#wanted : null;
   }
 
   /** To be called at the start and whenever the membership has changed. */
@@ -92,6 +106,7 @@ export class Relocation {
       return;
     }
     if (wanted !== before) {
+      this.#wantedSinceMs = clock.monotonicMs();
       const old = formatAddress(listed);
       logger.notice(`This node's address changed from ${old} to ${wanted}; notifying the cluster`);
     }

@@ -9,8 +9,8 @@ export class DeletedFileError extends DiskError {
     super("find", path, "ESTALE");
     this.message =
       `${path} has been deleted, moved or replaced while this node was running, so a restart would not find new writes. If the data ` +
-      "directory was moved, move it back and start the node. Otherwise remove this node from its cluster (RAFT.NODE REMOVE) and " +
-      "join again with an empty directory; for a single node, restore a backup (vlot restore).";
+      "directory was moved, move it back and start the node. Otherwise start it with an empty directory and --join, and it " +
+      "takes its own place; for a single node, restore a backup (vlot restore).";
   }
 }
 

@@ -5,6 +5,7 @@ import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { type Counts, testHistories } from "../histories.ts";
 import { idOf, stateOf } from "./node-lives.ts";
+import { doctor, isStatusHealthy } from "../machines/operator-view.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import type { Settings } from "../world/virtual-process.ts";
@@ -48,6 +49,23 @@ function untilAllListed(world: VirtualWorld, ids: readonly number[]): void {
     );
   }
 }
+
+test("doctor and status report a node that announces another member's address, until that is corrected", async () => {
+  const world = formed(1);
+  const wrong = world.machine("n3");
+  const restartWith = (addr) => {
+    wrong.kill();
+    wrong.reconfigure({ addr });
+    wrong.start();
+    world.run(4000);
+  };
+  restartWith("n1:6379");
+  const texts = (await doctor(world, world.machine("n1"))).map(({ text }) => text);
+  expect(texts).toContain("n3:6379 announces the address n1:6379, which another member announces too.");
+  expect(isStatusHealthy(world, world.machine("n1"))).toBe(false);
+  restartWith("n3:6379");
+  expect(await doctor(world, world.machine("n1"))).toEqual([]);
+});
 
 describe("a node that comes back at another address", () => {
   test("is listed there when it is a follower, without an election", () => {

@@ -35,7 +35,7 @@ export async function doctor(world, machine) {
 
 export function isStatusHealthy(world, machine) {
   const reportOf = (address) => {
-    const reply = ask(world, address, ["INFO", "raft"]);
+    const reply = ask(world, address, ["INFO", "raft", "tier"]);
     return {
       address,
       problem: reply.kind === "unreachable" ? reply.reason : null,

@@ -146,7 +146,7 @@ export class VirtualProcess implements Station {
       mappedFiles: { release: () => undefined, keepProgram: () => undefined },
       lostLogLines: () => 0,
       supervisor: "no",
-      advertised: () => ({ host: network.addressOf(name), port: virtualPort }),
+      advertised: () => this.config.get("addr") ?? { host: network.addressOf(name), port: virtualPort },
       events: {
         changed: () => undefined,
         left: () => this.#exit(() => events.ended(true)),

@@ -56,6 +56,7 @@ test.each([
   ["docs/differences.md", "differences", differencesTable],
   // It reads the pages again, because it repeats the table above.
   ["docs/commands.md", "commands", () => commandTables(readPages())],
+  ["docs/upgrades.md", "changes-16", () => changesTable(16)],
   ["docs/upgrades.md", "changes-15", () => changesTable(15)],
   ["docs/upgrades.md", "changes-14", () => changesTable(14)],
   ["docs/raft-commands.md", "internal", internalCommandList],

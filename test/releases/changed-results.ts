@@ -133,11 +133,18 @@ export const changedResults: readonly ChangedResult[] = [
   {
     from: [15],
     commands: /^ft\.info$/,
-    note: "`FT.INFO` has `stopwords_list` again for an index with the default stop words.",
+    note: "`FT.INFO` has `default_stopwords` for an index without `STOPWORDS`.",
     setting: strict,
     example: information,
+    without: (info) => omitted(info, /^default_stopwords$/),
+  },
+  {
+    from: [14, 16],
+    commands: /^ft\.info$/,
+    note: "For an index without `STOPWORDS`, `FT.INFO` has `default_stopwords` at the position of `stopwords_list`, which libraries took for a part of the definition.",
+    example: information,
     without: (info, call) =>
-      definitionOf(call).includes("STOPWORDS") ? info : omitted(info, /^stopwords_list$/),
+      definitionOf(call).includes("STOPWORDS") ? info : omitted(info, /^(stopwords_list|default_stopwords)$/),
   },
   {
     from: [15],

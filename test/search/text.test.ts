@@ -364,3 +364,16 @@ test("simplified and traditional Chinese match each other", () => {
   expect([keys(`i '"那時"'`), keys("i 那时 VERBATIM")]).toEqual([["t"], ["s"]]);
   expect(ask("FT.SEARCH i 学习 HIGHLIGHT INKEYS 1 t")[2][1]).toBe(utf8Of("那時我們<b>學習</b>數據庫，馬"));
 });
+
+test("FT.INFO has the default stop words at the same position, under another name", () => {
+  const { ask, node } = after();
+  node.queryDefaults = { ...redisDefaults, isStrict: false };
+  ask("RAFT.SETTINGS SET strict-redis-modules no");
+  ask("FT.CREATE plain SCHEMA t TEXT");
+  ask("FT.CREATE i STOPWORDS 1 le SCHEMA t TEXT");
+  const [plain, own] = [ask("FT.INFO plain"), ask("FT.INFO i")];
+  expect([plain.includes("stopwords_list"), plain[own.indexOf("stopwords_list")]]).toEqual([
+    false,
+    "default_stopwords",
+  ]);
+});

@@ -92,7 +92,7 @@ export function writeIndexInfo(
       index_capacity: BigInt(cursorCountMax),
       index_total: BigInt(figures.cursors ?? 0),
     },
-    ...((schema.stopWords !== defaultStopWords || !isStrict) && { stopwords_list: [...schema.stopWords] }),
+    ...stopWordsInfo(schema, isStrict),
     tag_overhead_sz_mb: 0,
     text_overhead_sz_mb: 0,
     geoshapes_sz_mb: megabytes(figures.shapeBytes),
@@ -112,6 +112,12 @@ export function writeIndexInfo(
       fieldStatistics(field, fieldFailures.get(field.name) ?? noFailures),
     ),
   });
+}
+
+/** RedisVL takes `stopwords_list` for a part of the definition. The default words have another name, and keep the position for node-redis 4. */
+function stopWordsInfo({ stopWords }: Schema, isStrict: boolean): Record<string, Nested> {
+  if (stopWords !== defaultStopWords) return { stopwords_list: [...stopWords] };
+  return isStrict ? {} : { default_stopwords: [...stopWords] };
 }
 
 /** As in Redis, with those that follow from the others. */

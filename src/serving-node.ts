@@ -3,6 +3,7 @@
 // chance, the process itself) comes from outside: from serve.ts in the executable, from the simulator in its worlds, so
 // that both run the same composition.
 
+import { LastReplies } from "./server/last-replies.ts";
 import { randomHex } from "./base/random.ts";
 import { rewriteConfigFile } from "./config/rewrite.ts";
 import type { KeyspaceObserver } from "./keyspace/keyspace-observer.ts";
@@ -53,6 +54,8 @@ export interface ServingNodeEvents {
 
 /** How long a removed node waits for a tool that is removing it. */
 const toolWaitMsMax = 10_000;
+/** How long `SHUTDOWN NOW` waits for open replies. */
+const hurriedRepliesMs = 200;
 const toolPollMs = 100;
 
 export class ServingNode {
@@ -85,8 +88,8 @@ export class ServingNode {
         published: (channel, message, isSharded) =>
           this.server.messaging.publish(channel, message, isSharded),
         innerCalls: () => this.server.innerCalls,
-        usersChanged: (definitions) => {
-          this.server.access.follow(definitions);
+        usersChanged: (definitions, isNew) => {
+          this.server.access.follow(definitions, isNew);
           this.#compareUsers();
         },
         left: () => this.#exitAfterTools(clock.monotonicMs() + toolWaitMsMax),
@@ -94,7 +97,7 @@ export class ServingNode {
       },
     });
     const router = new Router({ commands, node: this.node, config, clock });
-    this.shutdown = this.#makeShutdown(options);
+    this.shutdown = this.#makeShutdown(options, router);
     this.server = new Server({
       config,
       clock,
@@ -129,7 +132,8 @@ export class ServingNode {
       runId: randomHex(random, 40),
       configFile: configFile ?? "",
     });
-    if (config.firstUsers.definitions.length > 0) this.server.access.follow(usersBeforeCluster(config));
+    if (config.firstUsers.definitions.length > 0)
+      this.server.access.follow(usersBeforeCluster(config), false);
   }
 
   /** The node has become a member, or what it does as one has changed. */
@@ -152,7 +156,7 @@ export class ServingNode {
     for (const client of [...this.server.clients])
       if (pendingCount(client) > 0) this.server.killClient(client);
     this.#hasComparedUsers = false;
-    this.server.access.follow(usersBeforeCluster(this.#options.config));
+    this.server.access.follow(usersBeforeCluster(this.#options.config), false);
   }
 
   /** Once this node knows the users of its cluster. */
@@ -181,7 +185,27 @@ export class ServingNode {
     events.left();
   }
 
-  #makeShutdown({ config, clock, logger, events, isHttpInUse }: ServingNodeOptions): Shutdown {
+  #makeShutdown(
+    { config, clock, logger, events, isHttpInUse }: ServingNodeOptions,
+    router: Router,
+  ): Shutdown {
+    const replies = new LastReplies({
+      clock,
+      logger,
+      clients: () => this.server.clients,
+      openRequests: () => this.node.openRequests,
+      setClosing: (isClosing) => {
+        this.node.setClosing(isClosing);
+        if (!isClosing) for (const { connection } of [...this.server.clients]) connection.resume();
+      },
+      unblock: (client, done) => router.unblock(client, "error", done),
+    });
+    const finishReplies = (now: boolean, done: () => void): void =>
+      replies.deliver(
+        now ? hurriedRepliesMs : config.get("leader-wait-timeout") + config.get("election-timeout"),
+        done,
+      );
+    const leave = (done: () => void): void => leaveIfAsked({ clock, config, logger, node: this.node }, done);
     return new Shutdown({
       clock,
       logger,
@@ -191,8 +215,15 @@ export class ServingNode {
       openRequests: () => this.node.openRequests,
       isLeading: () => this.node.leading,
       isHttpInUse,
+      // A node that has left its cluster gets no replies.
       prepare: (done) =>
-        this.node.life.prepareShutdown(() => leaveIfAsked({ clock, config, logger, node: this.node }, done)),
+        this.node.life.prepareShutdown(() =>
+          config.get("leave-on-shutdown") && this.shutdown.isUnderWay
+            ? finishReplies(false, () => leave(done))
+            : done(),
+        ),
+      finishReplies,
+      resume: () => replies.cancel(),
       end: () => {
         this.server.close();
         this.node.life.stop();

@@ -33,7 +33,7 @@ ${tries(cli, first?.port ?? 0, last ?? 0)}
   kill -9 ${first?.process.pid}                                              (the cluster continues while a majority runs)
   ${relative(process.cwd(), process.execPath)} status 127.0.0.1:${last}${flags}
 
-For an application, start nodes with --follower-mode standalone --cluster-enabled no.
+For an application, start nodes with --standalone yes.
 Ctrl-C stops the cluster.
 `;
 }

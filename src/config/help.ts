@@ -26,7 +26,7 @@ export function shortHelpText({ version, subcommands }: HelpFrame): string {
     ...rows.map(([name, summary]) => `  ${name.padEnd(nameWidth)}  ${summary}`),
     "",
     "To run one node for an application:",
-    "  vlot --dir data --init --follower-mode standalone --cluster-enabled no",
+    "  vlot --dir data --init --standalone yes",
     "vlot help options lists all options, and vlot help <subcommand> its flags.",
   ];
   return `${lines.join("\n")}\n`;

@@ -1,6 +1,7 @@
 // From command line, environment and file to a configuration: a flag goes before the environment, that before the file,
 // that before the default. Whatever is wrong, all of it, is in one ConfigError that says where it stands and what would do.
 
+import { applyStandalone } from "./standalone.ts";
 import { textOf, utf8Of } from "../base/byte-strings.ts";
 import type { Environment } from "../base/environment.ts";
 import { platformVariable } from "../platform/platform.ts";
@@ -194,6 +195,8 @@ class Loader {
     this.#warnings.push(...secrets.warnings);
     this.#problems.push(...secrets.problems);
     this.#completeJoin();
+    const contradiction = applyStandalone(config);
+    if (contradiction !== null) this.#problems.push(usageError(contradiction, "CONFLICT"));
     const withoutEffect = this.#settlePassedOver();
     this.#settleUsers();
     const conflict = this.#problems.length === 0 ? conflictIn(config) : null;

@@ -50,7 +50,7 @@ export const redisOptions = [
       name: "requirepass",
       type: "string",
       secret: true,
-      help: "Password of the user `default`, which clients must give with AUTH before anything else. Empty: no password. At startup it applies to this node, until the user gets passwords of its own. CONFIG SET replaces the passwords of that user on all nodes and shards.",
+      help: "Password of the user `default`, which clients must give with AUTH before anything else. Empty: no password. At startup it applies to this node, unless the cluster has given the user another password. CONFIG SET replaces the passwords of that user on all nodes and shards.",
     },
     {
       name: "acllog-max-len",

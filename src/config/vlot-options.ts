@@ -165,7 +165,7 @@ export const vlotOptions = [
       name: "leader-wait-timeout",
       ...ranges.milliseconds,
       default: "3000",
-      help: "How long commands wait while no leader is known, before they fail with CLUSTERDOWN. This hides elections from clients, most of which do not retry. 0 fails immediately.",
+      help: "How long commands wait while no leader is known, before they fail with CLUSTERDOWN, or with LOADING under standalone yes. This hides elections from clients, most of which do not retry. 0 fails immediately.",
     },
     {
       name: "leave-on-shutdown",
@@ -192,11 +192,18 @@ export const vlotOptions = [
   ]),
   ...inGroup("log and reads", [
     {
+      name: "standalone",
+      type: "boolean",
+      default: "no",
+      when: "start",
+      help: "Makes the cluster look like one standalone Redis; recommended for applications. It implies follower-mode standalone and cluster-enabled no, and gives only errors that clients of a single Redis know. Without a majority, a blocked command waits until its own timeout, a command that may have been executed waits for its outcome, and other commands get LOADING after leader-wait-timeout. Use the same value on all nodes.",
+    },
+    {
       name: "follower-mode",
       type: "enum",
       values: ["redirect", "proxy", "auto", "standalone"],
       default: "redirect",
-      help: "How a follower handles commands. redirect: it answers MOVED, which cluster clients follow to the leader. proxy: it forwards commands to the leader, so non-cluster clients can use any node; in a sharded cluster, leaders also forward commands for other shards. auto: redirect for connections that have sent CLUSTER, READONLY, READWRITE or ASKING, and proxy for all other connections. standalone: like proxy, and the node presents itself as a standalone Redis master; recommended for applications, together with cluster-enabled no.",
+      help: "How a follower handles commands. redirect: it answers MOVED, which cluster clients follow to the leader. proxy: it forwards commands to the leader, so non-cluster clients can use any node; in a sharded cluster, leaders also forward commands for other shards. auto: redirect for connections that have sent CLUSTER, READONLY, READWRITE or ASKING, and proxy for all other connections. standalone: like proxy, and the node presents itself as a standalone Redis master; the option standalone sets this.",
     },
     {
       name: "follower-read-max-age",

@@ -152,6 +152,8 @@ export interface DataCommand extends CommandFacts, ShardFacts {
   readonly event?: string;
   /** Whether a call with these arguments may block. The client's next commands then wait for its reply. */
   waits?(args: readonly string[]): boolean;
+  /** For a call that `waits`: where its timeout is, and in what unit. */
+  timeoutOf?(args: readonly string[]): { readonly at: number; readonly unitMs: number };
   /**
    * For a blocking pop whose client has disconnected: puts the popped elements back. `taken` has all strings of the reply, in order.
    * Writes no reply, and drops the elements if the key has another type by now.
@@ -380,6 +382,7 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   mayReplicate: undefined,
   event: undefined,
   waits: undefined,
+  timeoutOf: undefined,
   requeue: undefined,
   queriedIndex: undefined,
   namedIndexes: undefined,

@@ -122,7 +122,7 @@ export function selfRedirects(answers: readonly NodeAnswer[]): readonly Finding[
         severity: "down",
         text: `${formatAddress(address)} redirects clients to ${leader}, which is its own address, so clients never reach the leader.`,
         advice:
-          "Give each node a unique address, with addr or the cluster-announce options. Behind one load balancer, use follower-mode standalone and cluster-enabled no.",
+          "Give each node a unique address, with addr or the cluster-announce options. Behind one load balancer, use standalone yes.",
         command: "",
       },
     ];

@@ -47,6 +47,8 @@ const rules: readonly NodeRule[] = [
   wanderingLeader,
   plainClientsRedirected,
   openToAll,
+  ignoredPassword,
+  clusterErrorsShown,
   fewOpenFiles,
   hugePages,
 ];
@@ -61,7 +63,7 @@ function plainClientsRedirected({ node, number }: Subject): Finding | null {
     severity: "hint",
     text: `${node.address} has redirected ${count} commands to the leader in the last two minutes. A plain client does not follow MOVED, and stays stuck on a follower.`,
     advice:
-      "Unless these are cluster or Sentinel clients, set follower-mode standalone on all nodes. Add it to their configuration files, with cluster-enabled no, which takes effect at the next start.",
+      "Unless these are cluster or Sentinel clients, set follower-mode standalone on all nodes. For their next start, add standalone yes to their configuration files.",
     command: `redis-cli ${cliAddress(node)} CONFIG SET follower-mode standalone`,
   };
 }
@@ -269,6 +271,27 @@ function openToAll({ node, option }: Subject): Finding | null {
     text: `${node.address} accepts commands from anyone who can reach it: it has no password, and protected-mode is off.`,
     advice: "Set the same cluster-password on every node, and then requirepass on one of them.",
     command: `redis-cli ${cliAddress(node)} CONFIG SET cluster-password "$CLUSTER_PASSWORD"`,
+  };
+}
+
+function ignoredPassword({ node, text }: Subject): Finding | null {
+  if (text("requirepass_ignored") !== "yes") return null;
+  return {
+    severity: "hint",
+    text: `${node.address} ignores its requirepass: CONFIG SET or ACL SETUSER has changed the passwords of the user default on all nodes.`,
+    advice: "Put the current password into the node's options, or set the password of all nodes again.",
+    command: `redis-cli ${cliAddress(node)} CONFIG SET requirepass "$PASSWORD"`,
+  };
+}
+
+function clusterErrorsShown({ node, option }: Subject): Finding | null {
+  if (option("follower-mode") !== "standalone" || option("standalone") !== "no") return null;
+  if (option("cluster-enabled") !== "no") return null;
+  return {
+    severity: "hint",
+    text: `${node.address} presents itself as a standalone Redis, but answers CLUSTERDOWN and TIMEOUT during an outage. Workers such as Celery's exit on these errors.`,
+    advice: "Restart the nodes one at a time with the option standalone yes.",
+    command: "",
   };
 }
 

@@ -59,6 +59,7 @@ const sameEverywhere = [
   "maxmemory-policy",
   "follower-mode",
   "cluster-enabled",
+  "standalone",
   "tls-cluster",
   "max-uncommitted-size",
 ] as const;
@@ -76,8 +77,8 @@ export function differentOptions(answers: readonly NodeAnswer[]): readonly Findi
         `${shown(value)} on ${group.map(({ address }) => formatAddress(address)).join(", ")}`,
     );
     const difference = `${name} is ${shown(common)} on most nodes, but ${places.join(" and ")}`;
-    if (name === "cluster-enabled") {
-      const text = `${difference}: a client that detects clusters behaves differently on each node.`;
+    if (name === "cluster-enabled" || name === "standalone") {
+      const text = `${difference}: ${name === "standalone" ? "clients get different errors" : "a client that detects clusters behaves differently"} on each node.`;
       const advice = "Restart the nodes one at a time with the same value.";
       return [{ severity: "hint", text, advice, command: "" }];
     }

@@ -107,6 +107,8 @@ export class ClusterMember {
   readonly reports: MemberReports;
   readonly progress: ProgressWatch;
   disposition: MemberDisposition = "wait";
+  /** As `ClusterNode.isClosing`. */
+  isClosing = false;
   readonly checkpoint: IdleCheckpoint;
   /** The leader of now, or the last one known. */
   lastLeaderId: NodeId = noNode;
@@ -373,6 +375,16 @@ export class ClusterMember {
     if (message.kind === "TimeoutNow") this.#successorId = message.to;
     if (message.kind === "InstallSnapshot") this.exchange.deliver(message);
     else this.transport.send(message);
+  }
+
+  /** Under `standalone yes`: the outcomes of open writes are still to be shown by a leader, so no time limit applies to them. */
+  get awaitsOutcomes(): boolean {
+    return this.#options.config.get("standalone") && !this.hasCurrentLeader;
+  }
+
+  /** A leader is known, and an entry of its term has been applied here. */
+  get hasCurrentLeader(): boolean {
+    return this.raft.leaderId !== noNode && this.replica.stateMachine.appliedTerm === this.raft.currentTerm;
   }
 
   /** The node is shutting down: it must not ask for leadership again. */

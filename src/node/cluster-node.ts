@@ -108,6 +108,17 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return this.#member?.openRequests ?? 0;
   }
 
+  /** The node is about to exit, and holds all new data commands, also those that other nodes forward. */
+  get isClosing(): boolean {
+    return this.#member?.isClosing === true;
+  }
+
+  setClosing(isClosing: boolean): void {
+    if (this.#member === null) return;
+    this.#member.isClosing = isClosing;
+    this.#member.proxyTarget.standingChanged();
+  }
+
   /** The requester is gone for good. */
   forget(requester: Requester): void {
     this.#member?.proxyOrigin.forget(requester);

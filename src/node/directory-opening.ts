@@ -112,7 +112,7 @@ export class DirectoryOpening {
     if (users === null) return;
     this.#users = null;
     this.#options.config.markPartOfCluster();
-    this.#options.events.usersChanged(definitionsIn(users));
+    this.#options.events.usersChanged(definitionsIn(users), false);
   }
 
   #stepUntil(untilMs: number): OpeningOutcome | null {

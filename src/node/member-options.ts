@@ -53,7 +53,8 @@ export interface MemberEvents {
   readonly published: ExecutionEvents["published"];
   readonly innerCalls: ExecutionEvents["innerCalls"];
   /** The users are those among `definitions` from now on. */
-  usersChanged(definitions: Definitions): void;
+  /** `isNew`: the node was serving before the change. */
+  usersChanged(definitions: Definitions, isNew: boolean): void;
   /** This node is a member no longer, and that is committed. */
   removed(): void;
   /** This node's log shows that a disk has been restored. May come again. */

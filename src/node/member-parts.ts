@@ -1,6 +1,7 @@
 // Builds the parts of a cluster member that need many of its other parts. They reach those through `member` when they are called, so the
 // order of construction does not matter.
 
+import { leaderlessMark } from "./requests/kept-replies.ts";
 import { usersOf } from "../engine/permissions/users.ts";
 import type { TransportOptions } from "../peer/transport-options.ts";
 import { Transport } from "../peer/transport.ts";
@@ -47,6 +48,7 @@ export function newProxyOrigin(member: ClusterMember, options: ClusterMemberOpti
     clock,
     state: member.replica.stateMachine,
     term: () => member.raft.currentTerm,
+    awaitsOutcomes: () => member.awaitsOutcomes,
     send: (to, request) => member.transport.sendProxyRequest(to, request),
     levelOf: () => member.level,
     closeClient: (to, clientId) => member.transport.sendProxyClientClosed(to, clientId),
@@ -75,6 +77,7 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
         String(term),
         String(appliedIndex),
         ...member.blocked.kept.outcomesOf(from, writes, appliedTerm),
+        ...(member.hasCurrentLeader ? [] : [leaderlessMark]),
       ];
     },
     writeRefusal: (request) => member.writeRefusal(request),
@@ -140,7 +143,7 @@ export function newTransport(
 }
 
 function proxyStandingOf(member: ClusterMember): "serve" | "wait" | "refuse" {
-  if (member.disposition === "serve") return "serve";
+  if (member.disposition === "serve" && !member.isClosing) return "serve";
   return member.raft.role === "leader" ? "wait" : "refuse";
 }
 

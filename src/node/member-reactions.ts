@@ -36,6 +36,8 @@ export class MemberReactions {
   readonly #deletedFiles: DeletedFiles;
   readonly #lostSubscribers: LostSubscribers;
   readonly #commitAnnouncer: CommitAnnouncer;
+  /** This node has caught up since its start, in a shard with slots: a new shard gets older users from the others. */
+  #hasServed = false;
   /** Null unless the node has halted at its own snapshot. */
   #undecodable: UndecodableValues | null = null;
 
@@ -144,6 +146,12 @@ export class MemberReactions {
     if (member.raft.canServe)
       for (const requester of member.blocked.takeGone()) member.replica.forget(requester);
     member.lag.update();
+    if (
+      !this.#hasServed &&
+      member.replica.stateMachine.isLoaded &&
+      !member.replica.stateMachine.isWithinEntry
+    )
+      this.#followUsers();
     member.reports.tick();
     member.progress.tick();
     member.unheard.retry();
@@ -176,8 +184,13 @@ export class MemberReactions {
   }
 
   #followUsers(): void {
-    const { followerReads, raft, replica } = this.#member;
-    if (!this.#users.follow(replica.stateMachine)) return;
+    const { followerReads, lag, raft, replica } = this.#member;
+    const isChanged = this.#users.follow(replica.stateMachine, this.#hasServed);
+    if (!this.#hasServed && lag.hasCaughtUp) {
+      const { shard } = replica.stateMachine.keyspace;
+      this.#hasServed = shard === null || shard.table.ownsSlots(shard.id);
+    }
+    if (!isChanged) return;
     raft.announceCommit();
     followerReads.usersChanged();
   }

@@ -66,6 +66,8 @@ export class ReplyBuffer implements Reply {
   /** Errors ever written, and the text of the latest; for statistics. */
   errorCount = 0;
   lastError = "";
+  /** Gives the error that the client gets in the place of another one, or null for no reply. */
+  shownError: ((text: string) => string | null) | null = null;
 
   #open: Buffer = emptyBuffer;
   /** Pending bytes of the open buffer are `[#from, #to)`. */
@@ -103,7 +105,9 @@ export class ReplyBuffer implements Reply {
     this.#line(typeSimple, text);
   }
 
-  error(text: string): void {
+  error(given: string): void {
+    const text = this.shownError === null ? given : this.shownError(given);
+    if (text === null) return;
     // Mostly there is nothing to replace, and then replacing would only cost a copy.
     const safe = text.includes("\r") || text.includes("\n") ? withoutLineEnds(text) : text;
     this.#line(typeError, safe);

@@ -27,6 +27,23 @@ export function asksForResend(error: string): boolean {
   );
 }
 
+/** The other errors of a command that was not executed, and that a single Redis does not have. */
+const otherRefusals =
+  /^(NOCLUSTER No Raft Cluster|TRYAGAIN (the index |the node is running |the query cannot be |.* is corrupt on this node))/;
+
+/**
+ * What a client of a single Redis gets in the place of `error`: LOADING if the command was not executed. Null if its outcome is unknown,
+ * which such a client knows only as a closed connection.
+ */
+export function errorOfSingleRedis(error: string): string | null {
+  if (error.startsWith("MISCONF ")) return error;
+  const isTimeout = error.startsWith("TIMEOUT ") && (texts.has(error) || error.startsWith(unknownOutcome));
+  if (isTimeout && error !== errors.timeoutNoQuorum) return null;
+  return isUnavailable(error) || otherRefusals.test(error) ? error.replace(/^\w+/, "LOADING") : error;
+}
+
+const unknownOutcome = "TIMEOUT the outcome of the command is unknown";
+
 /** `error` is the text of an error reply, without its mark and line end. */
 export function isUnavailable(error: string): boolean {
   return texts.has(error) || withVariableText.test(error);

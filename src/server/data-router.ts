@@ -54,6 +54,8 @@ export class DataRouter {
   /** `requester` is the client, or what stands for it. */
   route(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
     const node = this.#node;
+    if (node.isClosing) return false;
+    if (request.command.timeoutOf !== undefined) this.#held.deductHold(client, request);
     const { command, isWrite } = request;
     const disposition = this.#routing.dispositionFor(client);
     if (command.runsOthers === true)
@@ -78,7 +80,7 @@ export class DataRouter {
       return this.#forward(client, requester, request);
     if (pendingCount(client) > 0) return false;
     if (disposition === "wait")
-      return this.#held.hold(client, sentArgs(requester, request), node.waitRefusal());
+      return this.#held.hold(client, sentArgs(requester, request), node.waitRefusal(), request);
     if (disposition === "refuse" && command.withoutCluster === "has-none" && node.prospect !== null) {
       client.reply.array(0);
       return this.#answered(client, requester, request);
@@ -138,7 +140,7 @@ export class DataRouter {
     if (client.pendingProxied > 0) return false;
     const obstacle = (isOwn ? null : this.#shardRefusal(client, request)) ?? obstacleTo(node, request);
     if (obstacle === mustWait)
-      return this.#held.hold(client, sentArgs(requester, request), node.holdRefusal());
+      return this.#held.hold(client, sentArgs(requester, request), node.holdRefusal(), request);
     if (obstacle !== null)
       return pendingHere(client) === 0 && this.refuse(client, sentArgs(requester, request), obstacle);
     if (request.isWrite && !node.submitWrite(request)) return false;
@@ -168,7 +170,8 @@ export class DataRouter {
       (node.keyspace?.shard?.remoteShards.size ?? 0) === 0 && this.#routing.maySpanShards(client, request);
     if (!node.submitProxied(request))
       return (
-        client.pendingReads === 0 && this.#held.hold(client, sentArgs(requester, request), node.waitRefusal())
+        client.pendingReads === 0 &&
+        this.#held.hold(client, sentArgs(requester, request), node.waitRefusal(), request)
       );
     this.#held.release(client);
     requester.began(request);
@@ -239,7 +242,7 @@ export class DataRouter {
       this.#held.release(client);
       return true;
     }
-    return this.#held.hold(client, sentArgs(requester, request), shardErrors.slotNotServed);
+    return this.#held.hold(client, sentArgs(requester, request), shardErrors.slotNotServed, request);
   }
 
   #newQueues(client: Client): ShardQueues {

@@ -5,15 +5,23 @@ import type { Clock } from "../base/clock.ts";
 import type { Config } from "../config/config.ts";
 import { pendingCount } from "../node/requests/pending-work.ts";
 import type { Client } from "./client/client.ts";
+import { argsAfterHold, hasOwnTimeout, verdictOnHeld } from "./client/held-blocking.ts";
+import type { Request } from "../node/requests/request.ts";
 import type { ShardQueues } from "./client/shard-queues.ts";
+
+interface Hold {
+  /** On the monotonic clock. */
+  readonly sinceMs: number;
+  /** Since when the command at hand has been held, if it waits until its own timeout. */
+  blockingSinceMs: number | null;
+}
 
 const checkIntervalMs = 50;
 
 export class HeldClients {
   readonly #clock: Clock;
   readonly #config: Config;
-  /** Since when each is held, on the monotonic clock. */
-  readonly #sinceMs = new Map<Client, number>();
+  readonly #holds = new Map<Client, Hold>();
   readonly #stalledQueues = new Set<ShardQueues>();
   #isCheckPlanned = false;
 
@@ -22,24 +30,43 @@ export class HeldClients {
     this.#config = config;
   }
 
-  /** False while the command has to wait. After `leader-wait-timeout` it gets `refusal`, unless that is null. */
-  hold(client: Client, args: readonly string[], refusal: string | null): boolean {
+  /**
+   * False while the command has to wait. After `leader-wait-timeout` it gets `refusal`, unless that is null. With a `request`, it may
+   * wait for its own timeout instead: held-blocking.ts.
+   */
+  hold(
+    client: Client,
+    args: readonly string[],
+    refusal: string | null,
+    request: Request | null = null,
+  ): boolean {
     const nowMs = this.#clock.monotonicMs();
-    const sinceMs = this.#sinceMs.get(client);
-    if (sinceMs === undefined) {
-      this.#sinceMs.set(client, nowMs);
-      this.#checkLater();
+    const hold = this.#holds.get(client) ?? { sinceMs: nowMs, blockingSinceMs: null };
+    this.#holds.set(client, hold);
+    this.#checkLater();
+    const isOverdue = nowMs - hold.sinceMs >= this.#config.get("leader-wait-timeout");
+    let verdict = isOverdue ? "refuse" : "wait";
+    if (request !== null && hasOwnTimeout(client, request)) {
+      hold.blockingSinceMs ??= nowMs;
+      verdict = verdictOnHeld(client, request, isOverdue);
     }
-    if (nowMs - (sinceMs ?? nowMs) < this.#config.get("leader-wait-timeout")) return false;
-    if (pendingCount(client) > 0 || refusal === null) return false;
+    if (verdict === "wait" || pendingCount(client) > 0 || refusal === null) return false;
+    hold.blockingSinceMs = null;
     // The client is not released, so the commands that it has sent meanwhile fail at once, instead of each waiting as long again.
-    client.refuse(args, refusal);
+    if (verdict === "refuse") client.refuse(args, refusal);
+    else client.timeOut();
     return true;
+  }
+
+  /** Leaves a blocking command the rest of its time. */
+  deductHold(client: Client, request: Request): void {
+    const sinceMs = this.#holds.get(client)?.blockingSinceMs ?? null;
+    if (sinceMs !== null) request.args = argsAfterHold(client, request, this.#clock.monotonicMs() - sinceMs);
   }
 
   /** The client's command was taken, or the client has disconnected. Its next wait gets the full timeout. */
   release(client: Client): void {
-    if (this.#sinceMs.size > 0) this.#sinceMs.delete(client);
+    if (this.#holds.size > 0) this.#holds.delete(client);
   }
 
   /** The queues cannot send now. They are tried again at each check, and at the end of this turn if `isSoon`. */
@@ -52,7 +79,7 @@ export class HeldClients {
   /** Lets every client try again. */
   resumeAll(): void {
     this.#retryStalled();
-    for (const client of [...this.#sinceMs.keys()]) client.connection.resume();
+    for (const client of [...this.#holds.keys()]) client.connection.resume();
   }
 
   #checkLater(): void {
@@ -65,12 +92,15 @@ export class HeldClients {
     const nowMs = this.#clock.monotonicMs();
     const limitMs = this.#config.get("leader-wait-timeout");
     this.#retryStalled();
-    for (const [client, sinceMs] of [...this.#sinceMs]) {
-      if (nowMs - sinceMs >= limitMs) client.connection.resume();
+    for (const [client, { blockingSinceMs, sinceMs }] of [...this.#holds]) {
+      const isOverdue = nowMs - sinceMs >= limitMs;
+      // As for any blocked command, the end of the input means that the client has gone.
+      if (isOverdue && blockingSinceMs !== null && client.hasGone()) continue;
+      if (isOverdue || blockingSinceMs !== null) client.connection.resume();
       // No more of its commands wait: the next one gets the full time again.
-      if (!client.connection.isStalled) this.#sinceMs.delete(client);
+      if (!client.connection.isStalled) this.#holds.delete(client);
     }
-    if (this.#sinceMs.size + this.#stalledQueues.size > 0) this.#checkLater();
+    if (this.#holds.size + this.#stalledQueues.size > 0) this.#checkLater();
   };
 
   #retryStalled(): void {

@@ -72,6 +72,7 @@ export class Server implements ServerPort, ClientHost {
   readonly dispatcher: Dispatcher;
   readonly requestLimits: RequestLimits;
   readonly followerMode: () => FollowerMode;
+  readonly isStandalone: boolean;
   readonly outputLimits: () => BufferLimits;
   readonly queryBufferBytesMax: () => number;
   readonly messaging: Messaging;
@@ -126,6 +127,7 @@ export class Server implements ServerPort, ClientHost {
     this.requestLimits = { maxBulkBytes: config.get("proto-max-bulk-len") };
     this.statistics.latencyTracked = config.get("latency-tracking");
     this.followerMode = watchFollowerMode(config, options.cluster);
+    this.isStandalone = config.get("standalone");
     this.outputLimits = config.watch("client-output-buffer-limit");
     const queryBufferLimit = config.watch("client-query-buffer-limit");
     this.queryBufferBytesMax = () => Math.min(queryBufferLimit(), commandBytesMax);
@@ -468,6 +470,7 @@ export class Server implements ServerPort, ClientHost {
       certificateExpiresInSeconds: this.#options.security?.expiresInSeconds ?? null,
       isClusterEnabled: config.get("cluster-enabled"),
       isPasswordRequired: this.access.passwordRequired,
+      isNodePasswordIgnored: this.access.isNodePasswordIgnored,
       isStandalone: this.followerMode() === "standalone",
       recentPlainRedirects: this.plainRedirects.recentCount,
       bind: config.get("bind"),

@@ -1,8 +1,8 @@
 // The orderly end of the process. A leader hands over first; then, because a connection that answers MOVED costs a
 // client nothing and a closed port costs it seconds, the node goes on answering until its clients have left or the drain
-// is over. Everything acknowledged is on disk already, so nothing else must be waited for.
+// is over. Then it delivers the replies that are still open (last-replies.ts). Everything acknowledged is on disk already.
 //
-//   running ──start──► serving HTTP ──► handing over ──► draining ──► ended           abort leads back from any before the end
+//   running ──start──► serving HTTP ──► handing over ──► draining ──► replying ──► ended      abort leads back from any before the end
 //
 // An HTTP client cannot tell whether a request on a closed connection was executed. So first, while the node reports that it is not ready,
 // it serves HTTP requests until they have stopped arriving.
@@ -24,6 +24,10 @@ export interface ShutdownPorts {
   readonly isHttpInUse?: (() => boolean) | undefined;
   /** Hands leadership over; `done` is called when that has succeeded or failed for good. */
   readonly prepare: (done: () => void) => void;
+  /** Takes no more commands, and calls `done` when the open ones are answered. `now`: it waits only briefly. */
+  readonly finishReplies?: (now: boolean, done: () => void) => void;
+  /** The shutdown was aborted. */
+  readonly resume?: () => void;
   /** Closes everything, then ends the process with status 0. */
   readonly end: () => void;
 }
@@ -44,7 +48,7 @@ const drainMinMs = 200;
 /** One for the process; it can be started, hurried, taken back, and started again. */
 export class Shutdown {
   readonly #ports: ShutdownPorts;
-  #phase: "running" | "serving HTTP" | "handing over" | "draining" | "ended" = "running";
+  #phase: "running" | "serving HTTP" | "handing over" | "draining" | "replying" | "ended" = "running";
   /** Tells a late answer to an aborted attempt from one to the current. */
   #attempt = 0;
   #now = false;
@@ -67,6 +71,7 @@ export class Shutdown {
     if (request.aborted !== null) this.#aborted.push(request.aborted);
     if (request.now) this.#now = true;
     if (this.#phase === "draining") this.#drain();
+    else if (this.#phase === "replying" && request.now) this.#finish();
     if (this.#phase !== "running") return;
     const { clock, drainTimeoutMs, logger } = this.#ports;
     logger.notice(`${request.reason}, shutting down`);
@@ -99,6 +104,7 @@ export class Shutdown {
     this.#now = false;
     this.#timer?.cancel();
     this.#timer = null;
+    this.#ports.resume?.();
     this.#ports.logger.notice("Shutdown manually aborted.");
     const waiting = this.#aborted;
     this.#aborted = [];
@@ -118,7 +124,7 @@ export class Shutdown {
   }
 
   #drain(): void {
-    const { clock, clientCount, openRequests, end, logger } = this.#ports;
+    const { clock, clientCount, openRequests } = this.#ports;
     this.#timer?.cancel();
     const nowMs = clock.monotonicMs();
     // Clients that asked for the end do not leave before it.
@@ -129,9 +135,17 @@ export class Shutdown {
       return;
     }
     this.#timer = null;
-    this.#phase = "ended";
-    logger.notice("vlot is now ready to exit, bye bye...");
-    end();
+    this.#finish();
+  }
+
+  #finish(): void {
+    const { end, finishReplies = (_now, done): void => done(), logger } = this.#ports;
+    this.#phase = "replying";
+    finishReplies(this.#now, () => {
+      this.#phase = "ended";
+      logger.notice("vlot is now ready to exit, bye bye...");
+      end();
+    });
   }
 }
 

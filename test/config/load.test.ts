@@ -94,6 +94,10 @@ const bad: readonly (readonly [argv: readonly string[], message: string])[] = [
     "bootstrap-expect 2 is not a majority of the 4 addresses in join: two separate clusters could form",
   ],
   [["--bootstrap-expect", "3"], "bootstrap-expect needs join, the addresses of the nodes to expect"],
+  [
+    ["--standalone", "yes", "--cluster-enabled", "yes"],
+    "standalone yes implies cluster-enabled no, but --cluster-enabled sets it to yes: remove one of them",
+  ],
 ];
 
 test.each(bad)("%j is refused with exit status 2", (argv, message) => {
@@ -153,6 +157,12 @@ test.each(badFiles)("the file %j is refused with exit status 1", (text, message)
   const error = failureOf(() => served(["v.conf"], { ...otherFiles, "v.conf": text }));
   expect(error.message).toBe(message);
   expect(error.exitStatus).toBe(1);
+});
+
+test("standalone yes stands for two options", () => {
+  const { config } = served(["--standalone", "yes", "--follower-mode", "standalone"]);
+  expect([config.get("follower-proxy"), config.get("cluster-enabled")]).toEqual(["standalone", false]);
+  expect(served(["--standalone", "yes"]).config.get("follower-mode")).toBe("standalone");
 });
 
 test("a file that includes itself is refused", () => {

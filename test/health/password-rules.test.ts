@@ -19,3 +19,10 @@ test("nodes that agree, are down or are too old to say give no finding", async (
   expect(await textsOf([guarded, { isAway: true }, {}])).toEqual([]);
   expect(await textsOf([open, open, {}])).toEqual([]);
 });
+
+test("a requirepass that is not in force is reported", async () => {
+  const { findings } = await seen([{ info: { requirepass_ignored: "yes" } }, {}, {}]);
+  expect(findings.map(({ text }) => text)).toEqual([
+    expect.stringContaining("10.0.0.1:1 ignores its requirepass"),
+  ]);
+});

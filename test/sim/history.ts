@@ -59,6 +59,11 @@ export interface SeedResult {
   readonly lines: readonly string[];
 }
 
+/** The seeds whose nodes have `standalone yes`: every eighth. */
+export function isStandaloneSeed(seed: number): boolean {
+  return seed % 8 === 7;
+}
+
 const usualWorkloads: readonly WorkloadMaker[] = [(world, clients) => new CheckedLoad(world, clients)];
 const strikeLookMs = 10;
 /** Clients have the cluster to themselves at first, so that there is something to lose. */
@@ -204,7 +209,9 @@ class History {
       machines,
       settings,
       settingsOf: (name) => ({
-        "follower-proxy": proxies.has(name) ? "yes" : "no",
+        ...(isStandaloneSeed(this.#seed)
+          ? { standalone: "yes" }
+          : { "follower-proxy": proxies.has(name) ? "yes" : "no" }),
         ...this.#tiers?.settings(),
       }),
       tearsSectors,

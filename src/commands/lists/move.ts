@@ -15,7 +15,7 @@ import {
 } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { findCollection, holds, keepCollectionAs, valueOrNew } from "../typed-entry.ts";
-import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
+import { blocksForSeconds, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsElements } from "../costs/lists.ts";
 import { moveFacts, popAndPush } from "./across-shards.ts";
 import {
@@ -60,7 +60,7 @@ const blmove = dataCommand({
     "Moves an element from an end of one list to an end of another, or of the same, and waits for it if there is none.",
   flags: ["write", "denyoom", "blocking"],
   syntax: "source:key destination:key wherefrom=<LEFT | RIGHT> whereto=<LEFT | RIGHT> timeout:double",
-  waits: always,
+  ...blocksForSeconds(-1),
   run(context, args) {
     const from = parseEnd(args[3] ?? "");
     const to = parseEnd(args[4] ?? "");
@@ -105,7 +105,7 @@ const brpoplpush = dataCommand({
   deprecated: { since: "6.2.0", replacedBy: "`BLMOVE` with `RIGHT` and `LEFT`" },
   flags: ["write", "denyoom", "blocking"],
   syntax: "source:key destination:key timeout:double",
-  waits: always,
+  ...blocksForSeconds(-1),
   run(context, args) {
     moveOrWait(context, args, "right", "left");
   },

@@ -6,7 +6,7 @@ import type { DataContext } from "../../engine/context.ts";
 import { popFacts } from "../../engine/slots/pops.ts";
 import { readPopArguments } from "../../engine/pop-arguments.ts";
 import { findFirstCollection, holds, keepCollectionAs } from "../typed-entry.ts";
-import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
+import { blocksForSeconds, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsElements } from "../costs/lists.ts";
 import {
   type ListEnd,
@@ -32,7 +32,7 @@ const singlePops = commandFamily(
     work: popsElements,
     keys: ["RW access delete"],
     syntax: "key... timeout:double",
-    waits: always,
+    ...blocksForSeconds(-1),
     ...popFacts("list", 0),
   },
   [
@@ -68,7 +68,7 @@ const blmpop = dataCommand({
   work: popsElements,
   keys: ["RW access delete"],
   syntax: "timeout:double numkeys:int key... where=<LEFT | RIGHT> [COUNT count:int]",
-  waits: always,
+  ...blocksForSeconds(1),
   ...popFacts("list", 2),
   run(context, args) {
     const { reply } = context;

@@ -4,7 +4,14 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type Command, type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { forwardedReset, forwardedSet, matchesShared, runReset, runSet } from "../server/settings.ts";
+import {
+  forwardedReset,
+  forwardedSet,
+  matchesShared,
+  optionsInForce,
+  runReset,
+  runSet,
+} from "../server/settings.ts";
 import { isWord } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
 import { isSecretOptionValue } from "../server/secret-options.ts";
@@ -40,7 +47,7 @@ const config = localCommand({
     const { reply } = context;
     const word = args[1] as string;
     if (isWord(word, "get") && args.length === 3) {
-      const found = context.config.getMatching([args[2] as string], "raft");
+      const found = optionsInForce(context, [args[2] as string], "raft");
       reply.array(2 * found.length);
       for (const [name, text] of found) {
         reply.bulk(name);

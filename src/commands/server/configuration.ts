@@ -4,7 +4,7 @@
 import { type Command, containerCommand, localCommand } from "../../engine/command.ts";
 import { shardsFor } from "./other-shards.ts";
 import { helpSubcommand } from "../help.ts";
-import { forwardedSet, matchesShared, runSet, sharedOption } from "./settings.ts";
+import { forwardedSet, matchesShared, optionsInForce, runSet, sharedOption } from "./settings.ts";
 import { isSecretOptionValue } from "./secret-options.ts";
 
 const facts = { group: "server", flags: ["admin", "noscript", "loading", "stale"] } as const;
@@ -18,8 +18,9 @@ const get = localCommand({
   complexity: "O(1) per exact name, and a pass over all options per pattern",
   syntax: "parameter...",
   readsReplicated: (context, args) => matchesShared(context, args.slice(2)),
-  run({ reply, config }, args) {
-    const found = config.getMatching(args.slice(2));
+  run(context, args) {
+    const { reply } = context;
+    const found = optionsInForce(context, args.slice(2));
     reply.map(found.length);
     for (const [name, text] of found) {
       reply.bulk(name);

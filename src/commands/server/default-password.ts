@@ -7,7 +7,10 @@ import { passwordHash } from "../../engine/permissions/password.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
-import { errorFor } from "../../resp/errors.ts";
+import { errorFor, errors } from "../../resp/errors.ts";
+import { localCommand } from "../../engine/command.ts";
+import { raftFacts } from "../raft/facts.ts";
+import { mayBeNode } from "../raft/known-nodes.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { addressParts } from "../../sharding/state/remote-shard.ts";
 
@@ -16,6 +19,25 @@ interface ClusterLogin {
   readonly user: string;
   readonly password: string;
 }
+
+/** Without it, a node would keep the requirepass that it was started with, which `nopass` does not remove. */
+export const nodePasswordCommand = localCommand({
+  ...raftFacts,
+  name: "raft.requirepass",
+  since: "0.17.0",
+  summary: "Internal: gives this node the requirepass that CONFIG SET has given to its cluster.",
+  complexity: "O(1)",
+  internal: true,
+  isAllowedForNodes: true,
+  flags: [...raftFacts.flags, "no_multi"],
+  syntax: "password",
+  isSecret: () => true,
+  run({ client, config, reply }, [, password = ""]) {
+    if (!mayBeNode(client, config)) return reply.error(errors.linkNotEncrypted);
+    config.set(["requirepass", password]);
+    reply.ok();
+  },
+});
 
 /** `done` gets the error reply, or null once all shards have the password. "" removes it. `login` is this node's after the CONFIG SET. */
 export function setDefaultPassword(
@@ -27,8 +49,9 @@ export function setDefaultPassword(
   const write = (): void =>
     cluster.calls.write(["ACL", "SETUSER", defaultUserName, ...rules], (error) => {
       const pushed = (isEverywhere: boolean): void =>
-        done(isEverywhere ? null : crossShardErrors.usersNotEverywhere);
-      if (error !== null || !cluster.pushUsers([defaultUserName], pushed)) done(error);
+        tellNodes(cluster, password, () => done(isEverywhere ? null : crossShardErrors.usersNotEverywhere));
+      if (error !== null) done(error);
+      else if (!cluster.pushUsers([defaultUserName], pushed)) pushed(true);
     });
   const others = otherNodes(cluster);
   if (password === "" || others.length === 0) return write();
@@ -38,6 +61,17 @@ export function setDefaultPassword(
     const reason = `${formatAddress(address)} does not have this node's cluster-user and cluster-password`;
     done(errorFor.passwordCutsLinks(reason));
   });
+}
+
+/** A node that does not answer gets its requirepass from its options at its next start. */
+function tellNodes(cluster: ClusterPort, password: string, done: () => void): void {
+  const nodes = otherNodes(cluster);
+  let openCount = nodes.length;
+  if (openCount === 0) done();
+  for (const address of nodes)
+    cluster.calls.askOther(address, [nodePasswordCommand.name, password], () => {
+      if (--openCount === 0) done();
+    });
 }
 
 function otherNodes(cluster: ClusterPort): readonly Address[] {

@@ -5,13 +5,13 @@
 // A node without a cluster, or in a cluster with a build that is too old for this, keeps such an option locally like any other.
 
 import { sharedSettingsLevel } from "../../base/version.ts";
-import type { PlannedSet } from "../../config/config.ts";
+import type { NameStyle, PlannedSet } from "../../config/config.ts";
 import { findOption, type NamedRow } from "../../config/options.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type Command, dataCommand, type Forwarded } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { setDefaultPassword } from "./default-password.ts";
+import { nodePasswordCommand, setDefaultPassword } from "./default-password.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import type { ShardsPort } from "../../engine/ports/shards-port.ts";
 
@@ -115,6 +115,17 @@ function sharedPasswordOf({ cluster }: LocalContext, planned: PlannedSet): strin
   return cluster.clusterId === "" ? undefined : planned.textOf("requirepass");
 }
 
+/** As `Config.getMatching`. A requirepass that the cluster has replaced is shown as empty: of the new one, only the hash is known. */
+export function optionsInForce(
+  { config, server }: LocalContext,
+  patterns: readonly string[],
+  style?: NameStyle,
+): readonly (readonly [name: string, text: string])[] {
+  const found = config.getMatching(patterns, style);
+  if (!server.access.isNodePasswordIgnored) return found;
+  return found.map(([name, text]) => [name, findOption(name)?.name === "requirepass" ? "" : text]);
+}
+
 function firstErrorIn(replies: readonly (string | null)[]): string | null {
   const failed = replies.filter((reply) => reply !== "+OK\r\n");
   return failed.length === 0 ? null : (failed[0]?.slice(1, -2) ?? crossShardErrors.notOnAllShards);
@@ -167,4 +178,4 @@ function isOk(encoded: Uint8Array): boolean {
   return encoded[0] === 0x2b;
 }
 
-export const settingsCommands: readonly Command[] = [settingsCommand];
+export const settingsCommands: readonly Command[] = [settingsCommand, nodePasswordCommand];

@@ -7,7 +7,7 @@ import type { DataContext } from "../../engine/context.ts";
 import { popFacts } from "../../engine/slots/pops.ts";
 import { readPopArguments } from "../../engine/pop-arguments.ts";
 import { findFirstCollection, holds, keepCollectionAs } from "../typed-entry.ts";
-import { always, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
+import { blocksForSeconds, readDeadline, waitOrAnswerNull } from "../waiting/timeout.ts";
 import { popsMembers } from "../costs/elements.ts";
 import { parseScoreEnd, popFromFirst, type ScoreEnd } from "./pops.ts";
 import { formatDouble } from "../../base/numbers/format-double.ts";
@@ -24,7 +24,7 @@ const singlePops = commandFamily(
     work: popsMembers,
     keys: ["RW access delete"],
     syntax: "key... timeout:double",
-    waits: always,
+    ...blocksForSeconds(-1),
     ...popFacts("zset", 0),
     requeue: putBack,
   },
@@ -56,7 +56,7 @@ const bzmpop = dataCommand({
   work: popsMembers,
   keys: ["RW access delete"],
   syntax: "timeout:double numkeys:int key... where=<MIN | MAX> [COUNT count:int]",
-  waits: always,
+  ...blocksForSeconds(1),
   ...popFacts("zset", 2),
   run(context, args) {
     const { reply } = context;

@@ -90,6 +90,11 @@ export function hasBlock(args: readonly string[]): boolean {
   return placeOfBlock(args) > 0;
 }
 
+/** For `DataCommand.timeoutOf`. */
+export function blockTimeoutOf(args: readonly string[]): { readonly at: number; readonly unitMs: number } {
+  return { at: placeOfBlock(args) + 1, unitMs: 1 };
+}
+
 /** Where the word BLOCK stands; -1 when it does not. */
 export function placeOfBlock(args: readonly string[]): number {
   return placeOf("block", args);

@@ -40,7 +40,7 @@ import { parseId } from "./ids.ts";
 import {
   hasBlock,
   placeOfStreams,
-  placeOfBlock,
+  blockTimeoutOf,
   type ReadOptions,
   readReadOptions,
 } from "./read-arguments.ts";
@@ -57,6 +57,7 @@ const xread = dataCommand({
   keys: [keysBehindStreams(1)],
   syntax: "[COUNT count:int] [BLOCK milliseconds:int] STREAMS <key... id...>",
   waits: hasBlock,
+  timeoutOf: blockTimeoutOf,
   split: readingStreams,
   run: readEntries,
 });
@@ -76,6 +77,7 @@ const xreadgroup = dataCommand({
   syntax: `GROUP group-block=<group consumer> [COUNT count:int] [BLOCK milliseconds:int]
     [CLAIM min-idle-time:int]@8.4.0 [NOACK] STREAMS <key... id...>`,
   waits: hasBlock,
+  timeoutOf: blockTimeoutOf,
   conditional: readingAsConsumer,
   replayOn: readOfOneStream,
   run: readAsConsumer,
@@ -213,7 +215,7 @@ function waitForEntries(
   claim?: Claim,
 ): void {
   const deadlineMs = deadlineAfter(Number(blockMs), context.nowMs);
-  const timeout = { at: placeOfBlock(args) + 1, unitMs: 1 };
+  const timeout = blockTimeoutOf(args);
   context.waitFor({ type: "stream", keys, deadlineMs, args, timeout, group: group?.name ?? null }, claim);
 }
 

@@ -1,5 +1,6 @@
 // For how long a command waits, as its argument says, and what it does when it must not wait at all.
 
+import type { DataCommand } from "../../engine/command.ts";
 import { parseDouble } from "../../base/numbers/parse-double.ts";
 import { errors } from "../../resp/errors.ts";
 import type { Wait } from "../../keyspace/waiters.ts";
@@ -33,6 +34,11 @@ export function waitOrAnswerNull(
 ): void {
   if (context.mayWait) context.waitFor({ ...wait, timeout: { at: timeoutAt, unitMs: 1000 }, group: null });
   else context.reply.nilArray();
+}
+
+/** The declarations of a command that always may block, and has its timeout in seconds at `at`; -1 is the last argument. */
+export function blocksForSeconds(at: number): Pick<DataCommand, "timeoutOf" | "waits"> {
+  return { waits: always, timeoutOf: ({ length }) => ({ at: at < 0 ? length + at : at, unitMs: 1000 }) };
 }
 
 /** For `DataCommand.waits`: whatever the arguments are. */

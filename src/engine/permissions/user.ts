@@ -2,7 +2,8 @@
 // written as rules again: in the form that replicas keep and hash, and in that of ACL LIST.
 //
 // The user `default` has a password of its own kind: until rules about passwords are given for it, the option requirepass of
-// each node counts there, and without it nobody is asked for a password.
+// each node counts there, and without it nobody is asked for a password. A node that is started with a password asks for it even if the
+// user has `nopass` by then.
 
 import { splitArguments } from "../../base/split-arguments.ts";
 import { errorFor, errors, type RuleProblem } from "../../resp/errors.ts";

@@ -70,6 +70,8 @@ export interface AccessPort {
   readonly denials: DenialLog;
   /** Whether ACL SETUSER or the configuration has defined the user; `default` exists without that. */
   isDefined(name: string): boolean;
+  /** The node has a requirepass, with which nobody can log in as `default`. */
+  readonly isNodePasswordIgnored: boolean;
   /** Whether these are cluster-user and cluster-password. */
   isClusterLogin(user: string, password: string): boolean;
   /** `count` cryptographically random hexadecimal digits. */

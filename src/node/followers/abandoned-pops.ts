@@ -2,8 +2,7 @@
 // the reply in its log, and has the element requeued.
 
 import type { ReplyBuffer } from "../../resp/reply-buffer.ts";
-import { Request } from "../requests/request.ts";
-import { AdoptedWait } from "../requests/waiting-call.ts";
+import type { Request } from "../requests/request.ts";
 import type { Outstanding } from "./origin-clients.ts";
 import type { ProxyOriginOptions } from "./proxy-origin.ts";
 
@@ -26,7 +25,7 @@ export class AbandonedPops {
   readonly add = ({ request, requestId, reply, returned, term, waiterId }: Outstanding): void => {
     if (request.command.requeue === undefined) return;
     if (reply !== null) this.#options.unheard.add(request, reply);
-    else if (waiterId !== 0) this.#watch(request, waiterId);
+    else if (waiterId !== 0) this.#options.waiting.watch(waiterId, request);
     else if (term !== 0 && !returned)
       this.#open.set(requestId, { request, atMs: this.#options.clock.monotonicMs() });
   };
@@ -38,19 +37,17 @@ export class AbandonedPops {
     this.#open.delete(requestId);
     const reply = buffer.takeAll();
     if (waiterId === 0) this.#options.unheard.add(open.request, reply);
-    else this.#watch(open.request, waiterId);
+    else this.#options.waiting.watch(waiterId, open.request);
+  }
+
+  /** Lets the time of all begin again. */
+  renew(): void {
+    const atMs = this.#options.clock.monotonicMs();
+    for (const [requestId, { request }] of this.#open) this.#open.set(requestId, { request, atMs });
   }
 
   /** Forgets those whose clients had gone by `dueMs` of the monotonic clock. */
   expire(dueMs: number): void {
     for (const [requestId, { atMs }] of this.#open) if (atMs <= dueMs) this.#open.delete(requestId);
-  }
-
-  #watch(request: Request, waiterId: number): void {
-    const { unheard, waiting } = this.#options;
-    const answered = (encoded: Uint8Array): void => unheard.add(request, encoded);
-    const requester = new AdoptedWait(2, answered, () => undefined, true);
-    const { command, args, dbIndex, isWrite } = request;
-    waiting.add(waiterId, new Request(requester, command, args, dbIndex, isWrite));
   }
 }

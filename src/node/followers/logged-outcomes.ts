@@ -123,6 +123,11 @@ export class LoggedOutcomes implements PassedWrites {
     if (!client.outstanding.some(this.#isOpen)) this.#clients.conclude(client, ({ term }) => term === 0);
   }
 
+  /** Whether the log may still show the outcome of one of the client's writes. */
+  hasOpenWrite({ outstanding }: OriginClient): boolean {
+    return outstanding.some(this.#isOpen);
+  }
+
   readonly #isOpen = ({ request, returned, reply, term }: Outstanding): boolean =>
     request.isWrite && !returned && reply === null && term !== 0 && term >= this.#options.state.appliedTerm;
 

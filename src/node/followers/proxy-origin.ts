@@ -36,6 +36,8 @@ export interface ProxyOriginOptions {
   readonly firstId: number;
   /** The leader's term; 0 if this node's log does not show the outcome of a write. */
   readonly term: () => Term;
+  /** While this is true, the writes that went to `leader` and whose outcome a log can still show do not time out. */
+  readonly awaitsOutcomes?: (leader: NodeId) => boolean;
   /** For a request to another shard whose outcome can be asked for there: it replaces `term`. */
   readonly positionFor?: (request: Request, to: NodeId) => LogPosition | undefined;
   /** False when the request surely was not and will not be sent. `request` is valid during the call. */
@@ -48,7 +50,7 @@ export interface ProxyOriginOptions {
   /** What this node has applied of the log. */
   readonly state: Pick<StateMachine, "appliedTerm" | "argsOfWaiter" | "isLocked" | "isWaiting" | "read">;
   /** Receives the blocked commands that this node follows in its own state. */
-  readonly waiting: Pick<BlockedRequests, "add" | "release">;
+  readonly waiting: Pick<BlockedRequests, "add" | "release" | "watch">;
   /** Receives the replies for clients that have disconnected. */
   readonly unheard: Pick<UnheardAnswers, "add" | "isUnheard">;
 }
@@ -203,10 +205,21 @@ export class ProxyOrigin {
   checkTimeouts(responseMs: number, leaderWaitMs: number): void {
     const nowMs = this.#options.clock.monotonicMs();
     const dueMs = nowMs - responseMs;
-    for (const client of new Set(this.#clients.byRequest.values()))
-      if ((client.outstanding[0]?.sentAtMs ?? Infinity) <= dueMs) this.responses.giveUp(client);
+    for (const client of new Set(this.#clients.byRequest.values())) {
+      if (this.#options.awaitsOutcomes?.(client.leader) === true && this.outcomes.hasOpenWrite(client))
+        restartTimeouts(client, nowMs);
+      else if ((client.outstanding[0]?.sentAtMs ?? Infinity) <= dueMs) this.responses.giveUp(client);
+    }
     for (const client of this.#clients.lost)
-      if (client.lostAtMs <= nowMs - leaderWaitMs) this.responses.giveUp(client);
+      if (nowMs - client.lostAtMs >= leaderWaitMs) this.responses.giveUp(client);
+    if (this.#options.awaitsOutcomes?.(noNode) === true) this.#abandoned.renew();
     this.#abandoned.expire(dueMs);
   }
+}
+
+/** One millisecond ahead, so that a limit of 0 does not end the wait. */
+function restartTimeouts(client: OriginClient, nowMs: number): void {
+  client.lostAtMs = nowMs + 1;
+  for (const outstanding of client.outstanding)
+    outstanding.sentAtMs = Math.max(outstanding.sentAtMs, nowMs + 1);
 }

@@ -109,8 +109,14 @@ export class Proposer {
    * for it; null when it was not proposed here.
    */
   takeRequestsOf(index: LogIndex, term: Term): readonly Request[] | null {
-    let overwritten: Proposal | null;
-    while ((overwritten = this.#proposals.takeOverwritten(index, term)) !== null) answerUnknown(overwritten);
+    // Once one proposal is lost, so are all later ones of its term. They end together, which keeps each requester's order.
+    let lostTerm: Term = 0;
+    let lost: Proposal | null;
+    while ((lost = this.#proposals.takeOverwritten(index, term, lostTerm)) !== null) {
+      lostTerm = Math.max(lostTerm, lost.term);
+      if (lostTerm > 0 && this.#options.config.get("standalone")) takeBackWrites(lost.requests);
+      else answerUnknown(lost);
+    }
     return this.#proposals.takeApplied(index, term)?.requests ?? null;
   }
 
@@ -120,11 +126,6 @@ export class Proposer {
   }
 
   // ── Writes of unknown outcome ───────────────────────────────────────────────────────────────────────────────────
-
-  /** The log continues from `index` with another leader's entries. */
-  overwrittenFrom(index: LogIndex): void {
-    this.#proposals.overwrittenFrom(index);
-  }
 
   /** This node no longer leads: writes that were not proposed yet may be sent elsewhere. */
   deposed(): void {
@@ -145,7 +146,8 @@ export class Proposer {
     const { config, events, fullness, raft, reads, stateMachine } = this.#options;
     const { commitIndex } = raft;
     const mayCommit = !fullness.refusesWrites || commitIndex !== this.#stalledAtIndex;
-    if (isLeading && mayCommit) {
+    // Under `standalone yes`, the log of the next leader shows the outcomes, whenever that is.
+    if (isLeading ? mayCommit : config.get("standalone")) {
       this.#stalledSinceMs = nowMs;
       this.#stalledAtIndex = commitIndex;
       return;

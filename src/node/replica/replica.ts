@@ -361,7 +361,10 @@ export class Replica {
     this.guard.rest();
     this.#expireDueKeys();
     this.#proposer.giveUpStalled(nowMs, this.#ledTerm !== 0);
-    this.#blocked.tick(nowMs, this.raft.leaderId !== noNode, this.#config.get("leader-wait-timeout"));
+    const hasLeader = this.raft.leaderId !== noNode;
+    if (!this.#config.get("standalone"))
+      this.#blocked.tick(nowMs, hasLeader, this.#config.get("leader-wait-timeout"));
+    else if (!hasLeader) this.#blocked.timeOut(this.stateMachine.keyspace.waiters);
     this.#schedule();
   }
 
@@ -441,10 +444,7 @@ export class Replica {
       }
       const first = ready.entries[0];
       if (first !== undefined) {
-        if (first.index <= this.log.lastIndex) {
-          this.#events.truncating();
-          this.#proposer.overwrittenFrom(first.index);
-        }
+        if (first.index <= this.log.lastIndex) this.#events.truncating();
         this.log.append(ready.entries);
         this.#room.keepReserve(this.raft.membership);
       }

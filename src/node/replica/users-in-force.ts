@@ -11,7 +11,7 @@ export interface UsersInForceOptions {
   readonly users: UsersFile;
   readonly logger: Logger;
   /** The users are those among `definitions` from now on. Called again without a change, too. */
-  readonly usersChanged: (definitions: Definitions) => void;
+  readonly usersChanged: (definitions: Definitions, isNew: boolean) => void;
   readonly failed: (error: Error) => void;
 }
 
@@ -42,18 +42,18 @@ export class UsersInForce {
     this.#definitions = definitionsIn(users);
     this.#revision = this.#definitions.revision("user");
     this.#noted = JSON.stringify(users.found.users);
-    usersChanged(this.#definitions);
+    usersChanged(this.#definitions, false);
   }
 
-  /** The state has moved on. True if the users may have changed. */
-  follow({ appliedIndex, definitions }: AppliedDefinitions): boolean {
+  /** The state has moved on. True if the users may have changed. `isNew` is passed on. */
+  follow({ appliedIndex, definitions }: AppliedDefinitions, isNew = false): boolean {
     const revision = definitions.revision("user");
     if (definitions === this.#definitions && revision === this.#revision) return false;
     const { users, usersChanged } = this.#options;
     if (appliedIndex < users.found.index) return false;
     this.#definitions = definitions;
     this.#revision = revision;
-    usersChanged(definitions);
+    usersChanged(definitions, isNew);
     this.#note(appliedIndex);
     return true;
   }

@@ -1,6 +1,7 @@
 // Requests of this node's clients that wait for a key, by their number in the state (keyspace/waiters.ts). What becomes of them
 // the state machine decides, alike on all nodes; here the answer finds its way to the client.
 
+import type { Waiters } from "../../keyspace/waiters.ts";
 import type { Clock } from "../../base/clock.ts";
 import { type DeniedCall, reportDenial } from "../../engine/call-report.ts";
 import type { WaitingAnswers } from "../../engine/execution-events.ts";
@@ -106,10 +107,44 @@ export class BlockedRequests implements WaitingAnswers {
   tick(nowMs: number, hasLeader: boolean, timeoutMs: number): void {
     if (hasLeader || this.#requests.size === 0) this.#leaderKnownMs = nowMs;
     if (nowMs - this.#leaderKnownMs < timeoutMs) return;
-    for (const waiterId of [...this.#requests.keys()]) {
-      this.replyTo(waiterId).error(errors.timeoutNotCommitted);
-      this.resolved(waiterId);
+    for (const [waiterId, { requester }] of [...this.#requests])
+      if (!isWatcher(requester)) this.#abandon(waiterId, (reply) => reply.error(errors.timeoutNotCommitted));
+  }
+
+  /**
+   * While no leader is known, under `standalone yes`: answers the pops whose timeouts have passed. A command whose effect cannot be undone
+   * waits until the log shows its outcome.
+   */
+  timeOut(waiters: Pick<Waiters, "get">): void {
+    const nowMs = this.#clock.wallMs();
+    for (const [waiterId, { command, requester }] of [...this.#requests]) {
+      const isDue = (waiters.get(waiterId)?.wait.deadlineMs ?? Infinity) <= nowMs;
+      if (isDue && command.requeue !== undefined && !isWatcher(requester))
+        this.#abandon(waiterId, (reply) => reply.nilArray());
     }
+  }
+
+  /** Answers a request that still waits in the state. If it gets an element there after all, that is requeued. */
+  #abandon(waiterId: number, answer: (reply: Reply) => void): void {
+    const request = this.#requests.get(waiterId);
+    if (request === undefined) return;
+    const call = { command: request.command, args: request.args, dbIndex: request.dbIndex };
+    answer(this.replyTo(waiterId));
+    this.resolved(waiterId);
+    if (call.command.requeue !== undefined && !this.#requests.has(waiterId)) this.watch(waiterId, call);
+  }
+
+  /** Requeues what a waiter gets whose client does not wait any more. */
+  watch(waiterId: number, { command, args, dbIndex }: Pick<Request, "args" | "command" | "dbIndex">): void {
+    const answered = (encoded: Uint8Array): void => this.unheard.add(request, encoded);
+    const request = new Request(
+      new AdoptedWait(2, answered, () => undefined, true),
+      command,
+      args,
+      dbIndex,
+      true,
+    );
+    this.add(waiterId, request);
   }
 
   /**
@@ -183,4 +218,9 @@ export class BlockedRequests implements WaitingAnswers {
     else readEnded(request.requester);
     return request;
   }
+}
+
+/** The requester that `watch` has made. */
+function isWatcher(requester: Requester): boolean {
+  return requester instanceof AdoptedWait && requester.isClosed;
 }

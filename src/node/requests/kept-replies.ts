@@ -16,6 +16,9 @@ export const outcomesWord = "raft.outcomes";
 /** The first byte of an outcome. An encoded reply, or the rest of a command that has waited, follows it. */
 export const outcomeMarks = { unknown: "?", notExecuted: "n", executed: "x", dropped: "d" } as const;
 
+/** Follows the outcomes while the node that tells them has no leader: it may learn more later. */
+export const leaderlessMark = "l";
+
 /** A forwarded write, and where the shard's log stood before it was sent. It can be logged only in `term`, after `index`. */
 export interface SentWrite {
   readonly requestId: number;

@@ -1,16 +1,15 @@
 // Entries proposed here and not applied yet, with the requests that wait for them, oldest first. A request is answered
-// when its entry is applied; when another leader's entry took its place, or nobody can tell in time, the only honest
-// answer is that the outcome is unknown.
+// when its entry is applied. An entry that was removed from this node's log can still come back from another node, so only the applied
+// entries show that it never will be.
 
 import type { LogIndex, Term } from "../../raft/types.ts";
 import type { Request } from "./request.ts";
 
 /** One proposed entry and who waits for it; reads stand at their place between the writes. */
 export class Proposal {
-  /** Where the entry stands; once it was overwritten, where the log went on without it. */
-  index: LogIndex;
-  /** 0 once the entry was overwritten here. */
-  term: Term;
+  readonly index: LogIndex;
+  /** 0 for requests that were refused. */
+  readonly term: Term;
   readonly requests: readonly Request[];
   /** What to answer requests that were not proposed after all, once those before them are answered; null for others. */
   readonly refusal: string | null;
@@ -23,7 +22,7 @@ export class Proposal {
   }
 }
 
-/** Oldest first; all operations O(1) amortised but `takeAll` and `overwrittenFrom`. */
+/** Oldest first; all operations O(1) amortised but `takeAll`. */
 export class ProposalQueue {
   readonly #proposals: Proposal[] = [];
   #head = 0;
@@ -67,24 +66,13 @@ export class ProposalQueue {
   }
 
   /**
-   * The log goes on from `index` with other entries. What was proposed there is answered as overwritten when that place
-   * is applied: not before, for older proposals of the same client may still be open, and not later, for the log may
-   * never again reach as far as they did.
+   * The entry at `index` is of `term`, and is about to be applied. Takes out the oldest proposal if it can never be applied any more: its
+   * place is taken, its term is over, or it is of `lostTerm`, of which an earlier one was lost.
    */
-  overwrittenFrom(index: LogIndex): void {
-    for (let at = this.#proposals.length - 1; at >= this.#head; at--) {
-      const proposal = this.#proposals[at] as Proposal;
-      if (proposal.index < index) return;
-      proposal.index = index;
-      proposal.term = 0;
-    }
-  }
-
-  /** Takes out the oldest proposal if the entry at `index` (or one before) took its place; null when none is such. */
-  takeOverwritten(index: LogIndex, term: Term): Proposal | null {
+  takeOverwritten(index: LogIndex, term: Term, lostTerm: Term = 0): Proposal | null {
     const proposal = this.#proposals[this.#head];
-    if (proposal === undefined || proposal.index > index) return null;
-    if (proposal.index === index && proposal.term === term) return null;
+    if (proposal === undefined || (proposal.index === index && proposal.term === term)) return null;
+    if (proposal.index > index && proposal.term >= term && proposal.term !== lostTerm) return null;
     this.#advance();
     return proposal;
   }

@@ -14,6 +14,7 @@ import { type Denial, denialFor } from "../../engine/permissions/permission.ts";
 import { defaultUserName, User } from "../../engine/permissions/user.ts";
 import { usersOf } from "../../engine/permissions/users.ts";
 import type { ClientPort, Login } from "../../engine/ports/client-port.ts";
+import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { AccessPort } from "../../engine/ports/server-port.ts";
 import type { CommandTable, FoundCommand } from "../../engine/table.ts";
 import type { Config } from "../../config/config.ts";
@@ -24,7 +25,7 @@ import type { UsersSource } from "./login-confirmation.ts";
 export interface AccessOptions {
   readonly config: Config;
   readonly commands: CommandTable;
-  readonly cluster: UsersSource;
+  readonly cluster: UsersSource & Pick<ClusterPort, "clusterId">;
   readonly wallMs: () => number;
   readonly logger: Logger;
   readonly statistics: Statistics;
@@ -52,6 +53,10 @@ export class AccessControl implements AccessPort {
   readonly #options: AccessOptions;
   /** Hash of requirepass; null without one. */
   #nodePassword: string | null;
+  /** requirepass counts although `default` has `nopass`: it was given to this node alone, and nobody has removed it since. */
+  #isPasswordOwn = true;
+  /** `default` has had `nopass` in users that this node has loaded or caught up with. */
+  #wasOpenBefore = false;
   /** The definitions that connections go by, and their state then. */
   #definitions = new Definitions();
   #revision = 0;
@@ -71,18 +76,26 @@ export class AccessControl implements AccessPort {
     config.onChange("cluster-password", () => this.#lookAfterNodes());
     config.onChange("requirepass", (password) => {
       this.#nodePassword = hashOf(password);
+      this.#isPasswordOwn = options.cluster.clusterId === "";
       this.#default = this.#findDefault();
       this.#lookAfterNodes();
       options.changed();
     });
   }
 
-  /** Goes by the users among `definitions`, those of the state that is applied here, from now on. */
-  follow(definitions: Definitions): void {
+  /**
+   * Goes by the users among `definitions`, those of the state that is applied here, from now on. `isNew`: they were changed while this
+   * node was serving. Only then does `nopass` remove its requirepass.
+   */
+  follow(definitions: Definitions, isNew = true): void {
     const revision = definitions.revision("user");
     if (definitions === this.#definitions && revision === this.#revision) return;
     this.#definitions = definitions;
     this.#revision = revision;
+    if (usersOf(definitions, this.#options.commands).get(defaultUserName)!.needsNoPassword) {
+      this.#wasOpenBefore ||= !isNew;
+      this.#isPasswordOwn &&= this.#wasOpenBefore;
+    }
     this.#default = this.#findDefault();
     this.#lookAfterNodes();
     this.#warnOfIgnoredPassword();
@@ -91,14 +104,17 @@ export class AccessControl implements AccessPort {
 
   /** Warns when `default` does not need the password in this node's requirepass. */
   #warnOfIgnoredPassword(): void {
-    const isIgnored = this.#nodePassword !== null && !this.#default.passwords.has(this.#nodePassword);
+    const isIgnored = this.#isPasswordOwn && this.isNodePasswordIgnored;
     if (isIgnored && !this.#wasPasswordIgnored) {
-      const state = this.#default.needsNoPassword ? "no password" : "another password";
       this.#options.logger.warning(
-        `This node's requirepass is ignored: CONFIG SET or ACL SETUSER has given the user \`default\` ${state} on all nodes. To change that, use CONFIG SET requirepass`,
+        "This node's requirepass is ignored: CONFIG SET or ACL SETUSER has given the user `default` another password on all nodes. To change that, use CONFIG SET requirepass",
       );
     }
     this.#wasPasswordIgnored = isIgnored;
+  }
+
+  get isNodePasswordIgnored(): boolean {
+    return this.#nodePassword !== null && !this.#default.passwords.has(this.#nodePassword);
   }
 
   /** Warns when other nodes cannot log in any more: links that are open stay, so that it would show much later. */
@@ -206,6 +222,7 @@ export class AccessControl implements AccessPort {
   #findDefault(): User {
     const { commands } = this.#options;
     const user = usersOf(this.#definitions, commands).draft(defaultUserName);
+    if (user.needsNoPassword && this.#isPasswordOwn) user.hasNodePassword = true;
     user.settleNodePassword(this.#nodePassword);
     return user;
   }

@@ -36,6 +36,8 @@ export interface ClientHost {
   readonly messaging: Messaging;
   readonly innerCalls: InnerCallLog;
   readonly followerMode: () => FollowerMode;
+  /** The option `standalone`. */
+  readonly isStandalone: boolean;
   readonly outputLimits: () => BufferLimits;
   readonly queryBufferBytesMax: () => number;
   /** The context of local commands, filled for this client. */

@@ -29,6 +29,8 @@ export class ClientOutput {
   reply: Reply = this.#buffer;
   /** Called when an error says that the cluster could not execute a command, or does not know whether it has. */
   unavailable = (): void => undefined;
+  /** Gives the error that the client gets in the place of another one. Null: it gets no further replies. */
+  shownError = (text: string): string | null => text;
   #mode: ReplyMode = "on";
   #errorsCounted = 0;
   #peakBytes = 0;
@@ -41,6 +43,7 @@ export class ClientOutput {
     this.#statistics = statistics;
     this.#limit = new OutputLimit(limits);
     this.#buffer.link = link;
+    this.#buffer.shownError = (text) => this.#show(text);
   }
 
   get mode(): ReplyMode {
@@ -95,10 +98,23 @@ export class ClientOutput {
   /** Adds a reply that is encoded already; true when it is an error. */
   appendEncoded(encoded: Uint8Array | ByteRange): boolean {
     const range = rangeOf(encoded);
-    this.appendPart(range);
-    if (range.length === 0 || byteAt(range, 0) !== errorMark) return false;
-    this.#countError(textOf(range));
+    if (range.length === 0 || byteAt(range, 0) !== errorMark) {
+      this.appendPart(range);
+      return false;
+    }
+    const text = textOf(range);
+    const shown = this.#show(text);
+    if (shown === text) this.appendPart(range);
+    else if (shown !== null) this.appendPart(Buffer.from(`-${shown}\r\n`, "latin1"));
+    this.#countError(shown ?? text);
     return true;
+  }
+
+  #show(text: string): string | null {
+    const shown = this.shownError(text);
+    if (shown !== text && isUnavailable(text)) this.unavailable();
+    if (shown === null) this.drop();
+    return shown;
   }
 
   /** Adds a message that is encoded already; its bytes must not change. */
@@ -165,7 +181,7 @@ export class ClientOutput {
 }
 
 const errorMark = 0x2d;
-const errorBytesMax = 200;
+const errorBytesMax = 400;
 
 /** The beginning of the text of an encoded error reply. */
 function textOf({ bytes, from, length }: ByteRange): string {

@@ -17,6 +17,10 @@ export class ClientWait {
   isForwarding = false;
   /** The request is blocked on keys. */
   isForKeys = false;
+  /** The client's command has been blocked on keys, although it may have been taken back since. */
+  hasBlocked = false;
+  /** The node is about to exit, and has asked for the blocked request to end. */
+  isEndedByShutdown = false;
   /** Its next command is held by CLIENT PAUSE. */
   isForPause = false;
   /** The request that may wait for a key, or that changes what the client may do next. */
@@ -61,15 +65,22 @@ export class ClientWait {
 
   /** The request waits for a key. */
   forKeys(): void {
-    this.isForKeys = true;
+    this.isForKeys = this.hasBlocked = true;
     this.#tell();
   }
 
-  /** `request` has been answered, or will be dispatched again; null when the client has disconnected. */
+  /** `request` will be dispatched again. */
+  takenBack(request: Request): void {
+    const { hasBlocked } = this;
+    this.ended(request);
+    this.hasBlocked = hasBlocked;
+  }
+
+  /** `request` has been answered; null when the client has disconnected. */
   ended(request: Request | null): void {
     if (request !== null && request !== this.#request) return;
     this.#request = null;
-    this.isForKeys = false;
+    this.isForKeys = this.hasBlocked = false;
     this.#tell();
   }
 

@@ -1,6 +1,9 @@
 // One client's session: what it has selected and set, its transaction, and its requests under way. Commands see it as a `ClientPort`,
 // the node as a `Requester`. Reading and writing its socket is the job of client-connection.ts.
 
+import { errors } from "../../resp/errors.ts";
+import { toolClientName } from "../../base/tool-client-name.ts";
+import { errorOfSingleRedis } from "../../resp/unavailability.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
 import { namesExec } from "../../commands/transactions/session.ts";
 import type { Forwarded, LocalCommand } from "../../engine/command.ts";
@@ -96,6 +99,7 @@ export class Client implements ClientPort, Requester {
     this.ownFollowerMode = socket.followerMode;
     this.access = new ClientAccess(this, host.access);
     this.#out = new ClientOutput(socket, host.statistics, host.outputLimits, this.link);
+    this.#out.shownError = (text) => this.#shownError(text);
     this.connection = new ClientConnection(this, { socket, host, out: this.#out, refusal });
     this.inbox = new Inbox(this, this.#out, host.messaging);
     this.account = new Account(this, host, this.#out);
@@ -115,6 +119,12 @@ export class Client implements ClientPort, Requester {
 
   get followerMode(): FollowerMode {
     return this.ownFollowerMode ?? this.#host.followerMode();
+  }
+
+  /** `standalone yes` applies: this is an application's connection, and not that of a node, an operator's command or the HTTP API. */
+  get hidesCluster(): boolean {
+    if (!this.#host.isStandalone || this.ownFollowerMode !== undefined) return false;
+    return this.name !== toolClientName && !/^(raft\.|cluster\|)/.test(this.lastCommand);
   }
 
   get replyMode(): ReplyMode {
@@ -228,8 +238,16 @@ export class Client implements ClientPort, Requester {
   refuse(args: readonly string[], text: string): void {
     if (beginsHttpLine(args[0] as string)) return repel(this, this.#host.logger);
     this.transaction.refused(namesExec(args));
+    this.wait.hasBlocked = false;
     this.#out.reply.error(text);
     this.account.refused(args);
+  }
+
+  /** Answers a blocking command that was taken back, and whose timeout has passed since. */
+  timeOut(): void {
+    this.wait.hasBlocked = false;
+    this.#out.reply.nilArray();
+    this.account.skipEarlierReplies();
   }
 
   /** Makes the reply to a local command from the leader's reply to the command that was forwarded for it. */
@@ -294,7 +312,7 @@ export class Client implements ClientPort, Requester {
     if (this.isClosed) return;
     this.inbox.cameBack(request);
     this.connection.requeue(this.pipelined.cameBack(request, !this.connection.hasRequeued));
-    this.wait.ended(request);
+    this.wait.takenBack(request);
     this.#host.processLater(this.connection);
   }
 
@@ -327,6 +345,13 @@ export class Client implements ClientPort, Requester {
   }
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  #shownError(text: string): string | null {
+    const isTakenBack = this.wait.isEndedByShutdown && text === errors.unblocked;
+    const shown = isTakenBack ? null : this.hidesCluster ? errorOfSingleRedis(text) : text;
+    if (shown === null) this.closeAfterReplies();
+    return shown;
+  }
 
   /** A request's reply has been written. It has to be flushed, and the input may have been waiting for it. */
   #finished(request: Request): void {

@@ -32,6 +32,8 @@ export interface Place {
   hasMessages: boolean;
   /** When it came back first; 0 for never. */
   returnedMs: number;
+  /** When `call` had the rest of its timeout in its arguments; 0 while it is not held. */
+  heldSinceMs: number;
 }
 
 /** For a command that has just been taken. */
@@ -51,5 +53,6 @@ export function placeOf(asker: Asker, request: Request): Place {
     hasCaughtUp: false,
     hasMessages: false,
     returnedMs: 0,
+    heldSinceMs: 0,
   };
 }

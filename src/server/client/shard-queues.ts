@@ -14,6 +14,9 @@
 // A command for several shards goes to the node's coordinator and runs alone: it waits for all earlier commands, and all later ones wait for
 // it.
 
+import { isMigratingError, movedTo, textOf } from "./shard-refusals.ts";
+import { nilArrayReply } from "../../engine/slots/encoded-replies.ts";
+import { argsAfterHold, verdictOnHeld } from "./held-blocking.ts";
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -75,7 +78,6 @@ const placesMax = 256;
 const orderedPlacesMax = 2048;
 /** While commands wait, the connection is not read beyond this. */
 const placeBytesMax = 4 * 1024 * 1024;
-const migratingMark = `-${shardErrors.slotMigrating(0).split("0")[0]}`;
 const notForwarded = Buffer.from(`-${standaloneErrors.notForwarded}\r\n`);
 const notServed = Buffer.from(`-${shardErrors.slotNotServed}\r\n`);
 const earlierCommandFailed = Buffer.from(`-${crossShardErrors.earlierCommandFailed}\r\n`);
@@ -176,10 +178,10 @@ export class ShardQueues {
       place.isReturned = false;
       if (place.refusal !== null && this.#isOvertaken(place)) place.answer = place.refusal;
       else if (!this.#send(place)) {
-        place.isReturned = !this.#hasWaitedTooLong(place);
+        place.answer = this.#replyToHeld(place);
+        place.isReturned = place.answer === null;
         // What is behind it would wait as long again.
         if (place.isReturned) break;
-        place.answer = this.#timeoutReply;
       }
       this.#returnedCount--;
       if (place.isReturned) break;
@@ -206,10 +208,20 @@ export class ShardQueues {
     this.#advance();
   }
 
-  /** For the command that could not be sent last, when it has waited too long. */
-  get #timeoutReply(): Uint8Array {
+  /** For the command that could not be sent last; null while it has to wait on. */
+  #replyToHeld(place: Place): Uint8Array | null {
+    const verdict = verdictOnHeld(this.client, this.#restOf(place), this.#hasWaitedTooLong(place));
+    if (verdict === "wait") return null;
+    if (verdict === "time out") return bytesOf(nilArrayReply(this.client.protocol));
     const refusal = this.#isHeldHere ? this.#options.node.holdRefusal() : null;
     return refusal === null ? notServed : Buffer.from(`-${refusal}\r\n`, "latin1");
+  }
+
+  /** The call of a place, with the rest of its timeout. */
+  #restOf({ call, heldSinceMs }: Place): SlottedCall {
+    if (heldSinceMs === 0 || call.command.timeoutOf === undefined) return call;
+    const args = argsAfterHold(this.client, call, this.#options.clock.monotonicMs() - heldSinceMs);
+    return { ...call, args };
   }
 
   /** The time in which the shard holds a command back for a reason that will pass does not count. */
@@ -255,11 +267,12 @@ export class ShardQueues {
 
   /** `place` is the oldest unsent command, and no shard takes it now. */
   #giveUpOrWait(place: Place): void {
-    if (place.returnedMs === 0 || !this.#hasWaitedTooLong(place)) return this.#markForResend(place, false);
+    const reply = place.returnedMs === 0 ? null : this.#replyToHeld(place);
+    if (reply === null) return this.#markForResend(place, false);
     this.#sender.unsent.shift();
     // What is behind it would wait as long again.
     for (const later of this.#sender.unsent) later.returnedMs ||= place.returnedMs;
-    place.answer = this.#timeoutReply;
+    place.answer = reply;
     this.#deliver();
   }
 
@@ -412,6 +425,7 @@ export class ShardQueues {
     if (sent !== null) this.#placeOf.delete(sent);
     // A blocking command is resent with its remaining timeout.
     if (sent !== null && call.command.waits?.(sent.args) === true) place.call = { ...call, args: sent.args };
+    if (sent !== null || place.heldSinceMs === 0) place.heldSinceMs = this.#options.clock.monotonicMs();
     place.sent = null;
     place.isReturned = true;
     place.returnedMs ||= this.#options.clock.monotonicMs();
@@ -423,7 +437,7 @@ export class ShardQueues {
     const { node } = this.#options;
     const { remoteShards } = node;
     this.#isHeldHere = false;
-    const { command, args } = place.call;
+    const { command, args } = this.#restOf(place);
     const { dbIndex, isWrite, caller } = place.request;
     const coordinator = this.#options.isCoordinated(place.call) ? node.crossShard : null;
     if (this.#placeOf.size > 0 && (coordinator !== null || this.#isCoordinated)) return false;
@@ -576,19 +590,4 @@ class ShardQueue implements Requester {
   takeBack(sent: Request): void {
     this.#queues.returned(sent);
   }
-}
-
-/** Whether an encoded error says that the slot is being handed over: the command was not executed, and can soon be resent. */
-function isMigratingError(encoded: Uint8Array): boolean {
-  return textOf(encoded).startsWith(migratingMark);
-}
-
-function textOf(encoded: Uint8Array): string {
-  return Buffer.from(encoded.buffer, encoded.byteOffset, Math.min(encoded.length, 400)).toString("latin1");
-}
-
-/** Where an encoded error sends its client; null when it does not. */
-function movedTo(encoded: Uint8Array): { readonly slot: number; readonly address: string } | null {
-  const [, slot, address] = /^-MOVED (\d{1,5}) (\S+:\d+)\r\n/.exec(textOf(encoded)) ?? [];
-  return address === undefined ? null : { slot: Number(slot), address };
 }

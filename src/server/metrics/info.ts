@@ -40,6 +40,7 @@ export interface ServerFigures extends StreamFigures {
   readonly isClusterEnabled: boolean;
   /** A new connection has to log in. */
   readonly isPasswordRequired: boolean;
+  readonly isNodePasswordIgnored: boolean;
   /** `follower-mode standalone`. */
   readonly isStandalone: boolean;
   readonly recentPlainRedirects: number;
@@ -177,6 +178,7 @@ function server(figures: ServerFigures): readonly Field[] {
     ["config_file", figures.configFile],
     ["io_threads_active", 0],
     ["password_required", figures.isPasswordRequired ? "yes" : "no"],
+    ["requirepass_ignored", figures.isNodePasswordIgnored ? "yes" : "no"],
     ...listeners.map((listener, at) => [`listener${at}`, listener] as const),
     ...(expiry === null ? [] : [["tls_server_cert_expires_in_seconds", expiry] as const]),
     ...(reloadError === "" ? [] : [["tls_reload_error", reloadError] as const]),

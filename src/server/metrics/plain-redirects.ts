@@ -41,7 +41,7 @@ export class PlainRedirects {
     this.#quietUntilMs = this.#clock.monotonicMs() + logIntervalMs;
     this.#logger.warning(
       `Clients keep sending commands to this follower and are redirected, the last from ${address}. ` +
-        "If they are not cluster or Sentinel clients, set follower-mode standalone on all nodes, and cluster-enabled no for their next start.",
+        "If they are not cluster or Sentinel clients, set follower-mode standalone on all nodes, and standalone yes for their next start.",
     );
   }
 }

@@ -47,6 +47,8 @@ export class LostWrites {
   readonly #positions = new Map<number, LogPosition & { readonly atMs: number }>();
   /** By link; one at a time. */
   readonly #questions = new Map<number, Question>();
+  /** By link: when its node last answered a question about writes while it had a leader. */
+  readonly #ledAtMs = new Map<number, number>();
   #nextId = firstQuestionId;
   #timer: Timer | null = null;
 
@@ -72,6 +74,13 @@ export class LostWrites {
     return position !== undefined;
   }
 
+  /** Whether the shard behind `link` has just said all that it will ever know of the lost writes. */
+  hasLeader(link: number): boolean {
+    const { clock, linksBeside } = this.#options;
+    const recentMs = clock.monotonicMs() - positionAgeMsMax;
+    return linksBeside(link).some((other) => (this.#ledAtMs.get(other) ?? -Infinity) > recentMs);
+  }
+
   /** As `ProxyOriginOptions.positionFor`. */
   positionFor(request: Request, link: number): LogPosition | undefined {
     return isTraced(request) ? this.#positions.get(link) : undefined;
@@ -93,6 +102,7 @@ export class LostWrites {
   linkDown(link: number): void {
     this.#positions.delete(link);
     this.#questions.delete(link);
+    this.#ledAtMs.delete(link);
     this.#askLater();
   }
 
@@ -132,6 +142,7 @@ export class LostWrites {
     const [term = "0", index = "0", ...outcomes] = reply.startsWith("*") ? textsIn(reply) : [];
     const wasKnown = this.#positions.has(link);
     this.#positions.set(link, { term: Number(term), index: Number(index), atMs: clock.monotonicMs() });
+    if (writes.length > 0 && outcomes.length === writes.length) this.#ledAtMs.set(link, clock.monotonicMs());
     for (const [at, outcome] of outcomes.entries()) {
       const requestId = writes[at]?.requestId ?? -1;
       const rest = bytesOf(outcome.slice(1));

@@ -61,7 +61,7 @@ const nothingKnown: Pick<ProxyOriginOptions, "state" | "waiting"> = {
     isWaiting: () => false,
     read: () => 0,
   },
-  waiting: { add: () => undefined, release: () => undefined },
+  waiting: { add: () => undefined, release: () => undefined, watch: () => undefined },
 };
 
 /** The sending and the receiving side, for one member. */
@@ -103,6 +103,7 @@ export class RemoteShardProxy {
       firstId: options.firstId,
       clock: options.clock,
       term: () => 0,
+      awaitsOutcomes: (to) => options.config.get("standalone") && !this.#lost.hasLeader(to),
       positionFor: (request, to) => this.#lost.positionFor(request, to),
       send: (to, request) => this.links.send(to, request),
       levelOf: (to) => this.links.levelOf(to),

@@ -27,13 +27,20 @@ describe("ProposalQueue", () => {
     const { queue, proposals } = queueOf([4, 1], [5, 1]);
     expect(queue.takeOverwritten(3, 1)).toBe(null);
     expect(queue.takeOverwritten(4, 2)).toBe(proposals[0]!);
-    expect(queue.takeOverwritten(4, 2)).toBe(null);
-    expect(queue.count).toBe(1);
+    expect(queue.takeOverwritten(4, 2)).toBe(proposals[1]!);
+    expect(queue.isEmpty).toBe(true);
+  });
+
+  test("gives out all later proposals of a term whose entry has lost its place to an older one", () => {
+    const { queue, proposals } = queueOf([4, 2], [5, 2], [5, 3]);
+    expect(queue.takeOverwritten(4, 1)).toBe(proposals[0]!);
+    expect(queue.takeOverwritten(4, 1, 2)).toBe(proposals[1]!);
+    expect(queue.takeOverwritten(4, 1, 2)).toBe(null);
   });
 
   test("settles all that was overwritten where the log goes on, though it gets no further", () => {
     const { queue, proposals } = queueOf([4, 1], [5, 1], [9, 1]);
-    queue.overwrittenFrom(5);
+
     expect(queue.takeOverwritten(4, 1)).toBe(null);
     expect(queue.takeApplied(4, 1)).toBe(proposals[0]!);
     expect(queue.takeOverwritten(5, 3)).toBe(proposals[1]!);
@@ -43,7 +50,7 @@ describe("ProposalQueue", () => {
 
   test("keeps what was proposed anew behind what was overwritten", () => {
     const { queue, proposals } = queueOf([4, 1], [5, 1]);
-    queue.overwrittenFrom(4);
+
     const anew = new Proposal(5, 3, []);
     queue.push(anew);
     expect(queue.takeOverwritten(4, 2)).toBe(proposals[0]!);

@@ -70,3 +70,53 @@ test("a single node needs no cluster-password", () => {
   expect(replies).toEqual(["OK", "OK"]);
   expect(onEveryNode(world, "GET k", "AUTH p")).toEqual([`${noAuth} OK`]);
 });
+
+function restartWith(world, settings) {
+  for (const machine of world.machines) {
+    machine.kill();
+    machine.reconfigure(settings);
+  }
+  world.settle();
+}
+
+for (const removal of ['CONFIG SET requirepass ""', "ACL SETUSER default nopass"])
+  test(`a node that is started with a password asks for it, also after ${removal}`, () => {
+    const world = new VirtualWorld({ seed: 1, machines: 3, settings: { "cluster-password": "c" } });
+    world.formCluster();
+    expect(new Talk(world, "n1").ask(removal)).toEqual(["OK"]);
+    restartWith(world, { requirepass: "p" });
+    const shown = onEveryNode(world, "GET k", "AUTH p", "CONFIG GET requirepass");
+    expect(shown).toEqual([`${noAuth} OK [requirepass, p]`]);
+
+    expect(new Talk(world, "n2", "AUTH p").ask('CONFIG SET requirepass ""')).toEqual(["OK"]);
+    expect(onEveryNode(world, "PING", "CONFIG GET requirepass")).toEqual(["PONG [requirepass, ]"]);
+  });
+
+test("CONFIG GET and INFO show no password that is not in force", () => {
+  const settings = { "cluster-password": "c" };
+  const world = new VirtualWorld({ seed: 1, machines: 3, settings });
+  world.formCluster();
+  restartWith(world, { requirepass: "old" });
+  expect(new Talk(world, "n1", "AUTH old").ask("CONFIG SET requirepass new")).toEqual(["OK"]);
+  expect(onEveryNode(world, "AUTH new", "CONFIG GET requirepass")).toEqual(["OK [requirepass, new]"]);
+  restartWith(world, {});
+  const shown = onEveryNode(world, "AUTH old", "AUTH new", "CONFIG GET requirepass");
+  expect(shown).toEqual([`${wrongPass} OK [requirepass, ]`]);
+  expect(new Talk(world, "n3", "AUTH new").ask("INFO server")[0]).toContain("requirepass_ignored:yes");
+});
+
+test("nopass removes the password of running nodes, but not that of a node which was down", () => {
+  const world = new VirtualWorld({ seed: 1, machines: 3, settings: { "cluster-password": "c" } });
+  world.formCluster();
+  restartWith(world, { requirepass: "p" });
+  world.run(200);
+  world.machine("n3").kill();
+  world.runUntil("a leader", () => world.leader?.process.node.disposition === "serve");
+  expect(new Talk(world, world.leader.name, "AUTH p").ask("ACL SETUSER default nopass")).toEqual(["OK"]);
+  world.settle();
+  expect(world.machines.map(({ name }) => new Talk(world, name).ask("PING")[0])).toEqual([
+    "PONG",
+    "PONG",
+    noAuth,
+  ]);
+});

@@ -35,6 +35,11 @@ export class Talk {
       });
   }
 
+  /** The replies that have come since the last call, without waiting for more. */
+  takeReplies(): string[] {
+    return this.#answers.splice(0);
+  }
+
   /** Sends a pipeline, and returns all replies that were open. */
   ask(...lines: readonly string[]): string[] {
     this.send(...lines);

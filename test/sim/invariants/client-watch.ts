@@ -200,7 +200,12 @@ export class ClientWatch implements ClientTap {
     if (node === null || this.#mayBeCoordinated(node, args)) return;
     if (kind === "write") {
       this.writes++;
-      node.cluster.reference.claim(args, host, this.#options.referencesBeside(node));
+      const { reference } = node.cluster;
+      reference.claim(
+        node.shortensTimeouts ? reference.withoutTimeout(args) : args,
+        host,
+        this.#options.referencesBeside(node),
+      );
     } else if (asked.isElsewhere || this.#isElsewhere(node, args)) {
       // The leader of the other shard is judged, when it answers this node.
     } else if (

@@ -149,6 +149,16 @@ export class ReferenceState {
     );
   }
 
+  /** A blocking command with an empty timeout, which stands for any; other commands as they are. */
+  withoutTimeout(args: readonly string[]): readonly string[] {
+    const found = this.#commands.lookup(args);
+    if (found.kind !== "command" || found.command.scope !== "data") return args;
+    const { command } = found;
+    return command.waits?.(args) === true && command.timeoutOf !== undefined
+      ? args.with(command.timeoutOf(args).at, "")
+      : args;
+  }
+
   /** The reference has applied a command that turns out to be skipped, which no replica may have done. */
   #replayWithout(skip: Skip): void {
     for (const index of this.#digests.keys()) if (index >= skip.index) this.#digests.delete(index);
@@ -170,7 +180,7 @@ export class ReferenceState {
 
   #count(body: Uint8Array): void {
     forEachCommand(body, (_dbIndex, args) => {
-      for (const each of [args, ...this.#pipelinedCallsIn(args)]) {
+      for (const each of new Set([args, this.withoutTimeout(args), ...this.#pipelinedCallsIn(args)])) {
         const text = textOf(each);
         this.#committed.set(text, (this.#committed.get(text) ?? 0) + 1);
       }

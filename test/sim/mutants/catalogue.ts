@@ -274,10 +274,9 @@ const answers: readonly Mutant[] = [
       },
       {
         file: "node/requests/proposal-queue.ts",
-        find: "if (proposal.index === index && proposal.term === term) return null;",
-        replace: "if (proposal.index === index) return null;",
+        find: "(proposal.index === index && proposal.term === term)) return null;",
+        replace: "proposal.index >= index) return null;",
       },
-      { file: "node/requests/proposal-queue.ts", find: "      proposal.term = 0;\n", replace: nothing },
     ],
   },
   {

@@ -2,6 +2,7 @@
 // them besides. Slots move all the time while clients use them. In the end every move has come to its end, every slot has one owner, every
 // key is there once, and what the clients were told fits together.
 
+import { isStandaloneSeed } from "../history.ts";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { messageOf } from "../../../src/base/message-of.ts";
 import { type Random, SeededRandom } from "../../../src/base/random.ts";
@@ -186,7 +187,11 @@ class ShardedHistory {
       machines: this.#random.below(5) === 0 ? 1 : 3,
       within: { world: this.#whole, prefix: "abc"[at] ?? "" },
       settings: this.#isOneServer
-        ? { ...swarm.settings, "follower-mode": "standalone" }
+        ? {
+            ...swarm.settings,
+            "follower-mode": "standalone",
+            standalone: isStandaloneSeed(this.#seed) ? "yes" : "no",
+          }
         : { ...swarm.settings, "follower-proxy": this.#random.below(2) === 0 ? "yes" : "no" },
       settingsOf: () => this.#tiers?.settings() ?? {},
       tearsSectors: swarm.tearsSectors,

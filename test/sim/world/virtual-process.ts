@@ -4,6 +4,7 @@
 // It runs in steps: one event each, to its end. A step that syncs takes time: the process reads later times meanwhile,
 // what it sends leaves later, and no other step begins before it is over. A step may also be the process's last.
 
+import { applyStandalone } from "../../../src/config/standalone.ts";
 import { assert } from "../../../src/base/assert.ts";
 import type { Logger } from "../../../src/base/logger.ts";
 import { type Random, SeededRandom } from "../../../src/base/random.ts";
@@ -25,10 +26,10 @@ import { virtualMemory } from "./virtual-memory.ts";
 import type { Station, VirtualNetwork } from "./virtual-network.ts";
 import type { EndHandlers, VirtualEnd } from "./virtual-stream.ts";
 import { type MachineClocks, VirtualClock, type VirtualTime } from "./virtual-time.ts";
+import { tinyMigrationLimits } from "../../support/migration-limits.ts";
 
 /** Names and texts of options. */
 export type Settings = Readonly<Record<string, string>>;
-import { tinyMigrationLimits } from "../../support/migration-limits.ts";
 
 export const virtualPort = 6379;
 /** Where each machine has its data. */
@@ -117,6 +118,7 @@ export class VirtualProcess implements Station {
     const store = options.isForPeersOnly ? null : network.objectStore;
     for (const [option, text] of Object.entries({ ...store?.settings, ...options.settings }))
       load(this.config, option, text);
+    applyStandalone(this.config);
     this.#serving = new ServingNode({
       config: this.config,
       configFile: null,

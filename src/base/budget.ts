@@ -138,6 +138,12 @@ export class Budget {
     if (this.spentSteps > this.#nextCheckSteps) this.#checkSteps();
   }
 
+  /** For work that is paid for, or free: it counts only within a slice. True if the work is to yield. */
+  pace(steps: number): boolean {
+    if (this.#slice !== null) this.spend(steps);
+    return this.isSliceOver;
+  }
+
   /** For memory that stays in use until `release` or the end of the command. Throws BudgetError. */
   reserve(bytes: number): void {
     if (this.reservedBytes + bytes > this.#bytesMax) throw tooMuchMemory(this.#bytesMax);

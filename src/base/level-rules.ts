@@ -211,6 +211,10 @@ export const ruleLevels = {
   reportsDiskSpace: 17,
   /** The log says when a command that runs others may add no data because of the disks, and its error names that cause. */
   logsDiskShortage: 17,
+  /** A TS.MADD whose rules write many buckets announces one change of each destination, and their effects count as temporary memory. */
+  boundsBucketWrites: 17,
+  /** In a feed, the effect of a command that makes random choices is its result. */
+  feedsRandomResults: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -10,6 +10,8 @@ export interface Effect {
 export interface EffectConsumer {
   /** Asked before each step. While no consumer wants effects, none are derived. */
   readonly wantsEffects: boolean;
+  /** Its `stepEnded` needs no effects, so none are kept for it. */
+  readonly ignoresSteps?: true;
   /** The effects of one innermost command, or of one expiry or eviction, right after its changes. A key may expire within a command. */
   changed?(effects: readonly Effect[]): void;
   /** All effects of one atomic step, in order: a command of the log with the commands that it runs, a blocked client that is served, or expiries. */

@@ -34,6 +34,8 @@ export class EffectRecorder implements ChangeSubscriber {
   readonly #commands: CommandTable;
   /** The consumers that want the running step. */
   readonly #active: EffectConsumer[] = [];
+  /** One of them needs `#step`. */
+  #keepsStep = false;
   #step: Effect[] = [];
   #stepBytes = 0;
   /** Of the innermost running command: its effects so far, and the keys that it has changed, with repeats. */
@@ -166,6 +168,7 @@ export class EffectRecorder implements ChangeSubscriber {
     for (let at = 0; at < this.consumers.length; at++)
       if (this.consumers[at]!.wantsEffects) active[count++] = this.consumers[at]!;
     if (active.length !== count) active.length = count;
+    this.#keepsStep = active.some(needsSteps);
     if (this.isOn === count > 0) return;
     this.isOn = count > 0;
     this.#keyspace.changes.subscribe("effects", this.isOn ? this : null);
@@ -225,7 +228,11 @@ export class EffectRecorder implements ChangeSubscriber {
   #append(effect: Effect): void {
     const { args } = effect;
     for (let at = 0; at < args.length; at++) this.#stepBytes += args[at]!.length + argumentOverheadBytes;
-    if (this.#stepBytes <= stepBytesMax) this.#step.push(effect);
+    if (this.#keepsStep && this.#stepBytes <= stepBytesMax) this.#step.push(effect);
     else this.#step.length = 0;
   }
+}
+
+function needsSteps({ ignoresSteps }: EffectConsumer): boolean {
+  return ignoresSteps !== true;
 }

@@ -30,6 +30,7 @@ export type OwnCommandRunner = (args: readonly string[]) => void;
 
 /** One for each execution. */
 export class FeedWriter implements EffectConsumer {
+  readonly ignoresSteps = true;
   readonly #keyspace: Keyspace;
   readonly #feeds: Feeds;
   readonly #commands: CommandTable;

@@ -88,6 +88,10 @@ export class OpenCollections {
     return this.#depth > 0;
   }
 
+  get isInWrite(): boolean {
+    return this.#mayHaveChanged;
+  }
+
   beginCommand(isRead: boolean): void {
     this.#depth++;
     if (!isRead) this.#mayHaveChanged = true;

@@ -53,6 +53,17 @@ export class CommandHarness {
     return replyText(this.replyTo(args), this.protocol);
   }
 
+  /** As `runArgs`, but a read does not go through the log. */
+  serve(args: readonly string[]): string {
+    const found = table.lookup(args);
+    assert(found.kind === "command" && found.command.scope === "data", "a data command");
+    if (found.isWrite) return this.runArgs(args);
+    const reply = new ReplyRecorder(this.protocol, found.command.group);
+    const { caller, dbIndex, nowMs } = this;
+    this.#execution.read({ command: found.command, args, dbIndex, caller }, reply, { nowMs });
+    return replyText(reply.only, this.protocol);
+  }
+
   /** The reply itself, for tests that ask for its kind. */
   replyTo(args: readonly string[]): RecordedReply {
     return this.send(args).only;

@@ -7,6 +7,7 @@ import { errorFor } from "../../resp/errors.ts";
 import { BloomFilter } from "../../values/bloom/bloom-filter.ts";
 import { itemCountOf } from "../../values/bloom/header.ts";
 import { bitBytesOf, optionBits } from "../../values/bloom/sizing.ts";
+import { mapItems } from "../../values/sketches/cells.ts";
 import { holds, readCollection } from "../typed-entry.ts";
 import { bloomCommand, existingFilter } from "./definition.ts";
 import { bloomErrors } from "./errors.ts";
@@ -129,5 +130,8 @@ export const bloomReadingCommands: readonly DataCommand[] = [exists, existMany, 
 function lookUp({ budget, db }: DataContext, args: readonly string[]): readonly boolean[] {
   const entry = db.read(args[1]!);
   const filter = entry !== undefined && holds(entry, BloomFilter) ? entry.value : undefined;
-  return args.slice(2).map((each) => filter?.has(each, budget) === true);
+  const items = args.slice(2);
+  return filter === undefined
+    ? items.map(() => false)
+    : mapItems(filter, items, (item) => filter.has(item, budget));
 }

@@ -6,6 +6,7 @@ import { type DataCommand, onBytes } from "../../engine/command.ts";
 import { errorFor } from "../../resp/errors.ts";
 import { CountMinSketch } from "../../values/count-min/count-min-sketch.ts";
 import { mergeInto, type Term } from "../../values/count-min/merging.ts";
+import { mapItems } from "../../values/sketches/cells.ts";
 import { countMax, stepsPerItem } from "../../values/sketches/grid.ts";
 import { existing, integerOf, positionOfKeyword, writeFigures } from "../sketches/definition.ts";
 import { findCollection, readCollection } from "../typed-entry.ts";
@@ -34,9 +35,12 @@ const increase = countMinCommand({
       if (increment < 0) return reply.error(countMinErrors.negativeIncrement);
       budget.spend(stepsPerItem(sketch, args[at]!));
     }
-    reply.array(args.length / 2 - 1);
-    for (let at = 2; at < args.length; at += 2) {
-      const estimate = sketch.increase(args[at]!, parseInteger(args[at + 1]!)!);
+    const items = args.filter((_, at) => at >= 2 && at % 2 === 0);
+    const estimates = mapItems(sketch, items, (item, at) =>
+      sketch.increase(item, parseInteger(args[2 * at + 3]!)!),
+    );
+    reply.array(estimates.length);
+    for (const estimate of estimates) {
       if (estimate === countMax) reply.error(countMinErrors.incrementOverflow);
       else reply.integer(estimate);
     }
@@ -55,8 +59,9 @@ const query = countMinCommand({
     const sketch = existing(reply, readCollection(context, args[1]!, CountMinSketch), notFound)?.value;
     if (sketch === undefined) return;
     for (let at = 2; at < args.length; at++) budget.spend(stepsPerItem(sketch, args[at]!));
-    reply.array(args.length - 2);
-    for (let at = 2; at < args.length; at++) reply.integer(sketch.estimate(args[at]!));
+    const estimates = mapItems(sketch, args.slice(2), (item) => sketch.estimate(item));
+    reply.array(estimates.length);
+    for (const estimate of estimates) reply.integer(estimate);
   }),
 });
 

@@ -4,6 +4,7 @@ import type { ByteString } from "../../base/byte-range.ts";
 import { type DataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { CuckooFilter } from "../../values/cuckoo/cuckoo-filter.ts";
+import { mapItems } from "../../values/sketches/cells.ts";
 import { existing, writeFigures } from "../sketches/definition.ts";
 import { holds, readCollection } from "../typed-entry.ts";
 import { cuckooCommand, cuckooErrors, perItem } from "./definition.ts";
@@ -33,7 +34,11 @@ const existMany = cuckooCommand({
   syntax: "key item...",
   ...onBytes((context, args) => {
     const filter = filterIn(context, args[1]!);
-    const found = args.slice(2).map((item) => filter?.has(item, context.budget) === true);
+    const items = args.slice(2);
+    const found =
+      filter === undefined
+        ? items.map(() => false)
+        : mapItems(filter, items, (item) => filter.has(item, context.budget));
     context.reply.array(found.length);
     for (const isFound of found) context.reply.boolean(isFound);
   }),

@@ -5,6 +5,7 @@ import { depthOf, lookup } from "../../base/step-costs.ts";
 import { type DataCommand, onBytes } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { errorFor } from "../../resp/errors.ts";
+import { mapItems } from "../../values/sketches/cells.ts";
 import { stepsPerItem } from "../../values/sketches/grid.ts";
 import { TopK } from "../../values/top-k/top-k.ts";
 import { existing } from "../sketches/definition.ts";
@@ -42,8 +43,9 @@ const count = topKCommand({
     const sketch = existingSketch(context, args[1]!);
     if (sketch === undefined) return;
     for (let at = 2; at < args.length; at++) budget.spend(lookup + stepsPerItem(sketch.settings, args[at]!));
-    reply.array(args.length - 2);
-    for (let at = 2; at < args.length; at++) reply.integer(sketch.estimate(args[at]!));
+    const estimates = mapItems(sketch, args.slice(2), (item) => sketch.estimate(item));
+    reply.array(estimates.length);
+    for (const estimate of estimates) reply.integer(estimate);
   }),
 });
 

@@ -7,6 +7,9 @@
 // Uses right after a page has entered do not count, so a scan or a backlog passes through probation only. A page that is loaded soon after
 // its last use goes to main at once. A page that was read ahead waits in a third queue, and its probation begins when it has been used.
 // A page that has not changed since it was loaded leaves without a write.
+//
+// A write that uses pages in random order, as HSET with many fields or SUNIONSTORE does, would read and write a page for each element, on every
+// replica. So whenever it comes back to a page for the second time and has to load it, it borrows the memory for one more page until its end.
 
 import { assert } from "../../base/assert.ts";
 import { recordGarbage } from "../../base/command-garbage.ts";
@@ -27,6 +30,8 @@ const queueShare = 0.25;
 const firstUseTicks = 32;
 /** For each page that enters memory beyond the limit. */
 const looksPerPageMax = 64;
+/** The temporary memory that any command may use. */
+const borrowedBytesMax = 64 * 1024 * 1024;
 /** Data that have left memory are freed explicitly from this size on, and up to so much of them for each command. */
 const freedBytesMin = 2048;
 const retiredBytesMax = 16 * 1024 * 1024;
@@ -46,6 +51,7 @@ export class PageCache implements Pager {
   limitBytes = Infinity;
   readonly #store: TierStore;
   readonly #missed: (page: Page) => boolean;
+  readonly #isInWrite: () => boolean;
   readonly #probation = new PageQueue();
   readonly #main = new PageQueue();
   readonly #ahead = new PageQueue();
@@ -54,12 +60,18 @@ export class PageCache implements Pager {
   /** The data of pages that have left memory. The running command may still read them. */
   readonly #retired: (Buffer | Int32Array)[] = [];
   #retiredBytes = 0;
+  /** `pageClock.now` before the running command. */
+  #commandSince = 0;
+  /** The pages that it has used, lost and loaded again. */
+  readonly #reloaded = new Set<Page>();
+  #borrowedBytes = 0;
   #isClosed = false;
 
   /** `missed` is called when a page has to be read at once, and returns whether a command needs it. */
-  constructor(store: TierStore, missed: (page: Page) => boolean) {
+  constructor(store: TierStore, missed: (page: Page) => boolean, isInWrite: () => boolean = () => false) {
     this.#store = store;
     this.#missed = missed;
+    this.#isInWrite = isInWrite;
   }
 
   /** The memory that the pages take even when they are cold. */
@@ -88,6 +100,10 @@ export class PageCache implements Pager {
 
   load(page: Page): PageData {
     return this.#read(page, this.#missed(page) ? "command" : "scan");
+  }
+
+  canHold(bytes: number): boolean {
+    return 2 * bytes <= this.limitBytes;
   }
 
   readAhead(page: Page): void {
@@ -167,9 +183,12 @@ export class PageCache implements Pager {
 
   /**
    * Frees the data of the pages that have left memory. To be called between commands. They are old by then, so only a full garbage collection
-   * would free them, which takes time by all the tables.
+   * would free them, which takes time by all the tables. What the last command has borrowed is over the limit from now on.
    */
   freeRetired(): void {
+    this.#commandSince = pageClock.now;
+    if (this.#reloaded.size > 0) this.#reloaded.clear();
+    this.#borrowedBytes = 0;
     while (this.#retired.length > 0) freeBytes(this.#retired.pop()!);
     this.#retiredBytes = 0;
   }
@@ -203,10 +222,19 @@ export class PageCache implements Pager {
     assert(page.holders > 0, "a page that has not been freed");
     const data = dataOf(page, this.#store.read(page.stored, purpose === "scan"));
     const isRecent = purpose === "command" && ticksSince(page.usedAt) < this.queuedCount;
+    if (ticksSince(page.usedAt) < ticksSince(this.#commandSince) && this.#isInWrite())
+      this.#loadedAgain(page, data);
     this.coldCount--;
     this.#admit(page, data, purpose === "ahead" ? this.#ahead : isRecent ? this.#main : this.#probation);
     if (purpose === "ahead") page.usedAt = longAgo();
     return data;
+  }
+
+  /** Two passes in order, as in CMS.MERGE, gain nothing from more memory. */
+  #loadedAgain(page: Page, data: PageData): void {
+    if (this.#reloaded.has(page))
+      this.#borrowedBytes = Math.min(borrowedBytesMax, this.#borrowedBytes + memoryOf(data));
+    else this.#reloaded.add(page);
   }
 
   #fetched(page: Page): void {
@@ -220,12 +248,9 @@ export class PageCache implements Pager {
   /** The page is queued last, so it is still in memory on return. */
   #admit(page: Page, data: PageData, queue: PageQueue): void {
     this.hotBytes += memoryOf(data);
-    if (this.hotBytes > this.limitBytes) {
-      for (
-        let left = looksPerPageMax;
-        left > 0 && this.hotBytes > this.limitBytes && this.queuedCount > 0;
-        left--
-      )
+    const limitBytes = this.limitBytes + this.#borrowedBytes;
+    if (this.hotBytes > limitBytes) {
+      for (let left = looksPerPageMax; left > 0 && this.hotBytes > limitBytes && this.queuedCount > 0; left--)
         this.spillNext();
       this.#store.keepUp();
     }

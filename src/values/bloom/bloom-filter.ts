@@ -1,6 +1,7 @@
 // The Bloom filter of a key: a chain of sub-filters (sizing.ts), of which only the last one takes items.
 
 import type { Budget } from "../../base/budget.ts";
+import { asString, type ByteString } from "../../base/byte-range.ts";
 import {
   type Collection,
   more,
@@ -10,6 +11,13 @@ import {
 } from "../collections/collection.ts";
 import type { PageRequest, SharedPart, TableReader, TableWriter } from "../pages/forkable.ts";
 import { PagedBytes } from "../pages/paged-bytes.ts";
+import {
+  type CellVisitor,
+  mapItems,
+  prefetchCells,
+  type Sketch,
+  visitedSubFiltersMax,
+} from "../sketches/cells.ts";
 import { readRows, sketchBytesMax, textCountOf, writeRows } from "../sketches/rows.ts";
 import { decodeHeader, encodeHeader } from "./header.ts";
 import { bitBytesOf, type Header, nextShape, optionBits, subFiltersMax } from "./sizing.ts";
@@ -22,7 +30,6 @@ const subFilterObjectBytes = 400;
 export const stepsPerSubFilter = 3000;
 /** A bit that may have to be cleared again, in an array that grows. */
 const undoBytesPerBit = 16;
-const prefetchedSubFiltersMax = 8;
 
 /** What became of an item. After "full", no further item is tried. "unscalable": no sub-filter can follow the last one. */
 export type Outcome = "added" | "present" | "full" | "unscalable";
@@ -38,7 +45,7 @@ export function dataBytesFor(header: Header): number {
 }
 
 /** A filter is its own header. */
-export class BloomFilter implements Collection, Header {
+export class BloomFilter implements Collection, Header, Sketch {
   options = 0;
   expansion = 0;
   subFilters: SubFilter[] = [];
@@ -100,6 +107,10 @@ export class BloomFilter implements Collection, Header {
     return this.subFilters.map(({ bits }) => bits);
   }
 
+  get newestRow(): PagedBytes {
+    return this.subFilters.at(-1)!.bits;
+  }
+
   get isSpent(): boolean {
     return false;
   }
@@ -136,17 +147,17 @@ export class BloomFilter implements Collection, Header {
     const changedBits: number[] = [];
     const outcomes: Outcome[] = [];
     try {
-      for (const item of items) {
+      mapItems(this, items, (item) => {
+        if (outcomes.at(-1) === "full") return;
         const outcome = this.has(item, budget) ? "present" : this.#makeRoom(budget, checkGrowth, dataBytes);
         outcomes.push(outcome);
-        if (outcome === "full") break;
-        if (outcome !== "added") continue;
+        if (outcome !== "added") return;
         const target = this.subFilters.at(-1)!;
         if (target === last) budget.reserve(last.shape.hashes * undoBytesPerBit);
         target.add(hash, budget, target === last ? changedBits : null);
-      }
+      });
     } catch (error) {
-      for (const bit of changedBits) last.flip(bit);
+      for (const bit of Uint32Array.from(changedBits).sort()) last.flip(bit);
       last.count = count;
       this.#use(subFilters);
       throw error;
@@ -155,9 +166,12 @@ export class BloomFilter implements Collection, Header {
   }
 
   prefetch(name: string, text: string, request: PageRequest): void {
-    if (name !== "item") return;
-    hash.compute(text, (this.options & optionBits.wideHash) !== 0);
-    for (const each of this.subFilters.slice(-prefetchedSubFiltersMax)) each.prefetch(hash, request);
+    if (name === "item") prefetchCells(this, text, request);
+  }
+
+  visitCells(item: ByteString, cellsMax: number, visit: CellVisitor): void {
+    hash.compute(asString(item), (this.options & optionBits.wideHash) !== 0);
+    for (const each of this.subFilters.slice(-visitedSubFiltersMax)) each.visitCells(hash, cellsMax, visit);
   }
 
   fork(): BloomFilter {

@@ -3,15 +3,14 @@
 
 import type { Budget } from "../../base/budget.ts";
 import { type Halves, murmurHash32, murmurHash64 } from "../../base/murmur-hash.ts";
-import type { PageRequest } from "../pages/forkable.ts";
 import { PagedBytes } from "../pages/paged-bytes.ts";
+import type { CellVisitor } from "../sketches/cells.ts";
 import { type Shape, usedBitsOf } from "./sizing.ts";
 
 const wideSeed: Halves = { high: 0xc6a4_a793 | 0, low: 0x5bd1_e995 };
 const narrowSeed = 0x9747_b28c;
 /** In a large filter, each bit is a cache miss. */
 const stepsPerBit = 6;
-const prefetchedBitsMax = 16;
 
 /** The two hashes of an item. One object serves one item after the other. */
 export class ItemHash {
@@ -87,10 +86,10 @@ export class SubFilter {
     this.bits.setByte(bit >>> 3, this.bits.byteAt(bit >>> 3) ^ (1 << (bit & 7)));
   }
 
-  /** See `Forkable.prefetch`. */
-  prefetch(hash: ItemHash, request: PageRequest): void {
-    for (let index = 0; index < Math.min(this.shape.hashes, prefetchedBitsMax); index++)
-      this.bits.prefetch(hash.bitAt(index, this.#usedBits) >>> 3, request);
+  /** See `Sketch.visitCells`. */
+  visitCells(hash: ItemHash, cellsMax: number, visit: CellVisitor): void {
+    for (let index = 0; index < Math.min(this.shape.hashes, cellsMax); index++)
+      visit(this.bits, hash.bitAt(index, this.#usedBits) >>> 3, 1);
   }
 
   fork(): SubFilter {

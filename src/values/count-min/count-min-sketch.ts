@@ -18,7 +18,8 @@ import {
 } from "../collections/collection.ts";
 import type { PageRequest, SharedPart, TableReader, TableWriter } from "../pages/forkable.ts";
 import { PagedBytes } from "../pages/paged-bytes.ts";
-import { cellOf, countMax, type Grid, prefetchedRowsMax } from "../sketches/grid.ts";
+import { type CellVisitor, prefetchCells, type Sketch } from "../sketches/cells.ts";
+import { cellOf, countMax, type Grid } from "../sketches/grid.ts";
 import { readRows, sketchBytesMax, textCountOf, writeRows } from "../sketches/rows.ts";
 
 export const counterBytes = 4;
@@ -31,7 +32,7 @@ export function dataBytesFor({ depth, width }: Grid): number {
 }
 
 /** Its callers charge the budget, because the work of each method is known beforehand. */
-export class CountMinSketch implements Collection, Grid {
+export class CountMinSketch implements Collection, Grid, Sketch {
   readonly type = "cmsk-type";
   readonly encoding = "raw";
   readonly isSpent = false;
@@ -84,6 +85,10 @@ export class CountMinSketch implements Collection, Grid {
     return [this.counters.table];
   }
 
+  get newestRow(): PagedBytes {
+    return this.counters;
+  }
+
   /** At least the sum of the item's increments, or `countMax`. */
   estimate(item: ByteString): number {
     let least = countMax;
@@ -106,9 +111,12 @@ export class CountMinSketch implements Collection, Grid {
   }
 
   prefetch(name: string, text: string, request: PageRequest): void {
-    if (name !== "item") return;
-    for (let row = 0; row < Math.min(this.depth, prefetchedRowsMax); row++)
-      this.counters.prefetch(cellOf(this, text, row) * counterBytes, request);
+    if (name === "item") prefetchCells(this, text, request);
+  }
+
+  visitCells(item: ByteString, cellsMax: number, visit: CellVisitor): void {
+    for (let row = 0; row < Math.min(this.depth, cellsMax); row++)
+      visit(this.counters, cellOf(this, item, row) * counterBytes, counterBytes);
   }
 
   fork(): CountMinSketch {

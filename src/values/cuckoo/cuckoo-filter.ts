@@ -12,6 +12,13 @@ import {
 } from "../collections/collection.ts";
 import type { PageRequest, SharedPart, TableReader, TableWriter } from "../pages/forkable.ts";
 import { PagedBytes } from "../pages/paged-bytes.ts";
+import {
+  type CellVisitor,
+  mapItems,
+  prefetchCells,
+  type Sketch,
+  visitedSubFiltersMax,
+} from "../sketches/cells.ts";
 import { readRows, textCountOf, writeRows } from "../sketches/rows.ts";
 import { compact } from "./compaction.ts";
 import {
@@ -29,7 +36,6 @@ const stepsPerUndo = 30;
 /** A deletion compacts the filter when there have been more deletions than this share of the items. */
 const deletedShareMax = 0.1;
 const undoBytesPerSlot = 64;
-const prefetchedSubFiltersMax = 8;
 
 export type Outcome = "added" | "present" | "full";
 
@@ -48,7 +54,7 @@ type Undo = readonly [slots: PagedBytes, slot: number, content: number];
 const probe = new Probe();
 
 /** A filter is its own header. Methods that take a budget throw BudgetError, and the filter is then as before. */
-export class CuckooFilter implements Collection, Header {
+export class CuckooFilter implements Collection, Header, Sketch {
   readonly type = "mbbloomcf";
   readonly encoding = "raw";
   readonly isSpent = false;
@@ -95,6 +101,10 @@ export class CuckooFilter implements Collection, Header {
     return this.subFilters.map(({ slots }) => slots);
   }
 
+  get newestRow(): PagedBytes {
+    return this.subFilters.at(-1)!.slots;
+  }
+
   /** The count of the texts with its slots in a snapshot. */
   get size(): number {
     return textCountOf(this.rows);
@@ -137,7 +147,7 @@ export class CuckooFilter implements Collection, Header {
     const { itemCount, subFilterCount } = this;
     const undos: Undo[] = [];
     try {
-      return items.map((item) => {
+      return mapItems(this, items, (item) => {
         if (adding.isUnique && this.has(item, adding.budget)) return "present";
         return this.#add(item, adding, undos) ? "added" : "full";
       });
@@ -170,9 +180,12 @@ export class CuckooFilter implements Collection, Header {
   }
 
   prefetch(name: string, text: string, request: PageRequest): void {
-    if (name !== "item") return;
-    probe.of(text);
-    for (const each of this.subFilters.slice(-prefetchedSubFiltersMax)) each.prefetch(probe, request);
+    if (name === "item") prefetchCells(this, text, request);
+  }
+
+  visitCells(item: ByteString, _cellsMax: number, visit: CellVisitor): void {
+    probe.of(item);
+    for (const each of this.subFilters.slice(-visitedSubFiltersMax)) each.visitCells(probe, visit);
   }
 
   fork(): CuckooFilter {

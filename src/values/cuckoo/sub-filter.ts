@@ -4,8 +4,8 @@
 import type { Budget } from "../../base/budget.ts";
 import type { ByteString } from "../../base/byte-range.ts";
 import { type Halves, murmurHash64 } from "../../base/murmur-hash.ts";
-import type { PageRequest } from "../pages/forkable.ts";
 import type { PagedBytes } from "../pages/paged-bytes.ts";
+import type { CellVisitor } from "../sketches/cells.ts";
 
 export const emptySlot = 0;
 const seed: Halves = { high: 0, low: 0 };
@@ -87,10 +87,10 @@ export class SubFilter {
     return null;
   }
 
-  /** See `Forkable.prefetch`. */
-  prefetch({ fingerprint, hash }: Probe, request: PageRequest): void {
-    this.slots.prefetch(this.#startOf(hash), request);
-    this.slots.prefetch(this.#startOf(otherBucket(hash, fingerprint)), request);
+  /** See `Sketch.visitCells`. */
+  visitCells({ fingerprint, hash }: Probe, visit: CellVisitor): void {
+    visit(this.slots, this.#startOf(hash), this.#bucketSize);
+    visit(this.slots, this.#startOf(otherBucket(hash, fingerprint)), this.#bucketSize);
   }
 
   #findIn(hash: number, content: number): number {

@@ -24,6 +24,10 @@ export class PageTable<Data extends PageData> implements SharedPart {
     return table;
   }
 
+  get pager(): Pager | null {
+    return this.#pager;
+  }
+
   slotAt(number: number): Slot<Data> {
     if (number === 0) return this.#first;
     return this.#rows?.[number >>> rowShift]?.items[number & (rowLength - 1)] ?? 0;

@@ -22,6 +22,8 @@ export interface Pager {
   forgetStored(page: Page): void;
   /** Sets `page.data`. */
   setData(page: Page, data: PageData): void;
+  /** Whether pages of that size easily stay in memory together. */
+  canHold(bytes: number): boolean;
   /** The page has lost its last holder. */
   remove(page: Page): void;
 }

@@ -3,6 +3,7 @@
 
 import { uint32At } from "../../base/byte-range.ts";
 import type { PageRequest, TableReader, TableWriter } from "./forkable.ts";
+import { HeldWords } from "./held-words.ts";
 import { pageOf } from "./page.ts";
 import { pageBytes, pageShift } from "./page-sizes.ts";
 import { PageTable } from "./page-table.ts";
@@ -16,6 +17,7 @@ export class PagedBytes {
   length: number;
   readonly table: PageTable<Buffer>;
   readonly #canGrow: boolean;
+  #held: HeldWords | null = null;
 
   constructor(length: number, canGrow: boolean = false, table: PageTable<Buffer> = new PageTable()) {
     this.length = length;
@@ -30,21 +32,53 @@ export class PagedBytes {
 
   /** `offset` is below the length, here and below. */
   byteAt(offset: number): number {
+    const held = this.#held?.placeOf(offset) ?? -1;
+    if (held >= 0) return this.#held!.bytes[held]!;
     return this.#readable(offset >>> pageShift)[offset & (pageBytes - 1)]!;
   }
 
   setByte(offset: number, value: number): void {
-    this.#writable(offset >>> pageShift)[offset & (pageBytes - 1)] = value;
+    const held = this.#held?.placeOf(offset) ?? -1;
+    if (held >= 0) this.#held!.change(held)[held] = value;
+    else this.#writable(offset >>> pageShift)[offset & (pageBytes - 1)] = value;
   }
 
   /** An unsigned integer of 4 bytes, the lowest first. `offset` is a multiple of the size, here and in the next three methods. */
   wordAt(offset: number): number {
+    const held = this.#held?.placeOf(offset) ?? -1;
+    if (held >= 0) return uint32At(this.#held!.bytes, held);
     return uint32At(this.#readable(offset >>> pageShift), offset & (pageBytes - 1));
   }
 
   setWord(offset: number, value: number): void {
-    const page = this.#writable(offset >>> pageShift);
-    for (let at = 0; at < 4; at++) page[(offset & (pageBytes - 1)) + at] = value >>> (8 * at);
+    const held = this.#held?.placeOf(offset) ?? -1;
+    const bytes = held >= 0 ? this.#held!.change(held) : this.#writable(offset >>> pageShift);
+    const from = held >= 0 ? held : offset & (pageBytes - 1);
+    for (let at = 0; at < 4; at++) bytes[from + at] = value >>> (8 * at);
+  }
+
+  /**
+   * Copies the words that contain `offsets` out of their pages, and reads each page once for that. Until `writeBack`, the four methods above
+   * use the copies, and no other method may be called. It reorders and changes `offsets`.
+   */
+  hold(offsets: Uint32Array): void {
+    const held = new HeldWords(offsets);
+    for (let index = 0; index < held.offsets.length; index++) {
+      const offset = held.offsets[index]!;
+      const page = this.#readable(offset >>> pageShift);
+      const from = offset & (pageBytes - 1);
+      for (let at = 0; at < 4; at++) held.bytes[4 * index + at] = page[from + at] ?? 0;
+    }
+    this.#held = held;
+  }
+
+  /** Stores the held words that have changed, one page after the other. */
+  writeBack(): void {
+    const held = this.#held;
+    if (held === null) return;
+    this.#held = null;
+    for (let index = 0; index < held.offsets.length; index++)
+      if (held.isChanged[index] === 1) this.setWord(held.offsets[index]!, uint32At(held.bytes, 4 * index));
   }
 
   doubleAt(offset: number): number {

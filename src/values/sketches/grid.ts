@@ -12,8 +12,6 @@ export interface Grid {
 
 /** Counts have 32 bits, and stop here. */
 export const countMax = 0xffff_ffff;
-/** An item's cells are prefetched in so many rows. */
-export const prefetchedRowsMax = 16;
 /** In a large sketch, each cell is a cache miss. */
 const stepsPerCell = 10;
 

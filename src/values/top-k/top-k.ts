@@ -22,7 +22,8 @@ import {
   type TableWriter,
 } from "../pages/forkable.ts";
 import { PagedBytes } from "../pages/paged-bytes.ts";
-import { cellOf, countMax, type Grid, prefetchedRowsMax, stepsPerItem } from "../sketches/grid.ts";
+import { type CellVisitor, mapItems, prefetchCells, type Sketch } from "../sketches/cells.ts";
+import { cellOf, countMax, type Grid, stepsPerItem } from "../sketches/grid.ts";
 import { readRows, sketchBytesMax, textCountOf, writeRows } from "../sketches/rows.ts";
 import { type Chance, decayed, decayStepsMax } from "./decay.ts";
 import { ItemHeap } from "./item-heap.ts";
@@ -64,7 +65,7 @@ export function fingerprintOf(item: ByteString): number {
 }
 
 /** Its random choices come from the log entry, so all replicas make the same. */
-export class TopK implements Collection {
+export class TopK implements Collection, Sketch {
   readonly type = "topk-type";
   readonly encoding = "raw";
   readonly isSpent = false;
@@ -123,6 +124,10 @@ export class TopK implements Collection {
     return [this.buckets.table, ...this.heap.sharedParts];
   }
 
+  get newestRow(): PagedBytes {
+    return this.buckets;
+  }
+
   /** The highest count in the item's buckets. For an item in the heap, a count below the heap's lowest is ignored, as in RedisBloom. */
   estimate(item: ByteString): number {
     const fingerprint = fingerprintOf(item);
@@ -148,7 +153,10 @@ export class TopK implements Collection {
     // A fork makes each changed page a copy, so there is only one if the budget can run out.
     const before = budget.spentSteps + decaySteps > budget.limits.stepsMax ? this.fork() : null;
     try {
-      return increments.map(([item, increment]) => this.heap.offer(item, this.#add(item, increment, chance)));
+      const items = increments.map(([item]) => item);
+      return mapItems(this, items, (item, at) =>
+        this.heap.offer(item, this.#add(item, increments[at]![1], chance)),
+      );
     } catch (error) {
       if (before !== null) this.#swapContents(before);
       throw error;
@@ -159,9 +167,13 @@ export class TopK implements Collection {
 
   prefetch(name: string, text: string, request: PageRequest): void {
     if (name !== "item") return;
-    for (let row = 0; row < Math.min(this.settings.depth, prefetchedRowsMax); row++)
-      this.buckets.prefetch(cellOf(this.settings, text, row) * bucketBytes, request);
+    prefetchCells(this, text, request);
     this.heap.prefetch(text, request);
+  }
+
+  visitCells(item: ByteString, cellsMax: number, visit: CellVisitor): void {
+    for (let row = 0; row < Math.min(this.settings.depth, cellsMax); row++)
+      visit(this.buckets, cellOf(this.settings, item, row) * bucketBytes, bucketBytes);
   }
 
   fork(): TopK {

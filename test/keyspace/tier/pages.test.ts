@@ -48,7 +48,7 @@ function filled(add, budget = budgetBytes) {
   const parts = addMemoryTier(h.keyspace, budget);
   const run = (...args) => {
     h.nowMs++;
-    const reply = h.runArgs(args.map(String));
+    const reply = h.serve(args.map(String));
     parts.disk.completeAllSyncs();
     return reply;
   };

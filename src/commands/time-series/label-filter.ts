@@ -3,7 +3,6 @@
 import { depthOf, lookup, scannedByte } from "../../base/step-costs.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { slotOfKey } from "../../sharding/state/pins.ts";
-import type { Labels } from "../../values/collections/collection.ts";
 import { refuse, seriesErrors } from "./errors.ts";
 
 /** It holds if the series has a label of this name with one of the values, or with `isNegated` if it has none. */
@@ -47,10 +46,11 @@ export function matchingKeys(
   budget.spend(count * (6 * lookup + 4 * depthOf(count)));
   const candidates = [...new Set(all.flatMap((value) => Array.from(index.keysWith(name, value))))];
   // The order of the candidates differs between nodes, so all their work is drawn at once.
-  budget.spend(conditions.length * candidates.reduce((sum, key) => sum + 2 * index.labelsOf(key).length, 0));
+  budget.spend(conditions.length * candidates.reduce((sum, key) => sum + 2 * index.labelCountOf(key), 0));
   const isCovered = (key: string): boolean => coversSlot?.(slotOfKey(keyspace.pins, dbIndex, key)) ?? true;
+  const tests = conditions.map((each) => index.testFor(each.name, each.values));
   return candidates
-    .filter((key) => conditions.every((condition) => isMet(condition, index.labelsOf(key))))
+    .filter((key) => tests.every((hasLabel, at) => hasLabel(key) !== conditions[at]!.isNegated))
     .filter((key) => db.peek(key, true) !== undefined && isCovered(key))
     .sort();
 }
@@ -74,8 +74,4 @@ function readList(text: string): ReadonlySet<string> {
 
 function requiresValue({ isNegated, values }: Condition): boolean {
   return values !== null && !isNegated;
-}
-
-function isMet({ isNegated, name, values }: Condition, labels: Labels): boolean {
-  return labels.some(([each, value]) => each === name && (values?.has(value) ?? true)) !== isNegated;
 }

@@ -71,7 +71,12 @@ export class Tier {
   constructor(keyspace: Keyspace, { budgetBytes, store, wallMs }: TierOptions) {
     this.store = store;
     this.counters = keyspace.counters;
-    this.pages = new PageCache(store, () => keyspace.openCollections.isInCommand && this.countMiss());
+    const open = keyspace.openCollections;
+    this.pages = new PageCache(
+      store,
+      () => open.isInCommand && this.countMiss(),
+      () => open.isInWrite,
+    );
     this.tables = new StoredTables(store);
     this.corruptKeys = new CorruptKeys(keyspace, store);
     this.#keyspace = keyspace;
@@ -222,7 +227,9 @@ export class Tier {
   }
 
   #hotBytesOf(database: Database): number {
-    return database.size === 0 ? 0 : database.tieredIn(this).keys.records.hotBytes;
+    if (database.size === 0) return 0;
+    const { labels, records } = database.tieredIn(this).keys;
+    return records.hotBytes + labels.memoryBytes;
   }
 
   #know(bytes: number): void {

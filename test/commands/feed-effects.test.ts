@@ -1,6 +1,7 @@
 // The field `effect` of change feeds with VALUES. SEED=n repeats the random test.
 
 import { expect, test } from "bun:test";
+import { ruleLevels } from "../../src/base/level-rules.ts";
 import { guaranteesLevel } from "../../src/base/version.ts";
 import { streamAt } from "../../src/engine/feeds/streams.ts";
 import { matchesKey } from "../../src/keyspace/feeds/feed.ts";
@@ -67,6 +68,23 @@ test("a large key is not rebuilt, and the results of one script are limited", ()
   // The size of the arguments shows that the effect was built, and the size in memory that it was not.
   const [large, medium] = ["a", "ab"].map((key) => String(h.keyspace.db(0).peek(key)!.recordBytes));
   expect([sizes[0], sizes[1], sizes.at(-2), sizes.at(-1)]).toEqual([large, "250006", medium, "250006"]);
+});
+
+test("repeating the effects gives the counts of a Top-K sketch, unless it is too large for them", () => {
+  const h = harnessAfter(feed, "TOPK.RESERVE a 5", "PEXPIRE a 5000", "TOPK.RESERVE ab 5 2000 7 0.9");
+  const copy = harnessAfter("DBSIZE");
+  for (let round = 0; round < 20; round++)
+    h.runArgs(["TOPK.ADD", "a", ...Array.from({ length: 50 }, (_, at) => `i${(at * at + round) % 41}`)]);
+  runAll(h, "TOPK.INCRBY a i1 30 new 20", "TOPK.ADD ab x");
+  for (const { fields } of streamAt(h.keyspace, "f")!.entries())
+    if (fields.at(-2) === "effect") for (const args of JSON.parse(fields.at(-1)!)) copy.runArgs(args);
+  for (const line of ["DUMP a", "PEXPIRETIME a"]) expect(copy.run(line)).toBe(h.run(line));
+  expect(effectsOf(h).at(-1)).toBe("(effect-omitted)");
+});
+
+test("below feature level 17, TOPK.ADD is its own effect", () => {
+  const h = harnessAt(ruleLevels.feedsRandomResults - 1, "TOPK.RESERVE a 5", feed, "TOPK.ADD a x");
+  expect(effectsOf(h)).toEqual(["TOPK.ADD a x"]);
 });
 
 test("a long key is replaced by its length, and bytes above 127 are not escaped", () => {

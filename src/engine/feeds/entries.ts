@@ -121,7 +121,7 @@ export function keyEntries(
     const rebuiltIn = event === "hexpired" ? undefined : sorted?.rebuilt.get(key);
     if (results !== null && rebuiltIn !== undefined && !rebuiltIn.includes(dbIndex)) {
       rebuiltIn.push(dbIndex);
-      return { key, dbIndex, fields, effects: results.of(dbIndex, key) };
+      return { key, dbIndex, fields, effects: results.of(dbIndex, key, sorted!.isUnrepeatable) };
     }
     const taken = event === "hexpired" && own.at(-1)?.args[0] === "HDEL" ? own.splice(-1) : own.splice(0);
     return { key, dbIndex, fields, effects: taken.reverse() };
@@ -152,6 +152,8 @@ interface SortedEffects {
   readonly byKey: Map<string, Effect[]>;
   /** The keys that get their results instead, each with the databases in which it has got its result. */
   readonly rebuilt: Map<string, number[]>;
+  /** They get them because of the command's random choices. */
+  readonly isUnrepeatable: boolean;
 }
 
 function sortedEffects(
@@ -161,6 +163,7 @@ function sortedEffects(
 ): SortedEffects {
   const byKey = new Map<string, Effect[]>();
   const rebuilt = new Map<string, number[]>();
+  let isUnrepeatable = false;
   const split = results === null ? effects : effects.flatMap((effect) => results.split(effect, commands));
   for (const effect of split.toReversed()) {
     const { args, dbIndex } = effect;
@@ -168,8 +171,10 @@ function sortedEffects(
     if (found.kind === "error" || found.command.scope !== "data") continue;
     const positions = keysOf(found.command, args);
     const spansDatabases = found.command.keysInDatabases !== undefined;
+    isUnrepeatable ||= results?.isUnrepeatable(found.command) === true;
     const needsResults =
-      results !== null && (spansDatabases || positions.some((at) => args[at] !== args[positions[0]!]));
+      results !== null &&
+      (spansDatabases || isUnrepeatable || positions.some((at) => args[at] !== args[positions[0]!]));
     for (const at of positions.toReversed()) {
       const own = byKey.getOrInsert(args[at]!, []);
       const narrowed = found.command.effectOnKey?.(args, at);
@@ -178,5 +183,5 @@ function sortedEffects(
       else if (own.at(-1) !== effect) own.push(effect);
     }
   }
-  return { byKey, rebuilt };
+  return { byKey, rebuilt, isUnrepeatable };
 }

@@ -15,6 +15,7 @@ import type { DuplicatePolicy } from "../../values/time-series/settings.ts";
 import { TimeSeries } from "../../values/time-series/time-series.ts";
 import { holds } from "../typed-entry.ts";
 import { addAutomaticRules } from "./automatic-rules.ts";
+import { BucketWrites } from "./bucket-writes.ts";
 import {
   type Backlog,
   compactAppended,
@@ -181,6 +182,7 @@ function addAll(context: DataContext, args: readonly string[]): void {
     if (!batches.has(args[at]!)) batches.set(args[at]!, batchFor(context, args[at]!));
   const namesDestination = batches.values().some((batch) => batch !== null && batch.series.source !== null);
   const planned: (readonly [SeriesEntry, Addition] | string)[] = [];
+  const writes = new BucketWrites();
   for (let at = 1; at < args.length; at += 3) {
     const batch = batches.get(args[at]!) ?? null;
     const value = readValue(args[at + 2]!);
@@ -198,11 +200,16 @@ function addAll(context: DataContext, args: readonly string[]): void {
       // A rule may have written a later sample to a destination by then.
       const isAppended = time > batch.lastTime && (series.source === null || !batches.has(series.source));
       const destination = namesDestination ? planned.length : 0;
+      writes.add(compactions, time, isAppended, batch.count === 0 ? null : batch.lastTime);
       draw(context, addition, isAppended, { source: Math.max(batch.count++, destination), destination });
       batch.lastTime = Math.max(batch.lastTime, time);
       planned.push([batch.entry, addition]);
     }
   }
+  writes.limit(
+    context,
+    batches.values().flatMap((batch) => batch?.compactions ?? []),
+  );
   reply.array(planned.length);
   for (const each of planned) {
     if (typeof each === "string") reply.error(each);

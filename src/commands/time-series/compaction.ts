@@ -18,6 +18,8 @@ import { refuse, seriesLimitErrors } from "./errors.ts";
 export interface Compaction {
   readonly rule: Rule;
   readonly destination: TimeSeries | undefined;
+  /** The events that the command has announced for the destination. Only set if it announces each once (bucket-writes.ts). */
+  announced?: Set<string>;
 }
 
 /** How many samples the same command may have added before to a source, and to a destination other than by its rule. */
@@ -189,17 +191,17 @@ function aggregateOf(
 
 function store(
   { db, dbIndex, effects }: DataContext,
-  { rule }: Compaction,
+  compaction: Compaction,
   { time, value }: Sample,
   isRewrite: boolean,
 ): void {
-  const key = rule.destination;
+  const key = compaction.rule.destination;
   const entry = db.find(key)!;
   const series = entry.value as TimeSeries;
   // Redis stores such a bucket without noticing that it is the latest, and would add it a second time.
   const needsDeletion = isRewrite && series.isAfterLast(time);
   const stored = series.put(time, value, "last")!;
-  db.changed(entry, "ts.add:dest");
+  if (mustAnnounce(compaction, "ts.add:dest")) db.changed(entry, "ts.add:dest");
   if (!effects.isOn || Math.abs(stored) === Infinity || time < series.retainedFrom) return;
   if (needsDeletion) effects.add(dbIndex, ["TS.DEL", key, String(time), String(time)]);
   effects.add(dbIndex, ["TS.ADD", key, String(time), formatDouble(stored), "ON_DUPLICATE", "LAST"]);
@@ -207,13 +209,21 @@ function store(
 
 function deleteBuckets(
   { db, dbIndex, effects }: DataContext,
-  { destination, rule }: Compaction,
+  compaction: Compaction,
   first: number,
   last: number,
 ): void {
+  const { destination, rule } = compaction;
   if (destination === undefined || first > Math.min(last, timeMax)) return;
   const entry = db.find(rule.destination)!;
   if (destination.deleteRange(first, last) === 0) return;
-  db.changed(entry, "ts.del:dest");
+  if (mustAnnounce(compaction, "ts.del:dest")) db.changed(entry, "ts.del:dest");
   effects.add(dbIndex, ["TS.DEL", rule.destination, String(first), String(last)]);
+}
+
+/** One announcement is enough for the key's version too: nobody sees the key before the command ends. */
+function mustAnnounce({ announced }: Compaction, event: string): boolean {
+  if (announced?.has(event) === true) return false;
+  announced?.add(event);
+  return true;
 }

@@ -157,7 +157,7 @@ export interface DataCommand extends CommandFacts, ShardFacts {
    * Writes no reply, and drops the elements if the key has another type by now.
    */
   requeue?(context: DataContext, args: readonly string[], taken: readonly string[]): void;
-  /** The name or alias of the search index that it reads. The call may answer later (`DataContext.continuation`), so its client's next command waits for it. */
+  /** The name or alias of the search index that it reads, if any. The call may answer later (`DataContext.continuation`), so its client's next command waits for it. */
   queriedIndex?(args: readonly string[]): string | undefined;
   /**
    * For a search command: the indexes or aliases whose keys it needs permission for. The first argument when left out. With "new", the
@@ -414,6 +414,7 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   changesAllShards: undefined,
   readsEachSlot: undefined,
   namesInSlots: undefined,
+  textsInSlots: undefined,
   mergeSlots: undefined,
   namePattern: undefined,
   pop: undefined,

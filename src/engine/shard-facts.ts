@@ -1,6 +1,8 @@
 // What a data command declares about several shards: where it runs, how it is divided among shards, and how a slot migration repeats it.
 // A command with one key, or whose keys' values can simply be sent to one shard, declares nothing.
 
+import type { Budget } from "../base/budget.ts";
+import type { Sliced } from "../base/slices.ts";
 import type { LevelRules } from "../base/level-rules.ts";
 import type { Footprint } from "../sharding/state/lock-set.ts";
 import type { Pins } from "../sharding/state/pins.ts";
@@ -49,14 +51,21 @@ export interface ShardFacts {
   readonly changesAllShards?: true;
   /** Outside MULTI the coordinator reads the shards without locks: it continues a cursor, adds up counts, picks a random key, or calls `mergeSlots`. */
   readonly readsEachSlot?: "cursor" | "count" | "draw" | "merge";
-  /** For a command that lists keys: the names that it finds in some of the shard's slots. With `mergeSlots`, any texts. */
+  /** For a command that lists keys: the names that it finds in some of the shard's slots. */
   namesInSlots?(
     context: DataContext,
     args: readonly string[],
     coversSlot: (slot: number) => boolean,
   ): readonly string[];
+  /** What `mergeSlots` needs of some of the shard's slots. It uses `context` only before its first pause. */
+  textsInSlots?(
+    context: DataContext,
+    args: readonly string[],
+    coversSlot: (slot: number) => boolean,
+    budget: Budget,
+  ): Sliced<readonly string[]>;
   /** Writes the reply from the texts of all shards, one shard after the other. The command covers all shards in every follower-mode. */
-  mergeSlots?(reply: Reply, args: readonly string[], texts: readonly string[]): void;
+  mergeSlots?(reply: Reply, args: readonly string[], texts: readonly string[], budget: Budget): Sliced;
   /** For a command that lists keys: the pattern of the names that the call may find; undefined if its arguments are wrong. */
   namePattern?(args: readonly string[]): string | undefined;
   /** It pops from the first of its keys that exists. */

@@ -19,6 +19,8 @@ import {
   wantedSlotsIn,
 } from "../../sharding/entries/cross-shard/wanted-slots.ts";
 import { answerTexts, denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
+import { writeTexts } from "../search/queries.ts";
+import { answerInSlices, slicedRead } from "../sliced-read.ts";
 
 export interface KeysResult {
   readonly slots: readonly SlotRange[];
@@ -50,6 +52,7 @@ export const keysCommand = dataCommand({
   complexity: "As the command in it.",
   runsOthers: true,
   usedKeys: () => ({ keys: [], isWhole: true }),
+  ...slicedRead,
   run(context, [, pins = "", slots = "", ...args]) {
     const { db, dbIndex, keyspace, reply } = context;
     const { shard } = keyspace;
@@ -62,10 +65,15 @@ export const keysCommand = dataCommand({
     for (const { first, last } of wanted) isWanted.fill(1, first, last + 1);
     const covers = (slot: number): boolean => isWanted[slot] === 1 && shard.standingOf(slot) === "served";
     const count = countInSlots(db, covers);
-    const command = context.commands.find(args[0] ?? "");
-    const names =
-      count > 0 && command?.scope === "data" ? (command.namesInSlots?.(context, args, covers) ?? []) : [];
-    answerTexts(reply, [formatSlots(rangesOf(covers)), String(count), ...names]);
+    const found = context.commands.find(args[0] ?? "");
+    const command = count > 0 && found?.scope === "data" ? found : null;
+    const head = [formatSlots(rangesOf(covers)), String(count)];
+    if (command?.textsInSlots === undefined)
+      return answerTexts(reply, [...head, ...(command?.namesInSlots?.(context, args, covers) ?? [])]);
+    answerInSlices(context, function* (written, budget) {
+      const texts = yield* command.textsInSlots!(context, args, covers, budget);
+      yield* writeTexts(head.concat(texts), { budget, reply: written });
+    });
   },
 });
 

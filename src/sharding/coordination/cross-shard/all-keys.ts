@@ -1,7 +1,12 @@
 // SCAN, DBSIZE, RANDOMKEY and the queries by label over all shards, outside transactions: without locks or log entries. Each slot is read once, linearizably,
 // at whichever shard serves it then. Different slots are read at different moments, which is why KEYS is a transaction instead.
 
-import type { Task } from "../../../base/task.ts";
+import { Budget } from "../../../base/budget.ts";
+import { callback, type Task } from "../../../base/task.ts";
+import { limitingSlices } from "../../../commands/sliced-read.ts";
+import { budgetLimitsOf } from "../../../engine/limits/command-budget.ts";
+import { defaultLimits } from "../../../keyspace/limits.ts";
+import { searchErrors } from "../../../resp/search-errors.ts";
 import { bulkReply, errorReply, integerReply, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
 import { keysArgs, type KeysResult, keysResultOf } from "../../../commands/keys/shard-counts.ts";
 import {
@@ -43,7 +48,7 @@ export const allKeysReaders = {
   cursor: scan,
   count: merging((results) => integerReply(totalOf(results))),
   draw: merging(drawKey),
-  merge: merging(mergeTexts),
+  merge: mergeTexts,
 } as const;
 
 function* scan(session: Session, { args, dbIndex }: InnerCall): Task<string> {
@@ -150,14 +155,17 @@ function drawKey(results: readonly KeysResult[], { random, requester }: Session)
   return bulkReply(drawn.find(({ count }) => (left -= count) < 0)!.names[0]!);
 }
 
-function mergeTexts(
-  results: readonly KeysResult[],
-  { commands, requester }: Session,
-  call: InnerCall,
-): string {
+function* mergeTexts(session: Session, call: InnerCall): Task<string> {
+  const { commands, requester, slices } = session;
+  const results = yield* readEachSlot(session, call, { argsOf: keysArgs, resultOf: keysResultOf });
+  if (typeof results === "string") return results;
   const reply = new ReplyBuffer();
   reply.protocol = requester.reply.protocol;
   const texts = results.flatMap(({ names }) => names);
-  foundCalls(commands, [call])[0]!.command.mergeSlots!(reply, call.args, texts);
-  return byteStringOf(reply.takeAll());
+  const budget = new Budget(budgetLimitsOf(defaultLimits));
+  const work = foundCalls(commands, [call])[0]!.command.mergeSlots!(reply, call.args, texts, budget);
+  const error = yield* callback<string | null | undefined>((done) =>
+    slices.start({ work: limitingSlices(work, budget), budget, isAbandoned: () => requester.isClosed, done }),
+  );
+  return error === null ? byteStringOf(reply.takeAll()) : errorReply(error ?? searchErrors.abandoned);
 }

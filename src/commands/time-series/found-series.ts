@@ -2,7 +2,9 @@
 //
 //   key, "labels width", a name and a value for each label, the times and the values as doubles
 
+import type { Budget } from "../../base/budget.ts";
 import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
+import { mapInSlices, type Sliced } from "../../base/slices.ts";
 import type { Labels } from "../../values/collections/collection.ts";
 import type { Rows } from "./rows.ts";
 
@@ -14,18 +16,22 @@ export interface FoundSeries {
 }
 
 /** The texts of one shard. */
-export function encodeFound(found: readonly FoundSeries[]): readonly string[] {
-  return found.flatMap(({ key, labels, rows }) => [
-    key,
-    `${labels.length} ${rows.width}`,
-    ...labels.flat(),
-    textOfDoubles(rows.times),
-    textOfDoubles(rows.values),
-  ]);
+export function* encodeFound(found: readonly FoundSeries[], budget: Budget): Sliced<readonly string[]> {
+  const texts = yield* mapInSlices(found, budget, ({ key, labels, rows }) => {
+    budget.pace(stepsOf(rows));
+    return [
+      key,
+      `${labels.length} ${rows.width}`,
+      ...labels.flat(),
+      textOfDoubles(rows.times),
+      textOfDoubles(rows.values),
+    ];
+  });
+  return texts.flat();
 }
 
 /** Reads the texts of any number of shards. The result is sorted by key. */
-export function decodeFound(texts: readonly string[]): readonly FoundSeries[] {
+export function* decodeFound(texts: readonly string[], budget: Budget): Sliced<readonly FoundSeries[]> {
   const found: FoundSeries[] = [];
   for (let at = 0; at < texts.length;) {
     const key = texts[at++]!;
@@ -36,8 +42,14 @@ export function decodeFound(texts: readonly string[]): readonly FoundSeries[] {
       labels,
       rows: { width, times: doublesIn(texts[at++]!), values: doublesIn(texts[at++]!) },
     });
+    if (budget.pace(stepsOf(found.at(-1)!.rows))) yield;
   }
   return found.sort((one, other) => (one.key < other.key ? -1 : 1));
+}
+
+/** For copying them. */
+function stepsOf({ times, values }: Rows): number {
+  return 100 + 2 * (times.length + values.length);
 }
 
 function textOfDoubles(numbers: readonly number[]): string {

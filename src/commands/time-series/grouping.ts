@@ -1,6 +1,7 @@
 // GROUPBY: the rows of all series that have the same value of a label are reduced time by time, in the order of their keys.
 
 import type { Budget } from "../../base/budget.ts";
+import type { Sliced } from "../../base/slices.ts";
 import { depthOf } from "../../base/step-costs.ts";
 import { type Aggregation, aggregationNamed, resetState } from "../../values/time-series/aggregations.ts";
 import { Samples } from "../../values/time-series/samples.ts";
@@ -22,6 +23,7 @@ export interface Group {
   readonly rows: Rows;
 }
 
+const stepsPerValue = 10;
 const orderedAggregations: ReadonlySet<string> = new Set(["first", "last", "twa"]);
 
 /** `at` is the position of GROUPBY. Throws the error reply for a bad option. */
@@ -34,32 +36,38 @@ export function readGrouping(words: Words, at: number, { bucketing }: RangeQuery
 }
 
 /** The groups by their values. The rows of `found` are complete and in the order of time; the query's order and COUNT apply to those of a group. */
-export function groupsOf(
+export function* groupsOf(
   found: readonly FoundSeries[],
   { label, reducer }: Grouping,
   { countMax, isReversed }: RangeQuery,
   budget: Budget,
-): readonly Group[] {
+): Sliced<readonly Group[]> {
   const byValue = Map.groupBy(found, ({ labels }) => labels.find(([name]) => name === label)?.[1]);
   const values = [...byValue.keys()].filter((value) => value !== undefined);
-  return values.sort().map((value) => {
+  const groups: Group[] = [];
+  for (const value of values.sort()) {
     const members = byValue.get(value)!;
-    const rows = reduced(members, reducer, budget);
+    const rows = yield* reduced(members, reducer, budget);
     for (const column of [rows.times, rows.values]) {
       if (isReversed) column.reverse();
       column.length = Math.min(column.length, countMax);
     }
-    return { value, keys: members.map(({ key }) => key), rows };
-  });
+    groups.push({ value, keys: members.map(({ key }) => key), rows });
+  }
+  return groups;
 }
 
 /** Sorts all values by time, by counting, and reduces each run. */
-function reduced(members: readonly FoundSeries[], reducer: Aggregation, budget: Budget): Rows {
+function* reduced(members: readonly FoundSeries[], reducer: Aggregation, budget: Budget): Sliced<Rows> {
   const total = members.reduce((sum, { rows }) => sum + rows.times.length, 0);
   const counts = new Map<number, number>();
-  budget.spend(total * 10);
-  for (const { rows } of members)
-    for (const time of rows.times) counts.set(time, (counts.get(time) ?? 0) + 1);
+  budget.spend(total * stepsPerValue);
+  for (const { rows } of members) {
+    for (const time of rows.times) {
+      counts.set(time, (counts.get(time) ?? 0) + 1);
+      if (budget.pace(stepsPerValue)) yield;
+    }
+  }
   budget.spend(counts.size * depthOf(counts.size));
   const times = Float64Array.from(counts.keys()).sort();
   // From here on, where the next value of each time goes.
@@ -68,6 +76,7 @@ function reduced(members: readonly FoundSeries[], reducer: Aggregation, budget: 
     const count = counts.get(time)!;
     counts.set(time, end);
     end += count;
+    if (budget.pace(stepsPerValue)) yield;
   }
   const samples = new Samples();
   samples.values = new Float64Array(total);
@@ -76,6 +85,7 @@ function reduced(members: readonly FoundSeries[], reducer: Aggregation, budget: 
       const at = counts.get(time)!;
       samples.values[at] = rows.values[index]!;
       counts.set(time, at + 1);
+      if (budget.pace(stepsPerValue)) yield;
     }
   }
   const result = emptyRows();
@@ -87,6 +97,7 @@ function reduced(members: readonly FoundSeries[], reducer: Aggregation, budget: 
     result.times.push(time);
     result.values.push(reducer.add(state, samples, from, to) > 0 ? reducer.result(state) : empty);
     resetState(reducer, state);
+    if (budget.pace(stepsPerValue + to - from)) yield;
     from = to;
   }
   return result;

@@ -1,16 +1,16 @@
 // TS.QUERYINDEX, TS.MGET, TS.MRANGE and TS.MREVRANGE. Each has two halves: a shard finds its series and their rows, and the client's node
-// groups them and writes the reply. One server does both in one call.
+// groups them and writes the reply. One server does both in one call. Outside scripts and transactions, both run in slices.
 
 import type { Budget } from "../../base/budget.ts";
+import { type Sliced, unsliced } from "../../base/slices.ts";
 import { scannedByte } from "../../base/step-costs.ts";
 import type { DataCommand, Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { answerWithinBudget } from "../../engine/limits/command-budget.ts";
 import { hasOtherShards } from "../../engine/slots/ownership.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { isPinned, pinnedSlot } from "../../sharding/state/pins.ts";
-import type { TimeSeries } from "../../values/time-series/time-series.ts";
-import { mayUseKeys, seriesCommand, seriesIn } from "./definition.ts";
+import { answerInSlices, slicedRead } from "../sliced-read.ts";
+import { mayUseKeys, seriesCommand } from "./definition.ts";
 import { refuse, seriesErrors, seriesLimitErrors } from "./errors.ts";
 import { decodeFound, encodeFound, type FoundSeries } from "./found-series.ts";
 import { type Grouping, groupsOf, readGrouping } from "./grouping.ts";
@@ -24,18 +24,20 @@ import {
   type ShownLabels,
   writeLabels,
 } from "./label-replies.ts";
+import { visitSeries } from "./queried-series.ts";
 import { type RangeQuery, rangeSyntax, readRangeQuery } from "./range-options.ts";
-import { latestRow, rowsInRange } from "./range-query.ts";
+import { latestRow, type ReadSeries, rowsInRange } from "./range-query.ts";
 import { emptyRows, type Rows, writeOnlyRow, writeRows } from "./rows.ts";
 import { Words } from "./words.ts";
 
 interface LabelQuery {
   readonly conditions: readonly Condition[];
   readonly needsLabels: boolean;
+  readonly includesOpenBucket: boolean;
   /** Null if only the keys are wanted. As for KEYS, those need no permission. */
-  readonly rowsOf: ((context: DataContext, key: string, series: TimeSeries) => Rows) | null;
+  readonly rowsOf: ((read: ReadSeries, budget: Budget) => Sliced<Rows>) | null;
   /** Throws BudgetError before the reply begins. */
-  answer(reply: Reply, found: readonly FoundSeries[], budget: Budget): void;
+  answer(reply: Reply, found: readonly FoundSeries[], budget: Budget): Sliced;
 }
 
 /** One series or group in a reply. */
@@ -49,6 +51,8 @@ interface Shown {
 
 const stepsPerSeries = 200;
 const bytesPerSeries = 400;
+/** A series may have come from the tier. */
+const stepsPerLoad = 2000;
 
 const queryIndex = labelCommand(readKeysQuery, {
   name: "ts.queryindex",
@@ -85,13 +89,20 @@ function labelCommand(
     keys: [],
     usesAllKeys: "database",
     readsEachSlot: "merge",
-    namesInSlots: (context, args, covers) => encodeFound(find(context, args, read(new Words(args)), covers)),
-    mergeSlots: (reply, args, texts) =>
-      answerWithinBudget(reply, (budget) => read(new Words(args)).answer(reply, decodeFound(texts), budget)),
-    run(context, args) {
-      const query = read(new Words(args));
-      query.answer(context.reply, find(context, args, query, ownSlotsOf(context)), context.budget);
+    *textsInSlots(context, args, coversSlot, budget) {
+      const found = yield* find(context, args, read(new Words(args)), { budget, coversSlot });
+      return yield* encodeFound(found, budget);
     },
+    *mergeSlots(reply, args, texts, budget) {
+      yield* read(new Words(args)).answer(reply, yield* decodeFound(texts, budget), budget);
+    },
+    ...slicedRead,
+    run: (context, args) =>
+      answerInSlices(context, function* (reply, budget) {
+        const query = read(new Words(args));
+        const found = yield* find(context, args, query, { budget, coversSlot: ownSlotsOf(context) });
+        yield* query.answer(reply, found, budget);
+      }),
     ...facts,
   });
 }
@@ -107,33 +118,49 @@ function ownSlotsOf({ dbIndex, keyspace }: DataContext): ((slot: number) => bool
   return (slot) => shard.table.isOwn(slot);
 }
 
-function find(
+function* find(
   context: DataContext,
   args: readonly string[],
-  { conditions, needsLabels, rowsOf }: LabelQuery,
-  coversSlot: ((slot: number) => boolean) | null,
-): readonly FoundSeries[] {
-  const { budget, db } = context;
+  { conditions, includesOpenBucket, needsLabels, rowsOf }: LabelQuery,
+  {
+    budget,
+    coversSlot,
+  }: { readonly budget: Budget; readonly coversSlot: ((slot: number) => boolean) | null },
+): Sliced<readonly FoundSeries[]> {
   const keys = matchingKeys(context, conditions, coversSlot);
-  if (rowsOf !== null && !mayUseKeys(context, args, keys, { reads: true, writes: false }))
-    refuse(seriesErrors.unreadable);
-  return keys.map((key) => {
-    const labels = needsLabels ? db.labels.labelsOf(key) : [];
+  const draw = (key: string): void => {
     budget.spend(stepsPerSeries + key.length * scannedByte);
     budget.reserve(bytesPerSeries + key.length);
-    drawForLabels(budget, labels);
-    return { key, labels, rows: rowsOf?.(context, key, seriesIn(db.read(key))!) ?? emptyRows() };
+  };
+  if (rowsOf === null) return keys.map((key) => (draw(key), { key, labels: [], rows: emptyRows() }));
+  if (!mayUseKeys(context, args, keys, { reads: true, writes: false })) refuse(seriesErrors.unreadable);
+  const found: FoundSeries[] = [];
+  yield* visitSeries(context, {
+    keys,
+    includesOpenBucket,
+    *visit(key, read) {
+      const labels = needsLabels ? read.series.labels : [];
+      draw(key);
+      drawForLabels(budget, labels);
+      found.push({ key, labels, rows: yield* rowsOf(read, budget) });
+      if (budget.pace(stepsPerLoad)) yield;
+    },
   });
+  return found;
 }
 
 function readKeysQuery({ args }: Words): LabelQuery {
   return {
     conditions: readConditions(args.slice(1)),
     needsLabels: false,
+    includesOpenBucket: false,
     rowsOf: null,
-    answer(reply, found) {
+    *answer(reply, found, budget) {
       reply.set(found.length);
-      for (const { key } of found) reply.bulk(key);
+      for (const { key } of found) {
+        reply.bulk(key);
+        if (budget.pace(stepsPerSeries)) yield;
+      }
     },
   };
 }
@@ -141,13 +168,15 @@ function readKeysQuery({ args }: Words): LabelQuery {
 function readLatestQuery(words: Words): LabelQuery {
   if (!words.has("filter")) words.refuseArity();
   const selection = readLabelSelection(words);
-  const includesOpenBucket = words.has("latest");
   return {
     conditions: readConditions(words.args.slice(words.find("filter") + 1)),
     needsLabels: selection.length > 0,
-    rowsOf: (context, key, series) => latestRow(context, key, series, includesOpenBucket),
-    answer: (reply, found, budget) =>
-      writeShown(reply, shownSeries(found, selection, [], budget), (rows) => writeOnlyRow(reply, rows)),
+    includesOpenBucket: words.has("latest"),
+    rowsOf: (read) => unsliced(latestRow(read)),
+    *answer(reply, found, budget) {
+      const shown = yield* shownSeries(found, selection, [], budget);
+      yield* writeShown(reply, shown, budget, (rows) => unsliced(writeOnlyRow(reply, rows)));
+    },
   };
 }
 
@@ -165,29 +194,32 @@ function readRangesQuery(words: Words, isReversed: boolean): LabelQuery {
   return {
     conditions,
     needsLabels: selection.length > 0 || grouping !== null,
-    rowsOf: (context, key, series) => rowsInRange(context, key, series, ofSeries),
-    answer(reply, found, budget) {
+    includesOpenBucket: range.includesOpenBucket,
+    rowsOf: (read, budget) => rowsInRange(read, ofSeries, budget),
+    *answer(reply, found, budget) {
       const shown =
         grouping === null
-          ? shownSeries(found, selection, facts, budget)
-          : shownGroups(found, { grouping, range, selection, protocol: reply.protocol }, budget);
-      writeShown(reply, shown, (rows) => writeRows(reply, rows, range.bucketing?.offsetMs ?? 0));
+          ? yield* shownSeries(found, selection, facts, budget)
+          : yield* shownGroups(found, { grouping, range, selection, protocol: reply.protocol }, budget);
+      yield* writeShown(reply, shown, budget, (rows) =>
+        writeRows(reply, rows, range.bucketing?.offsetMs ?? 0, budget),
+      );
     },
   };
 }
 
-function shownSeries(
+function* shownSeries(
   found: readonly FoundSeries[],
   selection: LabelSelection,
   facts: Shown["facts"],
   budget: Budget,
-): readonly Shown[] {
-  return found.map(({ key, labels, rows }) => ({
-    name: key,
-    labels: selectedLabels(labels, selection, budget),
-    facts,
-    rows,
-  }));
+): Sliced<readonly Shown[]> {
+  const shown: Shown[] = [];
+  for (const { key, labels, rows } of found) {
+    shown.push({ name: key, labels: selectedLabels(labels, selection, budget), facts, rows });
+    if (budget.isSliceOver) yield;
+  }
+  return shown;
 }
 
 interface GroupOptions {
@@ -198,13 +230,13 @@ interface GroupOptions {
 }
 
 /** RESP2 shows the reducer and the sources of a group as labels. */
-function shownGroups(
+function* shownGroups(
   found: readonly FoundSeries[],
   { grouping, protocol, range, selection }: GroupOptions,
   budget: Budget,
-): readonly Shown[] {
+): Sliced<readonly Shown[]> {
   const { label, reducer } = grouping;
-  return groupsOf(found, grouping, range, budget).map(({ keys, rows, value }) => {
+  return (yield* groupsOf(found, grouping, range, budget)).map(({ keys, rows, value }) => {
     const all = [
       [label, value],
       ["__reducer__", reducer.name],
@@ -223,7 +255,12 @@ function shownGroups(
   });
 }
 
-function writeShown(reply: Reply, all: readonly Shown[], write: (rows: Rows) => void): void {
+function* writeShown(
+  reply: Reply,
+  all: readonly Shown[],
+  budget: Budget,
+  write: (rows: Rows) => Sliced,
+): Sliced {
   const isMap = reply.protocol === 3;
   if (isMap) reply.map(all.length);
   else reply.array(all.length);
@@ -238,6 +275,7 @@ function writeShown(reply: Reply, all: readonly Shown[], write: (rows: Rows) => 
       reply.array(texts.length);
       for (const text of texts) reply.bulk(text);
     }
-    write(rows);
+    yield* write(rows);
+    if (budget.pace(stepsPerSeries)) yield;
   }
 }

@@ -1,7 +1,9 @@
 // Runs a range query on one series: the samples are filtered chunk by chunk, and become rows as they are or bucket by bucket.
 
+import type { Budget } from "../../base/budget.ts";
+import type { Sliced } from "../../base/slices.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { type SampleVisitor, walkSamples } from "../../values/time-series/reading.ts";
+import { type SampleVisitor, walkInSlices } from "../../values/time-series/reading.ts";
 import { type Sample, Samples } from "../../values/time-series/samples.ts";
 import type { TimeSeries } from "../../values/time-series/time-series.ts";
 import { Buckets } from "./buckets.ts";
@@ -9,12 +11,32 @@ import { sourceRuleOf } from "./links.ts";
 import type { RangeQuery } from "./range-options.ts";
 import { drawForRows, emptyRows, type Rows } from "./rows.ts";
 
+/** A series as a query reads it. */
+export interface ReadSeries {
+  readonly series: TimeSeries;
+  /** The open bucket of the rule that writes it; null if there is none, or the query has no LATEST. Throws the error reply. */
+  openBucket(): Sample | null;
+}
+
 const openBucket = new Samples();
 openBucket.reset(1);
 
+/** The result uses `context`. */
+export function seriesToRead(
+  context: DataContext,
+  key: string,
+  series: TimeSeries,
+  includesOpenBucket: boolean,
+): ReadSeries {
+  return {
+    series,
+    openBucket: () => (includesOpenBucket ? (sourceRuleOf(context, key, series)?.openSample ?? null) : null),
+  };
+}
+
 /** Throws BudgetError. */
-export function rowsInRange(context: DataContext, key: string, series: TimeSeries, query: RangeQuery): Rows {
-  const { budget } = context;
+export function* rowsInRange(read: ReadSeries, query: RangeQuery, budget: Budget): Sliced<Rows> {
+  const { series } = read;
   const { bucketing, countMax, isReversed, times } = query;
   const rows = emptyRows(bucketing?.aggregations.length);
   const buckets = bucketing === null ? null : new Buckets(series, { ...query, bucketing }, rows, budget);
@@ -31,32 +53,30 @@ export function rowsInRange(context: DataContext, key: string, series: TimeSerie
     }
     return rows.times.length < countMax;
   };
-  const open = query.includesOpenBucket ? openBucketOf(context, key, series) : null;
+  const open = read.openBucket();
   const hasOpen = open !== null && series.isAfterLast(open.time) && isWithin(open.time, query);
-  if (hasOpen) [openBucket.times[0], openBucket.values[0]] = [open.time, open.value];
-  if (hasOpen && isReversed) visit(openBucket, 0, 1);
+  if (hasOpen && isReversed) visit(samplesOf(open), 0, 1);
   const first = times === null ? query.first : Math.max(query.first, Math.min(...times));
   const last = times === null ? query.last : Math.min(query.last, Math.max(...times));
-  walkSamples(series, { first, last, isReversed }, budget, visit);
-  if (hasOpen && !isReversed) visit(openBucket, 0, 1);
+  yield* walkInSlices(series, { first, last, isReversed }, budget, visit);
+  if (hasOpen && !isReversed) visit(samplesOf(open), 0, 1);
   buckets?.finish();
   return rows;
 }
 
 /** The latest sample as a row, if there is one. */
-export function latestRow(
-  context: DataContext,
-  key: string,
-  series: TimeSeries,
-  includesOpenBucket: boolean,
-): Rows {
-  const open = includesOpenBucket ? openBucketOf(context, key, series) : null;
+export function latestRow(read: ReadSeries): Rows {
+  const { series } = read;
+  const open = read.openBucket();
   if (open === null && series.size === 0) return emptyRows();
   return { width: 1, times: [open?.time ?? series.lastTime], values: [open?.value ?? series.lastValue] };
 }
 
-function openBucketOf(context: DataContext, key: string, series: TimeSeries): Sample | null {
-  return sourceRuleOf(context, key, series)?.openSample ?? null;
+/** Valid until the next pause. */
+function samplesOf({ time, value }: Sample): Samples {
+  openBucket.times[0] = time;
+  openBucket.values[0] = value;
+  return openBucket;
 }
 
 function isWithin(time: number, { first, last }: RangeQuery): boolean {

@@ -1,5 +1,6 @@
 // TS.GET, TS.RANGE, TS.REVRANGE and TS.INFO: the reads of one series.
 
+import { completed } from "../../base/slices.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -12,7 +13,7 @@ import { refuse, seriesErrors } from "./errors.ts";
 import { drawForLabels, writeLabels } from "./label-replies.ts";
 import { rulesInForce, sourceInForce } from "./links.ts";
 import { rangeSyntax, readRangeQuery } from "./range-options.ts";
-import { latestRow, rowsInRange } from "./range-query.ts";
+import { latestRow, rowsInRange, seriesToRead } from "./range-query.ts";
 import { writeOnlyRow, writeRows } from "./rows.ts";
 import { Words } from "./words.ts";
 import { formatByGrisu } from "../../base/numbers/grisu-digits.ts";
@@ -31,7 +32,7 @@ const get = seriesCommand({
     if (args.length > 3) new Words(args).refuseArity();
     const series = readSeries(context, args[1]!);
     if (args.length === 3 && !new Words(args).has("latest")) refuse(seriesErrors.thirdArgument);
-    writeOnlyRow(context.reply, latestRow(context, args[1]!, series, args.length === 3));
+    writeOnlyRow(context.reply, latestRow(seriesToRead(context, args[1]!, series, args.length === 3)));
   },
 });
 
@@ -46,8 +47,11 @@ const ranges = [false, true].map((isReversed) =>
     run(context, args) {
       const series = readSeries(context, args[1]!);
       const query = readRangeQuery(new Words(args), 2, isReversed);
-      context.budget.allowSteps(series.size * allowedStepsPerSample);
-      writeRows(context.reply, rowsInRange(context, args[1]!, series, query), query.bucketing?.offsetMs ?? 0);
+      const { budget, reply } = context;
+      budget.allowSteps(series.size * allowedStepsPerSample);
+      const read = seriesToRead(context, args[1]!, series, query.includesOpenBucket);
+      const rows = completed(rowsInRange(read, query, budget));
+      completed(writeRows(reply, rows, query.bucketing?.offsetMs ?? 0, budget));
     },
   }),
 );

@@ -1,6 +1,7 @@
 // The result of a range query on one series, and its reply.
 
 import type { Budget } from "../../base/budget.ts";
+import type { Sliced } from "../../base/slices.ts";
 import type { Reply } from "../../resp/reply.ts";
 
 /** Each row is a time and `width` values. The time of a bucket is its start. */
@@ -13,6 +14,7 @@ export interface Rows {
 /** For each time and each value, including its part of the reply. */
 const stepsPerNumber = 15;
 const bytesPerNumber = 40;
+const rowsAtOnce = 128;
 
 /** From here on a double has no fraction, and from the second its neighbours are more than 8 apart. */
 const wholeMin = 2 ** 52;
@@ -30,9 +32,13 @@ export function drawForRows(budget: Budget, { width }: Rows, count: number): voi
 }
 
 /** `offsetMs` is added to each time. */
-export function writeRows(reply: Reply, rows: Rows, offsetMs: number): void {
+export function* writeRows(reply: Reply, rows: Rows, offsetMs: number, budget: Budget): Sliced {
   reply.array(rows.times.length);
-  for (let index = 0; index < rows.times.length; index++) writeRow(reply, rows, index, offsetMs);
+  for (let index = 0; index < rows.times.length;) {
+    const end = Math.min(rows.times.length, index + rowsAtOnce);
+    for (; index < end; index++) writeRow(reply, rows, index, offsetMs);
+    if (budget.pace(rowsAtOnce * (1 + rows.width) * stepsPerNumber)) yield;
+  }
 }
 
 /** For at most one row. */

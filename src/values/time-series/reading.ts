@@ -1,6 +1,7 @@
 // Reading the samples of a series by time. Those beyond the retention are left out. The series must not change meanwhile.
 
 import type { Budget } from "../../base/budget.ts";
+import { completed, type Sliced } from "../../base/slices.ts";
 import type { Chunk } from "./chunk.ts";
 import { type Sample, Samples, timeMax } from "./samples.ts";
 import type { TimeSeries } from "./time-series.ts";
@@ -22,6 +23,9 @@ export const stepsPerSample = 4;
 
 const walked = new Samples();
 const nearby = new Samples();
+/** The number of the `Neighbours` whose chunk `nearby` has. */
+let nearbyUser = 0;
+let neighboursCount = 0;
 
 /** Calls `visit` for each chunk. Walks do not nest. Throws BudgetError. */
 export function walkSamples(
@@ -30,9 +34,20 @@ export function walkSamples(
   budget: Budget,
   visit: SampleVisitor,
 ): void {
+  completed(walkInSlices(series, range, budget, visit));
+}
+
+/** As `walkSamples`. Other walks may run in its pauses. */
+export function* walkInSlices(
+  series: TimeSeries,
+  range: TimeRange,
+  budget: Budget,
+  visit: SampleVisitor,
+): Sliced {
   const { isReversed, last } = range;
   const first = Math.max(range.first, series.retainedFrom);
   for (const chunk of chunksIn(series, { first, last, isReversed })) {
+    if (budget.isSliceOver) yield;
     budget.spend(stepsPerChunk + stepsPerSample * chunk.count);
     chunk.decode(walked);
     const from = walked.indexOf(first);
@@ -43,10 +58,11 @@ export function walkSamples(
   }
 }
 
-/** Finds single samples, also during a walk. It keeps the last chunk decoded, so only the newest of these objects may be used. */
+/** Finds single samples, also during a walk. The last chunk stays decoded until another of these objects is used. */
 export class Neighbours {
   readonly #series: TimeSeries;
   readonly #budget: Budget;
+  readonly #number = ++neighboursCount;
   #decoded: Chunk | null = null;
 
   constructor(series: TimeSeries, budget: Budget) {
@@ -70,7 +86,10 @@ export class Neighbours {
     const last = step === 1 ? timeMax : time;
     for (const chunk of chunksIn(this.#series, { first, last, isReversed: step === -1 })) {
       this.#budget.spend(stepsPerChunk + (chunk === this.#decoded ? 0 : stepsPerSample * chunk.count));
-      if (chunk !== this.#decoded) (this.#decoded = chunk).decode(nearby);
+      if (chunk !== this.#decoded || nearbyUser !== this.#number) {
+        nearbyUser = this.#number;
+        (this.#decoded = chunk).decode(nearby);
+      }
       const from = nearby.indexOf(first);
       const to = nearby.indexOf(last + 1);
       for (let at = step === 1 ? from : to - 1; at >= from && at < to; at += step) {

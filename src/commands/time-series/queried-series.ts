@@ -1,0 +1,69 @@
+// The series that a query by label reads, one after the other. A query that runs in slices sees them as they were when it began.
+
+import type { Sliced } from "../../base/slices.ts";
+import type { DataContext } from "../../engine/context.ts";
+import type { Database } from "../../keyspace/database.ts";
+import { freeValue } from "../../values/pages/forkable.ts";
+import type { TimeSeries } from "../../values/time-series/time-series.ts";
+import { seriesIn } from "./definition.ts";
+import { refuse, seriesLimitErrors } from "./errors.ts";
+import { type ReadSeries, seriesToRead } from "./range-query.ts";
+
+export interface QueriedSeries {
+  /** Each has a series. */
+  readonly keys: readonly string[];
+  readonly includesOpenBucket: boolean;
+  /** The series is valid until the result has ended. */
+  visit(key: string, read: ReadSeries): Sliced;
+}
+
+/** It uses `context` only before its first pause. Series that it has loaded may leave for the tier again at once. Throws the error reply. */
+export function* visitSeries(context: DataContext, queried: QueriedSeries): Sliced {
+  const { continuation, db, keyspace } = context;
+  if (continuation !== null) return yield* visitInFork(context, queried);
+  for (const key of queried.keys) {
+    yield* queried.visit(
+      key,
+      seriesToRead(context, key, seriesIn(db.read(key))!, queried.includesOpenBucket),
+    );
+    keyspace.tier?.makeRoom();
+  }
+}
+
+function* visitInFork(context: DataContext, { includesOpenBucket, keys, visit }: QueriedSeries): Sliced {
+  const { db, keyspace } = context;
+  const openBuckets = keys.map((key) => {
+    const entry = db.read(key);
+    if (!includesOpenBucket) return null;
+    const open = seriesToRead(context, key, seriesIn(entry)!, true).openBucket();
+    keyspace.tier?.makeRoom();
+    return open;
+  });
+  const unread = new Set(keys);
+  const fork = db.fork();
+  fork.isWanted = ({ key }) => unread.has(key);
+  try {
+    for (const [at, key] of keys.entries()) {
+      loadIfCold(db, key);
+      const series = (fork.get(key) as TimeSeries).fork();
+      unread.delete(key);
+      try {
+        for (const _ of visit(key, { series, openBucket: () => openBuckets[at]! })) {
+          yield;
+          if (!fork.isReadable) refuse(seriesLimitErrors.dataReplaced);
+        }
+      } finally {
+        if (fork.isReadable) freeValue(series);
+      }
+      keyspace.tier?.makeRoom();
+    }
+  } finally {
+    fork.release();
+  }
+}
+
+/** A fork would make a copy of a cold series, with all its pages. */
+function loadIfCold(db: Database, key: string): void {
+  const found = db.tieredValueOf(key);
+  if (found !== null && "stored" in found) db.loadValue(key);
+}

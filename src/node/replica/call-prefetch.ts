@@ -14,6 +14,9 @@ import { type NamedArguments, prefetchValue } from "../../keyspace/tier/value-pr
 import { anyCommand, anyWrite } from "../../values/pages/forkable.ts";
 import { needsValue, valueFlagsOf } from "../../engine/needed-values.ts";
 
+/** Each key of a call is offered all its arguments, until so many have been offered. Further keys get what any command needs. */
+const offeredArgumentsMax = 1024;
+
 /** The keyspace must have a tier. */
 export function prefetchCall(
   keyspace: Keyspace,
@@ -23,35 +26,33 @@ export function prefetchCall(
 ): void {
   const { command, dbIndex } = call;
   if (command.ignoresValues === true) return;
+  const offered = { count: 0 };
+  const named = (): NamedArguments => argumentsFor(call, offered);
+  const prefetchKey = (index: number, key: ByteString): void => {
+    prefetchValue(keyspace.tier!, { database: keyspace.db(index), key, namedArguments: named }, wait);
+  };
   if (command.isTransaction === true)
     for (const inner of transactionOf(call.args)?.calls ?? []) {
       const known = dataCommandOf(commands, inner.args);
       if (known !== null) prefetchCall(keyspace, commands, { ...inner, command: known }, wait);
     }
   else if (command.usedKeys !== undefined)
-    for (const used of command.usedKeys(call.args).keys) prefetchKey(keyspace, call, used, wait);
+    for (const used of command.usedKeys(call.args).keys) prefetchKey(used.dbIndex, used.key);
   else
     for (const spec of command.keySpecs)
       for (const at of keysOfSpec(spec, givenIn(call)) ?? []) {
         const key = argumentsOf(givenIn(call))[at]!;
         if (keyspace.db(dbIndex).tieredValueOf(key) === null) continue;
-        if (needsValue(valueFlagsOf(spec, call.args))) prefetchKey(keyspace, call, { dbIndex, key }, wait);
+        if (needsValue(valueFlagsOf(spec, call.args))) prefetchKey(dbIndex, key);
       }
 }
 
-function prefetchKey(
-  keyspace: Keyspace,
-  call: SlottedCall,
-  { dbIndex, key }: { readonly dbIndex: number; readonly key: ByteString },
-  wait: FetchWait,
-): void {
-  const named = (): NamedArguments => {
-    const all = namedArguments(call.command, call.args);
-    all.push([anyCommand, ""]);
-    if (call.command.flags.includes("write")) all.push([anyWrite, ""]);
-    return all;
-  };
-  prefetchValue(keyspace.tier!, { database: keyspace.db(dbIndex), key, namedArguments: named }, wait);
+function argumentsFor({ args, command }: SlottedCall, offered: { count: number }): NamedArguments {
+  const all = offered.count < offeredArgumentsMax ? namedArguments(command, args) : [];
+  offered.count += all.length;
+  all.push([anyCommand, ""]);
+  if (command.flags.includes("write")) all.push([anyWrite, ""]);
+  return all;
 }
 
 function dataCommandOf(commands: CommandTable, args: readonly string[]): DataCommand | null {

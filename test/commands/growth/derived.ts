@@ -1,8 +1,19 @@
-// What a node derives from a write, by the role in which it hears of changes. Writes are probed once more with all of it turned on.
+// What a node derives from a write, by the role in which it hears of changes. Writes are probed once more with all of it turned on,
+// with compaction rules, and with a tier from which each value has to be read.
 
 import type { SubscriberRole } from "../../../src/keyspace/change-events.ts";
 
 export const feedKey = "feed";
+
+/** The tier holds a few pages, and a value of 200 elements has dozens. */
+export const derivedSettings = { "tier-memory": "4kb", "ts-compaction-policy": "avg:2m:0;twa:1s:0" };
+export const derivedPageSizes = { pageShift: 9, rowShift: 4, pagedBytesMin: 1024 };
+
+/** For a stored series. */
+export const ruleFor = (key) => [
+  ["TS.CREATE", `${key}:sum`],
+  ["TS.CREATERULE", key, `${key}:sum`, "AGGREGATION", "sum", "2"],
+];
 
 const words = (line) => line.split(" ");
 

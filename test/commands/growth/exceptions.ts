@@ -9,6 +9,8 @@ export const inherent = {
     "Its table has a cell for each pair of bytes, as in Redis, and is limited to the size of a string.",
   "^ft\\.(create|alter) .*: count × search: documents":
     "The index is built in the background, in steps, and has at most 1,024 fields.",
+  "^sort .*by-pattern: length × list: elements. with derived work":
+    "Each missing key of the pattern is a keymiss notification, as in Redis. The subscriber's output buffer has a limit.",
   "^acl\\|dryrun .* × acl: rules":
     "Each key is matched with each pattern of the user, as in Redis. Only an administrator sets patterns.",
 };

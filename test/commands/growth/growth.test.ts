@@ -17,7 +17,7 @@ describe("with ten times the arguments and the stored data", () => {
     (report ??= reportOf(["--preload", "./counting.ts", "measure.ts", sized({ quick: "100", long: "1" })]));
 
   test(
-    "no command's steps or allocations grow faster than its input, data and reply",
+    "no command's steps, allocations or use of the tier grow faster than its input, data and reply",
     () => expect(measured().faults).toEqual({}),
     limitMs,
   );
@@ -29,8 +29,11 @@ describe("with ten times the arguments and the stored data", () => {
   );
 
   test(
-    "writes are also measured with their notifications and effects",
-    () => expect(measured().derivedBytes).toBeGreaterThan(100_000),
+    "writes are also measured with their notifications and effects, and with a tier",
+    () => {
+      const { derivedBytes, tierBytes } = measured();
+      expect(Math.min(derivedBytes, tierBytes.read, tierBytes.written)).toBeGreaterThan(100_000);
+    },
     limitMs,
   );
 

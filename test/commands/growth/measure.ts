@@ -1,6 +1,7 @@
 // Runs the probes of all commands at a size and at ten times that size, and prints a report as JSON. A probe is a fault if its cost grows
 // much faster than its input, stored data and reply together, unless a limit of the command counts that cost. Writes run a second time,
-// with all the work that a node derives from them (derived.ts).
+// with a tier and all the work that a node derives from them (derived.ts). There the cost includes the bytes that the tier reads and writes,
+// and those of the notifications, feed entries and effects.
 //
 //     ONLY='^hset' TABLE=1 npx bun --preload ./test/commands/growth/counting.ts test/commands/growth/measure.ts [share]
 //
@@ -8,6 +9,9 @@
 
 import { Budget } from "../../../src/base/budget.ts";
 import { fitsArity, isBetweenNodes } from "../../../src/engine/command.ts";
+import { TierFiles } from "../../../src/storage/tier/tier-files.ts";
+import { usePageSizes } from "../../../src/values/pages/page-sizes.ts";
+import { derivedPageSizes } from "./derived.ts";
 import { documentFaults } from "./documents.ts";
 import { exempt, inherent } from "./exceptions.ts";
 import { ProbedNode, requestOf } from "./probed-node.ts";
@@ -27,7 +31,15 @@ const bounds =
     : {
         steps: { free: 3000, perByte: 1 / 4, perCharge: 16 },
         bytes: { free: 100_000, perByte: 8, perCharge: 64 },
+        read: { free: 30_000, perByte: 4, perCharge: 16 },
       };
+
+/**
+ * No charge of steps excuses these. A command writes each page a few times at most, whatever the order of its changes. What it derives is in
+ * memory all at once, so a product must have been reserved.
+ */
+const writtenBound = { free: 30_000, perByte: 4 };
+const derivedBound = { free: 10_000, slack: 2 };
 
 /**
  * The cost may grow `slack` times as fast as the size; sorting needs 1.5. Only probes that fail a round go on to the next. The first round is
@@ -48,6 +60,9 @@ const stepsMax = 4e6;
 
 /** The most steps that one limit has counted in the running call. */
 let charged = 0;
+/** The most memory that it has reserved. */
+let reserved = 0;
+const tierBytes = { read: 0, written: 0 };
 let node = null;
 let isSpoiled = false;
 let derives = false;
@@ -55,6 +70,7 @@ let derives = false;
 // Saving an index is background work that would fall into some probe.
 indexFilePace.changesMin = Infinity;
 watchLimits();
+watchTier();
 const report = {
   probes: 0,
   commands: [],
@@ -62,6 +78,7 @@ const report = {
   inherent: [],
   faults: {},
   derivedBytes: 0,
+  tierBytes: { read: 0, written: 0 },
   documentFaults: null,
 };
 for (const fullName of commands.keys()) {
@@ -72,11 +89,13 @@ for (const fullName of commands.keys()) {
   isSpoiled = false;
 }
 [node, derives] = [null, true];
+usePageSizes(derivedPageSizes);
 for (const [fullName, command] of commands) {
   const isWrite = command.scope === "data" && command.effects !== undefined && !isBetweenNodes(command);
   if (only.test(fullName) && isWrite && command.effects !== "none" && !Object.hasOwn(exempt, fullName))
     check(fullName);
 }
+usePageSizes(null);
 if (counts !== undefined && only.test("documents"))
   report.documentFaults = documentFaults(400, Math.ceil(share / 5));
 console.log(JSON.stringify(report));
@@ -84,7 +103,11 @@ process.exit(0);
 
 /** A command's budget, and the estimate by which `refusalOfWork` refuses a command before it runs. */
 function watchLimits() {
-  const { spend } = Budget.prototype;
+  const { reserve, spend } = Budget.prototype;
+  Budget.prototype.reserve = function (bytes) {
+    reserve.call(this, bytes);
+    reserved = Math.max(reserved, this.peakBytes);
+  };
   Budget.prototype.spend = function (steps) {
     if (this.isLimited) charged = Math.max(charged, this.spentSteps + steps);
     spend.call(this, steps);
@@ -98,6 +121,19 @@ function watchLimits() {
       return steps;
     };
   }
+}
+
+function watchTier() {
+  const { add, read } = TierFiles.prototype;
+  TierFiles.prototype.add = function (bytes) {
+    tierBytes.written += bytes.length;
+    return add.call(this, bytes);
+  };
+  TierFiles.prototype.read = function (number, isScan) {
+    const bytes = read.call(this, number, isScan);
+    tierBytes.read += bytes.length;
+    return bytes;
+  };
 }
 
 function check(fullName) {
@@ -130,8 +166,13 @@ function check(fullName) {
 
 function titled(probe) {
   if (!derives) return probe;
-  const isCore = probe.isCore && /^(hset|json\.set|mset) /.test(probe.title);
-  return { ...probe, title: `${probe.title} with derived work`, isCore };
+  const title = `${probe.title} with derived work`;
+  const isCore =
+    (probe.isCore && /^(hset|json\.set|mset|cms\.incrby|bf\.madd|topk\.add) /.test(title)) ||
+    Object.keys(inherent).some(
+      (pattern) => pattern.endsWith("derived work") && new RegExp(pattern).test(title),
+    );
+  return { ...probe, title, isCore };
 }
 
 function isChosen({ isCore, title }) {
@@ -139,7 +180,16 @@ function isChosen({ isCore, title }) {
 }
 
 function faultOf(large, measureSmall, slack) {
+  const { derived, written } = large.cost;
+  if (written > writtenBound.free + writtenBound.perByte * (large.size + derived))
+    return `written ${written}, size ${large.size}, derived ${derived}`;
   let small;
+  if (derived - large.reserved > derivedBound.free) {
+    small = measureSmall();
+    const linear = Math.max(10, large.size / small.size) * small.cost.derived;
+    if (derived - large.reserved > derivedBound.free + derivedBound.slack * linear)
+      return `derived ${small.cost.derived} to ${derived}, size ${small.size} to ${large.size}, reserved ${large.reserved}`;
+  }
   for (const [unit, { free, perByte, perCharge }] of Object.entries(bounds)) {
     if (large.cost[unit] <= free + perByte * large.size) continue;
     small ??= measureSmall();
@@ -169,20 +219,25 @@ function measure(fullName, probe, n) {
   const inputBytes = request.length + requestOf(earlier).length;
   const storedBefore = node.storedBytes;
   const derivedBefore = node.derivedBytes;
-  charged = 0;
+  if (derives) node.coolDown();
+  charged = reserved = tierBytes.read = tierBytes.written = 0;
   const stop = startMeter();
   const reply =
     command.scope === "data" && isBetweenNodes(command) && fitsArity(command, args.length)
       ? node.sendAsNode(args)
       : node.send(request);
   if (derives) node.settle();
-  const cost = stop();
-  report.derivedBytes += node.derivedBytes - derivedBefore;
+  const cost = { ...stop(), read: tierBytes.read, written: 0, derived: node.derivedBytes - derivedBefore };
+  // The pages that it has changed are written sooner or later.
+  if (derives) node.coolDown();
+  cost.written = tierBytes.written;
+  report.derivedBytes += cost.derived;
+  for (const unit of ["read", "written"]) report.tierBytes[unit] += cost[unit];
   const size = inputBytes + Math.max(storedBefore, node.storedBytes) + reply.bytes;
   // It may have changed settings or the membership.
   if (command.flags.includes("admin") && /^(raft|cluster|server)$/.test(command.group) && node.hasChanged)
     isSpoiled = true;
-  const run = { cost, size, charged, reply: reply.head.split("\r")[0] };
+  const run = { cost, size, charged, reserved, reply: reply.head.split("\r")[0] };
   if (process.env["TABLE"] !== undefined) console.error(probe.title, n, JSON.stringify(run));
   return run;
 }

@@ -7,8 +7,8 @@ import { ReplyParser } from "../../../src/resp/reply-parser.ts";
 import { encodeRequest } from "../../../src/resp/request-encoder.ts";
 import { plain } from "../../server/test-client.ts";
 import { VirtualWorld } from "../../sim/world/virtual-world.ts";
-import { derivations, feedKey } from "./derived.ts";
-import { states, values } from "./stored.ts";
+import { derivations, derivedSettings, feedKey, ruleFor } from "./derived.ts";
+import { linkedDimensions, states, values } from "./stored.ts";
 
 /** Little background work falls into a probe. */
 const settings = { "log-max-file-size": "4gb", "periodic-interval": "1000" };
@@ -16,13 +16,14 @@ const settings = { "log-max-file-size": "4gb", "periodic-interval": "1000" };
 const patienceMs = 2000;
 const marker = "end of the setup";
 const keptReplyBytes = 100;
+const coolingStepsMax = 100;
 const nothing = () => undefined;
 
 /** By kind, dimension and size: a value to copy. */
 const templates = new Map();
 
 export class ProbedNode {
-  #world = new VirtualWorld({ seed: 3, machines: 1, isWatched: false, settings });
+  #world;
   #process;
   #client;
   #onReply = (_chunk) => undefined;
@@ -30,11 +31,14 @@ export class ProbedNode {
   #prepared = { data: "", index: 0 };
 
   #derives;
+  #templates = new Map();
   /** What the connections of `derivations` have received. */
   derivedBytes = 0;
 
   /** With `derives`, everything in derived.ts is turned on. */
   constructor(derives = false) {
+    const all = { ...settings, ...(derives && derivedSettings) };
+    this.#world = new VirtualWorld({ seed: 3, machines: 1, isWatched: false, settings: all });
     this.#world.formCluster();
     this.#process = this.#world.machines[0].process;
     this.#derives = derives;
@@ -51,6 +55,18 @@ export class ProbedNode {
   settle() {
     const { keyspace } = this.#process.node;
     this.#waitUntil(() => indexesOf(keyspace).all.every(({ isCurrent }) => isCurrent));
+  }
+
+  /** Moves to the tier all that can leave memory. */
+  coolDown() {
+    const { tier } = this.#process.node.keyspace;
+    const { budgetBytes } = tier;
+    this.#process.run(() => {
+      tier.budgetBytes = 1;
+      for (let left = coolingStepsMax; tier.step() && left > 0; left--);
+      tier.budgetBytes = budgetBytes;
+      tier.step();
+    });
   }
 
   /**
@@ -77,10 +93,7 @@ export class ProbedNode {
       ...(states[kind]?.[dimension](size) ?? []),
     ]);
     if (!isServing) return false;
-    if (values[kind] !== undefined) {
-      const [large, small] = [size, 1].map((each) => this.#template(kind, dimension, each));
-      for (const [at, key] of keys.entries()) keyspace.db(0).set(key, forkOf(at === 0 ? large : small));
-    }
+    if (values[kind] !== undefined && !this.#store(kind, dimension, size, keys)) return false;
     if (this.#derives) {
       if (!this.#runAll(derivationsOf("definitions"))) return false;
       this.settle();
@@ -177,14 +190,27 @@ export class ProbedNode {
     return isComplete() && !/^-/m.test(replies);
   }
 
+  #store(kind, dimension, size, keys) {
+    const sizeAt = (at) => (at === 0 ? size : 1);
+    if (linkedDimensions.has(dimension))
+      return this.#runAll(keys.flatMap((key, at) => values[kind][dimension](key, sizeAt(at))));
+    const copied = keys.map((_, at) => this.#template(kind, dimension, sizeAt(at)));
+    const { keyspace } = this.#process.node;
+    for (const [at, key] of keys.entries()) keyspace.db(0).set(key, copied[at]());
+    return !this.#derives || kind !== "tsdb-type" || this.#runAll(keys.flatMap(ruleFor));
+  }
+
+  /** Returns what makes a copy. */
   #template(kind, dimension, size) {
     const name = `${kind} ${dimension} ${size}`;
-    if (!templates.has(name)) {
+    // The pages of a value belong to the tier of its node.
+    const known = this.#derives ? this.#templates : templates;
+    if (!known.has(name)) {
       if (!this.#runAll(values[kind][dimension](name, size))) throw new Error(`${name} was not stored`);
-      templates.set(name, forkOf(this.#process.node.keyspace.db(0).peek(name).value));
+      known.set(name, forkOf(this.#process.node.keyspace.db(0).peek(name).value));
       this.#runAll([["DEL", name]]);
     }
-    return templates.get(name);
+    return () => forkOf(known.get(name));
   }
 }
 

@@ -18,6 +18,7 @@ for (const command of allCommands) {
 const fixedSize = 5;
 /** A polygon, and some operations of BITOP, need several items. */
 const listMin = 3;
+const oneKey = "count for one key";
 
 /** Each dimension of the arguments grows alone, and with each dimension of the data with which it can multiply. */
 export function* probesOf(fullName) {
@@ -107,8 +108,10 @@ function sampleOf({ fullName, command, chosen }, spec) {
 
 const keyAt = (at) => (at === 0 ? "key" : `key${at}`);
 
+/** In a list of keys with values, all values may also go to one key. */
 function listGrowths({ command }, spec) {
-  return ["count", "repetition of the argument"].map((dimension) => ({
+  const hasKeys = spec.arguments?.some(({ type }) => type === "key") === true;
+  return ["count", "repetition of the argument", ...(hasKeys ? [oneKey] : [])].map((dimension) => ({
     spec,
     dimension,
     isCore: dimension === "count" || command.keySpecs.length > 0,
@@ -181,7 +184,8 @@ function bodyOf(call, spec, index) {
     const list = present.slice(present.indexOf(spec)).find((each) => each.multiple);
     return [list === undefined || list.name === "arg" ? "0" : `${countOf(call, list)}`];
   }
-  const words = isShaped ? growth.make(n) : sampleOf(form, spec).at(index, storedSize);
+  const isSameKey = spec.type === "key" && growth?.dimension === oneKey;
+  const words = isShaped ? growth.make(n) : sampleOf(form, spec).at(isSameKey ? 0 : index, storedSize);
   if (spec.type === "key") call.keys.add(words);
   return [words].flat();
 }

@@ -27,6 +27,9 @@ const observations = (key, n, make) => [
   ["TDIGEST.ADD", key, ...range(n, (at) => `${make(at)}`)],
 ];
 
+/** Their values name other keys, and so cannot be copied. */
+export const linkedDimensions = new Set(["rules"]);
+
 /** The value of one key. */
 export const values = {
   string: { length: (key, n) => [["SET", key, long(n)]] },
@@ -71,6 +74,7 @@ export const values = {
   "mbbloom--": {
     capacity: (key, n) => [["BF.INSERT", key, "CAPACITY", `${20 * n}`, "ITEMS", ...members(n)]],
     elements: (key, n) => [["BF.INSERT", key, "CAPACITY", "4", "ITEMS", ...members(n)]],
+    "unused capacity": (key, n) => [["BF.RESERVE", key, "0.01", `${20 * n}`]],
   },
   "tsdb-type": {
     elements: (key, n) => [
@@ -83,8 +87,8 @@ export const values = {
     rules: (key, n) => [
       ["TS.ADD", key, "0", "1", "DUPLICATE_POLICY", "LAST"],
       ...range(Math.min(n / 2, 900), (at) => [
-        ["TS.CREATE", `${key}${at}`],
-        ["TS.CREATERULE", key, `${key}${at}`, "AGGREGATION", "avg", "2"],
+        ["TS.CREATE", `${key}:${at}`],
+        ["TS.CREATERULE", key, `${key}:${at}`, "AGGREGATION", "avg", "2"],
       ]).flat(),
     ],
   },

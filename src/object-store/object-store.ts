@@ -5,6 +5,13 @@ export interface StoredObject {
   /** Relative to the store's URL, with `/` between its parts. */
   readonly key: string;
   readonly sizeBytes: number;
+  /** Its storage class, such as Glacier, allows no reading until an operator restores the object. */
+  readonly isOffline?: boolean;
+}
+
+/** The object with a key that is relative to `prefix`. */
+export function withoutPrefix(object: StoredObject, prefix: string): StoredObject {
+  return { ...object, key: object.key.slice(prefix.length) };
 }
 
 /** Every method retries temporary failures a few times with backoff, and then rejects with StoreError. */
@@ -23,3 +30,10 @@ export interface ObjectStore {
 
 /** A store is unreachable or has refused a request. The message names the operation, the object and the cause, and never a credential. */
 export class StoreError extends Error {}
+
+/** The object exists, but is offline (`StoredObject.isOffline`). */
+export class StoreOfflineError extends StoreError {}
+
+/** For messages about offline objects. */
+export const offlineAdvice =
+  "restore such objects with aws s3api restore-object, and exclude the prefix from the bucket's transition rules";

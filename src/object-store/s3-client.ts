@@ -8,7 +8,7 @@ import { systemRandom } from "../platform/system-random.ts";
 import { type AwsCredentials, type AwsSettings, isRegion, readAwsSettings } from "./aws-settings.ts";
 import { StoreDeniedError } from "./bulk-store.ts";
 import { exchange, type HttpResponse } from "./http-exchange.ts";
-import { StoreError } from "./object-store.ts";
+import { offlineAdvice, StoreError, StoreOfflineError } from "./object-store.ts";
 import { type Fields, requestUrl, signedHeaders } from "./s3-signature.ts";
 
 export interface S3Timing {
@@ -50,8 +50,6 @@ export interface S3Reply extends HttpResponse {
   readonly code: string;
   /** S3's error message; "" on success. */
   readonly message: string;
-  /** An earlier attempt failed, and may have been executed. */
-  readonly isRetry: boolean;
 }
 
 const attemptsMax = 6;
@@ -83,6 +81,7 @@ export class S3Client {
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       const message = `cannot ${request.purpose}: ${error.message}`;
+      if (error instanceof StoreOfflineError) throw new StoreOfflineError(message);
       throw error instanceof StoreDeniedError ? new StoreDeniedError(message) : new StoreError(message);
     }
   }
@@ -91,11 +90,7 @@ export class S3Client {
     const { backoffMs, silenceMsMax, settingsAgeMsMax } = this.#options.timing;
     let firstFailureMs: number | null = null;
     for (let attempt = 1; ; attempt++) {
-      const outcome = await this.#attempt(
-        request,
-        await this.#currentSettings(settingsAgeMsMax),
-        attempt > 1,
-      );
+      const outcome = await this.#attempt(request, await this.#currentSettings(settingsAgeMsMax));
       if (typeof outcome !== "string") return outcome;
       const nowMs = systemClock.monotonicMs();
       firstFailureMs ??= nowMs;
@@ -110,7 +105,7 @@ export class S3Client {
   }
 
   /** The reply, or the description of a failure that is worth a retry. Throws StoreError for any other failure. */
-  async #attempt(request: S3Request, settings: AwsSettings, isRetry: boolean): Promise<S3Reply | string> {
+  async #attempt(request: S3Request, settings: AwsSettings): Promise<S3Reply | string> {
     const { bucket, endpoint, timing } = this.#options;
     const { method, key, query = {}, headers = {}, body = null } = request;
     const { credentials, ca } = settings;
@@ -137,12 +132,16 @@ export class S3Client {
         throw new StoreError(`${problem}; for a private CA, set AWS_CA_BUNDLE to its certificate file`);
       return problem;
     }
-    const reply = { ...response, ...errorIn(method, response, credentials), isRetry };
+    const reply = { ...response, ...errorIn(method, response, credentials) };
     if (reply.code === "") return request.faultIn?.(reply) ?? reply;
     const isMisdirected = this.#adoptRegion(reply, region);
     if (!isMisdirected && request.expects?.(reply) === true) return reply;
     const problem = `${url.origin} answered ${reply.status} ${reply.code}${reply.message === "" ? "" : `: ${reply.message}`}`;
     if (isTemporary(reply) || isMisdirected) return problem;
+    if (reply.code === "InvalidObjectState")
+      throw new StoreOfflineError(
+        `the object is in an offline storage class, such as Glacier; ${offlineAdvice}`,
+      );
     if (reply.status !== 403 && !credentialCodes.test(reply.code)) throw new StoreError(problem);
     const latest = await this.#currentSettings(0);
     if (!Bun.deepEquals(latest.credentials, credentials)) return problem;

@@ -4,8 +4,8 @@
 // before it is written; for one that refuses the CRC-32, Content-MD5 is sent, and a read does not ask for it. Stores word these refusals in many
 // ways, so a rejected request is repeated with fewer optional headers, and what has succeeded is used from then on.
 //
-// Each write also carries a random id as metadata: when a retry finds that the object exists, the id tells whether an earlier attempt of
-// the same write created it.
+// Each write also carries a random id as metadata: when the object exists, the id tells whether an earlier attempt of the same write
+// created it. Any request may be such a repetition, because `fetch` sends one again by itself if a reused connection is closed.
 
 import type { FileHandle } from "node:fs/promises";
 import { randomHex } from "../base/random.ts";
@@ -27,11 +27,16 @@ import type { Fields } from "./s3-signature.ts";
 /** A file is transferred in parts of this size, or of more if it would have more than `partsMax`. */
 export const partBytes = 8 * 1024 * 1024;
 const partsMax = 10_000;
+const multipartAttemptsMax = 3;
+const offlineClasses = /<StorageClass>(GLACIER|DEEP_ARCHIVE)</;
 const writeIdHeader = "x-amz-meta-vlot-write";
 const crcHeader = "x-amz-checksum-crc32";
 
 /** What all requests for one operation on one object share. */
 type Subject = Pick<S3Request, "purpose" | "key">;
+
+/** "void": the store has given up the multipart upload, which has to start over. */
+type WriteOutcome = "created" | "exists" | "void";
 
 /** The optional headers of a write. */
 interface WriteForm {
@@ -64,7 +69,8 @@ export class S3Store implements BulkStore {
 
   async put(key: string, bytes: Uint8Array): Promise<boolean> {
     const writeId = randomHex(systemRandom(), 16);
-    return this.#create({ ...this.#subject("write", key), method: "PUT", body: bytes }, writeId);
+    const request = { ...this.#subject("write", key), method: "PUT", body: bytes } as const;
+    return (await this.#create(request, writeId)) === "created";
   }
 
   async get(key: string): Promise<Uint8Array | null> {
@@ -93,20 +99,27 @@ export class S3Store implements BulkStore {
       startAfter.startsWith(folder) && startAfter > folder
         ? { "start-after": this.#prefix + startAfter }
         : {};
+    // Only a store that has offline objects is asked which of them are restored.
+    let asksRestores = false;
     for (;;) {
-      const { body } = await this.#client.send({
+      const { body }: S3Reply = await this.#client.send({
         purpose: `list ${this.url}/${folder}`,
         method: "GET",
         key: "",
         query: { ...query, ...position },
+        headers: asksRestores ? { "x-amz-optional-object-attributes": "RestoreStatus" } : {},
         faultIn: (reply) => listingFault(reply.body.toString(), position["continuation-token"] ?? ""),
       });
       const xml = body.toString();
-      for (const { key: fullKey, sizeBytes } of objectsIn(xml)) {
-        const key = fullKey.slice(this.#prefix.length);
+      if (!asksRestores && offlineClasses.test(xml)) {
+        asksRestores = true;
+        continue;
+      }
+      for (const object of objectsIn(xml)) {
+        const key = object.key.slice(this.#prefix.length);
         if (endBefore !== undefined && key >= endBefore) return found.sort(byKey);
         // Web consoles create empty objects that stand for folders.
-        if (key > startAfter && !key.endsWith("/")) found.push({ key, sizeBytes });
+        if (key > startAfter && !key.endsWith("/")) found.push({ ...object, key });
       }
       if (textOf(xml, "IsTruncated") !== "true") return found.sort(byKey);
       position = { "continuation-token": textOf(xml, "NextContinuationToken") };
@@ -137,28 +150,13 @@ export class S3Store implements BulkStore {
     const { size } = await file.stat();
     if (size <= partBytes) return await this.put(key, await file.readFile());
     const subject = this.#subject("write", key);
-    const writeId = randomHex(systemRandom(), 16);
-    const { body } = await this.#client.send({
-      ...subject,
-      method: "POST",
-      query: { uploads: "" },
-      headers: { [writeIdHeader]: writeId },
-      faultIn: (reply) => (reply.body.includes("</UploadId>") ? null : "the reply has no upload id"),
-    });
-    const upload = { ...subject, query: { uploadId: textOf(body.toString(), "UploadId") } };
-    let isCreated = false;
-    try {
-      const parts = await this.#uploadParts(upload, file, size, progress);
-      const list = Buffer.from(`<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`);
-      isCreated = await this.#create(
-        { ...upload, method: "POST", body: list, faultIn: completionFault },
-        writeId,
-      );
-      return isCreated;
-    } finally {
-      // If this fails too, the first failure is the one to report. The parts are never visible as an object.
-      if (!isCreated) await Promise.allSettled([this.#client.send({ ...upload, method: "DELETE" })]);
+    for (let left = multipartAttemptsMax; left > 0; left--) {
+      const outcome = await this.#uploadInParts(subject, file, size, progress);
+      if (outcome !== "void") return outcome === "created";
     }
+    throw new StoreError(
+      `cannot ${subject.purpose}: the store answered 409 to ${multipartAttemptsMax} uploads; check whether another program writes or deletes that object`,
+    );
   }
 
   async getFile(key: string, path: string, progress: TransferProgress): Promise<boolean> {
@@ -188,13 +186,44 @@ export class S3Store implements BulkStore {
     return { purpose: `${verb} ${this.url}/${key}`, key: this.#prefix + key };
   }
 
-  /** Sends the request that makes an object visible: a PUT, or the POST that completes a multipart upload. False when the object exists. */
-  async #create(request: S3Request & { readonly body: Uint8Array }, writeId: string): Promise<boolean> {
+  async #uploadInParts(
+    subject: Subject,
+    file: FileHandle,
+    size: number,
+    progress: TransferProgress,
+  ): Promise<WriteOutcome> {
+    const writeId = randomHex(systemRandom(), 16);
+    const { body } = await this.#client.send({
+      ...subject,
+      method: "POST",
+      query: { uploads: "" },
+      headers: { [writeIdHeader]: writeId },
+      faultIn: (reply) => (reply.body.includes("</UploadId>") ? null : "the reply has no upload id"),
+    });
+    const upload = { ...subject, query: { uploadId: textOf(body.toString(), "UploadId") } };
+    let outcome: WriteOutcome = "void";
+    try {
+      const parts = await this.#uploadParts(upload, file, size, progress);
+      const list = Buffer.from(`<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`);
+      outcome = await this.#create(
+        { ...upload, method: "POST", body: list, faultIn: completionFault },
+        writeId,
+      );
+      return outcome;
+    } finally {
+      // If this fails too, the first failure is the one to report. The parts are never visible as an object.
+      if (outcome !== "created")
+        await Promise.allSettled([this.#client.send({ ...upload, method: "DELETE" })]);
+    }
+  }
+
+  /** Sends the request that makes an object visible: a PUT, or the POST that completes a multipart upload. */
+  async #create(request: S3Request & { readonly body: Uint8Array }, writeId: string): Promise<WriteOutcome> {
     const isPut = request.method === "PUT";
     for (let forms = this.#writeForms.filter(({ hasCrc }) => isPut || !hasCrc); ; forms = forms.slice(1)) {
       const { isConditional, hasCrc } = forms[0]!;
       const isLast = forms.length === 1;
-      if (!isConditional && (await this.#writeIdOf(request)) !== null) return false;
+      if (!isConditional && (await this.#writeIdOf(request)) !== null) return "exists";
       const reply = await this.#client.send({
         ...request,
         headers: {
@@ -204,16 +233,16 @@ export class S3Store implements BulkStore {
         },
         expects: (refusal) =>
           refusal.status === 412 ||
-          (refusal.isRetry && refusal.code === "NoSuchUpload") ||
+          (!isPut && (refusal.status === 409 || refusal.code === "NoSuchUpload")) ||
           (!isLast && isRejection(refusal)),
       });
       if (isRejection(reply)) continue;
       if (isPut) this.#writeForms = forms;
-      if (reply.code === "" || !reply.isRetry) return reply.code === "";
+      if (reply.code === "") return "created";
       const existing = await this.#writeIdOf(request);
-      if (existing === null)
-        throw new StoreError(`cannot ${request.purpose}: the store answered ${reply.code}`);
-      return existing === writeId;
+      if (existing !== null) return existing === writeId ? "created" : "exists";
+      if (reply.status === 409) return "void";
+      throw new StoreError(`cannot ${request.purpose}: the store answered ${reply.code}`);
     }
   }
 
@@ -296,9 +325,11 @@ function objectsIn(xml: string): readonly StoredObject[] {
   const isEncoded = textOf(xml, "EncodingType") === "url";
   return elementsOf(xml, "Contents").map((contents) => {
     const key = textOf(contents, "Key");
-    return {
+    const object = {
       key: isEncoded ? (new URLSearchParams(`key=${key}`).get("key") ?? key) : key,
       sizeBytes: Number(textOf(contents, "Size")),
     };
+    const isOffline = offlineClasses.test(contents) && textOf(contents, "IsRestoreInProgress") !== "false";
+    return isOffline ? { key: object.key, sizeBytes: object.sizeBytes, isOffline } : object;
   });
 }

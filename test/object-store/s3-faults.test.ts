@@ -259,6 +259,94 @@ test("a multipart upload whose completion fails behind the status 200 is aborted
   expect(seen.map(({ method }) => method)).toEqual(["GET", "POST", "PUT", "PUT", "POST", "DELETE"]);
 });
 
+function reply(socket: Bun.Socket, status: string, headers = ""): void {
+  socket.write(`HTTP/1.1 ${status}\r\n${headers}Content-Length: 0\r\n\r\n`);
+}
+
+test.each([true, false])(
+  "a write that the runtime has repeated by itself knows whether the existing object is its own: %p",
+  async (isOwn) => {
+    let writeId = "";
+    const data = (socket: Bun.Socket, bytes: Buffer): void => {
+      const text = bytes.toString();
+      if (text.startsWith("DELETE")) reply(socket, "200 OK");
+      else if (text.startsWith("HEAD"))
+        reply(socket, "200 OK", `x-amz-meta-vlot-write: ${isOwn ? writeId : "other"}\r\n`);
+      else if (text.startsWith("PUT") && writeId !== "") reply(socket, "412 Precondition Failed");
+      else if (text.startsWith("PUT")) {
+        writeId = /x-amz-meta-vlot-write: (\w+)/i.exec(text)![1]!;
+        socket.end();
+      }
+    };
+    const listener = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data } });
+    place.atEnd(() => listener.stop(true));
+    const store = storeAt(`http://127.0.0.1:${listener.port}`);
+    // Only a request on a reused connection is repeated.
+    await store.remove("k");
+    expect(await store.put("k", value)).toBe(isOwn);
+  },
+);
+
+const starts = (): Seen[] => seen.filter(({ query }) => query.has("uploads"));
+
+/** Uploads a file of two parts. `completion` answers the completion of the upload with that number, from 1 on. */
+function uploadInParts(completion: (number: number) => Response, isStored = false): Promise<boolean> {
+  const endpoint = serve(({ method, query }) => {
+    if (method === "HEAD" && isStored) return new Response(null, { headers: starts().at(-1)!.headers });
+    if (method === "GET" || method === "HEAD") return refusal(404, "NoSuchKey");
+    if (query.has("uploads")) return new Response(`<UploadId>${starts().length}</UploadId>`);
+    return method === "POST" ? completion(Number(query.get("uploadId"))) : new Response();
+  });
+  const path = join(place.folder, "large");
+  writeFileSync(path, Buffer.alloc(partBytes + 1));
+  return storeAt(endpoint).putFile("k", path, ignore);
+}
+
+const conflict = (): Response => refusal(409, "ConditionalRequestConflict");
+
+test("a multipart upload starts over after a 409 on its completion", async () => {
+  const done = new Response("</CompleteMultipartUploadResult>");
+  expect(await uploadInParts((number) => (number === 1 ? conflict() : done))).toBe(true);
+  const calls = seen.map(({ method, query }) => method + (query.get("uploadId") ?? ""));
+  expect(calls.join(" ")).toBe("GET POST PUT1 PUT1 POST1 HEAD DELETE1 POST PUT2 PUT2 POST2");
+});
+
+test("a multipart upload fails after its third 409, and leaves no parts", async () => {
+  expect(await failureOf(uploadInParts(conflict))).toContain("409");
+  expect(seen.filter(({ method }) => method === "DELETE")).toHaveLength(3);
+});
+
+test.each([
+  [404, "NoSuchUpload"],
+  [409, "ConditionalRequestConflict"],
+  [412, "PreconditionFailed"],
+])("a completion that has succeeded counts although its repetition gets %d", async (status, code) => {
+  expect(await uploadInParts(() => refusal(status, code), true)).toBe(true);
+});
+
+test("a listing marks the objects that a storage class has taken offline, unless they are restored", async () => {
+  const objects = [
+    ["STANDARD", ""],
+    ["GLACIER_IR", ""],
+    ["GLACIER", ""],
+    ["DEEP_ARCHIVE", "<IsRestoreInProgress>true</IsRestoreInProgress>"],
+    ["GLACIER", "<IsRestoreInProgress>false</IsRestoreInProgress>"],
+  ];
+  const store = storeAt(
+    serve(({ headers, query }) => {
+      if (!query.has("list-type")) return refusal(403, "InvalidObjectState");
+      const hasStatus = headers.get("x-amz-optional-object-attributes") === "RestoreStatus";
+      const rows = objects.map(
+        ([name, status], at) =>
+          `<Contents><Key>p/${at}</Key><Size>7</Size><StorageClass>${name}</StorageClass>${hasStatus ? status : ""}</Contents>`,
+      );
+      return new Response(`<ListBucketResult>${rows.join("")}</ListBucketResult>`);
+    }),
+  );
+  expect((await store.list("")).flatMap(({ isOffline, key }) => (isOffline ? key : []))).toEqual(["2", "3"]);
+  expect(await failureOf(store.get("2"))).toContain("aws s3api restore-object");
+});
+
 test("expired credentials are an error until their file is renewed", async () => {
   const path = join(place.folder, "credentials");
   const write = (id: string): void =>

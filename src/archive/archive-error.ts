@@ -3,6 +3,8 @@
 export type ArchiveErrorCode =
   | "CORRUPT"
   | "MISSING"
+  /** The object is in a storage class that allows no reading. */
+  | "OFFLINE"
   /** The object needs a key that was not given. */
   | "WRONG_KEY"
   | "NEWER_FORMAT"

@@ -1,6 +1,7 @@
 // What a listing says about the archive of one shard: which states can be restored, and from which objects.
 
 import { firstWhere } from "../base/binary-search.ts";
+import type { StoredObject } from "../object-store/object-store.ts";
 import type { LogIndex } from "../raft/types.ts";
 import {
   type IndexRange,
@@ -9,6 +10,8 @@ import {
   parseLogName,
   parseSnapshotName,
   parseStartName,
+  partName,
+  snapshotName,
   type SnapshotObject,
 } from "./object-names.ts";
 
@@ -79,6 +82,22 @@ export class Catalog {
     );
   }
 
+  /** Of what can be read now: without offline objects, and without the snapshots that have an offline part. */
+  static ofOnline(objects: readonly StoredObject[]): Catalog {
+    const offline = new Set(objects.filter(({ isOffline }) => isOffline).map(({ key }) => key));
+    const names = objects.map(({ key }) => key).filter((name) => !offline.has(name));
+    const prefixes = new Set([...offline].map(withoutPartNumber));
+    const { gaps, snapshots, starts } = Catalog.of(objects.map(({ key }) => key));
+    return new Catalog(
+      snapshots.filter(
+        (each) => !offline.has(snapshotName(each)) && !prefixes.has(withoutPartNumber(partName(each, 1))),
+      ),
+      names.flatMap((name) => parseLogName(name) ?? []),
+      gaps,
+      starts,
+    );
+  }
+
   /** The log has been dealt with up to here, by objects or by gaps; 0 in an empty archive. */
   get lastIndex(): LogIndex {
     const ends = [this.snapshots[0]?.last ?? 0, this.logs.at(-1)?.last ?? 0];
@@ -135,4 +154,8 @@ export class Catalog {
       this.gaps.some(({ first, last }) => first <= index && index <= last)
     );
   }
+}
+
+function withoutPartNumber(name: string): string {
+  return name.replace(/\d+$/, "");
 }

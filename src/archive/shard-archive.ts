@@ -1,11 +1,24 @@
 // The objects of one shard in an archive: listing them, and reading and writing their contents.
 
 import type { Task } from "../base/task.ts";
-import type { ObjectStore } from "../object-store/object-store.ts";
+import {
+  type ObjectStore,
+  type StoredObject,
+  StoreOfflineError,
+  withoutPrefix,
+} from "../object-store/object-store.ts";
 import type { LogIndex } from "../raft/types.ts";
+import { ArchiveError } from "./archive-error.ts";
 import { Catalog } from "./catalog.ts";
 import { type KeyRing, seal, unseal } from "./envelope.ts";
-import { boundaryName, logFolder, snapshotsFolder } from "./object-names.ts";
+import {
+  boundaryName,
+  logFolder,
+  partsFolder,
+  snapshotName,
+  type SnapshotObject,
+  snapshotsFolder,
+} from "./object-names.ts";
 import { awaited } from "./task-promises.ts";
 
 /** A store, and what it takes to read and write an archive in it. */
@@ -40,20 +53,40 @@ export class ShardArchive {
 
   /** The names in one of the shard's folders whose last index is in `[from, to)`. */
   *names(folder: string, from: LogIndex = 0, to: LogIndex | null = null): Task<readonly string[]> {
+    return (yield* this.objects(folder, from, to)).map(({ key }) => key);
+  }
+
+  /** As `names`. The keys are names. */
+  *objects(folder: string, from: LogIndex = 0, to: LogIndex | null = null): Task<readonly StoredObject[]> {
     const nameAt = (index: LogIndex): string => this.folder + boundaryName(folder, index);
     const listing = this.archive.store.list(
       this.folder + folder,
       nameAt(from),
       to === null ? undefined : nameAt(to),
     );
-    return (yield* awaited(listing)).map(({ key }) => key.slice(this.folder.length));
+    return (yield* awaited(listing)).map((object) => withoutPrefix(object, this.folder));
+  }
+
+  /** The catalog of `listing`. */
+  *catalog(from: (snapshots: Catalog["snapshots"]) => LogIndex = () => 0): Task<Catalog> {
+    return Catalog.of((yield* this.listing(from)).map(({ key }) => key));
   }
 
   /** All snapshots, and the log from the index on that `from` chooses by them. */
-  *catalog(from: (snapshots: Catalog["snapshots"]) => LogIndex = () => 0): Task<Catalog> {
-    const snapshots = yield* this.names(snapshotsFolder);
-    const logs = yield* this.names(logFolder, from(Catalog.of(snapshots).snapshots));
-    return Catalog.of([...snapshots, ...logs]);
+  *listing(from: (snapshots: Catalog["snapshots"]) => LogIndex): Task<readonly StoredObject[]> {
+    const snapshots = yield* this.objects(snapshotsFolder);
+    const first = from(Catalog.of(snapshots.map(({ key }) => key)).snapshots);
+    return [...snapshots, ...(yield* this.objects(logFolder, first))];
+  }
+
+  /** The first of `snapshots` that has no offline part. One listing for each that it looks at. */
+  *firstOnline(snapshots: Catalog["snapshots"]): Task<SnapshotObject | undefined> {
+    for (const snapshot of snapshots) {
+      const parts = yield* this.objects(partsFolder, snapshot.last, snapshot.last + 1);
+      const own = { key: snapshotName(snapshot), sizeBytes: 0 };
+      if (Catalog.ofOnline([own, ...parts]).snapshots.length > 0) return snapshot;
+    }
+    return undefined;
   }
 
   /**
@@ -86,8 +119,12 @@ export class ShardArchive {
     const download = this.#prefetched.get(name) ?? store.get(this.folder + name);
     for (const other of this.#prefetched.keys()) if (!next.includes(other)) this.#prefetched.delete(other);
     for (const other of next) if (!this.#prefetched.has(other)) this.#prefetch(other);
-    const object = yield* awaited(download);
-    return object === null ? null : unseal(this.folder + name, object, keys, this.urlOf(name));
+    try {
+      const object = yield* awaited(download);
+      return object === null ? null : unseal(this.folder + name, object, keys, this.urlOf(name));
+    } catch (error) {
+      throw error instanceof StoreOfflineError ? new ArchiveError("OFFLINE", error.message) : error;
+    }
   }
 
   *remove(names: readonly string[]): Task<void> {

@@ -26,6 +26,7 @@ import { printable } from "./terminal.ts";
 export const archiveExitStatuses: Readonly<Record<ArchiveErrorCode, number>> = {
   CORRUPT: damagedExitStatus,
   MISSING: damagedExitStatus,
+  OFFLINE: startExitStatus,
   WRONG_KEY: foreignExitStatus,
   NEWER_FORMAT: foreignExitStatus,
   NOT_ARCHIVED: startExitStatus,

@@ -1,7 +1,7 @@
 // `vlot archive list|verify|prune`.
 
 import type { ArchiveError } from "../../archive/archive-error.ts";
-import type { Position } from "../../archive/catalog.ts";
+import { Catalog, type Position } from "../../archive/catalog.ts";
 import { noKey } from "../../archive/envelope.ts";
 import { namesBefore, oldestNeeded } from "../../archive/retention.ts";
 import { promiseOf } from "../../archive/task-promises.ts";
@@ -9,6 +9,7 @@ import type { Environment } from "../../base/environment.ts";
 import { startExitStatus, usageError } from "../../config/config-error.ts";
 import { Config } from "../../config/config.ts";
 import { intMax } from "../../config/option.ts";
+import { offlineAdvice } from "../../object-store/object-store.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { withScratchFolder } from "../backup/scratch-folder.ts";
 import { archiveExitStatuses, withFailuresTold } from "../failures.ts";
@@ -90,7 +91,11 @@ function summaryOf(history: ArchivedHistory): Record<string, unknown> {
     id: shardId,
     objects: objects.length,
     storedBytes: storedBytesOf(history),
-    restorable: catalog.chains.map(({ start, end }) => ({ from: placeOf(start), to: placeOf(end) })),
+    offlineObjects: offlineCountOf(history),
+    restorable: Catalog.ofOnline(objects).chains.map(({ start, end }) => ({
+      from: placeOf(start),
+      to: placeOf(end),
+    })),
     snapshots: catalog.snapshots.map((snapshot) => ({
       ...placeOf(snapshot),
       bytes: snapshot.sizeBytes,
@@ -115,7 +120,9 @@ function shardLines(history: ArchivedHistory): string[] {
     `${megabytes(storedBytesOf(history))} stored`,
     ...keys,
   ];
-  const chains = catalog.chains.flatMap((chain) => {
+  const offlineCount = offlineCountOf(history);
+  const offline = `    OFFLINE: ${counted(offlineCount, "object", "objects")} in a storage class such as Glacier; ${offlineAdvice}`;
+  const chains = Catalog.ofOnline(history.objects).chains.flatMap((chain) => {
     const hole = catalog.holeAfter(chain.end.last);
     const reason = hole !== null && isMissing(history, hole) ? "MISSING" : "not archived";
     const line = `    restorable ${chainText(chain)}`;
@@ -124,7 +131,12 @@ function shardLines(history: ArchivedHistory): string[] {
   return [
     `  Shard ${shardId}: ${facts.join(", ")}`,
     ...(chains.length > 0 ? chains : ["    nothing is restorable yet"]),
+    ...(offlineCount > 0 ? [offline] : []),
   ];
+}
+
+function offlineCountOf({ objects }: ArchivedHistory): number {
+  return objects.filter(({ isOffline }) => isOffline).length;
 }
 
 function storedBytesOf({ objects }: Pick<ArchivedHistory, "objects">): number {

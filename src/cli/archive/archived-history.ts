@@ -13,7 +13,7 @@ import {
 import { type Archive, objectBytesMax, ShardArchive } from "../../archive/shard-archive.ts";
 import { awaited } from "../../archive/task-promises.ts";
 import type { Task } from "../../base/task.ts";
-import type { StoredObject } from "../../object-store/object-store.ts";
+import { type StoredObject, withoutPrefix } from "../../object-store/object-store.ts";
 import { type History, prefetchCount, type SnapshotDestination } from "./history.ts";
 
 /** A cluster of one or more shards, from its bootstrap or restore on. */
@@ -51,7 +51,7 @@ export class ArchivedHistory implements History {
     this.shard = shard;
     this.shardId = shard.folder.split("/")[1] ?? "";
     this.where = shard.urlOf("");
-    this.objects = objects.map(({ key, sizeBytes }) => ({ key: key.slice(shard.folder.length), sizeBytes }));
+    this.objects = objects.map((object) => withoutPrefix(object, shard.folder));
     this.catalog = Catalog.of(this.objects.map(({ key }) => key));
   }
 

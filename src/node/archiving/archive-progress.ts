@@ -71,7 +71,6 @@ export class ArchiveProgress {
     const newest = catalog.snapshots.at(-1);
     this.loggedIndex = catalog.lastIndex;
     this.restorable = newest === undefined ? null : catalog.chainFrom(newest).end;
-    this.oldestRestorableMs = catalog.snapshots[0]?.stampMs ?? null;
   }
 
   uploaded(sizeBytes: number): void {

@@ -2,11 +2,12 @@
 // objects, and removes what has expired. Each pass starts from a listing, so it also repairs what a failed leader, or somebody else, has left incomplete.
 
 import { ArchiveError } from "../../archive/archive-error.ts";
-import type { Catalog } from "../../archive/catalog.ts";
+import { Catalog } from "../../archive/catalog.ts";
 import { merge, mergeGroups, periodsPerHour } from "../../archive/merging.ts";
 import { logName, type SnapshotObject } from "../../archive/object-names.ts";
 import { namesBefore, oldestNeeded } from "../../archive/retention.ts";
 import type { Task } from "../../base/task.ts";
+import type { StoredObject } from "../../object-store/object-store.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { Alarm, type ArchivingContext, minuteMsOf, retried } from "./archiving-context.ts";
 import type { LogUploader } from "./log-uploader.ts";
@@ -70,14 +71,15 @@ export class ArchiveUpkeep {
     this.#loggedBytes = 0;
     const { archive, config, logger, progress, shard } = this.#context;
     const { loggedIndex } = progress;
-    const catalog = yield* shard.catalog((snapshots) => this.#listedFrom(snapshots));
+    const listing = yield* shard.listing((snapshots) => this.#listedFrom(snapshots));
+    const catalog = Catalog.of(listing.map(({ key }) => key));
     const newest = catalog.snapshots.at(-1);
-    progress.oldestRestorableMs = catalog.snapshots[0]?.stampMs ?? null;
     const end = newest === undefined ? null : catalog.chainFrom(newest).end;
     const isBroken = end === null || end.last < loggedIndex;
     if (isBroken) uploader.runStart = Math.max(uploader.runStart, runStartOf(catalog, loggedIndex));
     progress.restorable = end;
     uploader.extendChain();
+    progress.oldestRestorableMs = (yield* shard.firstOnline(catalog.snapshots))?.stampMs ?? null;
     let withKey = catalog.newestSnapshots.filter(({ keyId }) => keyId === archive.keys[0].id);
     const index = isBroken ? uploader.runStart : this.#dueIndex(catalog, loggedIndex, withKey.length > 0);
     const isRepair = this.#isSnapshotDue;
@@ -96,15 +98,20 @@ export class ArchiveUpkeep {
       this.#isSnapshotDue = false;
     }
     // Nothing is deleted while the newest chain is unreadable. A repair that has failed is repeated by the next regular pass.
-    if (!(yield* this.#isReadable(withKey, catalog))) return isRepair ? undefined : this.needed.ring();
+    if (!(yield* this.#isReadable(withKey, catalog, listing)))
+      return isRepair ? undefined : this.needed.ring();
     if (config.get("archive-retention") > 0) yield* shard.remove(catalog.redundant.map(logName));
     yield* this.#merge(catalog);
     yield* this.#prune(catalog);
   }
 
-  *#isReadable(snapshots: readonly SnapshotObject[], { logs }: Catalog): Task<boolean> {
+  *#isReadable(
+    snapshots: readonly SnapshotObject[],
+    { logs }: Catalog,
+    listing: readonly StoredObject[],
+  ): Task<boolean> {
     const { progress } = this.#context;
-    const problem = yield* this.#readBack.problemOf(snapshots, logs.at(-1));
+    const problem = yield* this.#readBack.problemOf(snapshots, logs.at(-1), listing);
     this.#isSnapshotDue = problem !== null;
     if (problem === null) progress.succeeded("read-back");
     else progress.failed("read-back", `cannot read back what was uploaded: ${problem}`);
@@ -179,7 +186,8 @@ export class ArchiveUpkeep {
     const oldest = oldestNeeded(snapshots, clock.wallMs() - retentionMs);
     if (retentionMs === 0 || oldest === undefined) return;
     if (oldest.last === this.#prunedIndex && oldest.last === snapshots[0]?.last) return;
-    progress.oldestRestorableMs = oldest.stampMs;
+    progress.oldestRestorableMs =
+      (yield* shard.firstOnline(snapshots.slice(snapshots.indexOf(oldest))))?.stampMs ?? null;
     yield* shard.remove(yield* namesBefore(shard, snapshots, oldest));
     this.#prunedIndex = oldest.last;
   }

@@ -167,6 +167,7 @@ function* standBy(context: ArchivingContext, listNow: Alarm): Task<void> {
     const catalog = yield* shard.catalogOfEnd();
     const { lastIndex } = catalog;
     progress.listed(catalog);
+    progress.oldestRestorableMs = (yield* shard.firstOnline(catalog.snapshots))?.stampMs ?? null;
     yield* checkAccess(shard, catalog);
     const nowMs = clock.monotonicMs();
     if (member.replica.stateMachine.appliedIndex <= lastIndex) behind = null;

@@ -5,7 +5,7 @@ import { Catalog } from "../../../src/archive/catalog.ts";
 import { noKey } from "../../../src/archive/envelope.ts";
 import { parseLogName, parseSnapshotName } from "../../../src/archive/object-names.ts";
 import { startTask } from "../../../src/base/task.ts";
-import { StoreError } from "../../../src/object-store/object-store.ts";
+import { StoreError, StoreOfflineError } from "../../../src/object-store/object-store.ts";
 
 /** A promise whose callbacks run at once, in virtual time. */
 class Eventual {
@@ -15,6 +15,12 @@ class Eventual {
   static of(value) {
     const eventual = new Eventual();
     eventual.settle({ value });
+    return eventual;
+  }
+
+  static failed(error) {
+    const eventual = new Eventual();
+    eventual.settle({ error });
     return eventual;
   }
 
@@ -53,6 +59,8 @@ export class VirtualStore {
   isDown = false;
   /** The methods that nodes may not use, such as `get`. */
   denied = new Set();
+  /** The keys of the objects that a lifecycle rule has moved to an offline storage class. */
+  offline = new Set();
   /** The names of the machines that cannot use the store at all. */
   cutOff = new Set();
   /** Of the nodes that start from now on, and of restores. */
@@ -102,12 +110,19 @@ export class VirtualStore {
     const store = {
       url: "file:///archive",
       put: (key, bytes) => request("put", () => this.#put(key, bytes)),
-      get: (key) => request("get", () => this.objects.get(key) ?? null),
+      get: (key) =>
+        this.offline.has(key)
+          ? Eventual.failed(new StoreOfflineError(`${key} is offline`))
+          : request("get", () => this.objects.get(key) ?? null),
       list: (folder, startAfter = "", endBefore = "~") =>
         request("list", () =>
           [...this.objects]
             .filter(([key]) => key.startsWith(folder) && key > startAfter && key < endBefore)
-            .map(([key, { length }]) => ({ key, sizeBytes: length }))
+            .map(([key, { length }]) => ({
+              key,
+              sizeBytes: length,
+              isOffline: this.offline.has(key),
+            }))
             .toSorted((one, other) => (one.key < other.key ? -1 : 1)),
         ),
       remove: (key) => request("remove", (sinceMs) => this.#remove(key, sinceMs)),

@@ -1,6 +1,7 @@
 // What nodes do for their archive beside uploading the log, and what they report when the store is not as they need it.
 
 import { expect, test } from "bun:test";
+import { Catalog } from "../../../src/archive/catalog.ts";
 import { noKey, parseKeyRing } from "../../../src/archive/envelope.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { newestState } from "../../../src/cli/archive/restore-plan.ts";
@@ -272,3 +273,22 @@ test("a snapshot with a value that cannot be decoded is not archived, and the st
   expect([...store.objects.keys()].filter((object) => object.includes("/parts/"))).toEqual([]);
   catchUp();
 });
+
+test.each(["parts", "log"])(
+  "offline objects in %s/ are not restorable, and the leader uploads a new snapshot",
+  (folder) => {
+    const { world, store, status, write, catchUp, history, restoredCount } = archivingWorld(fast);
+    write(2);
+    catchUp();
+    world.run(2 * minuteMs);
+    const before = status().oldestRestorableMs;
+    const onlineEnds = (): number[] => Catalog.ofOnline(history().objects).chains.map(({ end }) => end.last);
+    const [end] = onlineEnds();
+    for (const key of store.objects.keys()) if (key.includes(`/${folder}/`)) store.offline.add(key);
+    expect(onlineEnds()).not.toContain(end);
+    world.run(4 * minuteMs);
+    expect([status().state, onlineEnds().at(-1), restoredCount()]).toEqual(["archiving", end, 3]);
+    for (const machine of world.running)
+      expect(status(machine).oldestRestorableMs > before).toBe(folder === "parts");
+  },
+);

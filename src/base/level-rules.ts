@@ -211,6 +211,8 @@ export const ruleLevels = {
   reportsDiskSpace: 17,
   /** The log says when a command that runs others may add no data because of the disks, and its error names that cause. */
   logsDiskShortage: 17,
+  /** RESTORE takes series in the formats of RedisTimeSeries before 1.6. */
+  readsOldSeries: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

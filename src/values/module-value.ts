@@ -41,6 +41,7 @@ export function moduleValueReader(records: readonly TypeRecord[]): ValueFormat {
       module !== undefined && version >= module.versions.oldest && version <= module.versions.newest;
     const value = isKnown ? yield* module.read(input, version) : null;
     yield* skipParts(input);
-    return value ?? new LeftOut(isKnown ? `${name} (malformed, or beyond the limits)` : name);
+    const cause = isKnown ? "malformed, or beyond the limits" : `unknown format version ${version}`;
+    return value ?? new LeftOut(module === undefined ? name : `${name} (${cause})`);
   };
 }

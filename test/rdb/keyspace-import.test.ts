@@ -63,7 +63,7 @@ describe("KeyspaceImport", () => {
       writtenBy: "Redis 7.2.4",
       stored: stored.length,
       expired: 0,
-      leftOut: new Map([["TSDB-TYPE", 1]]),
+      leftOut: new Map([["TSDB-TYPE (unknown format version 99)", 1]]),
       otherDatabases: new Map(),
       libraries: ["code"],
       modules: new Set(["TSDB-TYPE"]),

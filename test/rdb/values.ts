@@ -6,8 +6,8 @@ import { string } from "./rdb-bytes.ts";
 
 const eight = "12345678";
 const packed = string("packed".repeat(20));
-/** The id of module `TSDB-TYPE`, version 3. */
-const moduleId = "\x81\x4d\x20\xc1\xf9\x36\x0f\x10\x03";
+/** The id of module `TSDB-TYPE`, version 99. */
+const moduleId = "\x81\x4d\x20\xc1\xf9\x36\x0f\x10\x63";
 
 /** Two entries, 5-0 and 5-1, each with a field `f`; one of them is pending. */
 function stream(version: 1 | 2 | 3 | 4 | 5): string {
@@ -67,7 +67,12 @@ export const values: readonly FormValue[] = [
   ],
   [4, "hash", "\x02\x01f\x01v\x01g\xc3\x02\x01\x00x", ["hash", ["f", "v"], ["g", "x"]]],
   [5, "zset", `\x02\x01b\0\0\0\0\0\0\xf0\x7f\x01a\0\0\0\0\0\0\xf0\x3f`, ["zset", ["a", 1], ["b", Infinity]]],
-  [7, "TSDB-TYPE", `${moduleId}\x01\x40\xff\x02\x05\x03\x00\x00\x00\x00\x04${eight}\x05${packed}\x00`, null],
+  [
+    7,
+    "TSDB-TYPE (unknown format version 99)",
+    `${moduleId}\x01\x40\xff\x02\x05\x03\x00\x00\x00\x00\x04${eight}\x05${packed}\x00`,
+    null,
+  ],
   [
     9,
     "hash",

@@ -2,6 +2,7 @@
 // samples are computed again.
 
 import { bytesOf } from "../../base/byte-strings.ts";
+import { rulesAt } from "../../base/level-rules.ts";
 import { int64Max } from "../../base/numbers/parse-integer.ts";
 import { lowerHalfOf, uint64Max, upperHalfOf } from "../../base/numbers/uint64.ts";
 import type { Labels } from "../collections/collection.ts";
@@ -17,7 +18,17 @@ import { chunkBytesMax, chunkBytesMin, duplicatePolicies, type Settings } from "
 import { chunkSamplesMax, chunkSizeMax, TimeSeries, uncompressedSampleBytes } from "./time-series.ts";
 
 /** The versions of the format that changed it. */
-export const rdbVersions = { oldest: 4, alignment: 6, plainSums: 7, ignore: 8, nan: 9 } as const;
+export const rdbVersions = {
+  oldest: 0,
+  encoding: 1,
+  chunks: 2,
+  policy: 3,
+  overflow: 4,
+  alignment: 6,
+  plainSums: 7,
+  ignore: 8,
+  nan: 9,
+} as const;
 
 /** Late samples make a chunk of Redis somewhat larger than CHUNK_SIZE. */
 const readChunkBytesMax = 2 * chunkBytesMax;
@@ -33,6 +44,7 @@ const scratch = new Samples();
 
 /** Null for a series that is malformed or beyond the limits. */
 export function* readRdbSeries(input: RdbInput, version: number): Steps<TimeSeries | null> {
+  if (version < rdbVersions.overflow && !rulesAt(input.level).readsOldSeries) return null;
   const series = new TimeSeries();
   const head = yield* readHead(input, version);
   if (head === null) return null;
@@ -50,6 +62,7 @@ export function* readRdbSeries(input: RdbInput, version: number): Steps<TimeSeri
     rules.set(rule.destination, rule);
   }
   series.setLinks([...rules.values()], head.source);
+  if (version < rdbVersions.chunks) return (yield* readSamples(input, series)) ? series : null;
   const readChunk = head.settings.isUncompressed ? readUncompressed : readCompressed;
   for (let left = yield* readUnsignedPart(input); left > 0; left--) {
     if (!(yield* readChunk(input, series))) return null;
@@ -65,13 +78,17 @@ function* readHead(
 ): Steps<{ readonly settings: Settings; readonly source: string | null } | null> {
   yield* readTextPart(input);
   const retentionMs = yield* readUint64Part(input);
-  const chunkBytes = yield* readUnsignedPart(input);
-  const isUncompressed = (yield* readUnsignedPart(input)) % 2 === 1;
-  yield* readUnsignedPart(input);
-  yield* readDoublePart(input);
-  yield* readUnsignedPart(input);
-  const duplicatePolicy = duplicatePolicies[yield* readUnsignedPart(input)];
-  const source = (yield* readUnsignedPart(input)) === 0 ? null : yield* readTextPart(input);
+  const hasChunks = version >= rdbVersions.chunks;
+  const chunkBytes = (yield* readUnsignedPart(input)) * (hasChunks ? 1 : uncompressedSampleBytes);
+  const isUncompressed = version < rdbVersions.encoding || (yield* readUnsignedPart(input)) % 2 === 1;
+  if (hasChunks) {
+    yield* readUnsignedPart(input);
+    yield* readDoublePart(input);
+    yield* readUnsignedPart(input);
+  }
+  const duplicatePolicy =
+    duplicatePolicies[version < rdbVersions.policy ? 0 : yield* readUnsignedPart(input)];
+  const source = !hasChunks || (yield* readUnsignedPart(input)) === 0 ? null : yield* readTextPart(input);
   const ignoredMs = version < rdbVersions.ignore ? 0 : yield* readUint64Part(input);
   const ignoredDifference = version < rdbVersions.ignore ? 0 : yield* readDoublePart(input);
   if (duplicatePolicy === undefined || retentionMs > int64Max || ignoredMs > int64Max) return null;
@@ -92,13 +109,31 @@ function* readRule(input: RdbInput, version: number): Steps<Rule | null> {
   const rule = new Rule(destination, aggregation, durationMs, alignment);
   rule.openFrom = openFrom === uint64Max ? noBucket : Number(openFrom);
   rule.hasSamples = version < rdbVersions.nan || (yield* readUnsignedPart(input)) !== 0;
-  for (const [at, kind] of [...aggregation.layout].entries())
+  // The flags at the end of these two states came later.
+  const lacksFlag =
+    (aggregation.name === "avg" && version < rdbVersions.overflow) ||
+    (aggregation.name === "first" && version < rdbVersions.policy);
+  for (const [at, kind] of [...aggregation.layout.slice(0, lacksFlag ? -1 : undefined)].entries())
     rule.state[at] =
       kind === "d" ? yield* readDoublePart(input) : Math.min(yield* readUnsignedPart(input), stateIntegerMax);
   // Older states have a flag at their end.
-  if (aggregation.layout === "d" && version < rdbVersions.plainSums) yield* readUnsignedPart(input);
+  if (aggregation.layout === "d" && version >= rdbVersions.policy && version < rdbVersions.plainSums)
+    yield* readUnsignedPart(input);
   if (aggregation.layout === "dd" && version < rdbVersions.alignment) yield* readTextPart(input);
   return rule;
+}
+
+/** The oldest formats have a count of samples, and a time and a value for each. False if they are malformed. */
+function* readSamples(input: RdbInput, series: TimeSeries): Steps<boolean> {
+  series.chunks.add(new Chunk(Math.min(series.settings.chunkBytes, chunkSizeMax)));
+  for (let left = yield* readUnsignedPart(input); left > 0; left--) {
+    const time = yield* readUnsignedPart(input);
+    if (time > timeMax || !series.isAfterLast(time)) return false;
+    input.budget.spend(stepsPerDividedSample);
+    series.put(time, yield* readDoublePart(input), "last");
+    input.checkMemory(series.dataBytes);
+  }
+  return true;
 }
 
 /** Adds the next chunk to `series`. False if it is malformed. */

@@ -26,16 +26,19 @@ function vectors() {
   return target;
 }
 
-/** Builds the indexes as a new process does, which dies when they exceed `deadlyBytes`. Returns the suspended ones, or "died". */
+/** Builds the indexes as a new process does, which gets no memory back, and dies when they have taken `deadlyBytes`. Returns the suspended ones, or "died". */
 function build({ keyspace }, options, deadlyBytes = Infinity) {
   const warnings = [];
   const logger = { warning: (text) => warnings.push(text) };
   const memory = new IndexMemory({ config: new Config(), logger, ...options });
   const indexes = indexesOf(keyspace);
   for (const index of indexes.all) index.startFrom(new IndexContents(index.schema));
-  while (indexes.all.some(({ hasKeysToIndex }) => hasKeysToIndex)) {
-    for (const index of indexes.all) index.advance(() => 0, 1, 8);
-    if (indexes.bytes > deadlyBytes) return "died";
+  for (let takenBytes = 0; indexes.all.some(({ hasKeysToIndex }) => hasKeysToIndex);) {
+    const { bytes } = indexes;
+    const postponed = memory.postponed(indexes);
+    for (const index of indexes.all) if (!postponed.includes(index)) index.advance(() => 0, 1, 8);
+    takenBytes += indexes.bytes - bytes;
+    if (takenBytes > deadlyBytes) return "died";
     memory.check(keyspace);
   }
   const suspended = indexes.all.filter(({ suspension }) => suspension !== null).map(({ name }) => name);
@@ -60,7 +63,7 @@ test("after two deaths in a build, the third process stays below that size, and 
   const run = (boot) =>
     build(target, { indexMarker: new IndexMarkerFile(disk, "/data", boot) }, 28 * megabyte);
   expect([run("boot"), run("next boot"), run("next boot")]).toEqual(["died", "died", "died"]);
-  expect(run("next boot")).toHaveLength(2);
+  expect(run("next boot")).toHaveLength(3);
   expect([disk.list("/data"), run("next boot")]).toEqual([[], "died"]);
 });
 

@@ -1,6 +1,9 @@
 // Keeps search indexes from killing their node. Near a limit, a leader refuses writes that add to them. Above it, indexes are suspended:
 // they free their memory, and queries go to other nodes or fail with an error that says why. The limit is `search-max-memory`, or what the
 // machine has left; it is lowered after two consecutive crashes during a build.
+//
+// The memory of a suspended index returns to the system only later, so a process whose other indexes grow into it can die again. Under the
+// lowered limit, large indexes are therefore built one at a time, and the first that does not fit is suspended with those that wait.
 
 import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
@@ -32,7 +35,9 @@ const refusedShare = 0.8;
 const growthBytes = megabyte;
 const deathsMax = 2;
 /** The share of the indexes' size at the crash that becomes the new limit. */
-const survivableShare = 3 / 4;
+const survivableShare = 1 / 2;
+/** Of the lowered limit: what all indexes that are not large may take together. */
+const smallShare = 1 / 4;
 /** With more vectors that wait for their graph, an index counts as being built. */
 const graphBacklogMax = 10_000;
 
@@ -79,7 +84,8 @@ export class IndexMemory {
     for (; bytes > limitBytes; { bytes } = indexes) {
       const index = toSuspend(indexes.all);
       if (index === undefined) break;
-      index.suspend(`the indexes need more than ${Math.floor(limitBytes)} bytes, ${cause}`);
+      for (const each of new Set([index, ...this.#largeBuilds(indexes)]))
+        each.suspend(`the indexes need more than ${Math.floor(limitBytes)} bytes, ${cause}`);
     }
     for (const index of indexes.all) this.#report(index);
     const fullBytes = Math.min(refusedShare * limitBytes, Math.max(limitBytes / 2, limitBytes - growthBytes));
@@ -90,6 +96,20 @@ export class IndexMemory {
       [...indexes.working].some((index) => index.hasLongWork || isBeingBuilt(index)),
       bytes,
     );
+  }
+
+  /** The indexes whose build has to wait for that of another. */
+  postponed(indexes: Indexes): readonly SearchIndex[] {
+    return this.#largeBuilds(indexes).slice(1);
+  }
+
+  /** The largest first. None unless the limit has been lowered. */
+  #largeBuilds({ all }: Indexes): readonly SearchIndex[] {
+    if (this.#survivableBytes === Infinity) return [];
+    const smallBytes = (this.#survivableBytes * smallShare) / all.length;
+    return all
+      .filter(({ bytes, isBuilding, suspension }) => isBuilding && suspension === null && bytes > smallBytes)
+      .sort((one, other) => other.bytes - one.bytes);
   }
 
   /** How much more the indexes may take. */

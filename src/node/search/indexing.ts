@@ -272,7 +272,10 @@ export class Indexing {
     const { clock, indexFiles, keyspace } = this.#options;
     const monotonicMs = (): number => clock.monotonicMs();
     const indexes = this.#currentIndexes();
-    const waiting = withOneLargeUpdate([...indexes.working].filter(canWork));
+    const postponed = this.#memory.postponed(indexes);
+    const waiting = withOneLargeUpdate(
+      [...indexes.working].filter((index) => canWork(index) && !postponed.includes(index)),
+    );
     const delayed = waiting.filter(({ isDelayed }) => isDelayed);
     const untilMs = monotonicMs() + stepMs;
     const takeTurns = (work: (index: SearchIndex) => void): void => {

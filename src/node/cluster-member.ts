@@ -39,6 +39,7 @@ import {
   newTiering,
   newTransport,
   newUnheardAnswers,
+  offerHeld,
 } from "./member-parts.ts";
 import { allowedLevel } from "./membership/feature-level.ts";
 import { MemberReactions } from "./member-reactions.ts";
@@ -159,7 +160,7 @@ export class ClusterMember {
     const ageMsMax = config.watch("follower-read-max-age");
     const { queries } = this.replica.reads;
     this.staleReads = new StaleReads({ ...options, raft: this.raft, stateMachine, ageMsMax, queries });
-    this.limits = new LeaderLimits({ ...options, member: this });
+    this.limits = new LeaderLimits({ ...options, member: this, offerHeld: () => offerHeld(this, options) });
     this.ownSettings = new OwnSettings({ ...options, member: this });
     this.haltRecovery = new HaltRecovery({ ...options, member: this });
     this.valueRepair = new ValueRepair({ ...options, member: this });

@@ -5,6 +5,9 @@
 // If the excess grows too large, the replicas evict on their own (engine/limits/memory-guard.ts).
 //
 // Only one removal is in flight, and the next is chosen after it has been applied, so no key is chosen twice.
+//
+// The clients whose writes have caused a removal see it: their next write is behind it in the log, and their next read is held until
+// it is applied. Other clients' reads do not wait.
 
 import { evictCommand, evictionOf } from "../commands/server/eviction.ts";
 import { AccessFrequency } from "../keyspace/access-frequency.ts";
@@ -18,6 +21,8 @@ import { Request } from "./requests/request.ts";
 
 export interface EvictionOptions extends Pick<ClusterMemberOptions, "clock" | "config" | "random"> {
   readonly member: Pick<ClusterMember, "disposition" | "level" | "replica" | "rules">;
+  /** Offers all commands that are held again. */
+  readonly offerHeld: () => void;
 }
 
 /** This share of the limit is freed in addition to the excess, so that not every write of a single client needs a removal. */
@@ -28,9 +33,15 @@ const samplesMax = 64;
 const keysPerEntryMax = 10_000;
 
 export class Eviction {
+  /** Whether the last call of `holds` held its command. That wait ends without an error. */
+  isHolding = false;
   readonly #options: EvictionOptions;
   readonly #policy: () => EvictionPolicy | "noeviction";
   #openCount = 0;
+  /** The first batch that was not applied at the last poll without an open removal, and at the one before. */
+  #unappliedBatch = 0;
+  #causingBatch = 0;
+  #isAwaited = false;
 
   constructor(options: EvictionOptions) {
     const { config } = options;
@@ -42,8 +53,30 @@ export class Eviction {
 
   /** Evicts keys if the data exceed the limit. To be called when entries have been applied, and periodically. */
   poll(limits: Limits): void {
+    if (this.#openCount > 0) return;
+    const { groupCommit, pendingProposals, stateMachine } = this.#options.member.replica;
+    this.#causingBatch = this.#unappliedBatch;
+    this.#unappliedBatch = groupCommit.batchNumber - pendingProposals - Number(stateMachine.isWithinEntry);
+    this.#evict(limits);
+    if (!this.#isAwaited) return;
+    this.#isAwaited = false;
+    this.#options.offerHeld();
+  }
+
+  /** Whether a leader must hold the request: a read whose requester has written since the data were last checked. */
+  holds({ isWrite, requester }: Request): boolean {
+    this.isHolding =
+      this.#openCount > 0 &&
+      !isWrite &&
+      requester.pendingWrites === 0 &&
+      requester.batchNumber >= this.#causingBatch;
+    this.#isAwaited ||= this.isHolding;
+    return this.isHolding;
+  }
+
+  #evict(limits: Limits): void {
     const policy = this.#policy();
-    if (policy === "noeviction" || this.#openCount > 0) return;
+    if (policy === "noeviction") return;
     const { member, random, clock, config } = this.#options;
     const { keyspace } = member.replica.stateMachine;
     const excess = member.disposition === "serve" ? excessBytes(keyspace, limits) : 0;

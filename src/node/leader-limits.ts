@@ -20,8 +20,8 @@ const reportIntervalMs = 10_000;
 
 export class LeaderLimits {
   readonly growth: GrowthLimit;
+  readonly eviction: Eviction;
   readonly #options: LeaderLimitsOptions;
-  readonly #eviction: Eviction;
   readonly #limits: LeaderOptions<Limits>;
   readonly #groups: readonly Pick<LeaderOptions<unknown>, "replicate">[];
   /** Whether the last log line reported full memory, and when the next line is allowed. */
@@ -31,7 +31,7 @@ export class LeaderLimits {
   constructor(options: LeaderLimitsOptions) {
     this.#options = options;
     this.growth = new GrowthLimit(options);
-    this.#eviction = new Eviction(options);
+    this.eviction = new Eviction(options);
     this.#limits = new LeaderOptions(limitOptions, options);
     this.#groups = [
       new LeaderOptions(streamOptions, options),
@@ -43,7 +43,7 @@ export class LeaderLimits {
   /** To be called when entries have been applied, and periodically. */
   poll(): void {
     this.#replicateOptions();
-    this.#eviction.poll(this.#usable);
+    this.eviction.poll(this.#usable);
     this.#report();
     this.growth.poll();
   }

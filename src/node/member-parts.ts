@@ -154,11 +154,14 @@ export function newIndexing(member: ClusterMember, options: ClusterMemberOptions
     completenessChanged: (isIncomplete) => member.ownSettings.setBuilding(isIncomplete),
     keyspace: () => member.replica.stateMachine.keyspace,
     runWaitingQueries: () => member.replica.reads.queries.runWaiting(),
-    offerHeld: () => {
-      member.proxyTarget.standingChanged();
-      options.events.changed();
-    },
+    offerHeld: () => offerHeld(member, options),
   });
+}
+
+/** Offers all commands that are held again: those of this node's clients, and forwarded ones. */
+export function offerHeld(member: ClusterMember, options: ClusterMemberOptions): void {
+  member.proxyTarget.standingChanged();
+  options.events.changed();
 }
 
 /** The tiers of the member's keyspaces. */

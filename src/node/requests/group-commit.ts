@@ -79,6 +79,11 @@ export class GroupCommit {
     requester.batchNumber = this.#batchNumber;
   }
 
+  /** Of the batch that is being gathered; see `Requester.batchNumber`. */
+  get batchNumber(): number {
+    return this.#batchNumber;
+  }
+
   /** Whether a batch of `sizeBytes` may go now; if not, there will be a turn in which it may. */
   mayPropose(sizeBytes: number): boolean {
     const { clock, raft, sync } = this.#options;

@@ -38,6 +38,7 @@ export interface ShardMember extends LeadingMember {
   readonly proxyTarget: ProxyTarget;
   readonly unheard: UnheardAnswers;
   readonly indexing: { readonly isHolding: boolean; holds(request: Request): boolean };
+  readonly limits: { readonly eviction: ShardMember["indexing"] };
   tlsPortOf(id: NodeId): number;
   wake(): void;
 }

@@ -204,6 +204,7 @@ export class Sharding {
    */
   holds(request: Request): boolean {
     const { commands, member } = this.#options;
+    if (member.limits.eviction.holds(request)) return true;
     if (!placeInSequence(member.replica, commands, request) || member.indexing.holds(request)) return true;
     if (
       request.command === relayedCommand &&
@@ -222,7 +223,8 @@ export class Sharding {
 
   /** The error reply to a command that `holds` has held for too long; null if it should keep waiting. */
   get holdRefusal(): string | null {
-    if (this.#options.member.indexing.isHolding) return null;
+    const { indexing, limits } = this.#options.member;
+    if (indexing.isHolding || limits.eviction.isHolding) return null;
     if (this.locks.isAdvancing && !this.#migrations.holdsSlots && !this.lostShards.isHolding) return null;
     return this.locks.hasLocks ? crossShardErrors.keysLocked : shardErrors.slotWaits;
   }

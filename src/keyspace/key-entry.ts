@@ -8,7 +8,8 @@ import type { ObjectValue } from "./records/key-records.ts";
 import type { KeyStore } from "./table/key-store.ts";
 import type { Value, ValueType } from "../values/value.ts";
 import { StringBuffer } from "../values/string/string-buffer.ts";
-import type { Collection } from "../values/collections/collection.ts";
+import type { PartWriter } from "../values/collections/collection.ts";
+import type { LongText } from "./snapshots/snapshot-chunk.ts";
 
 /** What replicas share of a key. */
 export interface StoredKey {
@@ -25,8 +26,10 @@ export interface StoredKey {
 }
 
 /** A collection that can be written to a snapshot without being decoded. */
-export interface EncodedValue extends Pick<Collection, "write"> {
+export interface EncodedValue {
   readonly form: number;
+  /** As `Collection.write`. */
+  write(writer: PartWriter & { text(text: LongText): void }): Generator<void, void, void>;
 }
 
 /** A key that can be written without making strings of its bytes. */

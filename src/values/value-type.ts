@@ -78,6 +78,8 @@ export interface SnapshotCodec<Typed> {
   readonly readers: Readonly<Record<number, (reader: PartReader) => PartSteps<Collection>>>;
   /** Reads what `Forkable.writeTables` wrote. Left out if the type has no pages. */
   readTables?(reader: TableReader): Typed;
+  /** Completes the result of `readTables` with what `Forkable.writeUnpaged` wrote. */
+  readUnpaged?(reader: PartReader, value: Typed): PartSteps<unknown>;
   /** By form: collects the numbers and texts that the reader would read, without checking them. */
   readonly layouts: Readonly<Record<number, (value: RawValue) => PartSteps<unknown>>>;
 }

@@ -8,11 +8,11 @@ import type { WrittenKey } from "../key-entry.ts";
 import type { ColdValue } from "../records/cold-records.ts";
 import { PageCache } from "../tier/page-cache.ts";
 import type { FetchWait, TierStore } from "../tier/tier-store.ts";
-import { decodeColdTables, repeatItems, storedPagesIn } from "../tier/value-codec.ts";
+import { decodingColdTables, repeatItems, storedPagesIn } from "../tier/value-codec.ts";
 import { type ChunkSource, type DecodedKey, DecodedKeys } from "./decoded-keys.ts";
 import { DetachedKey, type KeyHead, type Reference, referringKey } from "./references.ts";
 import { damaged } from "./snapshot-chunk.ts";
-import type { Chunks, Keys } from "./snapshot-writer.ts";
+import { type Chunks, type Keys, withNullPauses } from "./snapshot-writer.ts";
 import { CorruptValueError } from "../../base/corrupt-value.ts";
 import { formOfType, typeOfForm } from "../../values/table.ts";
 
@@ -20,8 +20,7 @@ import { formOfType, typeOfForm } from "../../values/table.ts";
 const fetchedBytesMax = 4 * 1024 * 1024;
 const fetchedPagesMax = 16;
 const checkedPagesPerStep = 256;
-/** For the pages of the value at hand. */
-const cachedBytesMax = 16 * 1024 * 1024;
+const usualCachedBytesMax = 16 * 1024 * 1024;
 
 export interface ExpansionOptions {
   /** It has the checkpoint's pages. */
@@ -30,6 +29,8 @@ export interface ExpansionOptions {
   readonly readsAhead: boolean;
   /** If given, it is asked for each page first, and a key with a page that is not intact is written with a lost value. */
   readonly isIntact: ((page: number) => boolean) | null;
+  /** For the pages of the value at hand. */
+  readonly cachedBytesMax?: number;
 }
 
 /** Throws CorruptValueError. */
@@ -59,7 +60,10 @@ class Expansion {
   /** For each page of the value at hand, the next one of its table. */
   readonly #following = new Map<Page, Page>();
 
-  constructor(decoded: DecodedKeys, { isIntact, readsAhead, store }: ExpansionOptions) {
+  constructor(
+    decoded: DecodedKeys,
+    { cachedBytesMax = usualCachedBytesMax, isIntact, readsAhead, store }: ExpansionOptions,
+  ) {
     this.#isIntact = isIntact;
     this.#decoded = decoded;
     this.#store = store;
@@ -83,7 +87,12 @@ class Expansion {
         yield referringKey(key.stored, { kind: "lost", form: formOfType(typeOfForm(form)) });
       } else if (reference.kind === "tables") yield* this.#paged(key.stored, reference.form, reference.bytes);
       else if (!reference.cold.hasPages) yield this.#whole(key.stored, reference.cold);
-      else yield* this.#paged(key.stored, reference.cold.form, this.#store.read(reference.cold.stored, true));
+      else
+        yield* this.#paged(
+          key.stored,
+          reference.cold.form,
+          Buffer.from(this.#store.read(reference.cold.stored, true)),
+        );
     }
   }
 
@@ -125,7 +134,7 @@ class Expansion {
   }
 
   *#paged(head: KeyHead, form: number, tables: Buffer): Keys {
-    const value = decodeColdTables(form, tables, this.pages);
+    const value = yield* withNullPauses(decodingColdTables(form, tables, this.pages));
     try {
       let last: Page | null = null;
       for (const page of this.#readsAhead ? pagesOf(value) : []) {

@@ -4,13 +4,14 @@
 import { attachValue, freeValue, pagesOf } from "../../values/pages/forkable.ts";
 import { pagedBytesMin } from "../../values/pages/page-sizes.ts";
 import { recordOf } from "../../values/table.ts";
+import type { WrittenKey } from "../key-entry.ts";
 import type { Keyspace } from "../keyspace.ts";
 import type { ObjectValue } from "../records/key-records.ts";
 import type { Tier } from "../tier/tier.ts";
 import { decodeColdTables, storedPagesIn, ValueEncoder } from "../tier/value-codec.ts";
 import { stateParts } from "./part-table.ts";
-import { DetachedKey, type Reference, referringKey } from "./references.ts";
-import { damaged } from "./snapshot-chunk.ts";
+import { DetachedKey, type KeyHead, keyWithTables, type Reference, referringKey } from "./references.ts";
+import { damaged, type LongText } from "./snapshot-chunk.ts";
 import { type LoadingKey, restoreKey, restoreLost } from "./snapshot-loader.ts";
 import { type Chunks, chunksOfState, type Keys } from "./snapshot-writer.ts";
 import { isLost } from "../records/cold-records.ts";
@@ -32,19 +33,17 @@ export function* withReferences(keys: Keys, tier: Tier): Keys {
     const object = key?.seenObject ?? null;
     if (cold !== null) yield isLost(cold) ? key : referringKey(key!, { kind: "cold", cold });
     else if (object === null || object.pagedBytes < pagedBytesMin) yield key;
-    else {
-      const head = new DetachedKey(key!, "");
-      yield referringKey(head, yield* storedTables(object.fork(), tier, encoder));
-    }
+    else yield yield* storedTables(new DetachedKey(key!, ""), object.fork(), tier, encoder);
   }
 }
 
-/** Stores the pages of `fork`, and frees it. */
+/** Stores the pages of `fork`, and frees it. Returns the key with its tables. */
 function* storedTables(
+  head: KeyHead,
   fork: ObjectValue,
   { pages, store }: Tier,
   encoder: ValueEncoder,
-): Generator<null, Reference, void> {
+): Generator<null, WrittenKey, void> {
   try {
     attachValue(fork, pages);
     let bytes = 0;
@@ -57,9 +56,31 @@ function* storedTables(
       yield null;
     }
     const form = recordOf(fork).snapshot.formOf(fork);
-    return { kind: "tables", form, bytes: encoder.encodeTables(fork, (page) => pages.store(page)) };
+    const tables = new PiecedText();
+    for (const piece of encoder.tablePieces(fork, (page) => pages.store(page))) {
+      if (tables.length > 0) yield null;
+      tables.add(piece.latin1Slice());
+    }
+    return keyWithTables(head, form, tables);
   } finally {
     freeValue(fork);
+  }
+}
+
+/** A text whose pieces are never joined, which would be one long step. */
+class PiecedText implements LongText {
+  length = 0;
+  readonly #pieces: { readonly from: number; readonly text: string }[] = [];
+
+  add(text: string): void {
+    this.#pieces.push({ from: this.length, text });
+    this.length += text.length;
+  }
+
+  slice(from: number, to: number): string {
+    return this.#pieces
+      .map((piece) => piece.text.slice(Math.max(0, from - piece.from), Math.max(0, to - piece.from)))
+      .join("");
   }
 }
 

@@ -22,7 +22,7 @@ import type { KeysFork } from "./keys-fork.ts";
 import { stateParts } from "./part-table.ts";
 import { DetachedKey, type KeyHead, type Reference, referringKey, unchangedKeysMax } from "./references.ts";
 import { damaged } from "./snapshot-chunk.ts";
-import { type Chunks, chunksOfState, type Keys } from "./snapshot-writer.ts";
+import { type Chunks, chunksOfState, type Keys, withNullPauses } from "./snapshot-writer.ts";
 import { isLost } from "../records/cold-records.ts";
 
 /** Between two pauses. Each key counts as some bytes. */
@@ -185,10 +185,7 @@ class KeyHasher {
     }
     const detached = new DetachedKey(key, object.fork());
     try {
-      const steps = this.#checksumOfObject(detached.seenObject!);
-      let step = steps.next();
-      for (; step.done !== true; step = steps.next()) yield null;
-      this.#addKey(detached, step.value);
+      this.#addKey(detached, yield* withNullPauses(this.#checksumOfObject(detached.seenObject!)));
       if (yieldsKey) yield detached;
     } finally {
       freeValue(detached.value);

@@ -17,12 +17,15 @@ import type { Value } from "../../values/value.ts";
 import type { EncodedValue, StoredKey, WrittenKey } from "../key-entry.ts";
 import type { ObjectValue } from "../records/key-records.ts";
 import type { ColdValue } from "../records/cold-records.ts";
+import type { LongText } from "./snapshot-chunk.ts";
 
 export type Reference =
   | { readonly kind: "cold"; readonly cold: ColdValue }
   | { readonly kind: "tables"; readonly form: number; readonly bytes: Buffer }
   | { readonly kind: "lost"; readonly form: number }
   | { readonly kind: "unchanged"; readonly runs: readonly number[]; readonly checksum: number };
+
+type ShortReference = Exclude<Reference, { readonly kind: "tables" }>;
 
 /** All about a key but its value. */
 export type KeyHead = Omit<StoredKey, "value">;
@@ -56,24 +59,33 @@ export function readReference(form: number, reader: PartReader): Reference {
   return { kind: "cold", cold: { stored, dataBytes, overheadBytes, stamp: 0, form: flagged & ~1, hasPages } };
 }
 
-/** The key as it is written with a reference. */
-export function referringKey(head: KeyHead, reference: Reference): WrittenKey {
+/** The key as it is written with the tables of its value. */
+export function keyWithTables(head: KeyHead, form: number, tables: LongText): WrittenKey {
+  return new DetachedKey(head, "", {
+    form: forms.tables,
+    *write(writer: Parameters<EncodedValue["write"]>[0]) {
+      writer.number(form);
+      writer.text(tables);
+      yield* [];
+    },
+  });
+}
+
+/** The key as it is written with any other reference. */
+export function referringKey(head: KeyHead, reference: ShortReference): WrittenKey {
   return new DetachedKey(head, "", {
     form: forms[reference.kind],
     write: (writer: PartWriter) => writeReference(reference, writer),
   });
 }
 
-function* writeReference(reference: Reference, writer: PartWriter): Generator<void, void, void> {
+function* writeReference(reference: ShortReference, writer: PartWriter): Generator<void, void, void> {
   if (reference.kind === "cold") {
     const { dataBytes, form, hasPages, overheadBytes, stored } = reference.cold;
     writer.number(stored);
     writer.number(form + Number(hasPages));
     writer.number(dataBytes);
     writer.number(overheadBytes);
-  } else if (reference.kind === "tables") {
-    writer.number(reference.form);
-    writer.bulkSlice(reference.bytes, 0, reference.bytes.length);
   } else if (reference.kind === "lost") writer.number(reference.form);
   else
     for (const number of [reference.runs.length / 2, ...reference.runs, reference.checksum])

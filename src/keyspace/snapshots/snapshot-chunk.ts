@@ -15,7 +15,7 @@
 import { Packr, Unpackr } from "msgpackr/pack";
 import { assert } from "../../base/assert.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
-import type { PartReader, PartWriter } from "../../values/collections/collection.ts";
+import { type PartReader, type PartWriter, skipsPerPause } from "../../values/collections/collection.ts";
 import type { StringBuffer } from "../../values/string/string-buffer.ts";
 
 /** A chunk is full with so many bytes of text, or so many numbers. */
@@ -64,6 +64,8 @@ export type LongText = Pick<StringBuffer, "length" | "slice">;
 
 /** Gathers one chunk after the other. */
 export class ChunkWriter implements PartWriter {
+  /** Of the value at hand, since its last pause for them; null while no such pause is wanted. */
+  skipCount: number | null = null;
   readonly #bytes = Buffer.allocUnsafeSlow(chunkBytes + textsAheadMax * shortTextBytesMax);
   #length = 0;
   #numbers: (number | null)[] = [];
@@ -84,6 +86,10 @@ export class ChunkWriter implements PartWriter {
 
   number(value: number): void {
     this.#numbers.push(Object.is(value, -0) ? null : value);
+  }
+
+  skip(): boolean {
+    return this.skipCount !== null && ++this.skipCount === skipsPerPause;
   }
 
   text(text: LongText): void {
@@ -149,8 +155,13 @@ function* longTextChunks(text: LongText | Buffer): Generator<Uint8Array, void, u
 
 /** Long texts on their way from the chunks that brought them to the one they belong to. */
 export class LongTexts {
-  readonly #complete: string[] = [];
-  #begun = "";
+  /** A longer text is not kept, and is taken as "". */
+  bytesMax = Infinity;
+  /** Of the texts that were not kept: how many have arrived, and how many of those were taken. */
+  omittedCount = 0;
+  takenOmittedCount = 0;
+  readonly #complete: (string | null)[] = [];
+  #begun: string | null = "";
   /** Bytes that the text begun still lacks. */
   #missing = 0;
 
@@ -161,8 +172,10 @@ export class LongTexts {
     if (this.#missing !== 0 && this.#missing !== missing + piece.length) throw damaged("a text has a gap");
     this.#missing = missing;
     // A rope: the runtime joins the pieces when the text is first read, and until then it is there once.
-    this.#begun += piece;
+    if (this.#begun !== null)
+      this.#begun = missing + piece.length > this.bytesMax ? null : this.#begun + piece;
     if (missing > 0) return;
+    if (this.#begun === null) this.omittedCount++;
     this.#complete.push(this.#begun);
     this.#begun = "";
   }
@@ -175,7 +188,8 @@ export class LongTexts {
   take(): string {
     const text = this.#complete.shift();
     if (text === undefined) throw damaged("a long text is missing");
-    return text;
+    if (text === null) this.takenOmittedCount++;
+    return text ?? "";
   }
 }
 

@@ -26,7 +26,7 @@ const { MAX_SAFE_INTEGER } = Number;
 /** The bytes of a chunk become strings and buffers on their way into values. */
 const copiesPerChunk = 2;
 
-const collectionLayouts: SnapshotCodec<Value>["layouts"] = Object.assign(
+export const collectionLayouts: SnapshotCodec<Value>["layouts"] = Object.assign(
   {},
   ...typeRecords.map(({ snapshot }) => snapshot.layouts),
 );
@@ -64,6 +64,8 @@ interface Head {
 export class KeyspaceLoader {
   /** Set it before the first chunk, and values that cannot be decoded go there instead of ending the load. That is slower. */
   dropped: DroppedValue[] | null = null;
+  /** Set it before the first chunk, and it reads each collection in place of its type's reader. With null the key is left out. */
+  readValue: ((form: number, reader: ChunkReader) => PartSteps<Collection | null>) | null = null;
   /** Gets the pages of a large value while it is read. Null for that of the keyspace. */
   tier: Tier | null = null;
   /** Set it before the first chunk of a checkpoint or a difference. It gets the keys that have a reference in place of their value. */
@@ -72,10 +74,10 @@ export class KeyspaceLoader {
   readonly lostKeys: DatabaseKey[] = [];
   /** Only with `referred`: the chunk after the last key has been loaded. */
   hasAllKeys = false;
+  readonly longTexts = new LongTexts();
   readonly #keyspace: Keyspace;
   readonly #parts: readonly StatePart[];
   readonly #databases: readonly KeyReceiver[];
-  readonly #longTexts = new LongTexts();
   #head: Head | null = null;
   #partial: PartialKey | null = null;
   /** Its value so far, if the type tells. */
@@ -100,7 +102,7 @@ export class KeyspaceLoader {
 
   /** Keeps nothing of `chunk`. Throws a {@link SnapshotFormatError}. */
   load(chunk: Uint8Array): void {
-    const reader = new ChunkReader(chunk, this.#longTexts);
+    const reader = new ChunkReader(chunk, this.longTexts);
     if (this.#hasEnded) throw damaged(`"${reader.kind}" after the end`);
     if (this.#head === null) this.#head = this.#readHead(reader);
     else this.#loadContent(reader, this.#head);
@@ -144,7 +146,7 @@ export class KeyspaceLoader {
   #loadContent(reader: ChunkReader, head: Head): void {
     switch (reader.kind) {
       case "text":
-        return this.#longTexts.add(reader);
+        return this.longTexts.add(reader);
       case "keys":
         return this.#loadKeys(reader, head);
       case keysEndKind:
@@ -154,7 +156,7 @@ export class KeyspaceLoader {
       case "end":
         reader.integer("count of chunks", this.#chunkCount, this.#chunkCount);
         if (this.#partial !== null || this.#part !== null) throw damaged("a collection has no end");
-        this.#longTexts.end();
+        this.longTexts.end();
         this.#hasEnded = true;
         return;
       default: {
@@ -207,7 +209,9 @@ export class KeyspaceLoader {
   #readCollection(form: number, loading: LoadingKey, reader: ChunkReader): boolean {
     const read = collectionReaders[form];
     if (read === undefined) throw new SnapshotFormatError("newer", `value of form ${form}`);
-    const steps = this.dropped === null ? read(reader) : readOrDrop(form, loading, reader, this.dropped);
+    const steps =
+      this.readValue?.(form, reader) ??
+      (this.dropped === null ? read(reader) : readOrDrop(form, loading, reader, this.dropped));
     const step = namingKey(loading, () => steps.next());
     if (step.done === true) restoreKey(loading, step.value);
     else {

@@ -1,10 +1,11 @@
 // Writes a keyspace as chunks. The format is described in snapshot.ts.
 
+import type { Sliced } from "../../base/slices.ts";
 import { recordOf } from "../../values/table.ts";
-import type { StoredKey, WrittenKey } from "../key-entry.ts";
+import type { EncodedValue, StoredKey, WrittenKey } from "../key-entry.ts";
 import { Keyspace } from "../keyspace.ts";
 import { ChunkWriter } from "./snapshot-chunk.ts";
-import type { Collection } from "../../values/collections/collection.ts";
+import { type Collection, skipsPerPause } from "../../values/collections/collection.ts";
 import { freeValue } from "../../values/pages/forkable.ts";
 import { pageBytes } from "../../values/pages/page-sizes.ts";
 import { StringBuffer } from "../../values/string/string-buffer.ts";
@@ -70,6 +71,18 @@ export function* keysIn(source: KeySource): Keys {
   for (let key = source.next(); key !== undefined; key = source.next()) yield key;
 }
 
+/** Runs `steps` among keys, where a pause is null. */
+export function* withNullPauses<Result>(steps: Sliced<Result>): Generator<null, Result, void> {
+  try {
+    for (let step = steps.next(); ; step = steps.next()) {
+      if (step.done === true) return step.value;
+      yield null;
+    }
+  } finally {
+    steps.return(undefined as Result);
+  }
+}
+
 /** The keys of `count` databases. */
 export function* chunksOfAll(
   count: number,
@@ -113,6 +126,7 @@ export function* chunksOfKeys(
   yield* headChunks(keyspace, databases, writer);
   for (const database of databases) {
     for (const chunk of keyChunks(database, writer)) {
+      if (chunk === pause) continue;
       count += 1;
       yield chunk;
     }
@@ -208,22 +222,29 @@ function* forkChunks(
   writer: ChunkWriter,
 ): Generator<Uint8Array, boolean, undefined> {
   try {
+    writer.skipCount = 0;
     if (!(fork instanceof StringBuffer)) return yield* collectionChunks(fork, writer);
     writer.text(fork);
     yield* writer.take("keys");
     return true;
   } finally {
+    writer.skipCount = null;
     freeValue(fork);
   }
 }
 
 /** Returns whether a chunk has ended. */
 function* collectionChunks(
-  value: Pick<Collection, "write">,
+  value: Pick<EncodedValue, "write">,
   writer: ChunkWriter,
 ): Generator<Uint8Array, boolean, undefined> {
   let hasEnded = false;
   for (const _ of value.write(writer)) {
+    if (writer.skipCount === skipsPerPause) {
+      writer.skipCount = 0;
+      yield pause;
+      continue;
+    }
     if (!writer.isFull) continue;
     hasEnded = true;
     yield* writer.take("keys");

@@ -31,7 +31,12 @@ import { chunksOfState } from "./snapshot-writer.ts";
  * order. The keyspace may change between two chunks. The generator must be read
  * to the end, or ended by `return`.
  */
-export function keyspaceChunks(keyspace: Keyspace): Generator<Uint8Array, void, undefined> {
+export function* keyspaceChunks(keyspace: Keyspace): Generator<Uint8Array, void, undefined> {
+  for (const chunk of pausingChunks(keyspace)) if (chunk.length > 0) yield chunk;
+}
+
+/** As `keyspaceChunks`, for a running node: an empty chunk is a pause, and is not to be stored. */
+export function pausingChunks(keyspace: Keyspace): Generator<Uint8Array, void, undefined> {
   return chunksOfState(keyspace, stateParts);
 }
 

@@ -3,14 +3,16 @@
 //
 //   item   0 pause   1 integer: 4   2 double: 8   3 length: 1, text   4 length: 4, text   5 page: number 4, length 4, count 4, form 1
 //
-// Checkpoints keep these bytes, and those of pages. So a change of them, or of any `writeTables`, is a change of a file format.
+// Checkpoints keep these bytes, and those of pages. So a change of them, or of any `writeTables` or `writeUnpaged`, is a change of a file format.
 
 import { assert } from "../../base/assert.ts";
-import type { Collection, PartWriter } from "../../values/collections/collection.ts";
+import { completed, type Sliced } from "../../base/slices.ts";
+import { type Collection, type PartWriter, skipsPerPause } from "../../values/collections/collection.ts";
 import type { TextOutput } from "../../values/collections/listpack-entry.ts";
 import {
   attachValue,
   type Forkable,
+  freeValue,
   type TableReader,
   type TableWriter,
 } from "../../values/pages/forkable.ts";
@@ -28,7 +30,7 @@ const shortText = 3;
 const longText = 4;
 const pageItem = 5;
 const pageItemBytes = 13;
-const hashedBytesPerStep = 64 * 1024;
+const bytesPerStep = 64 * 1024;
 const pageForms: readonly PageForm[] = ["bytes", "integers", "text"];
 
 /** Encodes one value after the other. Each result is valid until the next. */
@@ -36,6 +38,8 @@ export class ValueEncoder implements TableWriter {
   #storePage: ((page: Page) => number) | null = null;
   #bytes = Buffer.alloc(0);
   #length = 0;
+  /** As `ChunkWriter.skipCount`. */
+  #skipCount: number | null = null;
   readonly #plain: TextOutput = {
     bulk: (text) => this.#putText(text),
     bulkSlice: (bytes, from, to) => this.#putBytes(bytes, from, to),
@@ -49,6 +53,7 @@ export class ValueEncoder implements TableWriter {
 
   encodeCollection(value: Collection): Buffer {
     this.#length = 0;
+    this.#skipCount = null;
     for (const _ of value.write(this)) this.#putTag(pause, 0);
     return this.#bytes.subarray(0, this.#length);
   }
@@ -56,10 +61,15 @@ export class ValueEncoder implements TableWriter {
   /** The CRC-32 of what `encodeCollection` returns, in constant memory and with pauses. The encoder has no other use meanwhile. */
   *checksumOf(value: Collection): Generator<void, number, void> {
     let checksum = 0;
-    this.#length = 0;
+    this.#length = this.#skipCount = 0;
     for (const _ of value.write(this)) {
+      if (this.#skipCount === skipsPerPause) {
+        this.#skipCount = 0;
+        yield;
+        continue;
+      }
       this.#putTag(pause, 0);
-      if (this.#length < hashedBytesPerStep) continue;
+      if (this.#length < bytesPerStep) continue;
       checksum = Bun.hash.crc32(this.#bytes.subarray(0, this.#length), checksum);
       this.#length = 0;
       yield;
@@ -69,11 +79,31 @@ export class ValueEncoder implements TableWriter {
 
   /** `storePage` returns the number of a page in the store. */
   encodeTables(value: Forkable, storePage: (page: Page) => number): Buffer {
+    this.#putTables(value, storePage);
+    for (const _ of value.writeUnpaged?.(this) ?? []);
+    return this.#bytes.subarray(0, this.#length);
+  }
+
+  /** What `encodeTables` returns, in pieces, of which each is valid until the next. The encoder has no other use meanwhile. */
+  *tablePieces(value: Forkable, storePage: (page: Page) => number): Generator<Buffer, void, void> {
+    this.#putTables(value, storePage);
+    for (const _ of value.writeUnpaged?.(this) ?? []) {
+      if (this.#length < bytesPerStep) continue;
+      yield this.#bytes.subarray(0, this.#length);
+      this.#length = 0;
+    }
+    yield this.#bytes.subarray(0, this.#length);
+  }
+
+  #putTables(value: Forkable, storePage: (page: Page) => number): void {
     this.#length = 0;
     this.#storePage = storePage;
     value.writeTables!(this);
     this.#storePage = null;
-    return this.#bytes.subarray(0, this.#length);
+  }
+
+  skip(): boolean {
+    return this.#skipCount !== null && ++this.#skipCount === skipsPerPause;
   }
 
   page(page: Page): void {
@@ -148,16 +178,41 @@ export function decodeCollection(form: number, bytes: Buffer): Collection {
 
 /** `pageFor` makes each page of the value. */
 export function decodeTables(form: number, bytes: Buffer, pageFor: (page: StoredPage) => Page): Value {
-  return valueTypes[typeOfForm(form)].snapshot.readTables!(new ItemReader(bytes, pageFor));
+  return completed(decodingTables(form, bytes, pageFor));
+}
+
+/** Frees the value if it is ended early. */
+function* decodingTables(
+  form: number,
+  bytes: Buffer,
+  pageFor: (page: StoredPage) => Page,
+): Sliced<Value & Forkable> {
+  const { snapshot } = valueTypes[typeOfForm(form)];
+  const reader = new ItemReader(bytes, pageFor);
+  const value = snapshot.readTables!(reader) as Value & Forkable;
+  const steps = snapshot.readUnpaged?.(reader, value);
+  let isComplete = false;
+  try {
+    while (steps?.next(reader.until(reader.at + bytesPerStep)).done === false) yield;
+    isComplete = true;
+    return value;
+  } finally {
+    if (!isComplete) freeValue(value);
+  }
 }
 
 /** As `decodeTables`, with pages that are cold and belong to `pager`. */
 export function decodeColdTables(form: number, bytes: Buffer, pager: Pager): Value & Forkable {
-  const value = decodeTables(form, bytes, ({ count, form: pageForm, length, stored }) => {
+  return completed(decodingColdTables(form, bytes, pager));
+}
+
+/** As `decodeColdTables`, with pauses. */
+export function* decodingColdTables(form: number, bytes: Buffer, pager: Pager): Sliced<Value & Forkable> {
+  const value = yield* decodingTables(form, bytes, ({ count, form: pageForm, length, stored }) => {
     const page = new Page(null, pageForm, length, count);
     page.stored = stored;
     return page.attach(pager);
-  }) as Value & Forkable;
+  });
   attachValue(value, pager);
   return value;
 }
@@ -188,14 +243,23 @@ export function* repeatItems(bytes: Buffer, writer: PartWriter): Generator<void,
 /** The bytes have passed their checksum, so nothing is checked here. */
 class ItemReader implements TableReader {
   at = 0;
-  /** All of a value is here, so its reader never has to wait for more. */
-  readonly isAtEnd = false;
+  #pauseAt = Infinity;
   readonly #bytes: Buffer;
   readonly #pageFor: ((page: StoredPage) => Page) | undefined;
 
   constructor(bytes: Buffer, pageFor?: (page: StoredPage) => Page) {
     this.#bytes = bytes;
     this.#pageFor = pageFor;
+  }
+
+  /** All of a value is here, so its reader pauses only where `until` says. */
+  get isAtEnd(): boolean {
+    return this.at >= this.#pauseAt;
+  }
+
+  until(offset: number): this {
+    this.#pauseAt = offset;
+    return this;
   }
 
   page<Data extends PageData>(): Page<Data> {

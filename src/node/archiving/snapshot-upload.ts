@@ -5,8 +5,7 @@ import { objectBytesMax } from "../../archive/shard-archive.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import { randomHex } from "../../base/random.ts";
 import { callback, type Task } from "../../base/task.ts";
-import { stateParts } from "../../keyspace/snapshots/part-table.ts";
-import { keyLoader } from "../../keyspace/snapshots/snapshot-loader.ts";
+import { SnapshotCheck } from "../../keyspace/snapshots/snapshot-check.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { DiskError } from "../../storage/disk/disk.ts";
 import { exportNewest, isSnapshotInDoubt, type SnapshotExport } from "../snapshots/snapshot-export.ts";
@@ -22,6 +21,9 @@ import { StorageError } from "../../storage/errors.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 
 const uploadIdDigits = 12;
+/** So much of one value is decoded before the upload, or this share of the data in memory if that is more. */
+const checkedBytesMin = 8 * 1024 * 1024;
+const checkedShare = 0.25;
 
 /** Uploads a snapshot that covers the entry at `index`. Retries while the store fails. Its name has no time before `earliestMs`. Throws SnapshotUnavailable. */
 export function* uploadSnapshot(
@@ -43,12 +45,13 @@ function* uploadNewest(context: ArchivingContext, earliestMs: number): Task<Snap
   const { clock, files, member } = context;
   const { snapshots } = files;
   const { kind, path = "" } = snapshots.newest ?? {};
-  const loader = keyLoader(() => undefined, stateParts);
-  const inspect = (chunk: Uint8Array): void => loader.load(chunk);
+  const { residentBytes } = member.replica.stateMachine.keyspace;
+  const check = new SnapshotCheck(Math.max(checkedBytesMin, residentBytes * checkedShare));
+  const inspect = (chunk: Uint8Array): void => check.add(chunk);
   const exported = yield* exportNewest({ clock, snapshots, tiering: member.tiering, inspect });
   if (exported === null) throw new SnapshotUnavailable("the snapshot is still loading");
   try {
-    const problem = kind === "checkpoint" ? null : yield* decodingProblemOf(context, path);
+    const problem = kind === "checkpoint" ? null : yield* decodingProblemOf(context, path, check);
     if (problem === null) return yield* upload(context, exported, { earliestMs, path });
     member.compactor.renew();
     throw new SnapshotUnavailable(
@@ -99,9 +102,12 @@ function* upload(
 /** Decoding so many bytes takes 1 to 10 ms. */
 const bytesPerTurn = 256 * 1024;
 
-/** Why the snapshot at `path` cannot be loaded; null if it can. Keeps one value in memory at a time. Throws DiskError. */
-function* decodingProblemOf({ disk }: Pick<ArchiverOptions, "disk">, path: string): Task<string | null> {
-  const loader = keyLoader(() => undefined, stateParts);
+/** Why the snapshot at `path` cannot be loaded; null if it can. Throws DiskError. */
+function* decodingProblemOf(
+  { disk }: Pick<ArchiverOptions, "disk">,
+  path: string,
+  check: SnapshotCheck,
+): Task<string | null> {
   let reader: SnapshotReader | null = null;
   try {
     const opened = (reader = new SnapshotReader(disk, path));
@@ -112,7 +118,7 @@ function* decodingProblemOf({ disk }: Pick<ArchiverOptions, "disk">, path: strin
       }
       const chunk = opened.next();
       if (chunk === null) return null;
-      loader.load(chunk);
+      check.add(chunk);
     }
   } catch (error) {
     if (error instanceof SnapshotFormatError) return error.message;

@@ -21,7 +21,7 @@ import { humanBytes } from "../../base/numbers/human-bytes.ts";
 import { callback, type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { Config } from "../../config/config.ts";
 import { checkpointChunks } from "../../keyspace/snapshots/checkpoint.ts";
-import { keyspaceChunks } from "../../keyspace/snapshots/snapshot.ts";
+import { pausingChunks } from "../../keyspace/snapshots/snapshot.ts";
 import type { LogIndex, Term } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
@@ -335,7 +335,7 @@ export class Compactor {
   *#make(making: Making, head: SnapshotHead): Task<void> {
     const { clock, disk, replica } = this.#options;
     const { keyspace } = replica.stateMachine;
-    const chunks = head.kind === undefined ? keyspaceChunks(keyspace) : checkpointChunks(keyspace);
+    const chunks = head.kind === undefined ? pausingChunks(keyspace) : checkpointChunks(keyspace);
     let file: StateFile | null = null;
     try {
       file = yield* writeStateFile({ clock, disk, keyspace, path: making.path, head, chunks });

@@ -42,7 +42,12 @@ export interface PartWriter extends TextOutput {
   number(value: number): void;
   /** A byte string of any length. */
   text(text: string): void;
+  /** The value has passed an element without writing anything. If true, it has to pause; that pause changes no byte that is written. */
+  skip?(): boolean;
 }
+
+/** For `PartWriter.skip`. */
+export const skipsPerPause = 512;
 
 /** Reads in the order of writing; whatever is not as asked for throws. */
 export interface PartReader {

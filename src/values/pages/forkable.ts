@@ -15,6 +15,8 @@ export interface Forkable {
   fork(): Forkable;
   /** Writes the value with references to its pages, for `SnapshotCodec.readTables`. Only while `pagedBytes` is not 0. */
   writeTables?(writer: TableWriter): void;
+  /** What follows the tables, if a part that has no pages can be large: for `SnapshotCodec.readUnpaged`. Pauses as `Collection.write`. */
+  writeUnpaged?(writer: PartWriter): Generator<void, void, void>;
   /** Passes the pages that a command needs for one of its arguments to `request`. `name` is the argument's, `anyCommand` or `anyWrite`. */
   prefetch?(name: string, text: string, request: PageRequest): void;
 }
@@ -41,7 +43,7 @@ export interface TableWriter extends PartWriter {
   page(page: Page): void;
 }
 
-/** Never at its end: all of a value is there. */
+/** Never at its end: all of the tables are there. */
 export interface TableReader extends PartReader {
   /** A page with one holder. */
   page<Data extends PageData>(): Page<Data>;

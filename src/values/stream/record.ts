@@ -6,8 +6,8 @@ import type { RedisDigest } from "../redis-digest.ts";
 import type { CollectionRecord, RdbSource } from "../value-type.ts";
 import { redisStreamFormats, streamFileFormats, streamFormats } from "./rdb-reader.ts";
 import { streamFormOf, versionOfStreamForm, writeStream } from "./rdb-writer.ts";
-import { collectStream, readStream, readStreamTables } from "./stream-builder.ts";
-import type { StreamValue } from "./stream-value.ts";
+import { collectStream, readStream, readStreamUnpaged } from "./stream-builder.ts";
+import { StreamValue } from "./stream-value.ts";
 import { scannedByte } from "../../base/step-costs.ts";
 import { stepsPerObject } from "../collections/costs.ts";
 import { streamCommands } from "./rebuilding.ts";
@@ -24,7 +24,8 @@ export const streamType: CollectionRecord<StreamValue> = {
   snapshot: {
     formOf: (stream) => (stream.isExtended ? extendedSnapshotForm : snapshotForm),
     readers: { [snapshotForm]: readStream, [extendedSnapshotForm]: (reader) => readStream(reader, true) },
-    readTables: readStreamTables,
+    readTables: (reader) => StreamValue.readTables(reader),
+    readUnpaged: readStreamUnpaged,
     layouts: {
       [snapshotForm]: (value) => collectStream(value, false),
       [extendedSnapshotForm]: (value) => collectStream(value, true),

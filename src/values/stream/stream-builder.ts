@@ -16,7 +16,6 @@ import { bytesOf } from "../../base/byte-strings.ts";
 import type { Uint64 } from "../../base/numbers/uint64.ts";
 import { redis8Level } from "../../base/version.ts";
 import { more, type PartReader, type PartSteps } from "../collections/collection.ts";
-import type { TableReader } from "../pages/forkable.ts";
 import { OrderedItems, plainItems } from "./ordered-items.ts";
 import { pendingEntry, StreamConsumer, StreamGroup } from "./stream-group.ts";
 import { compareIds, minStreamId, type StreamId } from "./stream-id.ts";
@@ -175,11 +174,9 @@ export function* readStream(from: PartReader, isExtended = false): PartSteps<Str
   return yield* readRest(reader, builder, isExtended);
 }
 
-/** What `StreamValue.writeTables` has written. */
-export function readStreamTables(reader: TableReader): StreamValue {
-  const builder = new StreamBuilder((finding) => reader.damage(finding), StreamValue.readNodes(reader));
-  readRest(reader, builder, true).next();
-  return builder.stream;
+/** What `StreamValue.writeUnpaged` has written. */
+export function readStreamUnpaged(reader: PartReader, stream: StreamValue): PartSteps<StreamValue> {
+  return readRest(reader, new StreamBuilder((finding) => reader.damage(finding), stream), true);
 }
 
 /** What follows the entries. */

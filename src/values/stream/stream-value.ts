@@ -72,8 +72,8 @@ export class StreamValue implements Collection {
     this.groups = groups;
   }
 
-  /** Reads the first part of what `writeTables` wrote: the entries. */
-  static readNodes(reader: TableReader): StreamValue {
+  /** Reads what `writeTables` wrote: the entries. */
+  static readTables(reader: TableReader): StreamValue {
     const stream = new StreamValue(StreamNodes.read(reader));
     stream.#firstId = readId(reader);
     stream.#size = reader.double("size");
@@ -309,7 +309,10 @@ export class StreamValue implements Collection {
     this.#nodes.write(writer);
     writeId(writer, this.#firstId);
     writer.number(this.#size);
-    for (const _ of this.#writeRest(writer, true));
+  }
+
+  writeUnpaged(writer: PartWriter): Generator<void, void, void> {
+    return this.#writeRest(writer, true);
   }
 
   *#writeRest(writer: PartWriter, isExtended: boolean): Generator<void, void, void> {

@@ -8,6 +8,9 @@ import { oldestRdbVersion, type TypeRecord } from "../value-type.ts";
 /** The snapshot code reads and writes these itself, to avoid a generator for each string. */
 export const stringForms = { text: 0, integer: 4 } as const;
 
+/** A longer buffer is written piece by piece, because its pages may be on disk. */
+const rdbPieceBytes = 64 * 1024;
+
 export const stringType: TypeRecord<StringValue> = {
   level: 1,
   commandGroups: { string: "string", bitmap: "bitmap", hyperloglog: "hyperloglog" },
@@ -22,7 +25,11 @@ export const stringType: TypeRecord<StringValue> = {
     formatOf: () => 0,
     versionOf: () => oldestRdbVersion,
     *write(output, value) {
-      yield* output.string(typeof value === "object" ? stringOf(value) : value);
+      if (typeof value !== "object" || value.length <= rdbPieceBytes)
+        return yield* output.string(typeof value === "object" ? stringOf(value) : value);
+      yield* output.length(value.length);
+      for (let at = 0; at < value.length; at += rdbPieceBytes)
+        yield* output.text(value.slice(at, at + rdbPieceBytes));
     },
     readers: () => ({ 0: readStoredString }),
   },

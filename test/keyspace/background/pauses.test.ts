@@ -1,0 +1,63 @@
+// Jobs pause in the parts of a value that have no pages or write nothing, and the pauses change no result.
+
+import { expect, test } from "bun:test";
+import { expandedChunks } from "../../../src/keyspace/snapshots/checkpoint-expansion.ts";
+import { checkpointChunks } from "../../../src/keyspace/snapshots/checkpoint.ts";
+import { differenceChunks, mergedChunks } from "../../../src/keyspace/snapshots/difference.ts";
+import { SnapshotCheck } from "../../../src/keyspace/snapshots/snapshot-check.ts";
+import { keyspaceChunks, pausingChunks } from "../../../src/keyspace/snapshots/snapshot.ts";
+import { ValueEncoder } from "../../../src/keyspace/tier/value-codec.ts";
+import { completed } from "../../../src/base/slices.ts";
+import type { Collection } from "../../../src/values/collections/collection.ts";
+import { CommandHarness } from "../../commands/harness.ts";
+import { addMemoryTier } from "../../support/memory-tier.ts";
+import { copiesOf, sourceOf } from "./chunks.ts";
+
+const range = (count: number): string[] => Array.from({ length: count }, (_, at) => String(at + 1));
+
+function pauseCountOf(chunks: Iterable<Uint8Array>): number {
+  return Array.from(chunks, ({ length }) => length).filter((length) => length === 0).length;
+}
+
+test("pending entries are written to a checkpoint and read from it in steps", () => {
+  const h = new CommandHarness();
+  const { files } = addMemoryTier(h.keyspace, 2 ** 26);
+  for (const ms of range(8000)) h.runArgs(["XADD", "k", `${ms}-1`, "f", "v"]);
+  h.run("XGROUP CREATE k g 0");
+  h.send("XREADGROUP GROUP g c STREAMS k >".split(" "));
+  const checkpoint = copiesOf(checkpointChunks(h.keyspace));
+  const expanded = () =>
+    expandedChunks(sourceOf(checkpoint), { store: files, readsAhead: false, isIntact: null });
+  expect(pauseCountOf(checkpointChunks(h.keyspace))).toBeGreaterThan(6);
+  expect(pauseCountOf(expanded())).toBeGreaterThan(6);
+  expect(copiesOf(expanded())).toEqual(copiesOf(keyspaceChunks(h.keyspace)));
+});
+
+test("the search for the fields with a TTL pauses, and changes no checksum", () => {
+  const h = new CommandHarness();
+  h.runArgs(["HSET", "k", ...range(4000).flatMap((field) => [field, "v".repeat(100)])]);
+  h.run("HEXPIRE k 1000 FIELDS 1 2000");
+  const { keyspace } = h;
+  const hash = keyspace.db(0).peek("k")!.value as Collection;
+  const encoder = new ValueEncoder();
+  expect(pauseCountOf(pausingChunks(keyspace))).toBe(7);
+  expect(completed(encoder.checksumOf(hash))).toBe(Bun.hash.crc32(encoder.encodeCollection(hash)));
+  const difference = sourceOf(copiesOf(differenceChunks(keyspace, 0)));
+  expect(copiesOf(mergedChunks(difference, keyspace, false))).toEqual(copiesOf(keyspaceChunks(keyspace)));
+});
+
+test("the check of a snapshot decodes the beginning of a large value, and the values after it", () => {
+  const h = new CommandHarness();
+  h.runArgs(["SET", "long", "x".repeat(400_000)]);
+  h.runArgs(["RPUSH", "list", "short", "x".repeat(400_000)]);
+  h.runArgs(["SADD", "large", ...range(5000).map((at) => `m${at}.`.padEnd(100, "x"))]);
+  h.runArgs(["HSET", "last", "field-1", "v".repeat(100), "field-2", "v"]);
+  const check = (old: string, changed: string): void => {
+    const running = new SnapshotCheck(200_000);
+    for (const chunk of copiesOf(keyspaceChunks(h.keyspace)))
+      running.add(Buffer.from(chunk.latin1Slice().replace(old, changed), "latin1"));
+  };
+  expect(() => check("", "")).not.toThrow();
+  expect(() => check("m1002.", "m1001.")).toThrow('key "large"');
+  expect(() => check("field-2", "field-1")).toThrow('key "last"');
+});

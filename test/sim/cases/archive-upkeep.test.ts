@@ -218,7 +218,8 @@ test("a leader that has joined by snapshot while the archive was behind records 
   const { world, store, acknowledgedMs, write, status, catchUp, restoredCount } = archivingWorld();
   write(40);
   catchUp();
-  store.isDown = true;
+  // A store that is down executes some uploads all the same.
+  store.denied.add("put");
   write(25);
   const joined = world.addMachine();
   joined.start();
@@ -227,7 +228,7 @@ test("a leader that has joined by snapshot while the archive was behind records 
   const id = String(joined.process!.node.raftStatus().nodeId);
   world.expectCall(world.leader!.name, ["RAFT.TRANSFER_LEADER", id], /^OK$/);
   world.runUntil("the new leader", () => world.leader === joined);
-  store.isDown = false;
+  store.denied.clear();
   catchUp();
   expect([status().gaps, restoredCount()]).toEqual([1, acknowledgedMs.length]);
 });

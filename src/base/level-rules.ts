@@ -215,6 +215,8 @@ export const ruleLevels = {
   boundsBucketWrites: 17,
   /** In a feed, the effect of a command that makes random choices is its result. */
   feedsRandomResults: 17,
+  /** RESTORE takes series in the formats of RedisTimeSeries before 1.6. */
+  readsOldSeries: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

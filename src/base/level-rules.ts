@@ -211,6 +211,8 @@ export const ruleLevels = {
   reportsDiskSpace: 17,
   /** The log says when a command that runs others may add no data because of the disks, and its error names that cause. */
   logsDiskShortage: 17,
+  /** A round gets stubs for the values that it may not need, lists names in an order of their own, and tells its guesses apart. */
+  sendsStubs: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -11,6 +11,9 @@ export interface InnerCalls {
   ended(command: RunnableCommand, error: string | null): void;
   /** A script has asked for what it may not have, or what there is not. */
   refused(args: readonly string[], error: string): void;
+  /** The calls from now on count only if the attempt is kept. Attempts do not nest. */
+  attemptBegan(): void;
+  attemptEnded(isKept: boolean): void;
 }
 
 /** Where nobody wants to know: on replicas, whose clients have not asked. */
@@ -18,4 +21,6 @@ export const unheardCalls: InnerCalls = {
   began: () => undefined,
   ended: () => undefined,
   refused: () => undefined,
+  attemptBegan: () => undefined,
+  attemptEnded: () => undefined,
 };

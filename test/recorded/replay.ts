@@ -2,6 +2,7 @@
 
 import { bytesOf, byteStringOf } from "../../src/base/byte-strings.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
+import { unheardCalls } from "../../src/engine/inner-calls.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { keyspaceChunks, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { StateMachine } from "../../src/node/replica/state-machine.ts";
@@ -103,7 +104,7 @@ function eventsWith(reply) {
     settingsChanged: ignored,
     logged: ignored,
     progressed: ignored,
-    innerCalls: () => ({ began: ignored, ended: ignored, refused: ignored }),
+    innerCalls: () => unheardCalls,
     stoppedScripts: { add: ignored, has: () => false },
   };
 }

@@ -77,8 +77,14 @@ export class Monitors {
     }
   }
 
-  forgetInner(): void {
-    if (this.#inner.length > 0) this.#inner = [];
+  /** How many inner commands wait to be shown. */
+  get innerCount(): number {
+    return this.#inner.length;
+  }
+
+  /** Drops all but the first `keptCount`. */
+  forgetInner(keptCount: number = 0): void {
+    if (this.#inner.length > keptCount) this.#inner.length = keptCount;
   }
 
   /** `source` is the database and the client's address. */

@@ -111,6 +111,24 @@ export class CommandLedger {
     if (count !== undefined || this.#errors.size < errorCodesMax) this.#errors.set(code, (count ?? 0) + 1);
   }
 
+  /** Returns what restores all counts of errors as they are now. O(commands). */
+  savedErrors(): () => void {
+    const { totalErrors } = this;
+    const errors = [...this.#errors];
+    const counts = Array.from(
+      this.#byName.values(),
+      (each) => [each, each.rejectedCalls, each.failedCalls] as const,
+    );
+    return () => {
+      this.totalErrors = totalErrors;
+      this.#raisedAt = 0;
+      this.#errors.clear();
+      for (const [code, count] of errors) this.#errors.set(code, count);
+      for (const [each, rejectedCalls, failedCalls] of counts)
+        Object.assign(each, { rejectedCalls, failedCalls });
+    };
+  }
+
   /** A command begins at `depth`: the errors of those below that have run have nothing to do with it. */
   forgetErrorsBelow(depth: number): void {
     if (this.#raisedAt > depth) this.#raisedAt = 0;

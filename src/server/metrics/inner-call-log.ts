@@ -3,6 +3,8 @@
 //
 // Reading the clock twice takes as long as a short command, so most such calls are not timed: they count with the duration of the last
 // one that was. All counts are exact.
+//
+// The calls of an attempt that is rolled back do not count. Their durations wait for its end, and its errors are taken back.
 
 import { argumentsOf, type GivenArguments, stringsOf } from "../../base/argument-views.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -32,6 +34,9 @@ interface Timing {
   /** How many more calls may go untimed, and the duration with which they count. */
   untimedCount: number;
   sampleMs: number;
+  /** The calls of the running attempt that were too many to be kept one by one, and their time together. */
+  excessCount: number;
+  excessMs: number;
 }
 
 /** One call in 17 is timed. That is a prime, so that the samples do not always come from the same line of a script. */
@@ -42,6 +47,9 @@ const sampledCallsMin = 100;
 const untimedArgumentsMax = 32;
 /** A longer call is not typical of the next ones. With a lower threshold for SLOWLOG, all calls are timed. */
 const sampleMsMax = 0.1;
+
+/** An attempt keeps the durations of so many calls. Its further calls count with the mean of their command. */
+const pendingCallsMax = 4096;
 
 const noArguments: readonly string[] = [];
 
@@ -65,6 +73,17 @@ export class InnerCallLog implements InnerCalls {
   #slow: SlowCall[] = [];
   /** The command that is being answered has run others: any errors in its reply are theirs. */
   hasRun = false;
+  #isAttempt = false;
+  /** The ended calls of the running attempt. The arrays are reused. */
+  #pendingCount = 0;
+  readonly #pendingTimings: Timing[] = [];
+  readonly #pendingMs = new Float64Array(pendingCallsMax);
+  /** What there was when it began. */
+  #slowCountBefore = 0;
+  #monitoredCountBefore = 0;
+  #hadRunBefore = false;
+  /** Null until it has had an error. */
+  #restoreErrors: (() => void) | null = null;
 
   constructor(clock: Pick<Clock, "monotonicMs">, statistics: Statistics, monitors: Monitors) {
     this.#clock = clock;
@@ -84,7 +103,7 @@ export class InnerCallLog implements InnerCalls {
     this.#statistics.commands.forgetErrorsBelow(this.#depth);
     const isUntimed =
       timing.untimedCount > 0 &&
-      timing.counters.calls >= sampledCallsMin &&
+      timing.counters.calls + this.#pendingCount >= sampledCallsMin &&
       argumentsOf(args).length <= untimedArgumentsMax &&
       this.#statistics.slowCommands.thresholdMs > sampleMsMax;
     begun.sinceMs = isUntimed ? NaN : this.#clock.monotonicMs();
@@ -97,25 +116,51 @@ export class InnerCallLog implements InnerCalls {
     const tookMs = this.#durationOf(begun);
     const { args, isOfScript } = begun;
     begun.args = noArguments;
-    const { commands, latencyTracked, slowCommands } = this.#statistics;
-    const { counters } = begun.timing;
-    counters.called(tookMs, latencyTracked);
+    const { commands, slowCommands } = this.#statistics;
+    if (this.#isAttempt) this.#addPending(begun.timing, tookMs);
+    else this.#count(begun.timing, tookMs);
     if (tookMs >= slowCommands.thresholdMs) {
       const call = { command, args: stringsOf(args), tookMs, isOfScript };
-      if (isOfScript && this.#slow.length === 0) slowCommands.record(theScript, command, call.args, tookMs);
+      if (isOfScript && this.#slow.length === 0 && !this.#isAttempt)
+        slowCommands.record(theScript, command, call.args, tookMs);
       else this.#slow.push(call);
       if (this.#slow.length > 2 * slowCommands.log.lengthMax) this.#dropOldest(slowCommands.log.lengthMax);
     }
-    this.#statistics.commandsProcessed++;
     if (error === null) return;
-    counters.failedCalls++;
+    if (this.#isAttempt) this.#restoreErrors ??= commands.savedErrors();
+    begun.timing.counters.failedCalls++;
     commands.countError(error, depth);
   }
 
   refused(args: readonly string[], error: string): void {
     const { commands } = this.#statistics;
+    if (this.#isAttempt) this.#restoreErrors ??= commands.savedErrors();
     commands.rejected(args);
     commands.countError(error, this.#depth + 1);
+  }
+
+  attemptBegan(): void {
+    this.#isAttempt = true;
+    this.#slowCountBefore = this.#slow.length;
+    this.#monitoredCountBefore = this.#monitors.innerCount;
+    this.#hadRunBefore = this.hasRun;
+  }
+
+  attemptEnded(isKept: boolean): void {
+    const count = this.#pendingCount;
+    if (isKept)
+      for (let at = 0; at < count; at++) this.#count(this.#pendingTimings[at]!, this.#pendingMs[at]!);
+    else {
+      this.#restoreErrors?.();
+      this.#slow.splice(this.#slowCountBefore);
+      this.#monitors.forgetInner(this.#monitoredCountBefore);
+      this.hasRun = this.#hadRunBefore;
+    }
+    if (count === pendingCallsMax)
+      for (const timing of this.#timings.values()) this.#endExcess(timing, isKept);
+    this.#isAttempt = false;
+    this.#pendingCount = 0;
+    this.#restoreErrors = null;
   }
 
   /** The command that ran others for `sender` has been answered, and counted. */
@@ -131,9 +176,37 @@ export class InnerCallLog implements InnerCalls {
     this.#monitors.forgetInner();
   }
 
+  #count({ counters }: Timing, tookMs: number): void {
+    counters.called(tookMs, this.#statistics.latencyTracked);
+    this.#statistics.commandsProcessed++;
+  }
+
+  #addPending(timing: Timing, tookMs: number): void {
+    if (this.#pendingCount < pendingCallsMax) {
+      this.#pendingTimings[this.#pendingCount] = timing;
+      this.#pendingMs[this.#pendingCount++] = tookMs;
+    } else {
+      timing.excessCount++;
+      timing.excessMs += tookMs;
+    }
+  }
+
+  #endExcess(timing: Timing, isKept: boolean): void {
+    const { excessCount, excessMs } = timing;
+    for (let left = isKept ? excessCount : 0; left > 0; left--) this.#count(timing, excessMs / excessCount);
+    timing.excessCount = timing.excessMs = 0;
+  }
+
   #newTiming(command: RunnableCommand): Timing {
     const counters = this.#statistics.commands.of(command);
-    const timing = { counters, isFast: command.flags.includes("fast"), untimedCount: 0, sampleMs: 0 };
+    const timing = {
+      counters,
+      isFast: command.flags.includes("fast"),
+      untimedCount: 0,
+      sampleMs: 0,
+      excessCount: 0,
+      excessMs: 0,
+    };
     this.#timings.set(command, timing);
     return timing;
   }

@@ -5,6 +5,7 @@ import { matchesGlob } from "../../base/glob.ts";
 import { scannedByte } from "../../base/step-costs.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
+import type { AllShardsView } from "../../engine/slots/all-shards-view.ts";
 import { pinOfPattern } from "../../engine/slots/refusals.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
@@ -12,6 +13,8 @@ import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
 import type { Pins } from "../../sharding/state/pins.ts";
 import { globCost } from "../costs/glob.ts";
 import { keySteps } from "../costs/scans.ts";
+import { compare, countBelow, type PlacedName, scanInOrder } from "./ordered-names.ts";
+import { typeOfKey } from "./presence.ts";
 import {
   cursorBaseOf,
   endPosition,
@@ -25,11 +28,17 @@ import {
 import { readScan, type ScanRequest } from "./shard-scan.ts";
 
 type ScanContext = Pick<DataContext, "keyspace" | "part" | "spansShards">;
-type PlacedName = readonly [position: number, name: string];
 
 interface Step extends PositionStep {
   /** The keys of the step that are not stored here. */
   readonly others: readonly PlacedName[];
+  /** The position of the next step. */
+  readonly next: number;
+}
+
+interface Found {
+  /** Those that match the pattern. */
+  readonly names: readonly string[];
   /** The position of the next step. */
   readonly next: number;
 }
@@ -53,25 +62,50 @@ export function attemptScanOf(
 
 /** Replies to a request from `attemptScanOf`. */
 export function runAttemptScan(context: DataContext, request: ScanRequest): void {
-  const { budget, db, keyspace, part, reply } = context;
-  const { pattern, type } = request;
+  const { attempts, keyspace, part, reply } = context;
+  const { type } = request;
   const base = cursorBaseOf(keyspace.pins);
   if ((request.base ?? base) !== base) return reply.error(crossShardErrors.cursorOutdated);
+  const view = part?.allShards;
+  const { names, next } =
+    view?.isOrdered === true ? orderedStep(context, view, request) : storedStep(context, request);
+  const wanted = names.filter(
+    (name) => type === null || (attempts.reach(name, false), typeOfKey(context, name) === type),
+  );
+  reply.array(2);
+  reply.bulk(String(next === endPosition ? 0 : base + next));
+  answerTexts(reply, wanted);
+}
+
+function orderedStep(
+  context: DataContext,
+  view: AllShardsView,
+  { count, from, pattern }: ScanRequest,
+): Found {
+  const found = scanInOrder(context, view, { count, from, pattern: pattern ?? "*" });
+  return {
+    names: found.map(([, name]) => name),
+    next: found.length < count ? endPosition : found.at(-1)![0] + 1,
+  };
+}
+
+/** The step ends where the keys that are stored here suggest. */
+function storedStep(context: DataContext, request: ScanRequest): Found {
+  const { budget, db, keyspace, part } = context;
+  const { pattern } = request;
   const step = stepOf(context, db, request);
   const stored = Array.from(entriesOfStep(db, keyspace.pins, step), ({ key }) => key).filter(
     (key) => part?.allShards?.includes(db, key) !== false,
   );
   const names = [...inOrder(keyspace.pins, stored), ...step.others]
     .map(([, name]) => name)
-    .filter((name) => pattern === null || matchesGlob(pattern, name, false, budget))
-    .filter((name) => type === null || (context.attempts.reach(name), db.inspect(name)?.type === type));
-  reply.array(2);
-  reply.bulk(String(step.next === endPosition ? 0 : base + step.next));
-  answerTexts(reply, names);
+    .filter((name) => pattern === null || matchesGlob(pattern, name, false, budget));
+  return { names, next: step.next };
 }
 
-/** The work of `runAttemptScan`. */
+/** The work of `runAttemptScan`, beside `orderingSteps`. */
 export function attemptScanSteps({ context, db }: WorkMeter, request: ScanRequest): number {
+  if (context.part?.allShards?.isOrdered === true) return 0;
   const step = stepOf(context, db, request);
   const { perName, perByte } = globCost(request.pattern ?? "*");
   const names = function* (): Generator<{ readonly key: string }, void, undefined> {
@@ -100,19 +134,6 @@ function placed(pins: Pins, names: readonly string[]): readonly PlacedName[] {
   return placedNames.getOrInsertComputed(names, () => inOrder(pins, names));
 }
 
-/** The same order on every replica. */
 function inOrder(pins: Pins, names: readonly string[]): readonly PlacedName[] {
-  return names
-    .map((name): PlacedName => [positionOfName(pins, name), name])
-    .sort((one, other) => one[0] - other[0] || (one[1] < other[1] ? -1 : 1));
-}
-
-function countBelow(all: readonly PlacedName[], position: number): number {
-  let low = 0;
-  for (let high = all.length; low < high;) {
-    const middle = (low + high) >>> 1;
-    if (all[middle]![0] < position) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return names.map((name): PlacedName => [positionOfName(pins, name), name]).sort(compare);
 }

@@ -11,6 +11,7 @@ import { type Command, dataCommand, unlessSpanning } from "../../engine/command.
 import type { DataContext } from "../../engine/context.ts";
 import { arrayReply, elementsIn, isErrorReply, isNilReply } from "../../engine/slots/encoded-replies.ts";
 import { attemptScanOf, attemptScanSteps, runAttemptScan } from "./attempt-scan.ts";
+import { drawInOrder, orderingSteps } from "./ordered-names.ts";
 import { mergeScans, readScan, scanArgs } from "./shard-scan.ts";
 import { countInSlots } from "../../engine/slots/slot-keys.ts";
 import { onEveryShard, sumOfReplies } from "../../engine/slots/splits.ts";
@@ -38,11 +39,13 @@ const keys = dataCommand({
   namePattern: (args) => args[1],
   run(context, args) {
     const pattern = args[1] ?? "";
-    const all = context.part?.allShards?.namesIn(context.db);
-    if (all !== undefined)
-      return answerTexts(context.reply, [
-        ...all.filter((key) => matchesGlob(pattern, key, false, context.budget)),
-      ]);
+    const view = context.part?.allShards;
+    if (view !== undefined) {
+      const found = [
+        ...view.namesIn(context.db).filter((key) => matchesGlob(pattern, key, false, context.budget)),
+      ];
+      return answerTexts(context.reply, view.isOrdered ? found.sort() : found);
+    }
     const covers = slotsOfPart(context);
     if (covers !== null) return answerTexts(context.reply, matchingNamesInSlots(context, args, covers));
     const names: string[] = [];
@@ -69,6 +72,7 @@ const scan = dataCommand({
       const request = attemptScanOf(call.context, call.db, call.args);
       return request === null ? scansKeys.before!(call) : attemptScanSteps(call, request);
     },
+    after: orderingSteps,
   },
   syntax: "cursor:int [MATCH pattern] [COUNT count:int] [TYPE type]@6.0.0",
   tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
@@ -108,7 +112,11 @@ const randomkey = dataCommand({
   since: "1.0.0",
   group: "generic",
   flags: ["readonly"],
-  work: drawsKey,
+  work: {
+    ...drawsKey,
+    before: (call) => (call.context.part?.allShards?.isOrdered === true ? 0 : drawsKey.before!(call)),
+    after: orderingSteps,
+  },
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
   split: onEveryShard((replies) => replies.find((reply) => !isNilReply(reply)) ?? replies[0]!),
   readsEachSlot: "draw",
@@ -118,7 +126,8 @@ const randomkey = dataCommand({
   run(context, args) {
     const { db, keyspace, part } = context;
     const covers = slotsOfPart(context);
-    const drawn = part?.allShards === undefined ? null : drawFromAllShards(context, part.allShards);
+    const view = part?.allShards;
+    const drawn = view && (view.isOrdered ? drawInOrder : drawFromAllShards)(context, view);
     const [name] = drawn ?? (covers === null ? [null] : randomNameInSlots(context, args, covers));
     if (name !== null) return name === undefined ? context.reply.nil() : context.reply.bulk(name);
     const isAllStaged = db.size > 0 && stagedCount(keyspace, db) === db.size;

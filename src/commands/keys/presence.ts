@@ -6,6 +6,7 @@ import type { DataContext } from "../../engine/context.ts";
 import { countingKeys } from "../../engine/slots/splits.ts";
 import { changesKeys } from "../costs/values.ts";
 import { valueTypes } from "../../values/table.ts";
+import type { ValueType } from "../../values/value.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { commandFamily } from "../family.ts";
 
@@ -89,12 +90,18 @@ const type = dataCommand({
   keys: ["RO"],
   syntax: "key",
   run(context, args) {
-    const entry = context.db.inspect(args[1] ?? "");
-    context.reply.simple(entry === undefined ? "none" : (valueTypes[entry.type].shownName ?? entry.type));
+    const found = typeOfKey(context, args[1] ?? "");
+    context.reply.simple(found === undefined ? "none" : (valueTypes[found].shownName ?? found));
   },
 });
 
 export const presenceCommands: readonly Command[] = [...removals, ...keyCounts, type];
+
+/** Undefined if the key does not exist. Counts as a hit or a miss. */
+export function typeOfKey({ db, dbIndex, part }: DataContext, key: string): ValueType | undefined {
+  const entry = db.inspect(key);
+  return entry && (part?.stubTypeOf?.({ dbIndex, key }) ?? entry.type);
+}
 
 function removeKeys(context: DataContext, args: Arguments): void {
   let count = 0;

@@ -115,7 +115,7 @@ export function randomNameInSlots(
   return [];
 }
 
-/** What RANDOMKEY finds on all shards: one name, or none. */
+/** What RANDOMKEY finds on all shards at feature level 16: one name, or none. */
 export function drawFromAllShards({ db, random }: DataContext, view: AllShardsView): readonly string[] {
   const others = view.otherNamesIn(db);
   for (let draws = 0; draws < drawsMax && db.size + others.length > 0; draws++) {

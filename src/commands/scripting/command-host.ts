@@ -31,6 +31,8 @@ import { innerRefusalForLostKey } from "../../engine/lost-keys.ts";
 const checkedStepsMin = 10_000;
 /** For the estimate of the garbage that a command leaves, by the work that it does on the data. */
 const garbageBytesPerStep = 32 / stepsPerMember;
+/** A script that runs on guessed values may take so many more steps, plus as many as it has taken before. Part of feature level 17. */
+const guessedStepsMin = 2_000_000;
 const noArguments: Arguments = [];
 
 /** What a script may do beyond its own computing. */
@@ -54,6 +56,9 @@ export class CommandHost implements ScriptHost {
   #restricted: User | null = null;
   #dbIndex = 0;
   #hasWritten = false;
+  /** In a round that may go on with guesses: the steps that were left at the first call. Null before that. */
+  #firstStepsLeft: number | null = null;
+  #isLimitedForGuess = false;
   /** The script's own command. */
   #args = noArguments;
   #sampler: KeySampler | null = null;
@@ -73,6 +78,8 @@ export class CommandHost implements ScriptHost {
     this.#restricted = restrictedCaller(context);
     this.#dbIndex = context.dbIndex;
     this.#hasWritten = false;
+    this.#firstStepsLeft = null;
+    this.#isLimitedForGuess = false;
   }
 
   /** To be called after each run, so that nothing is kept of it. */
@@ -133,6 +140,16 @@ export class CommandHost implements ScriptHost {
     if (found.isWrite) this.#hasWritten = true;
     // The script cannot catch this.
     if (this.isAbandoned) this.steps = budget.stepsLeft + 1;
+    else if (context.part?.isGuessing !== undefined) this.#limitGuess(context.part.isGuessing(), budget);
+  }
+
+  /** A guessed value may lead into a loop that the real one does not. The round is rolled back anyway, so it can end at any point. */
+  #limitGuess(isGuessing: boolean, { stepsLeft }: Budget): void {
+    this.#firstStepsLeft ??= stepsLeft;
+    if (!isGuessing || this.#isLimitedForGuess) return;
+    this.#isLimitedForGuess = true;
+    const allowed = guessedStepsMin + this.#firstStepsLeft - stepsLeft;
+    this.steps = Math.max(this.steps, stepsLeft - allowed);
   }
 
   /** Below feature level 16, only a script that is all of its command and has changed nothing can end as if it had not been executed. */

@@ -29,8 +29,11 @@ export class AttemptRunner {
    * which by default is when there was none.
    */
   run(work: () => void, keeps?: (obstacle: Obstacle | null) => boolean): Obstacle | null {
-    const { effects, feedWriter, keyspace } = this.#context;
+    const { effects, feedWriter, innerCalls, keyspace } = this.#context;
+    const { counters } = keyspace;
+    const { hits, misses } = counters;
     const savepoint = keyspace.beginSavepoint();
+    innerCalls.attemptBegan();
     let isKept = false;
     try {
       work();
@@ -38,11 +41,14 @@ export class AttemptRunner {
       return this.#obstacle;
     } finally {
       this.#obstacle = null;
+      innerCalls.attemptEnded(isKept);
       if (isKept) savepoint.release();
       else {
         savepoint.rollBack();
         effects.dropStep();
         feedWriter.stepDropped();
+        counters.hits = hits;
+        counters.misses = misses;
       }
     }
   }
@@ -52,11 +58,12 @@ export class AttemptRunner {
     if (this.#context.keyspace.savepoint !== null) this.#obstacle ??= obstacle;
   }
 
-  /** To be called before a key is read that the arguments do not name. */
-  reach(key: string): void {
+  /** To be called before a key is read that the arguments do not name. Without `needsValue`, its type is enough. */
+  reach(key: string, needsValue: boolean = true): void {
     const context = this.#context;
     if (!context.spansShards || this.#obstacle !== null) return;
-    const [call] = foundCalls(context.commands, [{ dbIndex: context.dbIndex, args: ["type", key] }]);
+    const name = needsValue && context.part?.stubTypeOf !== undefined ? "dump" : "type";
+    const [call] = foundCalls(context.commands, [{ dbIndex: context.dbIndex, args: [name, key] }]);
     this.#obstacle = innerRefusalOf(context, call!, true);
   }
 

@@ -4,6 +4,7 @@
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import type { ValueType } from "../../values/value.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { DataContext } from "../context.ts";
 import type { AllShardsView } from "./all-shards-view.ts";
@@ -11,6 +12,7 @@ import { type FoundCall, readsByPattern } from "./footprint.ts";
 import { errorOfUnexecutedScript, type MissingKey, prefixToPin } from "./missing-keys.ts";
 import { isScript } from "./named-keys.ts";
 import { hasOtherShards } from "./ownership.ts";
+import type { NamedKey } from "./text-lists.ts";
 
 /** Stops an attempt that needs the names of other shards' keys, or more keys than one. */
 export const needsOtherShards: unique symbol = Symbol("needs other shards");
@@ -70,6 +72,10 @@ export interface PartScope {
   readonly seed?: readonly [number, number];
   /** Set if all shards are locked, and commands on all keys cover them. */
   readonly allShards?: AllShardsView | undefined;
+  /** Set if keys of other shards may be here without their values: the type of such a key, and null for any other. */
+  readonly stubTypeOf?: (key: NamedKey) => ValueType | null;
+  /** Whether the part has lacked something, so that it runs on guessed values and will be rolled back. */
+  readonly isGuessing?: () => boolean;
   /** A slot migration repeats a call on its copy of one key, so the call must leave the keys that are linked to it alone. */
   readonly isReplay?: true;
   /** The part is the whole transaction, and has one command. */

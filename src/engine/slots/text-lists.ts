@@ -110,6 +110,11 @@ export class TextReader {
     return this.#at >= this.#texts.length;
   }
 
+  /** How many texts were not read yet. */
+  get leftCount(): number {
+    return this.#texts.length - this.#at;
+  }
+
   /** None if the texts end here. */
   keyEvents(): KeyEvents[] {
     return this.isAtEnd ? [] : this.list(() => ({ ...this.key(), events: this.textList() }));

@@ -30,7 +30,7 @@ export interface Attempt {
  *   again       at once
  *   later       after a pause, because a shard is unavailable
  *   next        as the next round, which takes over the locks (rounds.ts)
- *   contended   at once, because a later round did not get its locks
+ *   contended   at once, because a later round did not get its locks, or what it had only guessed
  *   reserved    after a pause, because a blocked client has yet to take its element
  *   alone       at once, because the batch that it was in has failed
  */

@@ -8,6 +8,7 @@ import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import type { Needs } from "../../entries/cross-shard/messages.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { roundId } from "../../state/transactions.ts";
+import { Guesses } from "./guesses.ts";
 import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
 import { abortOn, type Session } from "./session.ts";
 
@@ -17,7 +18,7 @@ export const idDigits = 16;
 const sameTimeFrom = 3;
 /** A later round may wait this long for its locks, plus twice the time of the round before. That doubles whenever it was too short. */
 const graceMs = 20;
-/** So often keys that were only guessed are dropped because the values are too large. */
+/** At feature level 16, so often keys that were only guessed are dropped because the values are too large. */
 const dropsMax = 2;
 
 /** The rounds of one transaction. */
@@ -28,6 +29,9 @@ export class Rounds {
   lackCount = 0;
   /** The time of the next round; 0 if that is the time at which it has its locks. */
   atMs = 0;
+  /** All shards have been locked since `atMs`, so the next round can see the same keys as the last, whatever has expired since. */
+  isTimeFrozen = false;
+  readonly guesses = new Guesses();
   readonly #session: Session;
   #series = "";
   #number = 0;
@@ -51,18 +55,19 @@ export class Rounds {
     if (this.#kept === null) {
       this.#series = randomHex(this.#session.random, idDigits);
       this.#number = this.atMs = 0;
+      this.isTimeFrozen = false;
     }
     return roundId(startMs, { series: this.#series, number: this.#number++ });
   }
 
-  /** The undeclared keys are those that the last round has used. Patterns add up, because it names only those that it has lacked. */
+  /** The undeclared keys are those that the last round has used. Without details, patterns add up, because it names only those that it has lacked. */
   lacked(needs: Needs): void {
+    const earlier = needs.details == null ? this.needs : null;
     const listings = new Map<string, NamedKey>();
-    for (const each of [...(this.needs?.listings ?? []), ...needs.listings])
-      listings.set(idOfKey(each), each);
+    for (const each of [...(earlier?.listings ?? []), ...needs.listings]) listings.set(idOfKey(each), each);
     this.needs = {
       ...needs,
-      isWhole: needs.isWhole || this.needs?.isWhole === true,
+      isWhole: needs.isWhole || earlier?.isWhole === true,
       listings: [...listings.values()],
     };
     this.lackCount++;
@@ -71,8 +76,8 @@ export class Rounds {
   /** False if there is nothing to drop. */
   dropGuesses(): boolean {
     const { needs } = this;
-    if (needs === null || needs.certainCount >= needs.keys.length || ++this.#dropCount > dropsMax)
-      return false;
+    if (needs === null || needs.details != null) return false;
+    if (needs.certainCount >= needs.keys.length || ++this.#dropCount > dropsMax) return false;
     this.needs = { ...needs, keys: needs.keys.slice(0, needs.certainCount) };
     return true;
   }
@@ -93,6 +98,12 @@ export class Rounds {
     for (const shardId of this.#kept.shardIds) this.#kept.renewal.add(shardId, []);
     this.#lastRoundMs = tookMs;
     if (this.#number > sameTimeFrom) this.atMs ||= clockMs;
+  }
+
+  /** To be called after `keep` for a round with stubs. `isWhole`: it has locked all shards. */
+  freezeTime(isWhole: boolean, clockMs: number): void {
+    if (isWhole && !this.isTimeFrozen) this.atMs = clockMs;
+    this.isTimeFrozen = isWhole;
   }
 
   waitedTooLong(): void {

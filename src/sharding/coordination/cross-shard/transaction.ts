@@ -14,6 +14,7 @@ import {
 } from "../../../engine/slots/encoded-replies.ts";
 import { type FoundCall, foundCalls, isScript, namedKeysOf } from "../../../engine/slots/footprint.ts";
 import { keysLackedBy, prefixToPin } from "../../../engine/slots/missing-keys.ts";
+import { routingKeysOf } from "../../../engine/slots/named-keys.ts";
 import { keysTakenBy } from "../../../engine/slots/reserved-keys.ts";
 import { type InnerCall, transactionArgs } from "../../../engine/transactions/codec.ts";
 import { pinGuard } from "../../../engine/transactions/watch-tokens.ts";
@@ -48,6 +49,8 @@ const validatedReadsMax = 3;
 const quickAttemptsMax = 6;
 const pauseMsMax = 20;
 const reservedPauseMs = 5;
+/** After so many rounds, a transaction whose client has disconnected is given up. Before that, a client need not wait for the reply. */
+const unheardRoundsMax = 16;
 /** Longer arguments that are no keys or channels mean nothing to permissions. */
 const checkedBytesMax = 256;
 const discarded = `-${errorFor.transactionDiscarded("")}`;
@@ -98,8 +101,10 @@ class TransactionRun {
     for (let count = 1; ;) {
       const [startMs, waitedMs] = [session.clock.monotonicMs(), findings.waitedMs];
       const result = yield* this.#attempt(count);
-      if (result !== "next") this.#release();
+      const isUnheard = typeof result === "string" && this.#isUnheard;
+      if (result !== "next" || isUnheard) this.#release();
       if (typeof result !== "string") return result.reply;
+      if (isUnheard) return null;
       session.counts.retries++;
       this.#mayJoinBatch &&= result !== "alone";
       if (result === "reserved") {
@@ -114,18 +119,28 @@ class TransactionRun {
     }
   }
 
+  get #isUnheard(): boolean {
+    const lackCount = this.#findings.rounds?.lackCount ?? 0;
+    return lackCount >= unheardRoundsMax && this.#session.requester.hasGone?.() === true;
+  }
+
   /** With what it has turned out to need. */
-  get #transaction(): CrossShardTransaction {
-    const needs = this.#findings.rounds?.needs ?? null;
-    if (needs === null) return this.#given;
-    return { ...this.#given, undeclaredKeys: needs.keys, ...(needs.isWhole && { listings: needs.listings }) };
+  #nextTransaction(): CrossShardTransaction {
+    const { rounds } = this.#findings;
+    if (rounds?.needs == null) return this.#given;
+    const { calls, watched } = this.#given;
+    const { pins } = this.#session.keyspace();
+    const declared = [...calls.flatMap((call) => routingKeysOf(call, pins)), ...watched];
+    const { details, isWhole, keys, listings } = rounds.guesses.select(this.#session, rounds.needs, declared);
+    return { ...this.#given, undeclaredKeys: keys, details, ...(isWhole && { listings }) };
   }
 
   *#attempt(count: number): Task<AttemptResult> {
     const session = this.#session;
-    const transaction = this.#transaction;
+    const transaction = this.#nextTransaction();
     const { calls, listings, undeclaredKeys, watched } = transaction;
-    if (listings !== undefined && !(yield* awaitSlotOwners(session))) return "later";
+    if (listings !== undefined && !(yield* awaitSlotOwners(session)))
+      return this.#findings.rounds?.guesses.retract("") === true ? "contended" : "later";
     const plan = this.#planOf(transaction);
     if (typeof plan === "string") return { reply: errorReply(plan) };
     const attempt = {
@@ -172,7 +187,11 @@ class TransactionRun {
     const { home, owners, rounds } = this.#findings;
     const known = session.layout();
     const layout = owners.size === 0 ? known : { ...known, owners: [...owners.union(new Set(known.owners))] };
-    const plan = planOf(session.commands, transaction, layout, { home, hasRounds: rounds !== null });
+    const plan = planOf(session.commands, transaction, layout, {
+      home,
+      hasRounds: rounds !== null,
+      sendsStubs: rounds !== null && rulesOfAllShards(session).sendsStubs,
+    });
     const hasTooManyKeys = plan === crossShardErrors.tooManyKeys(transactionKeysMax);
     if (rounds?.needs == null || (!hasTooManyKeys && rounds.lackCount < roundsMax)) return plan;
     const keys = [...transaction.calls.flatMap(namedKeysOf), ...rounds.needs.keys].map(({ key }) => key);

@@ -6,7 +6,7 @@ import { literalPrefixOf } from "../../../base/glob.ts";
 import { randomHex } from "../../../base/random.ts";
 import { callback, startTask, type Task } from "../../../base/task.ts";
 import type { Verdict } from "../../../engine/slots/conditions.ts";
-import { errorReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
+import { errorReply, isErrorReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
 import { foundCalls, idOfKey } from "../../../engine/slots/footprint.ts";
 import { prefixToPin } from "../../../engine/slots/missing-keys.ts";
 import { fitsListing, listingLimits } from "../../entries/cross-shard/listing.ts";
@@ -17,12 +17,15 @@ import {
   endingTexts,
   finishArgs,
   type Gathered,
+  type Needs,
   type Outcome,
   type Prepare,
   prepareArgs,
   type Prepared,
   readOutcome,
   readPrepared,
+  type Stub,
+  type StubRequest,
 } from "../../entries/cross-shard/messages.ts";
 import type { Step } from "../../../engine/slots/splits.ts";
 import { prefixOfCalls, tooLargeError, travelBytesMax } from "../../entries/cross-shard/travelling-values.ts";
@@ -97,7 +100,7 @@ export class TwoPhaseCommit {
     const isParallel = isSplit && this.#giveUpAtMs === null && mayPrepareInParallel(session);
     const failure = isParallel ? yield* this.#prepareInParallel() : yield* this.#prepareInOrder();
     const { rounds } = this.#findings;
-    const hasGivenUp = failure === "later" && session.clock.monotonicMs() >= (this.#giveUpAtMs ?? Infinity);
+    const hasGivenUp = failure === "later" && this.#hasWaitedTooLong;
     if (hasGivenUp) rounds?.waitedTooLong();
     // The last round may have locks on shards that this one does not need.
     rounds?.release();
@@ -113,13 +116,26 @@ export class TwoPhaseCommit {
       const sentMs = session.clock.monotonicMs();
       const answer = yield* this.#askWhileRenewed(this.#callOf(shardId, prepare));
       const failure = answer === null ? "later" : this.#takeReply(shardId, prepare, answer.reply);
-      if (failure !== null) return failure;
+      if (failure !== null) return this.#isDueToGuess(failure, shardId) ? "contended" : failure;
       const waitedMs = session.clock.monotonicMs() - sentMs;
       this.#waitedMs += waitedMs;
       this.#longestWaitMs = Math.max(this.#longestWaitMs, waitedMs);
       this.#findings.waitedMs += waitedMs;
     }
     return null;
+  }
+
+  /** If so, the next attempt is without that guess. A later round that has only waited too long for a lock keeps its guesses. */
+  #isDueToGuess(failure: AttemptResult, shardId: ShardId): boolean {
+    const isRefusal =
+      typeof failure === "string"
+        ? failure === "later" && !this.#hasWaitedTooLong
+        : isErrorReply(failure.reply);
+    return isRefusal && this.#findings.rounds?.guesses.retract(shardId) === true;
+  }
+
+  get #hasWaitedTooLong(): boolean {
+    return this.#attempt.session.clock.monotonicMs() >= (this.#giveUpAtMs ?? Infinity);
   }
 
   /** Null if the attempt has failed meanwhile. The call then gives up its place in the shard's lock queue. */
@@ -192,13 +208,26 @@ export class TwoPhaseCommit {
       home,
       needsMemory: foundCalls(session.commands, written).some(needsMemory),
       probes: stepsOf(plan.probes, shardId),
-      sent: keys.filter((_, at) => !isOverwritten[at]),
+      sent: keys.filter((key, at) => gathering?.values?.certain.has(idOfKey(key)) ?? !isOverwritten[at]),
+      stubRequest: this.#stubRequestOf(shardId),
       sentBytesMax: shardId === home ? 0 : this.#sentBytesMax,
       overwritten: shardId === home ? [] : keys.filter((_, at) => isOverwritten[at]),
       listings: gathering?.listings ?? null,
       trialAtMs: plan.triedShardIds?.includes(shardId) === true ? (this.#findings.rounds?.atMs ?? 0) : 0,
       givesWay:
         taken?.overlaps({ keys: opening.keys.map(({ key }) => key), isWhole: opening.isWhole }) === true,
+    };
+  }
+
+  #stubRequestOf(shardId: ShardId): StubRequest | null {
+    const { gathering, shares } = this.#attempt.plan;
+    const { rounds } = this.#findings;
+    if (gathering?.values == null || rounds === null) return null;
+    const { keys } = shares.get(shardId)!;
+    return {
+      guessed: [...gathering.values.guessed].flatMap((id) => keys.get(id) ?? []),
+      guessedBytesMax: rounds.guesses.bytesMaxFor(Math.max(1, shares.size - 1)),
+      asOfMs: rounds.isTimeFrozen && gathering.listings !== null ? rounds.atMs : 0,
     };
   }
 
@@ -227,6 +256,10 @@ export class TwoPhaseCommit {
         if (owner !== "" && !plan.shares.has(owner)) owners.add(owner);
       if (owners.size > size) return "again";
     }
+    // A script cannot add data if one of its shards is out of memory.
+    const guesses = this.#findings.rounds?.guesses;
+    for (const [shardId, { isFull }] of this.#prepared)
+      if (isFull === true && guesses?.isGuessed(shardId) === true && guesses.retract(shardId)) return "next";
     return this.#unsent.size > 0
       ? this.#chooseHome()
       : (this.#objectionOfTrials() ?? this.#objectionOfNames());
@@ -249,6 +282,7 @@ export class TwoPhaseCommit {
     if (listings === null) return null;
     const all = Array.from(this.#prepared.values(), ({ listed }) => listed);
     if (all.every((listed) => listed != null) && fitsListing(all.flatMap(({ names }) => names))) return null;
+    if (this.#findings.rounds?.guesses.retract("") === true) return "next";
     const keys = [...plan.shares.values()].flatMap((share) =>
       Array.from(share.keys.values(), ({ key }) => key),
     );
@@ -296,6 +330,7 @@ export class TwoPhaseCommit {
       isGathered: plan.gathering !== null,
       allKeys: this.#allKeys(),
       isFull: this.#prepared.values().some(({ isFull }) => isFull === true),
+      stubs: plan.gathering?.values == null ? null : this.#stubs,
     });
     this.#renewal.commit(plan.home, args);
     const reply = yield* ask(session, {
@@ -306,7 +341,7 @@ export class TwoPhaseCommit {
     });
     this.#renewal.stop();
     const decided = decoded(reply, readOutcome);
-    if (decided?.needs != null) return (this.#findings.rounds!.lacked(decided.needs), this.#end("next"));
+    if (decided?.needs != null) return this.#afterLack(decided.needs);
     if (decided?.outcome === "aborted") this.#renewal.aborted();
     if (reply === null || decided?.outcome === "aborted") return this.#end("later");
     // The home has refused it, and so has aborted the transaction or will.
@@ -323,6 +358,25 @@ export class TwoPhaseCommit {
     return {
       reply: isLost ? errorReply(crossShardErrors.replyLost) : verdict.merge(repliesOf(steps, byShard)),
     };
+  }
+
+  get #stubs(): readonly Stub[] {
+    return [...this.#prepared.values()].flatMap(({ stubbed }) => stubbed?.stubs ?? []);
+  }
+
+  /** If guessed values were too large and are needed, the shard that has most of them is the better home. */
+  #afterLack(needs: Needs): AttemptResult {
+    const findings = this.#findings;
+    const { values } = this.#attempt.plan.gathering ?? {};
+    const withheld = new Set(this.#stubs.map(idOfKey).filter((id) => values?.guessed.has(id) === true));
+    const wantsMoreValues = needs.details?.reads.some((key) => withheld.has(idOfKey(key))) === true;
+    if (wantsMoreValues)
+      findings.home ??= [...this.#prepared].sort(
+        ([, one], [, other]) => wantedBytesOf(other) - wantedBytesOf(one),
+      )[0]![0];
+    findings.rounds!.lacked(needs);
+    findings.rounds!.guesses.ran(wantsMoreValues);
+    return this.#end("next");
   }
 
   #endingOf(shardId: ShardId, { runsSteps, late }: Verdict): Ending {
@@ -401,18 +455,24 @@ export class TwoPhaseCommit {
 
   /** Only while no COMMIT can take effect. */
   #end(result: AttemptResult): AttemptResult {
-    const { session } = this.#attempt;
+    const { plan, session } = this.#attempt;
     const { clockMs, rounds } = this.#findings;
     this.#renewal.stop();
     const tookMs = session.clock.monotonicMs() - this.#startedMs - this.#longestWaitMs;
     if (result !== "next") abortOn(session, this.#asked, this.#id, clockMs);
     else rounds!.keep(this.#id, this.#asked, tookMs, clockMs);
+    if (result === "next" && plan.gathering?.values != null)
+      rounds!.freezeTime(plan.gathering.listings !== null, clockMs);
     return result;
   }
 
   #hear(clockMs: number): void {
     this.#findings.clockMs = Math.max(this.#findings.clockMs, clockMs);
   }
+}
+
+function wantedBytesOf({ sentBytes, stubbed }: Prepared): number {
+  return sentBytes + (stubbed?.guessedBytes ?? 0);
 }
 
 /** The replies of `steps` by shard, if no shard but the home has to be asked for them; else null. */

@@ -10,11 +10,12 @@ import type { InnerCall } from "../../../engine/transactions/codec.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { type Changes, Gathering } from "./gathering.ts";
-import type { AllKeys, Commit } from "./messages.ts";
-import { NeedsFinder } from "./needs.ts";
+import type { AllKeys, Commit, Stub } from "./messages.ts";
+import { type Finder, NeedsFinder } from "./needs.ts";
 import { runCalls } from "./parts.ts";
 import { type PartResult, scopeOf, type StoredPart } from "./stored-parts.ts";
 import { prefixOfCalls, tooLargeError } from "./travelling-values.ts";
+import { ValueNeedsFinder } from "./value-needs.ts";
 
 export interface GatheredResult extends PartResult {
   /** The changes to the other shards' keys. */
@@ -56,29 +57,39 @@ export class GatheredRound {
   readonly #calls: readonly FoundCall[];
   readonly #allKeys: AllKeys | null;
   readonly #gathering: Gathering;
-  readonly #finder: NeedsFinder;
+  /** Null for a round without stubs. */
+  readonly #stubs: readonly Stub[] | null;
   readonly #flushes: InnerCall[] = [];
   #view: AllShardsView | undefined;
+  /** Set by `run`. */
+  #finder!: Finder;
 
-  constructor(context: DataContext, part: StoredPart, { allKeys, gathered, isFull }: Commit) {
+  constructor(context: DataContext, part: StoredPart, { allKeys, gathered, isFull, stubs }: Commit) {
     this.#context = context;
     this.#part = isFull === true ? { ...part, caller: { ...part.caller, noMemory: true } } : part;
     this.#calls = foundCalls(context.commands, part.calls);
     this.#allKeys = allKeys ?? null;
     this.#gathering = new Gathering(context.keyspace, gathered, part, this.#calls);
-    this.#finder = new NeedsFinder(context.keyspace, new Set(this.#calls.flatMap(namedKeysOf).map(idOfKey)));
+    this.#stubs = stubs ?? null;
   }
 
   run(atMs: number): GatheredResult {
     const context = this.#context;
     const { effects, keyspace } = context;
     const gathering = this.#gathering;
-    keyspace.atTime(atMs, () => gathering.begin(effects));
-    if (this.#allKeys !== null) this.#view = new AllShardsView(keyspace, this.#allKeys, gathering.isForeign);
+    keyspace.atTime(atMs, () => gathering.begin(effects, this.#stubs ?? []));
+    const hasStubs = this.#stubs !== null;
+    if (this.#allKeys !== null)
+      this.#view = new AllShardsView(keyspace, this.#allKeys, gathering.isForeign, hasStubs);
+    const declared = new Set(this.#calls.flatMap(namedKeysOf).map(idOfKey));
+    const { stubs } = gathering;
+    const finder = hasStubs ? new ValueNeedsFinder({ keyspace, declared, stubs, view: this.#view }) : null;
+    this.#finder = finder ?? new NeedsFinder(keyspace, declared);
     const scope = {
       ...scopeOf(context, this.#part, atMs, ""),
       refusalOf: this.#refusalOf,
       allShards: this.#view,
+      ...(finder !== null && { stubTypeOf: stubs.typeOf, isGuessing: finder.isGuessing }),
     };
     return context.within(scope, () => {
       let replies: readonly string[] = [];
@@ -87,6 +98,7 @@ export class GatheredRound {
         () => void (replies = runCalls(context, this.#part.calls, this.#part.protocol)),
         (obstacle) => (failure = this.#failureAfter(obstacle)) === null,
       );
+      finder?.end();
       const changes = failure === null ? gathering.changes(this.#flushes) : noChanges;
       gathering.end(effects, (db) => failure === null && this.#view?.isFlushed(db) === true);
       if (failure === null || typeof failure === "string") this.#recordPrefix();
@@ -109,8 +121,8 @@ export class GatheredRound {
     const pattern =
       this.#view?.isFlushed(keyspace.db(dbIndex)) === true ? undefined : command.namePattern?.(args);
     const listing = pattern === undefined ? null : { dbIndex, key: pattern };
-    if (this.#allKeys === null || (listing !== null && !isCovered(listing, this.#allKeys.listings)))
-      this.#finder.lackAllKeys(listing);
+    const known = listing && this.#allKeys?.listings.find((other) => isCovered(listing, [other]));
+    this.#finder.useAllKeys(known ?? listing, this.#allKeys === null || known === undefined);
     if (!command.flags.includes("write")) return null;
     this.#flushes.push({ args, dbIndex });
     for (const { index } of keyspace.databases)

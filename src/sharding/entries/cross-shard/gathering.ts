@@ -24,7 +24,8 @@ import {
   readsByPattern,
 } from "../../../engine/slots/footprint.ts";
 import { roundOf } from "../../state/transactions.ts";
-import type { Ending, Gathered } from "./messages.ts";
+import type { Ending, Gathered, Stub } from "./messages.ts";
+import { Stubs } from "./stubs.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import {
   piecesOf,
@@ -37,7 +38,7 @@ import {
 } from "./travelling-values.ts";
 
 /** The home's changes to the keys of one other shard. */
-export type Changes = Pick<Ending, "pieces" | "removed" | "events" | "flushes">;
+export type Changes = Pick<Ending, "pieces" | "removed" | "events" | "flushes" | "expiries">;
 
 type Displaced = NamedKey & Pick<StoredKey, "value" | "expireAtMs" | "rawEncoded">;
 
@@ -58,6 +59,7 @@ function addedBytesOf({ command, args }: FoundCall, keyspace: Keyspace, { dbInde
 
 /** One run of a transaction at its home: `begin`, the calls, `changes`, `end`. */
 export class Gathering {
+  readonly stubs: Stubs;
   readonly #keyspace: Keyspace;
   readonly #gathered: readonly Gathered[];
   readonly #locked: Footprint;
@@ -83,6 +85,7 @@ export class Gathering {
     locked: Footprint & { readonly id: string },
     calls: readonly FoundCall[],
   ) {
+    this.stubs = new Stubs(keyspace, locked.id);
     this.#keyspace = keyspace;
     this.#gathered = gathered;
     this.#locked = locked;
@@ -96,7 +99,7 @@ export class Gathering {
     );
   }
 
-  begin(effects: EffectRecorder): void {
+  begin(effects: EffectRecorder, stubs: readonly Stub[] = []): void {
     const keyspace = this.#keyspace;
     keyspace.feeds.isGathering = true;
     keyspace.changes.withOrigin("transaction", () => {
@@ -104,8 +107,10 @@ export class Gathering {
         for (const key of keys) this.#displace(key);
         storePieces(keyspace, pieces);
         for (const { dbIndex, key } of existing) keyspace.db(dbIndex).set(key, "");
-        for (const key of keys) this.#versions.set(idOfKey(key), this.#versionOf(key));
       }
+      for (const stub of stubs) this.stubs.store(stub);
+      for (const { keys } of this.#gathered)
+        for (const key of keys) this.#versions.set(idOfKey(key), this.#versionOf(key));
     });
     this.#revision = keyspace.revision;
     effects.isForeign = this.isForeign;
@@ -162,7 +167,15 @@ export class Gathering {
         const changed = keys.filter((key) => this.#hasChanged(key));
         const removed = changed.filter((key) => this.#versionOf(key) === 0);
         const events = keyspace.feeds.foreignEventsOf(keys);
-        return [shardId, { events, flushes, pieces: piecesOf(keyspace, changed), removed }];
+        const { stubs = [], whole = [] } = Object.groupBy(changed, (key) =>
+          this.stubs.typeOf(key) === null ? "whole" : "stubs",
+        );
+        const expiries = stubs.map(({ dbIndex, key }) => ({
+          dbIndex,
+          key,
+          expireAtMs: keyspace.db(dbIndex).peek(key)!.expireAtMs,
+        }));
+        return [shardId, { events, expiries, flushes, pieces: piecesOf(keyspace, whole), removed }];
       }),
     );
   }

@@ -12,12 +12,15 @@
 //   RAFT.RESERVE, RAFT.RELEASE             the same in the log, with a place among the blocked clients
 //
 // The optional fields came with feature level 16, and are written last. Requests have them only if their id is that of a round, and replies only if they are set.
+// Those about stubs came with level 17. They follow all others, and are left out unless they are set.
 
 import type { UsedKeys } from "../../../engine/shard-facts.ts";
 import type { KeysOfShards } from "../../../engine/slots/all-shards-view.ts";
 import type { InnerCall } from "../../../engine/transactions/codec.ts";
 import type { WatchedKey } from "../../../engine/transactions/watch-tokens.ts";
 import type { KeyEvents } from "../../../keyspace/feeds/feed.ts";
+import { valueTypes } from "../../../values/table.ts";
+import type { ValueType } from "../../../values/value.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { type NamedKey, type TextReader, TextWriter } from "../../../engine/slots/text-lists.ts";
 import { roundOf } from "../../state/transactions.ts";
@@ -74,6 +77,26 @@ export interface Prepare extends Opening {
   readonly trialAtMs?: number;
   /** It may take elements, and is refused while one of its keys is reserved for a blocked client. */
   readonly givesWay?: boolean;
+  /** Set if the keys that are not in `sent` are wanted as stubs. */
+  readonly stubRequest?: StubRequest | null;
+}
+
+export interface StubRequest {
+  /** Keys whose values may be needed, the most likely first. They are sent as far as they fit into `guessedBytesMax`. */
+  readonly guessed: readonly NamedKey[];
+  readonly guessedBytesMax: number;
+  /** If not 0, the whole shard has been locked since this time, and reports its keys as they were then. */
+  readonly asOfMs: number;
+}
+
+/** A key with its expiry time; 0 for none. */
+export interface KeyExpiry extends NamedKey {
+  readonly expireAtMs: number;
+}
+
+/** An existing key without its value (stubs.ts). */
+export interface Stub extends KeyExpiry {
+  readonly type: ValueType;
 }
 
 /** What a round has lacked. It was rolled back, and has kept its locks. */
@@ -85,6 +108,17 @@ export interface Needs {
   /** It uses all keys, and needs the names that match `listings`. */
   readonly isWhole: boolean;
   readonly listings: readonly NamedKey[];
+  /** From a round with stubs. Its `listings` are all that it has used, and not only those that it has lacked. */
+  readonly details?: NeedsDetails | null;
+}
+
+/** "Certain" is what a round has used before it went on with guesses. */
+export interface NeedsDetails {
+  /** The keys, declared or not, whose stored values it has needed, in the order of their first use. */
+  readonly reads: readonly NamedKey[];
+  readonly certainReadCount: number;
+  readonly certainListingCount: number;
+  readonly isWholeCertain: boolean;
 }
 
 /** For the home of a transaction that uses all keys. */
@@ -114,6 +148,8 @@ export interface Prepared {
   readonly needs?: Needs | null;
   /** The shard is out of memory. */
   readonly isFull?: boolean;
+  /** For `Prepare.stubRequest`. `guessedBytes` is the size of all guessed values, sent or not. */
+  readonly stubbed?: { readonly stubs: readonly Stub[]; readonly guessedBytes: number } | null;
 }
 
 /** How a participant finishes a committed transaction. */
@@ -131,6 +167,8 @@ export interface Ending {
   readonly events?: readonly KeyEvents[];
   /** The commands that have flushed databases, which run first. Encoded after the events. */
   readonly flushes?: readonly InnerCall[];
+  /** The stubs whose expiry times the home has changed. Encoded after the flushes. */
+  readonly expiries?: readonly KeyExpiry[];
 }
 
 /** The keys of one other shard, for a home that runs the whole transaction. */
@@ -151,6 +189,8 @@ export interface Commit {
   readonly allKeys?: AllKeys | null;
   /** A participant is out of memory, so the home's scripts run as if it were too. */
   readonly isFull?: boolean;
+  /** Those of all other shards, for a round with stubs. */
+  readonly stubs?: readonly Stub[] | null;
 }
 
 /** The reply to RENEW, COMMIT, RESOLVE and FINISH. */
@@ -201,6 +241,9 @@ export function prepareArgs(clockMs: number, prepare: Prepare): readonly string[
       .optional(prepare.listings, (listings) => writer.keys(listings))
       .number(prepare.trialAtMs ?? 0)
       .flag(prepare.givesWay === true);
+  const { stubRequest } = prepare;
+  if (stubRequest != null)
+    writer.keys(stubRequest.guessed).number(stubRequest.guessedBytesMax).number(stubRequest.asOfMs);
   return writer.text(prepare.id).texts;
 }
 
@@ -218,6 +261,10 @@ export function readPrepare(reader: TextReader, id: string): Prepare {
       listings: reader.optional(() => reader.keys()),
       trialAtMs: reader.number(),
       givesWay: reader.flag(),
+      stubRequest:
+        reader.leftCount > 1
+          ? { guessed: reader.keys(), guessedBytesMax: reader.number(), asOfMs: reader.number() }
+          : null,
     }),
     id: reader.text(),
   };
@@ -228,9 +275,11 @@ export function preparedTexts(prepared: Prepared): readonly string[] {
   const writer = new TextWriter().text(prepared.outcome).number(prepared.clockMs).number(prepared.expiryMs);
   writePieces(writer.textList(prepared.probes).number(prepared.sentBytes), prepared.pieces);
   writer.keys(prepared.existing).textList(prepared.owners);
-  if (prepared.listed == null && prepared.needs == null && prepared.isFull !== true) return writer.texts;
-  writer.optional(prepared.listed, (listed) => writeKeysOfShards(writer, listed));
-  return writeNeeds(writer, prepared.needs).flag(prepared.isFull === true).texts;
+  const { isFull, listed, needs, stubbed } = prepared;
+  if (listed == null && needs == null && isFull !== true && stubbed == null) return writer.texts;
+  writer.optional(listed, (keys) => writeKeysOfShards(writer, keys));
+  writeNeeds(writer, needs).flag(isFull === true);
+  return (stubbed == null ? writer : writeStubs(writer, stubbed.stubs).number(stubbed.guessedBytes)).texts;
 }
 
 /** The inverse of `preparedTexts`. */
@@ -248,6 +297,7 @@ export function readPrepared(reader: TextReader): Prepared {
     listed: reader.optional(() => readKeysOfShards(reader)),
     needs: readNeeds(reader),
     isFull: !reader.isAtEnd && reader.flag(),
+    stubbed: reader.isAtEnd ? null : { stubs: readStubs(reader), guessedBytes: reader.number() },
   };
 }
 
@@ -260,10 +310,12 @@ export function endingTexts({
   removed,
   events = [],
   flushes = [],
+  expiries = [],
 }: Ending): readonly string[] {
   const writer = writePieces(new TextWriter().number(atMs).flag(runsPart).calls(calls), pieces).keys(removed);
-  if (events.length + flushes.length > 0) writer.keyEvents(events);
-  return (flushes.length > 0 ? writer.calls(flushes) : writer).texts;
+  if (events.length + flushes.length + expiries.length > 0) writer.keyEvents(events);
+  if (flushes.length + expiries.length > 0) writer.calls(flushes);
+  return (expiries.length > 0 ? writer.list(expiries, (each) => writeExpiry(writer, each)) : writer).texts;
 }
 
 /** The inverse of `endingTexts`, up to the events. */
@@ -279,7 +331,12 @@ export function readEnding(reader: TextReader): Ending {
 
 /** The inverse of `endingTexts`, for the last texts of a request. */
 export function readLastEnding(reader: TextReader): Ending {
-  return { ...readEnding(reader), events: reader.keyEvents(), flushes: reader.isAtEnd ? [] : reader.calls() };
+  return {
+    ...readEnding(reader),
+    events: reader.keyEvents(),
+    flushes: reader.isAtEnd ? [] : reader.calls(),
+    expiries: reader.isAtEnd ? [] : reader.list(() => readExpiry(reader)),
+  };
 }
 
 /** The RAFT.COMMIT for the home. */
@@ -295,7 +352,8 @@ export function commitArgs(clockMs: number, commit: Commit): readonly string[] {
   );
   if (roundOf(id) === null) return writer.texts;
   writer.flag(commit.isGathered === true).flag(commit.isFull === true);
-  return writer.optional(commit.allKeys, (all) => writeKeysOfShards(writer, all).keys(all.listings)).texts;
+  writer.optional(commit.allKeys, (all) => writeKeysOfShards(writer, all).keys(all.listings));
+  return (commit.stubs == null ? writer : writeStubs(writer, commit.stubs)).texts;
 }
 
 /** Reads a RAFT.COMMIT after its clock. */
@@ -312,6 +370,7 @@ export function readCommit(reader: TextReader): Commit {
     isGathered: !reader.isAtEnd && reader.flag(),
     isFull: !reader.isAtEnd && reader.flag(),
     allKeys: reader.optional(() => ({ ...readKeysOfShards(reader), listings: reader.keys() })),
+    stubs: reader.isAtEnd ? null : readStubs(reader),
   };
 }
 
@@ -348,7 +407,8 @@ export function outcomeTexts({ outcome, clockMs, replies, endings, needs }: Outc
     .flag(replies !== null);
   writer.textList(replies ?? []);
   writer.list([...endings], ([shardId, texts]) => writer.text(shardId).textList(texts));
-  return (needs == null ? writer : writeNeeds(writer, needs)).texts;
+  if (needs != null) writeNeeds(writer, needs);
+  return (needs?.details == null ? writer : writeDetails(writer, needs.details)).texts;
 }
 
 /** The inverse of `outcomeTexts`. */
@@ -357,12 +417,14 @@ export function readOutcome(reader: TextReader): Outcome {
   const clockMs = reader.number();
   const hasReplies = reader.flag();
   const replies = reader.textList();
+  const endings = new Map(reader.list(() => [reader.text(), reader.textList()] as const));
+  const needs = readNeeds(reader);
   return {
     outcome: outcome === "committed" || outcome === "aborted" ? outcome : "unknown",
     clockMs,
     replies: hasReplies ? replies : null,
-    endings: new Map(reader.list(() => [reader.text(), reader.textList()] as const)),
-    needs: readNeeds(reader),
+    endings,
+    needs: needs === null || reader.isAtEnd ? needs : { ...needs, details: readDetails(reader) },
   };
 }
 
@@ -379,6 +441,44 @@ function readNeeds(reader: TextReader): Needs | null {
     isWhole: reader.flag(),
     listings: reader.keys(),
   }));
+}
+
+function writeDetails(writer: TextWriter, details: NeedsDetails): TextWriter {
+  const { certainListingCount, certainReadCount, isWholeCertain, reads } = details;
+  return writer.keys(reads).number(certainReadCount).number(certainListingCount).flag(isWholeCertain);
+}
+
+function readDetails(reader: TextReader): NeedsDetails {
+  return {
+    reads: reader.keys(),
+    certainReadCount: reader.number(),
+    certainListingCount: reader.number(),
+    isWholeCertain: reader.flag(),
+  };
+}
+
+/** An expiry time may be beyond the safe integers. */
+function writeExpiry(writer: TextWriter, { dbIndex, key, expireAtMs }: KeyExpiry): TextWriter {
+  return writer.number(dbIndex).text(key).text(String(expireAtMs));
+}
+
+function readExpiry(reader: TextReader): KeyExpiry {
+  const expiry = { ...reader.key(), expireAtMs: Number(reader.text()) };
+  reader.isValid &&= Number.isInteger(expiry.expireAtMs);
+  return expiry;
+}
+
+function writeStubs(writer: TextWriter, stubs: readonly Stub[]): TextWriter {
+  return writer.list(stubs, (stub) => writeExpiry(writer, stub).text(stub.type));
+}
+
+function readStubs(reader: TextReader): readonly Stub[] {
+  return reader.list(() => {
+    const expiry = readExpiry(reader);
+    const type = reader.text();
+    reader.isValid &&= Object.hasOwn(valueTypes, type);
+    return { ...expiry, type: type as ValueType };
+  });
 }
 
 function writeKeysOfShards(writer: TextWriter, { counts, names }: KeysOfShards): TextWriter {

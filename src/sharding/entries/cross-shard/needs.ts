@@ -1,4 +1,4 @@
-// Finds what a transaction needs beyond the keys that it has locked. After the first such key its round will be rolled back, but it continues,
+// Finds what a transaction needs beyond the keys that it has locked, at feature level 16; value-needs.ts has the later way. After the first such key its round will be rolled back, but it continues,
 // so that one round finds many keys. An unknown key then counts as missing, or has a copy of the value that the same command has last found
 // in an undeclared key: a script that adds up counters would otherwise fail at the first one.
 //
@@ -12,13 +12,26 @@ import { forkOf } from "../../../values/value.ts";
 import type { Needs } from "./messages.ts";
 
 /** A round that will be rolled back ends when it has found this many keys and patterns, or has made this many calls without finding one. */
-const foundMax = 16_384;
-const idleCallsMax = 10_000;
+export const foundMax = 16_384;
+export const idleCallsMax = 10_000;
 /** A larger value is not copied. */
 const copiedBytesMax = 4096;
 
-/** For one round. */
-export class NeedsFinder {
+/** Follows the calls of one round. */
+export interface Finder {
+  /** Null if the round has had all that it needed. */
+  readonly needs: Needs | null;
+  /** The undeclared keys that the round has used. */
+  readonly usedKeys: readonly NamedKey[];
+  /** To be called before each call. False if the round should end. */
+  mayGoOn(): boolean;
+  /** The next call names these keys, of which it cannot use those for which `isKnown` fails. */
+  use(call: FoundCall, keys: readonly NamedKey[], isKnown: (key: NamedKey) => boolean): void;
+  /** The next call uses all keys; `isLacking` if the round cannot give it them. `listing` has the pattern of the names that it needs. */
+  useAllKeys(listing: NamedKey | null, isLacking: boolean): void;
+}
+
+export class NeedsFinder implements Finder {
   readonly #keyspace: Keyspace;
   readonly #declared: ReadonlySet<string>;
   /** The undeclared keys that were used, by `idOfKey`. */
@@ -37,7 +50,6 @@ export class NeedsFinder {
     this.#declared = declared;
   }
 
-  /** Null if the round has had all that it needed. */
   get needs(): Needs | null {
     const certainCount = this.#certainCount;
     if (certainCount === null) return null;
@@ -49,17 +61,14 @@ export class NeedsFinder {
     };
   }
 
-  /** The undeclared keys that the round has used. */
   get usedKeys(): readonly NamedKey[] {
     return [...this.#keys.values()];
   }
 
-  /** To be called before each call. False if the round should end. */
   mayGoOn(): boolean {
     return this.#certainCount === null || (this.#foundCount < foundMax && ++this.#idleCount <= idleCallsMax);
   }
 
-  /** The next call names these keys, of which it cannot use those for which `isKnown` fails. */
   use({ command }: FoundCall, keys: readonly NamedKey[], isKnown: (key: NamedKey) => boolean): void {
     let isLacking = false;
     for (const named of keys) {
@@ -78,8 +87,8 @@ export class NeedsFinder {
     if (isLacking) this.#lack();
   }
 
-  /** The next call uses all keys, and the round cannot give it them. `listing` has the pattern of the names that it needs. */
-  lackAllKeys(listing: NamedKey | null): void {
+  useAllKeys(listing: NamedKey | null, isLacking: boolean): void {
+    if (!isLacking) return;
     const isNew = listing === null ? !this.#isWhole : !this.#listings.has(idOfKey(listing));
     this.#isWhole = true;
     if (!isNew) return;

@@ -31,7 +31,9 @@ import {
   type Split,
 } from "../../../engine/slots/splits.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
+import type { NeedsDetails } from "./messages.ts";
 import { boundary } from "./parts.ts";
+import { keysReadBy } from "./stubs.ts";
 
 export const transactionKeysMax = 100_000;
 const argumentMegabytesMax = 256;
@@ -44,6 +46,8 @@ export interface CrossShardTransaction {
   readonly undeclaredKeys?: readonly NamedKey[];
   /** If it has turned out to need all keys: as in `Prepare`. */
   readonly listings?: readonly NamedKey[];
+  /** Which values its last round has needed. */
+  readonly details?: NeedsDetails | null | undefined;
   /** For several transactions that commit together: how many of the calls each has. The reply is an array of their replies. */
   readonly callCounts?: readonly number[];
 }
@@ -78,6 +82,15 @@ export interface GatheringPlan {
   readonly overwritten: ReadonlySet<string>;
   /** As in `Prepare`. */
   readonly listings: readonly NamedKey[] | null;
+  /** Null if all values travel that are not overwritten. */
+  readonly values: WantedValues | null;
+}
+
+/** By `idOfKey`. Any other key travels as a stub. */
+export interface WantedValues {
+  readonly certain: ReadonlySet<string>;
+  /** The most likely first. */
+  readonly guessed: ReadonlySet<string>;
 }
 
 export interface PlanOptions {
@@ -85,6 +98,8 @@ export interface PlanOptions {
   readonly home: ShardId | null;
   /** A transaction that lacks keys is rolled back, and gets them in its next round. */
   readonly hasRounds: boolean;
+  /** Values travel only if they are needed. */
+  readonly sendsStubs?: boolean;
 }
 
 /** Returns the text of an error if it cannot be run. */
@@ -233,11 +248,12 @@ function joinedAll(splits: readonly Split[], callCounts: readonly number[] | und
 }
 
 function gatheringPlan(
-  { callCounts, calls, listings, undeclaredKeys }: CrossShardTransaction,
+  transaction: CrossShardTransaction,
   layout: Layout,
   unsorted: ReadonlyMap<ShardId, Share>,
-  { hasRounds, home: wantedHome }: PlanOptions,
+  { hasRounds, home: wantedHome, sendsStubs = false }: PlanOptions,
 ): Plan | string {
+  const { callCounts, calls, listings, undeclaredKeys } = transaction;
   const shares = sortedShares(unsorted);
   // Without rounds, SORT within MULTI reads the keys of its patterns where its own key is.
   const sorts = undeclaredKeys === undefined && !hasRounds ? calls.filter(readsByPattern) : [];
@@ -255,10 +271,11 @@ function gatheringPlan(
   const gathering = {
     isHomeFixed: fixed !== undefined,
     overwritten:
-      hasRounds && calls.some(readsByPattern)
+      sendsStubs || (hasRounds && calls.some(readsByPattern))
         ? new Set<string>()
         : overwrittenKeys(calls, undeclaredKeys ?? []),
     listings: listings ?? null,
+    values: sendsStubs ? wantedValuesOf(transaction) : null,
   };
   return {
     ...unconditional(joinedAll(splits, callCounts)),
@@ -267,6 +284,14 @@ function gatheringPlan(
     isClusterWide: listings !== undefined,
     gathering,
   };
+}
+
+/** Until a round has shown what a script reads, that may be any of its keys. */
+function wantedValuesOf({ calls, details, undeclaredKeys = [] }: CrossShardTransaction): WantedValues {
+  const ofScripts = details?.reads.slice(0, details.certainReadCount) ?? [];
+  const certain = new Set([...calls.flatMap((call) => keysReadBy(call)), ...ofScripts].map(idOfKey));
+  const possible = [...(details?.reads ?? undeclaredKeys), ...calls.filter(isScript).flatMap(namedKeysOf)];
+  return { certain, guessed: new Set(possible.map(idOfKey).filter((id) => !certain.has(id))) };
 }
 
 function overwrittenKeys(

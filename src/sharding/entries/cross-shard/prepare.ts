@@ -30,6 +30,7 @@ import {
 import { answerTexts, entryFacts, openEntry, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
 import { type NamedKey, TextReader, TextWriter } from "../../../engine/slots/text-lists.ts";
 import { storedPartOf, tryPart } from "./stored-parts.ts";
+import { selectValues } from "./stubs.ts";
 import { piecesOf, refusalOfTypes, sizeOfKeys, typesOfKeys } from "./travelling-values.ts";
 import { withLinkedKeys } from "../../../engine/slots/linked-keys.ts";
 
@@ -107,12 +108,19 @@ function outcomeOf(context: DataContext, { transactions }: Shard, prepare: Prepa
   const { id, watched } = prepare;
   const isKnown = transactions.prepared.has(id) || transactions.ended.has(id);
   if (isKnown || Math.abs(startMsOf(id) - context.keyspace.clockMs) > transactionAgeMsMax) return "stale";
+  // The shard has given up the locks of the last round, so clients may have seen a later time.
+  const earlier = asOfMsOf(prepare) === 0 ? null : transactions.earlierRoundOf(id);
+  if (earlier !== null && transactions.prepared.get(earlier ?? "")?.isWhole !== true) return "stale";
   return watched.some((key) => hasChanged(context.keyspace, key)) ? "changed" : "prepared";
 }
 
+function asOfMsOf({ stubRequest }: Prepare): number {
+  return stubRequest?.asOfMs ?? 0;
+}
+
 function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
-  const { keyspace, caller, commands } = context;
-  const { id, home, isWhole, keys, sent, overwritten } = prepare;
+  const { keyspace, caller } = context;
+  const { id, home, isWhole, keys, sent, stubRequest } = prepare;
   const probes = runCalls(context, prepare.probes, 2);
   const part = new TextWriter().text(caller.user).flag(caller.noMemory);
   const { texts } = writePartCalls(part, prepare);
@@ -122,17 +130,42 @@ function lock(context: DataContext, shard: Shard, prepare: Prepare): Found {
   const earlier = shard.transactions.earlierRoundOf(id);
   if (earlier !== undefined) shard.transactions.end(earlier, false, keyspace.clockMs);
   shard.transactions.prepare(id, { home, isWhole, keys: names, texts });
+  const asOfMs = asOfMsOf(prepare);
   // A late round runs as of an earlier time, at which an expired key would exist again.
-  for (const { dbIndex, key } of roundOf(id) === null ? [] : sent)
+  for (const { dbIndex, key } of roundOf(id) === null || asOfMs !== 0
+    ? []
+    : stubRequest == null
+      ? sent
+      : keys)
     if (keyspace.db(dbIndex).peek(key, true) === undefined) keyspace.db(dbIndex).remove(key);
   if (context.reply === noReply) return nothingFound;
+  const report = (): Found => ({ ...reportOf(context, shard, prepare), probes });
+  return asOfMs === 0 ? report() : keyspace.atTime(asOfMs, report);
+}
+
+/** What the coordinator has asked of the locked keys. */
+function reportOf(context: DataContext, shard: Shard, prepare: Prepare): Omit<Found, "probes"> {
+  const { keyspace, caller, commands } = context;
+  const { id, home, isWhole, sent, overwritten, stubRequest } = prepare;
   const probed = foundCalls(commands, prepare.probes).flatMap(namedKeysOf);
   const sentBytes = sizeOfKeys(keyspace, sent);
+  const selection =
+    stubRequest == null || home === shard.id
+      ? null
+      : selectValues(keyspace, prepare, stubRequest, levelOfShard(keyspace, home));
+  const expiries = [
+    firstExpiryOf(keyspace, [...prepare.watched, ...probed, ...overwritten]),
+    asOfMsOf(prepare) === 0 ? (selection?.emptyAtMs ?? 0) : 0,
+  ].filter((expiryMs) => expiryMs !== 0);
   return {
-    expiryMs: firstExpiryOf(keyspace, [...prepare.watched, ...probed, ...overwritten]),
-    probes,
+    expiryMs: expiries.length === 0 ? 0 : Math.min(...expiries),
     sentBytes,
-    pieces: sentBytes <= prepare.sentBytesMax ? piecesOf(keyspace, sent) : [],
+    pieces:
+      sentBytes <= prepare.sentBytesMax ? piecesOf(keyspace, [...sent, ...(selection?.whole ?? [])]) : [],
+    stubbed:
+      stubRequest == null
+        ? null
+        : { stubs: selection?.stubs ?? [], guessedBytes: sizeOfKeys(keyspace, stubRequest.guessed) },
     existing: overwritten.filter(({ dbIndex, key }) => keyspace.db(dbIndex).peek(key) !== undefined),
     owners: isWhole ? [...new Set(shard.table.runs().map(({ owner }) => owner))] : [],
     listed: prepare.listings == null ? null : listKeys(context, home === shard.id ? [] : prepare.listings),

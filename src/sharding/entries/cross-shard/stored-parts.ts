@@ -13,7 +13,7 @@ import { hasPatternKeys } from "./gathering.ts";
 import { type Ending, type Needs, type PartCalls, readPartCalls } from "./messages.ts";
 import { runCalls } from "./parts.ts";
 import { runSeparately } from "./pipelines.ts";
-import { removeTravelled, storePieces } from "./travelling-values.ts";
+import { removeTravelled, storeExpiry, storePieces } from "./travelling-values.ts";
 
 export interface StoredPart extends PartCalls, PreparedPart {
   readonly id: string;
@@ -102,13 +102,14 @@ function storeChanges(context: DataContext, part: StoredPart, ending: Ending): v
   runCalls(context, ending.flushes ?? [], 2);
   if (ending.pieces.length > 0) context.feedWriter.keepEntriesOf(part.keys);
   for (const events of ending.events ?? []) keyspace.feeds.add(events);
+  const changed = [...ending.removed, ...(ending.expiries ?? [])];
   // The home has sent the notifications for these keys; clients that cache them here have yet to be told.
   context.effects.recordResultsOf(() =>
     keyspace.changes.withOrigin("transaction", () => {
       for (const key of ending.removed) removeTravelled(keyspace, key);
-      storePieces(keyspace, ending.pieces);
+      storePieces(keyspace, ending.pieces, (key) => changed.push(key) > 0);
+      for (const expiry of ending.expiries ?? []) storeExpiry(keyspace, expiry);
     }),
   );
-  if (ending.removed.length + ending.pieces.length > 0)
-    for (const key of part.keys) keyspace.db(0).notice(key, "");
+  for (const { key } of changed) keyspace.db(0).notice(key, "");
 }

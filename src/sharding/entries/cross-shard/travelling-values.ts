@@ -8,7 +8,7 @@ import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { valueTypes } from "../../../values/table.ts";
 import type { TypeRecord } from "../../../values/value-type.ts";
 import { ArrivedKeys, pieceKeysMax, pieceOf } from "../key-copies.ts";
-import type { Pieces } from "./messages.ts";
+import type { KeyExpiry, Pieces } from "./messages.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 
 /** The most that a transaction sends to its home, and from there. Changing it needs a feature level. */
@@ -73,6 +73,17 @@ export function storePieces(keyspace: Keyspace, pieces: Pieces, isWanted?: (key:
   const keys = new ArrivedKeys();
   keys.follow(pieces);
   keys.moveTo(keyspace, isWanted);
+}
+
+/** Gives a key the expiry time that the home has given to its stub. */
+export function storeExpiry(keyspace: Keyspace, { dbIndex, key, expireAtMs }: KeyExpiry): void {
+  const database = keyspace.db(dbIndex);
+  const entry = database.peek(key);
+  if (entry === undefined) return;
+  if (expireAtMs !== 0) return database.setExpiry(entry, expireAtMs);
+  // The stub has changed even if it had no TTL before, so the transactions that watch the key must fail.
+  if (entry.expireAtMs === 0) database.setExpiry(entry, Number.MAX_SAFE_INTEGER);
+  database.clearExpiry(entry);
 }
 
 /** Removes a key that the home has removed. If it is missing here, the home has also created it, which is a change too. */

@@ -11,6 +11,7 @@ import { RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { until } from "../../support/until.ts";
+import { contentsCall, DependentScripts, replayOf } from "./dependent-scripts.ts";
 import { RandomScripts } from "./random-scripts.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
@@ -97,16 +98,51 @@ function comparing(hasFeed) {
   };
 }
 
+/** No slot migrates, because that adds attempts. */
+async function comparingDependent(place) {
+  const shards = await StandaloneShards.form(place, [1, 2, 1]);
+  const [ours, theirs] = await Promise.all(
+    [shards.nodes[2].port, redisPort].map((port) => RespClient.connect(port, { timeoutMs: 60_000 })),
+  );
+  place.atEnd(() => (ours.close(), theirs.close()));
+  const both = (commands) => Promise.all([ours, theirs].map((client) => client.askAll(commands)));
+  const rollbackCount = async () =>
+    Number(/cross_shard_retries:(\d+)/.exec(await ours.ask("INFO", "crossshard"))[1]);
+  const scripts = new DependentScripts(seed);
+  for (let done = 0; done < count / 3; done++) {
+    if (done % 6 === 0) await both([["FLUSHALL"], ...scripts.filling()]);
+    const next = scripts.next();
+    const before = await rollbackCount();
+    const reply = await ours.ask(...next.args);
+    const excess = Math.max(0, (await rollbackCount()) - before - next.rollbacksMax);
+    const { shown } = next;
+    expect({ shown, reply, excess }).toEqual({
+      shown,
+      reply: await theirs.ask(...replayOf(next, reply)),
+      excess: 0,
+    });
+    if (done % 6 < 5) continue;
+    const [data, expected] = await both([contentsCall()]);
+    expect(data).toEqual(expected);
+  }
+}
+
 const seconds = 60 + count / 5;
 
 withRedis(
   "scripts on three shards",
-  () =>
+  () => {
     long(scenario)(
       `have the replies, data and notifications of one redis-server (SEED=${seed})`,
       seconds,
       comparing(false),
-    ),
+    );
+    long(scenario)(
+      `whose keys depend on their reads have a result that redis-server can give, in few rounds (SEED=${seed})`,
+      seconds,
+      comparingDependent,
+    );
+  },
   {
     release: "redis-7.2",
     args: ["--port", String(redisPort), "--bind", "127.0.0.1", "--notify-keyspace-events", "KA"],

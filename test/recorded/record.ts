@@ -52,6 +52,7 @@ await record("takeover-15", () => logsOfHistory((ended) => runTakeoverSeed(1, en
 await record("prefixes-15", () => logsOfHistory(prefixHistory));
 await record("databases-16", logOfDatabases);
 await record("rounds-16", () => logsOfHistory(roundsHistory));
+await record("rounds-17", () => logsOfHistory(roundsHistory));
 await record("time-series-16", logOfSeries);
 await record("sketches-16", () => logsOfHistory(sketchesHistory));
 

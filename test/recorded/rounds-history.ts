@@ -29,6 +29,10 @@ export function roundsHistory(ended) {
     "'SCAN', 0",
     "'RANDOMKEY'",
     "'SORT', '{c}set', 'GET', '{b}*->f'",
+    "'PEXPIRE', '{b}1', 500000",
+    "'PERSIST', '{c}text'",
+    "'SCAN', 0, 'TYPE', 'hash'",
+    "'DEL', redis.call('RANDOMKEY')",
     "'FLUSHDB'",
   ])
     talk.ask(script(`return redis.call(${call})`, "{a}own"));

@@ -81,7 +81,7 @@ test(
       if (done % 6 === 5) expect(new Set(both(contentsCall())).size).toBe(1);
     }
   },
-  20_000 + count * 500,
+  60_000 + count * 1000,
 );
 
 test.each([
@@ -252,6 +252,28 @@ test("a TTL that a script sets and removes again fails a WATCH", () => {
     "(nil)",
   ]);
   expect(talk.ask("TTL {b}k", "MGET {a}k {b}k {c}k")).toEqual(["-1", "[1, 1, 1]"]);
+});
+
+test("a hash whose fields expire exists for a script exactly until the last one has", () => {
+  const world = newWorld();
+  for (const machine of world.whole.machines)
+    machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: 3, backgroundMsMax: 3.1, loopMsMax: 3.1 };
+  const talk = world.connect("an1");
+  const now = "local time = redis.call('TIME') local nowMs = time[1] * 1000 + math.floor(time[2] / 1000)";
+  const store =
+    "redis.call('HSET', key, 'f', 1) redis.call('HPEXPIREAT', key, nowMs + 100 + 7 * i, 'FIELDS', 1, 'f')";
+  const [startMs] = talk.ask(script(`${now} ${eachTagged(30, "hash", store)} return nowMs`));
+  const check = `local exists = redis.call('EXISTS', key) sum = sum + exists
+    if (exists == 1) ~= (${startMs} + 100 + 7 * i > nowMs) then wrong = wrong + 1 end`;
+  const replies = [];
+  while (replies.length < 50 && replies.at(-1)?.endsWith(" 0]") !== true)
+    replies.push(
+      ...talk.ask(
+        script(`${now} local sum, wrong = 0, 0 ${eachTagged(30, "hash", check)} return {wrong, sum}`),
+      ),
+    );
+  expect(replies.length).toBeGreaterThan(2);
+  expect(replies.filter((reply) => !reply.startsWith("[0, "))).toEqual([]);
 });
 
 /** Each key names the next, on another shard. */

@@ -217,6 +217,8 @@ export const ruleLevels = {
   feedsRandomResults: 17,
   /** RESTORE takes series in the formats of RedisTimeSeries before 1.6. */
   readsOldSeries: 17,
+  /** A round gets stubs for the values that it may not need, lists names in an order of their own, and tells its guesses apart. */
+  sendsStubs: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -14,7 +14,7 @@ import {
 import { haltedNodes } from "./halted-nodes.ts";
 import { nodeRules, turnsClientsAway } from "./node-rules.ts";
 import type { LongWaitView, NodeAnswer, NodeView } from "./node-view.ts";
-import { differentOptions } from "./option-rules.ts";
+import { clusterErrorsShown, differentOptions } from "./option-rules.ts";
 import { addressesOf, cliAddress, durationText } from "./phrases.ts";
 import { agreementFindings } from "./agreement-rules.ts";
 
@@ -28,6 +28,7 @@ export function findingsIn(nodes: readonly NodeView[], answers: readonly NodeAns
     ...nodeRules(nodes, answers),
     ...selfRedirects(answers),
     ...differentOptions(answers),
+    ...clusterErrorsShown(answers),
   ]);
 }
 

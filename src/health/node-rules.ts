@@ -48,7 +48,7 @@ const rules: readonly NodeRule[] = [
   plainClientsRedirected,
   openToAll,
   ignoredPassword,
-  clusterErrorsShown,
+
   fewOpenFiles,
   hugePages,
 ];
@@ -281,17 +281,6 @@ function ignoredPassword({ node, text }: Subject): Finding | null {
     text: `${node.address} ignores its requirepass: CONFIG SET or ACL SETUSER has changed the passwords of the user default on all nodes.`,
     advice: "Put the current password into the node's options, or set the password of all nodes again.",
     command: `redis-cli ${cliAddress(node)} CONFIG SET requirepass "$PASSWORD"`,
-  };
-}
-
-function clusterErrorsShown({ node, option }: Subject): Finding | null {
-  if (option("follower-mode") !== "standalone" || option("standalone") !== "no") return null;
-  if (option("cluster-enabled") !== "no") return null;
-  return {
-    severity: "hint",
-    text: `${node.address} presents itself as a standalone Redis, but answers CLUSTERDOWN and TIMEOUT during an outage. Workers such as Celery's exit on these errors.`,
-    advice: "Restart the nodes one at a time with the option standalone yes.",
-    command: "",
   };
 }
 

@@ -49,6 +49,25 @@ export function differentPasswordNeeds(nodes: readonly NodeView[]): readonly Fin
   ];
 }
 
+/** Nodes that applications take for a standalone Redis, but that have no `standalone yes`. Builds before 0.17 do not know the option. */
+export function clusterErrorsShown(answers: readonly NodeAnswer[]): readonly Finding[] {
+  const isConcerned = answers.some(
+    ({ settings }) =>
+      settings?.get("follower-mode") === "standalone" &&
+      settings.get("standalone") === "no" &&
+      settings.get("cluster-enabled") === "no",
+  );
+  if (!isConcerned) return [];
+  return [
+    {
+      severity: "hint",
+      text: "The nodes present themselves as a standalone Redis, but answer with a cluster's errors during an outage. Workers such as Celery's exit on those.",
+      advice: "Restart the nodes one at a time with the option standalone yes.",
+      command: "",
+    },
+  ];
+}
+
 /** Options that must be equal on all nodes, so that the cluster behaves the same under any leader. */
 const sameEverywhere = [
   "election-timeout",

@@ -70,7 +70,7 @@ export interface AccessPort {
   readonly denials: DenialLog;
   /** Whether ACL SETUSER or the configuration has defined the user; `default` exists without that. */
   isDefined(name: string): boolean;
-  /** The node has a requirepass, with which nobody can log in as `default`. */
+  /** The node has a requirepass, but `default` has other passwords or needs none. */
   readonly isNodePasswordIgnored: boolean;
   /** Whether these are cluster-user and cluster-password. */
   isClusterLogin(user: string, password: string): boolean;

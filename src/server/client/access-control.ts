@@ -114,7 +114,8 @@ export class AccessControl implements AccessPort {
   }
 
   get isNodePasswordIgnored(): boolean {
-    return this.#nodePassword !== null && !this.#default.passwords.has(this.#nodePassword);
+    const { isEnabled, passwords } = this.#default;
+    return this.#nodePassword !== null && isEnabled && !passwords.has(this.#nodePassword);
   }
 
   /** Warns when other nodes cannot log in any more: links that are open stay, so that it would show much later. */

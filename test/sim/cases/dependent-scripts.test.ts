@@ -133,7 +133,7 @@ const unlessFlag = (branch) =>
   );
 const setFlags = "MSET {c}flag {b}1 {b}1 {c}22 {c}22 {b}333 {b}333 {c}4444 {c}4444 {b}55555";
 
-test("a branch that only a guess takes may need too many bytes", () => {
+long(test)("a branch that only a guess takes may need too many bytes", () => {
   const world = newWorld();
   fill(world, ["{a}big", "{b}big", "{c}big"], 9_000_000);
   const talk = world.connect("an1", setFlags);

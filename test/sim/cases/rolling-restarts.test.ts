@@ -40,9 +40,8 @@ for (const settings of [{ "follower-mode": "standalone" }, { standalone: "yes" }
   test(`rolling restarts of one shard lose no job, with the option ${name}`, () =>
     expectNoLoss(threeNodes(settings), ["{a}"]));
 
-  (name === "standalone" ? test : long(test))(
-    `rolling restarts of three shards lose no job, with the option ${name}`,
-    () => expectNoLoss(new ThreeShards({ ...drain, ...settings }).world, ["{a}", "{b}", "{c}"]),
+  long(test)(`rolling restarts of three shards lose no job, with the option ${name}`, () =>
+    expectNoLoss(new ThreeShards({ ...drain, ...settings }).world, ["{a}", "{b}", "{c}"]),
   );
 }
 

@@ -364,7 +364,7 @@ export class Replica {
     const hasLeader = this.raft.leaderId !== noNode;
     if (!this.#config.get("standalone"))
       this.#blocked.tick(nowMs, hasLeader, this.#config.get("leader-wait-timeout"));
-    else if (!hasLeader) this.#blocked.timeOut(this.stateMachine.keyspace.waiters);
+    else if (!hasLeader) this.#blocked.timeOut(nowMs);
     this.#schedule();
   }
 

@@ -1,7 +1,7 @@
 // Requests of this node's clients that wait for a key, by their number in the state (keyspace/waiters.ts). What becomes of them
 // the state machine decides, alike on all nodes; here the answer finds its way to the client.
 
-import type { Waiters } from "../../keyspace/waiters.ts";
+import { timeoutMsOf } from "./call-timeout.ts";
 import type { Clock } from "../../base/clock.ts";
 import { type DeniedCall, reportDenial } from "../../engine/call-report.ts";
 import type { WaitingAnswers } from "../../engine/execution-events.ts";
@@ -28,6 +28,8 @@ export class BlockedRequests implements WaitingAnswers {
   /** Is told what becomes of waiters that have no request here. */
   readonly kept = new KeptReplies();
   readonly #requests = new Map<number, Request>();
+  /** When each began to wait, on the monotonic clock: the cluster's time may stand still without a majority. */
+  readonly #sinceMs = new Map<number, number>();
   /** The number under which a client's request waits, one at a time. */
   readonly #waiterIds = new Map<Requester, number>();
   /** Requesters that have gone while the log took no entry that says so: what they wait for would still be given to them. */
@@ -57,6 +59,7 @@ export class BlockedRequests implements WaitingAnswers {
     if (this.#requests.size === 0) this.#leaderKnownMs = this.#clock.monotonicMs();
     request.keepOnlyStrings();
     this.#requests.set(waiterId, request);
+    this.#sinceMs.set(waiterId, this.#clock.monotonicMs());
     this.#waiterIds.set(request.requester, waiterId);
     request.requester.waits?.(request, waiterId);
   }
@@ -115,11 +118,10 @@ export class BlockedRequests implements WaitingAnswers {
    * While no leader is known, under `standalone yes`: answers the pops whose timeouts have passed. A command whose effect cannot be undone
    * waits until the log shows its outcome.
    */
-  timeOut(waiters: Pick<Waiters, "get">): void {
-    const nowMs = this.#clock.wallMs();
-    for (const [waiterId, { command, requester }] of [...this.#requests]) {
-      const isDue = (waiters.get(waiterId)?.wait.deadlineMs ?? Infinity) <= nowMs;
-      if (isDue && command.requeue !== undefined && !isWatcher(requester))
+  timeOut(nowMs: number): void {
+    for (const [waiterId, request] of [...this.#requests]) {
+      if (request.command.requeue === undefined || isWatcher(request.requester)) continue;
+      if (nowMs - this.#sinceMs.get(waiterId)! >= (timeoutMsOf(request) ?? Infinity))
         this.#abandon(waiterId, (reply) => reply.nilArray());
     }
   }
@@ -207,6 +209,7 @@ export class BlockedRequests implements WaitingAnswers {
     const request = this.#requests.get(waiterId);
     if (request === undefined) return undefined;
     this.#requests.delete(waiterId);
+    this.#sinceMs.delete(waiterId);
     this.#waiterIds.delete(request.requester);
     return request;
   }

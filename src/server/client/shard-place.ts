@@ -32,6 +32,8 @@ export interface Place {
   hasMessages: boolean;
   /** When it came back first; 0 for never. */
   returnedMs: number;
+  /** How often in a row it has come back without an error, as from a node without a leader. */
+  returnCount: number;
   /** When `call` had the rest of its timeout in its arguments; 0 while it is not held. */
   heldSinceMs: number;
 }
@@ -53,6 +55,7 @@ export function placeOf(asker: Asker, request: Request): Place {
     hasCaughtUp: false,
     hasMessages: false,
     returnedMs: 0,
+    returnCount: 0,
     heldSinceMs: 0,
   };
 }

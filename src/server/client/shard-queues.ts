@@ -72,6 +72,8 @@ export interface ShardQueuesOptions {
 /** The name of the queue that leads to the coordinator. */
 const allShards = "*";
 const detoursMax = 5;
+/** A shard whose nodes return a command more often has no leader, so the time limit applies although the command can be sent. */
+const returnsMax = 3;
 /** Limits the open commands, because their replies of any size are buffered while an earlier reply is outstanding. */
 const placesMax = 256;
 /** Unsent commands have no replies yet, and the replies of a transaction are limited. */
@@ -348,6 +350,7 @@ export class ShardQueues {
     }
     if (moved === null || !this.#awaitsPins(place, moved.slot)) place.detours++;
     place.refusal = new Uint8Array(encoded);
+    place.returnCount = 0;
     place.call = instead ?? place.call;
     const isTargetKnown = moved !== null && remoteShards?.redirected(moved.slot, moved.address) === true;
     this.#markForResend(place, isTargetKnown || instead !== null);
@@ -357,12 +360,14 @@ export class ShardQueues {
     const place = this.#placeOf.get(sent);
     if (place === undefined) return;
     place.refusal = null;
+    place.returnCount++;
     this.#markForResend(place, false);
   }
 
   waits(sent: Request): void {
     const place = this.#placeOf.get(sent);
     if (place === undefined) return;
+    place.returnCount = 0;
     // The client had gone before the command began to wait, when there was nothing to unblock yet.
     if (this.isClosed && this.#queues.get("") !== sent.requester)
       this.#options.node.remoteShards?.unblock(sent.requester, "timeout", () => undefined);
@@ -437,6 +442,8 @@ export class ShardQueues {
     const { node } = this.#options;
     const { remoteShards } = node;
     this.#isHeldHere = false;
+    const isLeaderless = place.returnCount > returnsMax && this.client.hidesCluster;
+    if (isLeaderless && this.#replyToHeld(place) !== null) return false;
     const { command, args } = this.#restOf(place);
     const { dbIndex, isWrite, caller } = place.request;
     const coordinator = this.#options.isCoordinated(place.call) ? node.crossShard : null;

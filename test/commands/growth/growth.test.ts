@@ -9,7 +9,7 @@ import { exempt, inherent, refused } from "./exceptions.ts";
 import { commands } from "./probes.ts";
 import { reportOf } from "./reports.ts";
 
-const limitMs = 600_000;
+const limitMs = sized({ quick: 600_000, long: 1_800_000 });
 
 describe("with ten times the arguments and the stored data", () => {
   let report;

@@ -94,6 +94,31 @@ test("writes to another shard wait for their outcome, and a blocked command for 
   expect(worker.ask()).toEqual(["[{b}queue, x]"]);
 });
 
+test("a read gets LOADING from a shard whose last node has no leader, and a blocked command its timeout", () => {
+  const { world, shards } = new ThreeShards({ standalone: "yes" });
+  const [here] = shards[1].machines;
+  const worker = sent(world, here, "BRPOP {b}queue 5");
+  const { leader, machines } = shards[0];
+  for (const machine of machines) if (machine !== leader) machine.kill();
+  world.run(1000);
+  const reader = sent(world, here, "GET {b}n");
+  world.run(2000);
+  expect([reader.takeReplies(), worker.takeReplies()]).toEqual([[loading], []]);
+  world.run(3000);
+  expect(worker.takeReplies()).toEqual(["(nil)"]);
+});
+
+test("a pop times out although the cluster's time stands still", () => {
+  const { world, leader, followers } = threeNodes();
+  const worker = sent(world, leader, "BRPOP queue 20");
+  for (const machine of followers) machine.kill();
+  sent(world, leader, "INCR n");
+  world.run(19_000);
+  expect(worker.takeReplies()).toEqual([]);
+  world.run(2000);
+  expect(worker.takeReplies()).toEqual(["(nil)"]);
+});
+
 for (const [settings, reply] of [
   [{ standalone: "yes" }, "(nil)"],
   [{ "follower-mode": "standalone" }, "-TIMEOUT not committed yet"],

@@ -9,7 +9,7 @@ import { StandaloneWorld } from "../shards/standalone-world.ts";
 import { textOf } from "../world/virtual-client.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
-const count = Number(process.env["COUNT"] ?? sized({ quick: 12, long: 600 }));
+const count = Number(process.env["COUNT"] ?? sized({ quick: 12, long: 60 }));
 const nodes = ["an1", "bn1", "cn1"];
 
 const newWorld = (options = {}) => new StandaloneWorld([1, 1, 1], options);

@@ -86,9 +86,6 @@ const hardlyCompiling = {
 /** Where tests have their files: in memory if there is room, so that a slow disk does not slow them. */
 const nodesFolder = mkdtempSync(join(roomInMemory() ? "/dev/shm" : tmpdir(), "vlot-nodes-"));
 
-/** For tests without a limit of their own: a machine may be busy with something else. */
-const patience = `--timeout=${sized({ quick: 60_000, long: 300_000 })}`;
-
 const slowFirst = `--timings=${writeTimings()}`;
 
 const stages: readonly Stage[] = [
@@ -110,7 +107,6 @@ const stages: readonly Stage[] = [
           // One more than there are processors, of two: some tests wait for what takes its time.
           "--parallel=3",
           "--no-isolate",
-          patience,
           `--path-ignore-patterns=test/{integration,bench/timed,${simulated.join(",")}}/**`,
         ],
         { ...withinRunner, TMPDIR: nodesFolder },
@@ -121,7 +117,7 @@ const stages: readonly Stage[] = [
     run: () =>
       tests(
         "simulated",
-        ["--parallel", "--no-isolate", patience, ...simulated.map((name) => `./test/${name}/`)],
+        ["--parallel", "--no-isolate", ...simulated.map((name) => `./test/${name}/`)],
         withinRunner,
       ),
   },

@@ -15,7 +15,7 @@ const randomTests = [...new Glob("test/**/*.test.ts").scanSync(root)]
 
 const commands = {
   build: ["build.ts"],
-  "random tests": ["test", "--parallel", "--timeout=60000", ...randomTests],
+  "random tests": ["test", "--parallel", ...randomTests],
   simulator: [simulate, "--from", seed, "--seeds", "500"],
   machines: [simulate, "--machines", "--from", seed, "--seeds", "300"],
   shards: [simulate, "--shards", "--from", seed, "--seeds", "300"],

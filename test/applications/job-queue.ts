@@ -74,13 +74,13 @@ export class JobQueue implements Application {
       if (Object.values(counts).some((count) => count > 0)) throw new Error(JSON.stringify(counts));
       return true;
     };
-    await until(`${this.name} has done all jobs`, isDone, 30_000);
+    await until(`${this.name} has done all jobs`, isDone);
     const isAnnounced = (): boolean => {
       const missing = this.#acknowledged.filter((id) => !this.#announced.has(id));
       if (missing.length > 0) throw new Error(`nothing was heard of ${missing.join(", ")}`);
       return true;
     };
-    await until(`${this.name} has announced all jobs`, isAnnounced, 30_000);
+    await until(`${this.name} has announced all jobs`, isAnnounced);
     const { again } = await this.#verify();
     await Promise.all([this.#worker.close(), this.#flows.close(), this.#events.close()]);
     await this.#queue.close();

@@ -37,14 +37,11 @@ export async function startRspamd(place, redisPort) {
   // Its workers end only if it has had the time to tell them.
   place.atEnd(async () => (child.kill(), void (await child.exited)));
   const url = `http://127.0.0.1:${port}`;
-  await until(
-    "Rspamd answers",
-    () =>
-      fetch(`${url}/ping`).then(
-        ({ ok }) => ok,
-        () => false,
-      ),
-    60_000,
+  await until("Rspamd answers", () =>
+    fetch(`${url}/ping`).then(
+      ({ ok }) => ok,
+      () => false,
+    ),
   );
   return async (number) => {
     const random = new SeededRandom(number);

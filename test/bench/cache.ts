@@ -71,7 +71,7 @@ async function run(): Promise<void> {
   const own = await measure(control, () => asked.connect(60_000), leader.pid);
   report("vlot", own);
   console.log(
-    `  memory at most ${(own.memoryBytesMax / limitBytes).toFixed(2)} x maxmemory, resident ${(own.residentBytesMax / limitBytes).toFixed(2)} x; replicas equal: ${new Set(await cluster.digests(60_000)).size === 1}`,
+    `  memory at most ${(own.memoryBytesMax / limitBytes).toFixed(2)} x maxmemory, resident ${(own.residentBytesMax / limitBytes).toFixed(2)} x; replicas equal: ${new Set(await cluster.digests()).size === 1}`,
   );
   const [port = 0] = freePorts(1);
   const redis = await RedisServer.start({ args: ["--port", String(port)] });

@@ -8,6 +8,7 @@ import { Cluster } from "../support/cluster.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { Place } from "../support/scenario.ts";
 import { until } from "../support/until.ts";
+import { setStallLimitMs } from "../support/watchdog.ts";
 
 const patienceMs = 120_000;
 const times = (count, make) => Array.from({ length: count }, (_, at) => make(at));
@@ -109,11 +110,12 @@ async function onVlot(place, flags, pipelines) {
   const outcome = await measure(await (await cluster.leader()).connect(patienceMs), pipelines);
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   await Promise.all(cluster.nodes.map((node) => node.start()));
+  setStallLimitMs(patienceMs);
   const count = async () => {
-    const reply = await (await cluster.settled(patienceMs)).ask("DBSIZE");
+    const reply = await (await cluster.settled()).ask("DBSIZE");
     return typeof reply === "number" ? { keys: reply } : null;
   };
-  const { keys } = await until("the data to be loaded", count, patienceMs);
+  const { keys } = await until("the data to be loaded", count);
   clearInterval(sampling);
   if (keys !== outcome.keys) throw new Error(`${outcome.keys} keys before the restart, ${keys} after it`);
   const digests = new Set();

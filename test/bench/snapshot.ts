@@ -132,7 +132,9 @@ async function startRedis(): Promise<number> {
   ];
   const plain = ["--save", "", "--rdbcompression", "no", "--rdbchecksum", "no"];
   redis = Bun.spawn(["redis-server", ...place, ...plain], { stdio: ["ignore", "ignore", "ignore"] });
-  await until("an answer of redis", async () => (await redisCli(redisPort, "PING")) === "PONG", 120_000);
+  await until("an answer of redis", async () => (await redisCli(redisPort, "PING")) === "PONG", {
+    stallMs: 360_000,
+  });
   return Number(/DB loaded from disk: ([\d.]+) seconds/.exec(readFileSync(redisLogPath, "utf8"))?.[1] ?? 0);
 }
 

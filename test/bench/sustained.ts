@@ -168,7 +168,9 @@ async function joinLater(cluster: Cluster): Promise<string> {
   const node = await cluster.grow();
   const reply = await node.ask("RAFT.CLUSTER", "JOIN", cluster.addresses[0] ?? "");
   if (reply !== "OK") problems.push(`the node that joined was told ${String(reply)}`);
-  await until("it votes", async () => (await node.field("is_voting")) === "yes" || null, durationMs);
+  await until("it votes", async () => (await node.field("is_voting")) === "yes" || null, {
+    stallMs: durationMs,
+  });
   return `a node joined and voted after ${((performance.now() - startedMs) / 1000).toFixed(1)} s`;
 }
 
@@ -189,7 +191,7 @@ function report(cluster: Cluster, at: number): void {
 }
 
 async function checkReplicas(cluster: Cluster): Promise<void> {
-  const digests = await cluster.digests(60_000);
+  const digests = await cluster.digests();
   if (new Set(digests).size !== 1) problems.push(`replicas differ: ${digests.join(" ")}`);
   else console.log(`all ${digests.length} replicas are equal`);
 }

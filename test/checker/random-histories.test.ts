@@ -103,31 +103,27 @@ function forSeeds(count: number, body: (random: SeededRandom) => void): void {
   }
 }
 
-test.each(models)(
-  "%s: tiny histories are judged as by trying all orders",
-  (_, { history }) => {
-    let good = 0;
-    let bad = 0;
-    forSeeds(tinySeedCount, (random) => {
-      const values = [2, 3, Infinity][random.below(3)] as number;
-      const original = history(random, tiny, { keys: 1 + random.below(2), values });
-      expect(original.isLinearizableByForce(), original.text()).toBe(true);
-      expect(original.isLinearizable(), original.text()).toBe(true);
-      let other = original.changed();
-      if (other !== null && random.below(3) === 0) other = other.changed();
-      if (other === null) return;
-      const expected = other.isLinearizableByForce();
-      expect(other.isLinearizable(), other.text()).toBe(expected);
-      if (expected) good++;
-      else bad++;
-    });
-    if (only !== undefined) return;
-    // Of both kinds, or the agreement proves nothing.
-    expect(good).toBeGreaterThan(tinySeedCount / 100);
-    expect(bad).toBeGreaterThan(tinySeedCount / 4);
-  },
-  60_000,
-);
+test.each(models)("%s: tiny histories are judged as by trying all orders", (_, { history }) => {
+  let good = 0;
+  let bad = 0;
+  forSeeds(tinySeedCount, (random) => {
+    const values = [2, 3, Infinity][random.below(3)] as number;
+    const original = history(random, tiny, { keys: 1 + random.below(2), values });
+    expect(original.isLinearizableByForce(), original.text()).toBe(true);
+    expect(original.isLinearizable(), original.text()).toBe(true);
+    let other = original.changed();
+    if (other !== null && random.below(3) === 0) other = other.changed();
+    if (other === null) return;
+    const expected = other.isLinearizableByForce();
+    expect(other.isLinearizable(), other.text()).toBe(expected);
+    if (expected) good++;
+    else bad++;
+  });
+  if (only !== undefined) return;
+  // Of both kinds, or the agreement proves nothing.
+  expect(good).toBeGreaterThan(tinySeedCount / 100);
+  expect(bad).toBeGreaterThan(tinySeedCount / 4);
+});
 
 test.each(models)(
   "%s: long histories are linearizable, and with one answer changed mostly not",
@@ -149,5 +145,4 @@ test.each(models)(
     if (process.env["TRACE"] !== undefined) console.log(name, `${found} of ${changed} changes found`);
     if (only === undefined) expect(found / changed).toBeGreaterThan(0.8);
   },
-  60_000,
 );

@@ -46,7 +46,7 @@ async function outcomeOf(
 }
 
 for (const signal of ["SIGINT", "SIGTERM"])
-  scenario(`after ${signal} during a batch, printFeed() saves its position and ends`, 10, async (place) => {
+  scenario(`after ${signal} during a batch, printFeed() saves its position and ends`, async (place) => {
     const outcome = await outcomeOf(place, (handlers) => {
       handlers.get(signal)!();
       return null;
@@ -56,7 +56,6 @@ for (const signal of ["SIGINT", "SIGTERM"])
 
 scenario(
   "printFeed() fails on lines that it cannot write, and saves no position past them",
-  10,
   async (place) => {
     const outcome = await outcomeOf(place, () => Object.assign(new Error("closed"), { code: "EPIPE" }));
     expect(outcome).toEqual({ status: 1, savedSeq: undefined });

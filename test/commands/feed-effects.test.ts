@@ -100,45 +100,40 @@ test("a long key is replaced by its length, and bytes above 127 are not escaped"
 const seed = Number(process.env["SEED"] ?? 1);
 const count = sized({ quick: 1000, long: 20_000 });
 
-test(
-  `repeating the effects of random commands gives the matching keys, and no others (SEED=${seed})`,
-  () => {
-    const [source, copy] = [new EffectSource(), new EffectSource()];
-    const workload = new Workload(source.keyspace, seed);
-    source.apply(
-      { stampMs: 1, dbIndex: 0, args: ["CHANGEFEED", "CREATE", "f:", "MATCH", "*[aks13]", "VALUES"] },
-      noReply,
-    );
-    const isMatched = (key: string): boolean => matchesKey(source.keyspace.feeds.all[0]!, key);
-    // Long before the workload's clock, so that only effects remove the copy's keys.
-    const copyMs = Date.now();
-    let repeatedCount = 0;
-    for (let done = 0; done < count; done++) {
-      const entry = workload.next();
-      // These change the stream or the feed, or keep expired keys.
-      if (entry.args.some((arg) => /^(f:|flushall|flushdb|swapdb|changefeed|raft\.settings)$/i.test(arg)))
-        continue;
-      source.apply(entry, noReply);
-      for (const { fields } of streamAt(source.keyspace, "f:")?.entries() ?? []) {
-        const dbIndex = Number(fields[5]);
-        const [key, name, text] = fields.slice(7) as [string, string?, string?];
-        const calls = name === "effect" ? (JSON.parse(text!) as string[][]) : [];
-        for (const args of calls) copy.apply({ stampMs: copyMs, dbIndex, args }, noReply);
-        repeatedCount += calls.length;
-        if (name === "effect-omitted")
-          for (const each of [source, copy]) each.keyspace.db(dbIndex).remove(key);
-      }
-      source.apply({ ...entry, dbIndex: 0, args: ["XTRIM", "f:", "MAXLEN", "0"] }, noReply);
-      if (done % 10 !== 0) continue;
-      expect(
-        contentsOf(copy.keyspace, () => true),
-        `entry ${done}`,
-      ).toEqual(contentsOf(source.keyspace, isMatched));
+test(`repeating the effects of random commands gives the matching keys, and no others (SEED=${seed})`, () => {
+  const [source, copy] = [new EffectSource(), new EffectSource()];
+  const workload = new Workload(source.keyspace, seed);
+  source.apply(
+    { stampMs: 1, dbIndex: 0, args: ["CHANGEFEED", "CREATE", "f:", "MATCH", "*[aks13]", "VALUES"] },
+    noReply,
+  );
+  const isMatched = (key: string): boolean => matchesKey(source.keyspace.feeds.all[0]!, key);
+  // Long before the workload's clock, so that only effects remove the copy's keys.
+  const copyMs = Date.now();
+  let repeatedCount = 0;
+  for (let done = 0; done < count; done++) {
+    const entry = workload.next();
+    // These change the stream or the feed, or keep expired keys.
+    if (entry.args.some((arg) => /^(f:|flushall|flushdb|swapdb|changefeed|raft\.settings)$/i.test(arg)))
+      continue;
+    source.apply(entry, noReply);
+    for (const { fields } of streamAt(source.keyspace, "f:")?.entries() ?? []) {
+      const dbIndex = Number(fields[5]);
+      const [key, name, text] = fields.slice(7) as [string, string?, string?];
+      const calls = name === "effect" ? (JSON.parse(text!) as string[][]) : [];
+      for (const args of calls) copy.apply({ stampMs: copyMs, dbIndex, args }, noReply);
+      repeatedCount += calls.length;
+      if (name === "effect-omitted") for (const each of [source, copy]) each.keyspace.db(dbIndex).remove(key);
     }
-    expect(repeatedCount).toBeGreaterThan(count / 20);
-  },
-  30_000 + count * 10,
-);
+    source.apply({ ...entry, dbIndex: 0, args: ["XTRIM", "f:", "MAXLEN", "0"] }, noReply);
+    if (done % 10 !== 0) continue;
+    expect(
+      contentsOf(copy.keyspace, () => true),
+      `entry ${done}`,
+    ).toEqual(contentsOf(source.keyspace, isMatched));
+  }
+  expect(repeatedCount).toBeGreaterThan(count / 20);
+});
 
 function contentsOf({ databases }: Keyspace, isWanted: (key: string) => boolean): Record<string, unknown> {
   const contents: Record<string, unknown> = {};

@@ -22,7 +22,7 @@ test("BullMQ's scripts stay compiled beside 3,000 short ones", () => {
   for (let n = 1; n <= 3000; n++)
     expect(harness.runArgs(["EVAL", `return ${n}`, "0"])).toBe(`(integer) ${n}`);
   expect(shas.filter((sha) => !isCached(sha))).toEqual([]);
-}, 30_000);
+});
 
 test("the least recently used script is dropped, and gives the same result when it is compiled again", () => {
   const harness = new CommandHarness();
@@ -40,7 +40,7 @@ test("the least recently used script is dropped, and gives the same result when 
   expect(isCached(unused)).toBe(false);
   expect(compiledBytes() - bytesBefore).toBeLessThanOrEqual(8 * megabytes);
   expect(harness.run(`EVALSHA ${unused} 0`)).toBe(reply);
-}, 30_000);
+});
 
 test("libraries that do not fit the cache together are compiled only when they are called", () => {
   const harness = new CommandHarness();
@@ -59,4 +59,4 @@ test("libraries that do not fit the cache together are compiled only when they a
   expect(programOf(before[3])).toBe(program);
   for (const name of ["b", "c", "d"])
     expect(harness.run(`FCALL ${name} 0`)).toBe(`(integer) ${4 * megabytes}`);
-}, 30_000);
+});

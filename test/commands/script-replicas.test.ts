@@ -65,7 +65,7 @@ test(`scripts get the same answers on every replica (SEED=${seed})`, () => {
     expect(stateDigest(other.keyspace)).toBe(stateDigest(read.keyspace));
     other = replica(fromSnapshot(other.keyspace), 3);
   }
-}, 60_000);
+});
 
 test("a script hears of no receivers of its messages, but they get them", () => {
   const heard: string[] = [];

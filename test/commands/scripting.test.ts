@@ -47,7 +47,7 @@ describe("EVALSHA", () => {
       harness.runArgs(["EVALSHA", sha1Hex(text(number)), "0"]),
     );
     expect(answers).toEqual(["(integer) 0", noScript, noScript, "(integer) 3", "(integer) 1001"]);
-  }, 60_000);
+  });
 });
 
 test("an error leaves what the script has done before", () => {
@@ -170,7 +170,7 @@ test("below level 9, a script is stopped for what its commands look through, whe
   expect(callsOf("'BITCOUNT', 'text'")).toBe(1985);
   expect(callsOf("'SINTER', 'large', 'small'")).toBe(4000);
   expect(callsOf("'SCARD', 'large'")).toBe(4000);
-}, 60_000);
+});
 
 const table = new CommandTable(allCommands);
 

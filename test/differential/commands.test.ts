@@ -33,27 +33,19 @@ withRedis(
   "data commands",
   (redis) => {
     for (const protocol of ["2", "3"] as const) {
-      test(
-        `answer as redis-server does over RESP${protocol} (SEED=${seed})`,
-        async () => {
-          const result = await compare(redis().socketPath, protocol);
-          expect(result.differences.join("\n\n")).toBe("");
-          if (count >= coverageCountMin) expect(uncovered(result)).toEqual([]);
-        },
-        { timeout: 60_000 + count * 5 },
-      );
-    }
-    test(
-      `answer the same with nearly every value in the tier (SEED=${seed})`,
-      async () => {
-        const ours = new InProcessTarget();
-        addMemoryTier(ours.keyspace);
-        const result = await compare(redis().socketPath, "2", ours);
+      test(`answer as redis-server does over RESP${protocol} (SEED=${seed})`, async () => {
+        const result = await compare(redis().socketPath, protocol);
         expect(result.differences.join("\n\n")).toBe("");
-        expect(ours.keyspace.counters.coldAccesses).toBeGreaterThan(count / 20);
-      },
-      { timeout: 60_000 + count * 5 },
-    );
+        if (count >= coverageCountMin) expect(uncovered(result)).toEqual([]);
+      });
+    }
+    test(`answer the same with nearly every value in the tier (SEED=${seed})`, async () => {
+      const ours = new InProcessTarget();
+      addMemoryTier(ours.keyspace);
+      const result = await compare(redis().socketPath, "2", ours);
+      expect(result.differences.join("\n\n")).toBe("");
+      expect(ours.keyspace.counters.coldAccesses).toBeGreaterThan(count / 20);
+    });
   },
   { release: has72 ? "redis-7.2" : "any" },
 );

@@ -82,7 +82,7 @@ withRedis(
   "DUMP and RESTORE",
   (redis) => {
     const title = `hand values of all types over, both ways (SEED=${seed})`;
-    test(title, { timeout: 30_000 + count * 50 }, async () => {
+    test(title, async () => {
       const random = new SeededRandom(seed);
       const server = await SocketTarget.connect("redis", { path: redis().socketPath });
       for (let round = 0; round < count; round++) {

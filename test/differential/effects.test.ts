@@ -26,29 +26,25 @@ for (const [at, release] of (["redis-7.2", "redis-8.8", "valkey-9.1"] as const).
   withRedis(
     "effects",
     (redis) => {
-      test(
-        `keep a real server equal (SEED=${seed})`,
-        async () => {
-          const server = await SocketTarget.connect(release, { path: redis().socketPath });
-          const source = new EffectSource();
-          const workload = new Workload(source.keyspace, 3 * seed + at);
-          let effectCount = 0;
-          for (let done = 0; done < count; done += entriesPerComparison) {
-            const entries: Entry[] = [];
-            const effects = Array.from({ length: entriesPerComparison }, () => {
-              entries.push(workload.next());
-              return source.apply(entries.at(-1)!, noReply).flat();
-            }).flat();
-            effectCount += effects.length;
-            const context = `entries from ${done} on, ending with ${shown(entries.at(-1)!.args)}`;
-            expect(await refused(server, effects, release), context).toEqual([]);
-            await compare(source.keyspace, server, release, context);
-          }
-          await server.close();
-          expect(effectCount).toBeGreaterThan(count / 5);
-        },
-        30_000 + count * 5,
-      );
+      test(`keep a real server equal (SEED=${seed})`, async () => {
+        const server = await SocketTarget.connect(release, { path: redis().socketPath });
+        const source = new EffectSource();
+        const workload = new Workload(source.keyspace, 3 * seed + at);
+        let effectCount = 0;
+        for (let done = 0; done < count; done += entriesPerComparison) {
+          const entries: Entry[] = [];
+          const effects = Array.from({ length: entriesPerComparison }, () => {
+            entries.push(workload.next());
+            return source.apply(entries.at(-1)!, noReply).flat();
+          }).flat();
+          effectCount += effects.length;
+          const context = `entries from ${done} on, ending with ${shown(entries.at(-1)!.args)}`;
+          expect(await refused(server, effects, release), context).toEqual([]);
+          await compare(source.keyspace, server, release, context);
+        }
+        await server.close();
+        expect(effectCount).toBeGreaterThan(count / 5);
+      });
     },
     { release },
   );
@@ -70,7 +66,7 @@ test(`every replica derives the same effects, and they name each key that change
       changed.delete(`${dbIndex} ${key}`);
     expect([...changed], shown(entry.args)).toEqual([]);
   }
-}, 120_000);
+});
 
 /** Collects the keys that change. Changes without an event are left out: a stream gets a new version also when only a consumer was seen. */
 function watchedChanges(keyspace: Keyspace): Set<string> {

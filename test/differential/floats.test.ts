@@ -74,29 +74,25 @@ const edges = [
 ];
 
 withRedis("INCRBYFLOAT", (redis) => {
-  test(
-    `adds and prints as redis-server does (SEED=${seed})`,
-    async () => {
-      const random = new SeededRandom(seed);
-      const commands: Args[] = [];
-      for (const edge of edges)
-        for (const other of ["0", "-0", "1e-17", edge]) commands.push(...sumOf(edge, other));
-      while (commands.length < count * 2) commands.push(...sumOf(number(random), number(random)));
-      const ours = await new InProcessTarget().exchange(commands);
-      const target = await SocketTarget.connect("redis", { path: redis().socketPath });
-      const theirs: string[] = [];
-      for (let at = 0; at < commands.length; at += batchMax) {
-        theirs.push(...(await target.exchange(commands.slice(at, at + batchMax))));
-      }
-      await target.close();
-      const different = commands.flatMap((args, at) => {
-        if (ours[at] === theirs[at]) return [];
-        return [{ before: commands[at - 1], args, ours: ours[at], theirs: theirs[at] }];
-      });
-      expect(different.slice(0, 5)).toEqual([]);
-    },
-    30_000 + count * 2,
-  );
+  test(`adds and prints as redis-server does (SEED=${seed})`, async () => {
+    const random = new SeededRandom(seed);
+    const commands: Args[] = [];
+    for (const edge of edges)
+      for (const other of ["0", "-0", "1e-17", edge]) commands.push(...sumOf(edge, other));
+    while (commands.length < count * 2) commands.push(...sumOf(number(random), number(random)));
+    const ours = await new InProcessTarget().exchange(commands);
+    const target = await SocketTarget.connect("redis", { path: redis().socketPath });
+    const theirs: string[] = [];
+    for (let at = 0; at < commands.length; at += batchMax) {
+      theirs.push(...(await target.exchange(commands.slice(at, at + batchMax))));
+    }
+    await target.close();
+    const different = commands.flatMap((args, at) => {
+      if (ours[at] === theirs[at]) return [];
+      return [{ before: commands[at - 1], args, ours: ours[at], theirs: theirs[at] }];
+    });
+    expect(different.slice(0, 5)).toEqual([]);
+  });
 });
 
 function sumOf(left: string, right: string): Args[] {

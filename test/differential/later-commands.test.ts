@@ -41,31 +41,27 @@ for (const release of ["redis-8.8", "valkey-9.1"] as const) {
   withRedis(
     "later commands",
     (server) => {
-      test.each(["2", "3"])(
-        `answer as the real server does over RESP%s (SEED=${seed})`,
-        async (protocol) => {
-          const ours = new InProcessTarget();
-          const theirs = await SocketTarget.connect(release, { path: server().socketPath });
-          for (const target of [ours, theirs]) await target.exchange([["HELLO", protocol], ["FLUSHALL"]]);
-          const generator = new LaterGenerator(commands, seed + Number(protocol));
-          const share = release === "redis-8.8" ? count : Math.max(600, count / 10);
-          const options = {
-            ours,
-            theirs,
-            generator,
-            count: share,
-            differencesMax: 8,
-            ignoresEncodings: true,
-          };
-          const { differences, coverage } = await new Comparison(options).run();
-          await theirs.close();
-          expect(differences.join("\n\n")).toBe("");
-          expect(
-            [...coverage].filter(([, { succeeded, failed }]) => Math.min(succeeded, failed) < 5),
-          ).toEqual([]);
-        },
-        30_000 + count * 5,
-      );
+      test.each(["2", "3"])(`answer as the real server does over RESP%s (SEED=${seed})`, async (protocol) => {
+        const ours = new InProcessTarget();
+        const theirs = await SocketTarget.connect(release, { path: server().socketPath });
+        for (const target of [ours, theirs]) await target.exchange([["HELLO", protocol], ["FLUSHALL"]]);
+        const generator = new LaterGenerator(commands, seed + Number(protocol));
+        const share = release === "redis-8.8" ? count : Math.max(600, count / 10);
+        const options = {
+          ours,
+          theirs,
+          generator,
+          count: share,
+          differencesMax: 8,
+          ignoresEncodings: true,
+        };
+        const { differences, coverage } = await new Comparison(options).run();
+        await theirs.close();
+        expect(differences.join("\n\n")).toBe("");
+        expect([...coverage].filter(([, { succeeded, failed }]) => Math.min(succeeded, failed) < 5)).toEqual(
+          [],
+        );
+      });
     },
     { release },
   );

@@ -91,22 +91,18 @@ withRedis(
       return targets;
     }
 
-    test.each(["2", "3"])(
-      `answer as Redis 8.8 does over RESP%s (SEED=${seed})`,
-      async (protocol) => {
-        const [ours, theirs] = await connect(protocol);
-        const random = new SeededRandom(2 * seed + Number(protocol));
-        for (let left = rounds; left > 0; left--) {
-          const round = new StreamRound(random);
-          await ours.exchange([streamSettingsCall(round.nodeEntriesMax)]);
-          await theirs.exchange([["CONFIG", "SET", "stream-node-max-entries", round.nodeEntriesMax]]);
-          const calls = Array.from({ length: callsPerRound }, () => round.next());
-          await compare(ours, theirs, [...round.beginning(), ...calls, describeAll]);
-        }
-        await theirs.close();
-      },
-      10_000 + rounds * 500,
-    );
+    test.each(["2", "3"])(`answer as Redis 8.8 does over RESP%s (SEED=${seed})`, async (protocol) => {
+      const [ours, theirs] = await connect(protocol);
+      const random = new SeededRandom(2 * seed + Number(protocol));
+      for (let left = rounds; left > 0; left--) {
+        const round = new StreamRound(random);
+        await ours.exchange([streamSettingsCall(round.nodeEntriesMax)]);
+        await theirs.exchange([["CONFIG", "SET", "stream-node-max-entries", round.nodeEntriesMax]]);
+        const calls = Array.from({ length: callsPerRound }, () => round.next());
+        await compare(ours, theirs, [...round.beginning(), ...calls, describeAll]);
+      }
+      await theirs.close();
+    });
 
     test("released entries and idempotency records mean the same in the other server's payload", async () => {
       const [ours, theirs] = await connect("2");

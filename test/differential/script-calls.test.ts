@@ -67,7 +67,7 @@ withRedis(
         const { differences } = await comparison.run();
         await Promise.all([ours.close(), theirs.close()]);
         expect(differences.join("\n\n")).toBe("");
-      }, 60_000);
+      });
     }
   },
   { release: "redis-7.2" },

@@ -22,29 +22,25 @@ const sets = [
 ] as const;
 
 withRedis("searches", (redis) => {
-  test(
-    `find what redis-server finds (SEED=${seed})`,
-    async () => {
-      const random = new SeededRandom(seed);
-      const commands: Args[] = [["FLUSHALL"]];
-      for (const { key, members, spread } of sets)
-        for (let member = 0; member < members; member++)
-          commands.push(["GEOADD", key, ...position(random, spread), `m${member}`]);
-      while (commands.length < count + 6000) commands.push(searchIn(random));
-      const ours = await new InProcessTarget().exchange(commands);
-      const target = await SocketTarget.connect("redis", { path: redis().socketPath });
-      const theirs = await target.exchange(commands);
-      await target.close();
-      const different = commands.flatMap((args, at) => {
-        const replies = { ours: ours[at] ?? "", theirs: theirs[at] ?? "" };
-        const isExpected =
-          replies.ours === replies.theirs || explanationOf("geosearch", replies, args) !== null;
-        return isExpected ? [] : [{ command: args.join(" "), ...replies }];
-      });
-      expect(different.slice(0, 3)).toEqual([]);
-    },
-    30_000 + count * 10,
-  );
+  test(`find what redis-server finds (SEED=${seed})`, async () => {
+    const random = new SeededRandom(seed);
+    const commands: Args[] = [["FLUSHALL"]];
+    for (const { key, members, spread } of sets)
+      for (let member = 0; member < members; member++)
+        commands.push(["GEOADD", key, ...position(random, spread), `m${member}`]);
+    while (commands.length < count + 6000) commands.push(searchIn(random));
+    const ours = await new InProcessTarget().exchange(commands);
+    const target = await SocketTarget.connect("redis", { path: redis().socketPath });
+    const theirs = await target.exchange(commands);
+    await target.close();
+    const different = commands.flatMap((args, at) => {
+      const replies = { ours: ours[at] ?? "", theirs: theirs[at] ?? "" };
+      const isExpected =
+        replies.ours === replies.theirs || explanationOf("geosearch", replies, args) !== null;
+      return isExpected ? [] : [{ command: args.join(" "), ...replies }];
+    });
+    expect(different.slice(0, 3)).toEqual([]);
+  });
 });
 
 function position(random: SeededRandom, spread: number): [string, string] {

@@ -38,7 +38,7 @@ withRedis(
         return record(master)["num-slaves"] === "1" && other["flags"] === "sentinel";
       });
       serving.cluster.members = [viewOf(7, 1, { leader: true, myself: true }), viewOf(8, 2)];
-    }, 30_000);
+    });
     afterAll(async () => {
       theirs?.close();
       serving.close();

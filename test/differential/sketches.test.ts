@@ -30,25 +30,21 @@ function defineTests(redis) {
   });
 
   const cases = sketchGroups.flatMap((group) => [2, 3].map((protocol) => [group, protocol]));
-  test.each(cases)(
-    "random %s commands in RESP%d",
-    async (group, protocol) => {
-      const pair = new Pair(await connect());
-      await pair.ask(["HELLO", `${protocol}`]);
-      await pair.compare(["FLUSHALL"]);
-      await pair.compare(["SET", "string", "v"]);
-      const random = new SeededRandom(seed + protocol);
-      for (let left = callCount; left > 0; left--) {
-        const args = sketchCall(group, random);
-        await pair.compare(args);
-        if (/^TDIGEST\.(?!ADD|CREATE|INFO|MIN|MAX|RESET)/.test(args[0]))
-          for (const key of new Set(args.filter((arg) => arg.startsWith("tdigest"))))
-            await pair.exchangeValues(key);
-        else if (random.below(30) === 0 && args[1]?.startsWith(group)) await pair.exchangeValues(args[1]);
-      }
-    },
-    600_000,
-  );
+  test.each(cases)("random %s commands in RESP%d", async (group, protocol) => {
+    const pair = new Pair(await connect());
+    await pair.ask(["HELLO", `${protocol}`]);
+    await pair.compare(["FLUSHALL"]);
+    await pair.compare(["SET", "string", "v"]);
+    const random = new SeededRandom(seed + protocol);
+    for (let left = callCount; left > 0; left--) {
+      const args = sketchCall(group, random);
+      await pair.compare(args);
+      if (/^TDIGEST\.(?!ADD|CREATE|INFO|MIN|MAX|RESET)/.test(args[0]))
+        for (const key of new Set(args.filter((arg) => arg.startsWith("tdigest"))))
+          await pair.exchangeValues(key);
+      else if (random.below(30) === 0 && args[1]?.startsWith(group)) await pair.exchangeValues(args[1]);
+    }
+  });
 
   test("probabilities near powers of two give the same depth", async () => {
     const pair = new Pair(await connect());

@@ -87,39 +87,35 @@ function defineTests(redis) {
       expect([args, comparable(ours.run(args))]).toEqual([args, comparable(expected[at])]);
   });
 
-  test.each([2, 3])(
-    "random commands in RESP%d",
-    async (protocol) => {
-      const [theirs, ours] = [await connect(), new InProcessTarget()];
-      const ask = async (args) => [ours.run(args), ...(await theirs.exchange([args]))];
-      const compare = async (args, round) => {
-        const [reply, expected] = (await ask(args)).map(comparable);
-        if (reply !== expected)
-          expect({ round, call: args.join(" "), reply }).toEqual({
-            round,
-            call: args.join(" "),
-            reply: expected,
-          });
-      };
-      await ask(["HELLO", `${protocol}`]);
-      for (let round = 0; round < roundCount; round++) {
-        await ask(["FLUSHALL"]);
-        for (const args of seriesRound(new SeededRandom(1000 * seed + 2 * round + protocol), 200)) {
-          await compare(args, round);
-          if (/^TS\.(M?ADD|DEL)$/.test(args[0]) && (await hasLostLatest(theirs))) break;
-        }
-        for (const key of ["s0", "s1", "p0", "p1"]) {
-          const [ourDump, theirDump] = (await ask(["DUMP", key])).map(bulkOf);
-          if (ourDump === null && theirDump === null) continue;
-          expect(ours.run(["RESTORE", "copy", "0", theirDump, "REPLACE"])).toBe("+OK\r\n");
-          expect(await theirs.exchange([["RESTORE", "copy", "0", ourDump, "REPLACE"]])).toEqual(["+OK\r\n"]);
-          for (const line of ["TS.ADD copy 4000000000000 0.1", "TS.RANGE copy - +", "TS.INFO copy"])
-            await compare(line.split(" "), round);
-        }
+  test.each([2, 3])("random commands in RESP%d", async (protocol) => {
+    const [theirs, ours] = [await connect(), new InProcessTarget()];
+    const ask = async (args) => [ours.run(args), ...(await theirs.exchange([args]))];
+    const compare = async (args, round) => {
+      const [reply, expected] = (await ask(args)).map(comparable);
+      if (reply !== expected)
+        expect({ round, call: args.join(" "), reply }).toEqual({
+          round,
+          call: args.join(" "),
+          reply: expected,
+        });
+    };
+    await ask(["HELLO", `${protocol}`]);
+    for (let round = 0; round < roundCount; round++) {
+      await ask(["FLUSHALL"]);
+      for (const args of seriesRound(new SeededRandom(1000 * seed + 2 * round + protocol), 200)) {
+        await compare(args, round);
+        if (/^TS\.(M?ADD|DEL)$/.test(args[0]) && (await hasLostLatest(theirs))) break;
       }
-    },
-    600_000,
-  );
+      for (const key of ["s0", "s1", "p0", "p1"]) {
+        const [ourDump, theirDump] = (await ask(["DUMP", key])).map(bulkOf);
+        if (ourDump === null && theirDump === null) continue;
+        expect(ours.run(["RESTORE", "copy", "0", theirDump, "REPLACE"])).toBe("+OK\r\n");
+        expect(await theirs.exchange([["RESTORE", "copy", "0", ourDump, "REPLACE"]])).toEqual(["+OK\r\n"]);
+        for (const line of ["TS.ADD copy 4000000000000 0.1", "TS.RANGE copy - +", "TS.INFO copy"])
+          await compare(line.split(" "), round);
+      }
+    }
+  });
 }
 
 /** When a late sample fills a bucket after the last one of a destination, Redis stores it and keeps the old one as the latest. */

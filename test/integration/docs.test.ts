@@ -31,7 +31,7 @@ if (redisCliPath === null) {
   for (const page of pages) {
     // The tutorial restarts nodes and waits for the archive, which takes half a minute.
     const define = page.path === "docs/tutorial.md" ? long(scenario) : scenario;
-    define(`the examples of ${page.path} do what they say`, 60, async (place) => {
+    define(`the examples of ${page.path} do what they say`, async (place) => {
       const startsNodes = examplesOf(page).some(({ command }) => command.endsWith("&"));
       const ports = startsNodes ? freePorts(3) : (await Cluster.form(place, 3)).ports;
       const shell = new Shell(place, ports);

@@ -27,4 +27,4 @@ test("collections rest rightly though keys before them have gone, whatever was i
   } finally {
     spy.mockRestore();
   }
-}, 60_000);
+});

@@ -26,8 +26,6 @@ interface Listed {
   readonly voting: boolean;
 }
 
-const calmTimeoutMs = 30_000;
-
 export class Fleet {
   readonly network: PeerNetwork;
   readonly machines: Machine[];
@@ -114,7 +112,7 @@ export class Fleet {
     this.network.heal();
     for (const machine of this.machines) machine.resume();
     await until("stopping nodes are gone", () => this.machines.every(({ state }) => state !== "stopping"));
-    return until("all members of one mind", () => this.#tryToSettle(), calmTimeoutMs);
+    return until("all members of one mind", () => this.#tryToSettle());
   }
 
   /** Applied index and digest of each member, once all have applied the same. */

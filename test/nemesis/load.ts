@@ -8,6 +8,7 @@ import type { Findings } from "./findings.ts";
 import type { Fleet } from "./fleet.ts";
 import { LoadClient } from "./load-client.ts";
 import type { Statistics } from "./statistics.ts";
+import { Watchdog } from "../support/watchdog.ts";
 
 export interface LoadOptions {
   /** One for each shard. */
@@ -73,10 +74,10 @@ export class Load {
   /** One command after the other until each is answered; nothing else goes on. False if one is not in time. */
   async insist(steps: readonly (() => Step)[], timeoutMs: number): Promise<boolean> {
     const client = this.#workers[0]?.client;
-    const deadlineMs = performance.now() + timeoutMs;
+    using watchdog = new Watchdog("the last reads", timeoutMs);
     for (const step of steps) {
       for (let isDone = false; !isDone;) {
-        if (client === undefined || performance.now() > deadlineMs) return false;
+        if (client === undefined || watchdog.hasExpired) return false;
         isDone = (await client.exchange([step()])) !== null;
       }
     }

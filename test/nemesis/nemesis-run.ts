@@ -16,6 +16,7 @@ import { type FaultRecord, Hands, type Pace, type Schedule } from "./hands.ts";
 import { Load } from "./load.ts";
 import { SlotMover, tags } from "./slot-mover.ts";
 import { Statistics } from "./statistics.ts";
+import { stallLimitMs } from "../support/watchdog.ts";
 
 export interface NemesisOptions {
   readonly place: Place;
@@ -50,7 +51,7 @@ interface Parts {
 /** Of the names of nodes, by shard. */
 const prefixes = ["a", "b", "c", "d"] as const;
 /** So soon after the faults so many operations must have been answered, and then every object must be read as soon. */
-const recoveryMs = 10_000;
+const recoveryMs = (): number => stallLimitMs() / 3;
 const recoveryOperations = 200;
 const sampleMs = 20;
 
@@ -153,7 +154,7 @@ export class NemesisRun {
   async #recovery(): Promise<void> {
     const answered = (): number => this.statistics.outcomes.get("answered") ?? 0;
     const goal = answered() + recoveryOperations;
-    await until(`${recoveryOperations} more answers`, () => answered() >= goal, recoveryMs);
+    await until(`${recoveryOperations} more answers`, () => answered() >= goal, { stallMs: recoveryMs() });
   }
 
   /** Reads everything once more, and looks whether all nodes hold the same. */
@@ -162,7 +163,9 @@ export class NemesisRun {
     const reads = families.flatMap((family) =>
       Array.from({ length: family.objects }, (_, object) => () => family.read(object)),
     );
-    const readAll = until("all to be read", () => load.insist(reads, recoveryMs), recoveryMs);
+    const readAll = until("all to be read", () => load.insist(reads, recoveryMs()), {
+      stallMs: recoveryMs(),
+    });
     if (!(await readAll.catch(() => false)))
       findings.add("not everything could be read soon after the faults");
     for (const fleet of fleets) {

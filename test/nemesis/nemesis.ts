@@ -11,7 +11,7 @@
 
 import { parseArgs } from "node:util";
 import { Place } from "../support/scenario.ts";
-import { waitLonger } from "../support/until.ts";
+import { setStallLimitMs } from "../support/watchdog.ts";
 import { FailoverTrial, failoverBounds, leaderFaults } from "./failover.ts";
 import { type FaultRecord, type Schedule, schedules } from "./hands.ts";
 import { NemesisRun } from "./nemesis-run.ts";
@@ -64,7 +64,7 @@ function argumentsOf(argv: readonly string[]): Arguments {
       patience: { type: "string", default: "1" },
     },
   });
-  waitLonger(Number(values.patience));
+  setStallLimitMs(30_000 * Number(values.patience));
   const shards = Number(values.shards);
   // Nodes of two shards that all go at once would not find each other again.
   const usual = shards === 1 ? schedules : schedules.filter((schedule) => schedule !== "member");

@@ -12,6 +12,7 @@ import type { FaultRecord } from "./hands.ts";
 import type { Machine } from "./machine.ts";
 import { held, type NetworkRule, open } from "./network-rule.ts";
 import { strangers } from "./peer-network.ts";
+import { stallLimitMs } from "../support/watchdog.ts";
 
 /** Keys of the load have one of these, so that all of an object are in one slot. */
 export const tags = ["a", "b", "c", "d", "e"] as const;
@@ -28,7 +29,6 @@ export interface SlotMoverOptions {
 
 const moveMsMax = 200;
 const cutMsMax = 1500;
-const settleMs = 60_000;
 const askTimeoutMs = 500;
 
 export class SlotMover {
@@ -70,7 +70,7 @@ export class SlotMover {
 
   /** Waits until no slot moves any more, when nothing else is wrong with the nodes; throws unless each has one owner then. */
   async settle(): Promise<void> {
-    await until("all moves to end", () => soon(() => this.#isAtRest()), settleMs);
+    await until("all moves to end", () => soon(() => this.#isAtRest()), { stallMs: 2 * stallLimitMs() });
     const rows = await until("all shards to say what they own", () =>
       soon(() => Promise.all(this.#options.fleets.map(ownRows))),
     );
@@ -83,7 +83,9 @@ export class SlotMover {
   /** Waits until no cross-shard transaction holds a lock or has a decision left, when the load has stopped. */
   async awaitUnlocked(): Promise<void> {
     for (const fleet of this.#options.fleets)
-      await until("all cross-shard transactions to end", () => soon(() => isUnlocked(fleet)), settleMs);
+      await until("all cross-shard transactions to end", () => soon(() => isUnlocked(fleet)), {
+        stallMs: 2 * stallLimitMs(),
+      });
   }
 
   async #isAtRest(): Promise<boolean> {

@@ -16,7 +16,7 @@ let server: S3Server;
 
 beforeAll(async () => {
   if (minioPath !== null) server = await S3Server.start(place);
-}, 70_000);
+});
 
 afterAll(async () => {
   await place.end();
@@ -142,17 +142,13 @@ if (minioPath !== null)
     });
 
     // Writing 1,005 objects takes several seconds.
-    long(test)(
-      "a listing has more than one page, and objects survive a restart",
-      async () => {
-        const store = openS3(server.url("pages + é"));
-        const keys = Array.from({ length: 1005 }, (_, at) => `log/${String(at).padStart(4, "0")}`);
-        for (const key of keys) await store.put(key, bytes(""));
-        await server.stop();
-        await server.start();
-        expect(await keysOf(store, "log/")).toEqual(keys);
-        expect(await keysOf(store, "log/", keys[1])).toEqual(keys.slice(2));
-      },
-      120_000,
-    );
+    long(test)("a listing has more than one page, and objects survive a restart", async () => {
+      const store = openS3(server.url("pages + é"));
+      const keys = Array.from({ length: 1005 }, (_, at) => `log/${String(at).padStart(4, "0")}`);
+      for (const key of keys) await store.put(key, bytes(""));
+      await server.stop();
+      await server.start();
+      expect(await keysOf(store, "log/")).toEqual(keys);
+      expect(await keysOf(store, "log/", keys[1])).toEqual(keys.slice(2));
+    });
   });

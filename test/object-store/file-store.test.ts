@@ -11,7 +11,7 @@ import { scenario } from "../support/scenario.ts";
 const options = { endpoint: "", env: {} };
 const value = Buffer.from("v");
 
-scenario("files are private, and directories are removed with their last object", 30, async ({ folder }) => {
+scenario("files are private, and directories are removed with their last object", async ({ folder }) => {
   const store = openStore(`file://${folder}/my%20store/`, options);
   const root = join(folder, "my store");
   for (const key of ["a/b/c", "a/d"]) await store.put(key, value);
@@ -24,7 +24,7 @@ scenario("files are private, and directories are removed with their last object"
   expect(readdirSync(root)).toEqual([]);
 });
 
-scenario("temporary files are never listed, and old ones are removed", 30, async ({ folder }) => {
+scenario("temporary files are never listed, and old ones are removed", async ({ folder }) => {
   for (const name of [".vlot-tmp-old", ".vlot-tmp-recent"]) writeFileSync(join(folder, name), "");
   utimesSync(join(folder, ".vlot-tmp-old"), 1, 1);
   const store = openStore(`file://${folder}`, options);
@@ -33,7 +33,7 @@ scenario("temporary files are never listed, and old ones are removed", 30, async
   expect(readdirSync(folder).sort()).toEqual([".vlot-tmp-recent", "k"]);
 });
 
-scenario("a root that is not a directory is an error", 30, async ({ folder }) => {
+scenario("a root that is not a directory is an error", async ({ folder }) => {
   writeFileSync(join(folder, "file"), "");
   const store = openStore(`file://${folder}/file`, options);
   for (const call of [

@@ -21,18 +21,14 @@ function run(seed: number, rates: ClockRates): LeaseHistory {
   return history;
 }
 
-test(
-  "no lease outlives the election of another leader, whatever happens to processes, links and clocks",
-  () => {
-    const seeds = only === undefined ? Array.from({ length: seedCount }, (_, at) => at + 1) : [Number(only)];
-    for (const seed of seeds) {
-      const { elections, leasedReads } = run(seed, allowedRates);
-      expect(elections).toBeGreaterThan(1);
-      expect(leasedReads).toBeGreaterThan(100);
-    }
-  },
-  10_000 + seedCount * 1000,
-);
+test("no lease outlives the election of another leader, whatever happens to processes, links and clocks", () => {
+  const seeds = only === undefined ? Array.from({ length: seedCount }, (_, at) => at + 1) : [Number(only)];
+  for (const seed of seeds) {
+    const { elections, leasedReads } = run(seed, allowedRates);
+    expect(elections).toBeGreaterThan(1);
+    expect(leasedReads).toBeGreaterThan(100);
+  }
+});
 
 test("clocks whose rates differ by more than is allowed let one outlive it", () => {
   expect(() => {

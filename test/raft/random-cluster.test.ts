@@ -23,19 +23,15 @@ function run(seed: number): RunStatistics {
   return cluster.statistics;
 }
 
-test(
-  "every invariant holds in random histories, and each ends with a working cluster",
-  () => {
-    const total = new RunStatistics();
-    const names = Object.keys(total) as (keyof RunStatistics)[];
-    const seeds = only === undefined ? Array.from({ length: seedCount }, (_, at) => at + 1) : [Number(only)];
-    for (const seed of seeds) {
-      const statistics = run(seed);
-      for (const name of names) total[name] += statistics[name];
-    }
-    if (only !== undefined) return;
-    // Runs in which nothing happens prove nothing.
-    for (const name of names) expect(total[name], name).toBeGreaterThan(seedCount / 4);
-  },
-  10_000 + seedCount * 100,
-);
+test("every invariant holds in random histories, and each ends with a working cluster", () => {
+  const total = new RunStatistics();
+  const names = Object.keys(total) as (keyof RunStatistics)[];
+  const seeds = only === undefined ? Array.from({ length: seedCount }, (_, at) => at + 1) : [Number(only)];
+  for (const seed of seeds) {
+    const statistics = run(seed);
+    for (const name of names) total[name] += statistics[name];
+  }
+  if (only !== undefined) return;
+  // Runs in which nothing happens prove nothing.
+  for (const name of names) expect(total[name], name).toBeGreaterThan(seedCount / 4);
+});

@@ -27,4 +27,4 @@ test("scripts that make many calls, or large ones, stay within 100 MB", () => {
   const { replies, grownMb } = JSON.parse(stdout.toString());
   expect(replies).toEqual(scripts.map(() => "(nil)"));
   expect(grownMb).toBeLessThan(100);
-}, 60_000);
+});

@@ -9,8 +9,6 @@ import { luaBuild } from "../../src/script/lua-build.ts";
 import { ScriptHarness } from "./script-harness.ts";
 import { sized } from "../support/long-tests.ts";
 
-/** Scripts that are stopped take their time, on a busy machine much of it. */
-const timeoutMs = 60_000;
 const packages = join(import.meta.dir, "../../node_modules");
 /** For endless scripts. The costliest of them takes 7 million steps to reach its loop. */
 const stepsMax = sized({ quick: 10_000_000, long: tightLimits.stepsMax });
@@ -39,14 +37,10 @@ describe("a script that does not end is stopped", () => {
   const harness = new ScriptHarness();
   harness.limits = stoppingLimits;
   for (const script of scripts) {
-    test(
-      script,
-      () => {
-        expect(harness.run(script)).toBe("stopped");
-        expect(harness.run("return 'well'")).toBe('"well"');
-      },
-      timeoutMs,
-    );
+    test(script, () => {
+      expect(harness.run(script)).toBe("stopped");
+      expect(harness.run("return 'well'")).toBe('"well"');
+    });
   }
 });
 
@@ -81,18 +75,14 @@ describe("a script that goes on making calls", () => {
     expect(harness.strings.get("count")).toBe("10");
   });
 
-  test(
-    "may keep a million strings",
-    () => {
-      const harness = harnessWith(wideLimits);
-      const script = "local t = {} for i = 1, 1e6 do t[i] = 'job:' .. i end return #t";
-      expect(harness.run(script)).toBe("1000000");
-      harness.limits = { ...wideLimits, memoryPages: 1024 };
-      const longer = `local prefix = ('x'):rep(100) ${script.replace("'job:'", "prefix")}`;
-      expect(harness.run(longer)).toBe("-not enough memory");
-    },
-    timeoutMs,
-  );
+  test("may keep a million strings", () => {
+    const harness = harnessWith(wideLimits);
+    const script = "local t = {} for i = 1, 1e6 do t[i] = 'job:' .. i end return #t";
+    expect(harness.run(script)).toBe("1000000");
+    harness.limits = { ...wideLimits, memoryPages: 1024 };
+    const longer = `local prefix = ('x'):rep(100) ${script.replace("'job:'", "prefix")}`;
+    expect(harness.run(longer)).toBe("-not enough memory");
+  });
 });
 
 describe("a script that needs too much gets an error", () => {
@@ -131,7 +121,7 @@ test("the deepest calls leave half of the process' stack", () => {
   const { stdout, stderr } = Bun.spawnSync(limited);
   expect(stderr.toString()).toBe("");
   expect(stdout.toString()).toBe("overflowed\n");
-}, 60_000);
+});
 
 describe("replicas agree", () => {
   /** Of which one has had a life of its own. */
@@ -146,7 +136,7 @@ describe("replicas agree", () => {
     old.limits = tightLimits;
     old.run("local s = 'x' while true do s = s .. s end");
     old.run("cjson.encode_sparse_array(true) math.randomseed(7) return redis.setresp(3)");
-  }, timeoutMs);
+  });
 
   test("on the order of pairs, whatever the keys are", () => {
     const script = `
@@ -163,41 +153,33 @@ describe("replicas agree", () => {
     expect(old.run(script)).toBe(answer);
   });
 
-  test(
-    "on the moment at which a script is stopped",
-    () => {
-      const script = "while true do redis.call('INCR', 'count') pcall(error, {}) end";
-      const counts = [young, old].map((harness) => {
-        harness.strings.clear();
-        harness.limits = stoppingLimits;
-        expect(harness.run(script)).toBe("stopped");
-        return Number(harness.strings.get("count"));
-      });
-      expect(counts[0]).toBeGreaterThan(1000);
-      expect(counts[1]).toBe(counts[0]);
-    },
-    timeoutMs,
-  );
+  test("on the moment at which a script is stopped", () => {
+    const script = "while true do redis.call('INCR', 'count') pcall(error, {}) end";
+    const counts = [young, old].map((harness) => {
+      harness.strings.clear();
+      harness.limits = stoppingLimits;
+      expect(harness.run(script)).toBe("stopped");
+      return Number(harness.strings.get("count"));
+    });
+    expect(counts[0]).toBeGreaterThan(1000);
+    expect(counts[1]).toBe(counts[0]);
+  });
 
-  test(
-    "on the moment at which memory ends",
-    () => {
-      const script = `
+  test("on the moment at which memory ends", () => {
+    const script = `
       local t, s = {}, ('x'):rep(5000)
       local isThere = pcall(function() while true do t[#t + 1] = redis.call('INCR', 'count') .. s end end)
       t = nil
       return isThere`;
-      const counts = [young, old].map((harness) => {
-        harness.strings.clear();
-        harness.limits = tightLimits;
-        expect(harness.run(script)).toBe("nil");
-        return Number(harness.strings.get("count"));
-      });
-      expect(counts[0]).toBeGreaterThan(5000);
-      expect(counts[1]).toBe(counts[0]);
-    },
-    timeoutMs,
-  );
+    const counts = [young, old].map((harness) => {
+      harness.strings.clear();
+      harness.limits = tightLimits;
+      expect(harness.run(script)).toBe("nil");
+      return Number(harness.strings.get("count"));
+    });
+    expect(counts[0]).toBeGreaterThan(5000);
+    expect(counts[1]).toBe(counts[0]);
+  });
 
   test("on chance, which the host starts", () => {
     const script = "return {math.random(1e6), math.random(1e6), tostring(math.random())}";
@@ -225,17 +207,13 @@ test("a reply that no script could hold takes no memory", () => {
   expect(harness.run("return #redis.call('MANY', 10)")).toBe("10");
 });
 
-test(
-  "what the host does with long texts counts as work of the script",
-  () => {
-    const harness = new ScriptHarness();
-    const forever = (call: string): string => `local s = ('x'):rep(2e7) while true do ${call} end`;
-    expect(harness.run(forever("redis.sha1hex(s)"))).toBe("stopped");
-    expect(harness.run(forever("redis.log(redis.LOG_NOTICE, s)"))).toBe("stopped");
-    expect(harness.logged.length).toBeLessThan(20);
-  },
-  timeoutMs,
-);
+test("what the host does with long texts counts as work of the script", () => {
+  const harness = new ScriptHarness();
+  const forever = (call: string): string => `local s = ('x'):rep(2e7) while true do ${call} end`;
+  expect(harness.run(forever("redis.sha1hex(s)"))).toBe("stopped");
+  expect(harness.run(forever("redis.log(redis.LOG_NOTICE, s)"))).toBe("stopped");
+  expect(harness.logged.length).toBeLessThan(20);
+});
 
 test("a script finds nothing of the one before", () => {
   const harness = new ScriptHarness();

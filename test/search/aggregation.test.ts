@@ -31,7 +31,7 @@ test(`random pipelines equal a plain computation (SEED=${seed})`, () => {
     rowCount += rows.length;
   }
   expect(rowCount).toBeGreaterThan(5 * rounds);
-}, 120_000);
+});
 
 const node = new NodeState();
 node.ask("FT.CREATE h PREFIX 1 h: SCHEMA t TEXT SORTABLE n NUMERIC g TAG".split(" "));

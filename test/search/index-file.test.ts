@@ -73,7 +73,7 @@ test(`queries equal a scan after a start from files of any age (SEED=${seed})`, 
     }
   }
   expect(found).toBeGreaterThan(100);
-}, 120_000);
+});
 
 test("a loaded graph needs no work, and finds the same neighbours; a changed or cut file is refused", () => {
   const node = new NodeState();

@@ -13,32 +13,27 @@ const seed = Number(process.env["SEED"] ?? 1);
 test.each([
   { keyCount: 15, rounds: sized({ quick: 12, long: 1000 }) },
   { keyCount: sized({ quick: 600, long: 3000 }), rounds: sized({ quick: 2, long: 20 }) },
-])(
-  `queries equal a scan, with $keyCount keys for each prefix (SEED=${seed})`,
-  ({ keyCount, rounds }) => {
-    const random = new SeededRandom(seed);
-    const node = new NodeState();
-    let found = 0;
-    for (let round = 0; round < rounds; round++) {
-      const renewed = pick(random, ["hash", "json"]);
-      if (random.below(8) === 0) node.ask(["FT.DROPINDEX", renewed]);
-      for (let count = 0; count < keyCount * 2; count++) {
-        if (count === keyCount) for (const definition of Object.values(definitions)) node.ask(definition);
-        node.ask(randomWrite(random, keyCount));
-        if (random.below(8) === 0) node.pass(random.below(20));
-        // As a node does between commands, so that writes meet a scan that is under way.
-        for (const index of indexesOf(node.keyspace).all) index.advance(() => 0, 1, random.below(3));
-      }
-      for (const index of ["hash", "json"]) {
-        const documents = scanDocuments(node.ask, index);
-        for (let count = 0; count < 6; count++)
-          found += expectSameAsScan(random, [node.ask], index, documents);
-      }
+])(`queries equal a scan, with $keyCount keys for each prefix (SEED=${seed})`, ({ keyCount, rounds }) => {
+  const random = new SeededRandom(seed);
+  const node = new NodeState();
+  let found = 0;
+  for (let round = 0; round < rounds; round++) {
+    const renewed = pick(random, ["hash", "json"]);
+    if (random.below(8) === 0) node.ask(["FT.DROPINDEX", renewed]);
+    for (let count = 0; count < keyCount * 2; count++) {
+      if (count === keyCount) for (const definition of Object.values(definitions)) node.ask(definition);
+      node.ask(randomWrite(random, keyCount));
+      if (random.below(8) === 0) node.pass(random.below(20));
+      // As a node does between commands, so that writes meet a scan that is under way.
+      for (const index of indexesOf(node.keyspace).all) index.advance(() => 0, 1, random.below(3));
     }
-    expect(found).toBeGreaterThan(100);
-  },
-  120_000,
-);
+    for (const index of ["hash", "json"]) {
+      const documents = scanDocuments(node.ask, index);
+      for (let count = 0; count < 6; count++) found += expectSameAsScan(random, [node.ask], index, documents);
+    }
+  }
+  expect(found).toBeGreaterThan(100);
+});
 
 test(`malformed queries, options and definitions get replies (SEED=${seed})`, () => {
   const random = new SeededRandom(seed);
@@ -81,4 +76,4 @@ test(`malformed queries, options and definitions get replies (SEED=${seed})`, ()
     node.ask(["FT.DROPINDEX", "changed"]);
   }
   expect([...kinds].sort()).toEqual(["object", "string"]);
-}, 120_000);
+});

@@ -62,7 +62,7 @@ test(`overlapping queries see the state at their start (SEED=${seed})`, () => {
   expect(generations.map(({ newest, oldestRead }) => [newest > 0, oldestRead])).toEqual(
     generations.map(() => [true, Infinity]),
   );
-}, 120_000);
+});
 
 test.each([["FLUSHALL"], ["SWAPDB", "0", "1"]].map((args) => [args]))(
   "a query reads the documents that it began with after %s",

@@ -47,7 +47,7 @@ for (const [name, kinds] of Object.entries(families)) {
     const { struck, acknowledged } = only(kinds, seedWithAll(kinds));
     expect(struck).toBeGreaterThan(0);
     expect(acknowledged).toBeGreaterThan(0);
-  }, 30_000);
+  });
 
   long(testHistories)(`faults of the ${name} alone, in other clusters and other mixes`, 3, (seed) =>
     only(kinds, seed),

@@ -19,21 +19,17 @@ export function testHistories(name: string, count: number, history: (seed: numbe
     only !== undefined
       ? [Number(only)]
       : Array.from({ length: seedCount === undefined ? count : Number(seedCount) }, (_, at) => at + 1);
-  test(
-    name,
-    () => {
-      const total: Counts = {};
-      for (const seed of seeds) {
-        for (const [what, times] of Object.entries(runOne(seed, history)))
-          total[what] = (total[what] ?? 0) + times;
-      }
-      if (process.env["TRACE"] !== undefined) console.log(name, total);
-      if (only !== undefined) return;
-      for (const [what, times] of Object.entries(total))
-        expect(times, what).toBeGreaterThanOrEqual(seeds.length / 2);
-    },
-    20_000 + seeds.length * 1000,
-  );
+  test(name, () => {
+    const total: Counts = {};
+    for (const seed of seeds) {
+      for (const [what, times] of Object.entries(runOne(seed, history)))
+        total[what] = (total[what] ?? 0) + times;
+    }
+    if (process.env["TRACE"] !== undefined) console.log(name, total);
+    if (only !== undefined) return;
+    for (const [what, times] of Object.entries(total))
+      expect(times, what).toBeGreaterThanOrEqual(seeds.length / 2);
+  });
 }
 
 function runOne(seed: number, history: (seed: number) => Counts): Counts {

@@ -6,8 +6,6 @@ import { describeSeed } from "./seed-report.ts";
 import { VirtualWorld } from "./world/virtual-world.ts";
 import type { Workload } from "./workload.ts";
 
-const limitMs = 30_000;
-
 /** Clients that send nothing and are never content. */
 function discontented(): Workload {
   return {
@@ -21,19 +19,15 @@ function discontented(): Workload {
   };
 }
 
-test(
-  "a history that fails says what failed, its last events, and how to run it again",
-  () => {
-    const result = runSeed(7, { workloads: [discontented], traceLinesMax: 20 });
-    expect(result.failure).toStartWith("not what was promised");
-    const text = describeSeed(result);
-    expect(text).toContain("bun run sim -- --seed 7");
-    expect(result.lines.length).toBe(20);
-    for (const line of result.lines) expect(text).toContain(line);
-    expect(runSeed(7, { workloads: [discontented] }).hash).toBe(result.hash);
-  },
-  limitMs,
-);
+test("a history that fails says what failed, its last events, and how to run it again", () => {
+  const result = runSeed(7, { workloads: [discontented], traceLinesMax: 20 });
+  expect(result.failure).toStartWith("not what was promised");
+  const text = describeSeed(result);
+  expect(text).toContain("bun run sim -- --seed 7");
+  expect(result.lines.length).toBe(20);
+  for (const line of result.lines) expect(text).toContain(line);
+  expect(runSeed(7, { workloads: [discontented] }).hash).toBe(result.hash);
+});
 
 test("a machine that is started twice refuses the second process, and the first goes on", () => {
   const world = new VirtualWorld({ seed: 1, machines: 3 });

@@ -328,7 +328,7 @@ test(`checkDirectory() takes any files, changes none, and finds what a start fin
   }
   expect(sound).toBeGreaterThan(rounds / 20);
   expect(sound).toBeLessThan(rounds);
-}, 60_000);
+});
 
 function spoilIfThere(path: string, random: Random): string {
   try {

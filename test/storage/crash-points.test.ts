@@ -316,7 +316,7 @@ describe.each(operations.map((operation) => [operation.title, operation] as cons
     }
     // Each of them has several steps, and so has each start.
     expect(starts).toBeGreaterThan(5);
-  }, 60_000);
+  });
 });
 
 /** Starts on the disk; what is found there must be allowed, be what a check has said, stay, and take entries. */

@@ -166,7 +166,7 @@ test("the log keeps what was synced and invents nothing, whatever a crash leaves
   if (only === undefined) {
     for (const count of Object.values(totals)) expect(count).toBeGreaterThanOrEqual(seedCount / 5);
   }
-}, 60_000);
+});
 
 /** Sixty synced entries over several segments, then the power or the process ends `cutAt` steps into overwriting the 8th. */
 function interruptedTruncation(cutAt: number): { disk: MemoryDisk; before: string[]; finished: boolean } {

@@ -175,7 +175,7 @@ test(`a node starts right or not at all, whatever its snapshots are (SEED=${seed
   }
   expect(counts.started).toBeGreaterThan(rounds / 10);
   expect(counts.refused).toBeGreaterThan(rounds / 10);
-}, 60_000);
+});
 
 test("a file or folder that this user may not read is unchecked, and nothing is called corrupt", () => {
   const { disk } = makeNode();

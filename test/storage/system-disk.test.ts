@@ -1,6 +1,6 @@
 // The real disk where it does more than disk-contract.test.ts asks of every disk, and what stands on it.
 
-import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { afterAll, describe, expect, test } from "bun:test";
 import {
   linkSync,
   mkdtempSync,
@@ -24,9 +24,6 @@ import { bodyText, codeOf, commandEntry, logOptions, textOf } from "./log-fixtur
 const root = mkdtempSync(join(tmpdir(), "vlot-disk-"));
 const disk = new SystemDisk();
 let names = 0;
-
-// Some tests make fifty syncs, each of which can take a second on a busy disk.
-setDefaultTimeout(120_000);
 
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 

@@ -115,7 +115,7 @@ test(`a write that the power cut tore is never taken for damage (SEED=${seed})`,
     }
   }
   expect(cuts).toBeGreaterThan(rounds / 2);
-}, 60_000);
+});
 
 /** How a start takes the end of the log. */
 function verdictOn(disk: MemoryDisk): "damaged" | "cut" | "sound" {
@@ -190,7 +190,7 @@ describe("a complete last record is refused", () => {
       for (const [field, { damaged, all }] of tally) {
         if (damaged / all < 0.95) throw new Error(`${field}: ${damaged} of ${all}`);
       }
-    }, 60_000);
+    });
   }
 
   test(`when garbage stands in one of its sectors, and cut when zeros do (SEED=${seed})`, () => {
@@ -212,7 +212,7 @@ describe("a complete last record is refused", () => {
     }
     expect(counts.garbage / counts.all).toBeGreaterThan(0.94);
     expect(counts.zeros).toBe(0);
-  }, 60_000);
+  });
 });
 
 describe("a torn last record is cut that lacks nothing but", () => {

@@ -6,13 +6,13 @@ import { backlogTag } from "./backlogs.ts";
 import { Cluster } from "./cluster.ts";
 import { until } from "./until.ts";
 
-/** `phase(name, nodes, work)` runs each step. `patienceMs` is for each wait. */
-export async function backlogJourney(place, { backlogs, count, options, patienceMs, phase }) {
+const connect = async (cluster) => (await cluster.leader()).connect();
+
+/** `phase(name, nodes, work)` runs each step. */
+export async function backlogJourney(place, { backlogs, count, options, phase }) {
   const source = await Cluster.form(place, 3, { ...options, prefix: "source" });
   const target = await Cluster.form(place, 1, { ...options, prefix: "target" });
   const step = (name, work) => phase(name, [...source.nodes, ...target.nodes], work);
-  const wait = (what, check) => until(what, async () => (await Bun.sleep(20), check()), patienceMs);
-  const connect = async (cluster) => (await cluster.leader(patienceMs)).connect(patienceMs);
   /** Takes and adds a little, so that each step runs beside a busy backlog. */
   const work = async (client, share) => {
     for (const each of backlogs) await each.takeUntil(client, each.takenCount + Math.ceil(count * share));
@@ -30,8 +30,8 @@ export async function backlogJourney(place, { backlogs, count, options, patience
   });
   await step("a snapshot on every node", async () => {
     const saves = source.nodes.map(async (node) => {
-      const client = await node.connect(patienceMs);
-      await wait("a snapshot", async () => (await client.ask("SAVE")) === "OK");
+      const client = await node.connect();
+      await until("a snapshot", async () => (await client.ask("SAVE")) === "OK");
     });
     await workUntil(source, Promise.all(saves));
   });
@@ -41,9 +41,9 @@ export async function backlogJourney(place, { backlogs, count, options, patience
     await follower.start();
     await workUntil(
       source,
-      wait("the follower's data", async () => (await follower.field("state")) === "up"),
+      until("the follower's data", async () => (await follower.field("state")) === "up"),
     );
-    await source.settled(patienceMs);
+    await source.settled();
   });
   await step("a failover", async () => {
     const leader = await source.leader();
@@ -63,8 +63,8 @@ export async function backlogJourney(place, { backlogs, count, options, patience
       "NODE",
       await to.ask("CLUSTER", "MYID"),
     ];
-    await wait("the migration begins", async () => (await from.ask(...args)) === "OK");
-    const moved = wait("the migration ends", async () =>
+    await until("the migration begins", async () => (await from.ask(...args)) === "OK");
+    const moved = until("the migration ends", async () =>
       (await to.ask("CLUSTER", "SLOTS")).some(([, , [, port]]) => port === to.port),
     );
     await workUntil(source, moved);

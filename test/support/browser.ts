@@ -24,9 +24,15 @@ export interface OpenedPage {
 
 /** Opens a page in a browser that ends with the test. */
 export async function openPage(place: Place, url: string): Promise<OpenedPage> {
-  const browser = await chromium.launch({ executablePath: chromiumPath ?? "chromium", args: quietly });
+  const browser = await chromium.launch({
+    executablePath: chromiumPath ?? "chromium",
+    args: quietly,
+    timeout: 0,
+  });
   place.atEnd(() => browser.close());
   const page = await browser.newPage({ viewport: { width: 1100, height: 900 } });
+  // The scenario's watchdog takes the place of Playwright's limits.
+  page.setDefaultTimeout(0);
   const complaints: string[] = [];
   page.on("pageerror", ({ message }) => complaints.push(message));
   page.on("console", (message) => {

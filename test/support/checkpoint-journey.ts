@@ -9,12 +9,11 @@ import { runVlot } from "./run-vlot.ts";
 import { until } from "./until.ts";
 
 /** `phase(name, nodes, work)` runs each step. Returns the bytes on loopback during the catch-up, beside the cold data. */
-export async function checkpointJourney(place, { keyCount, options, patienceMs, phase }) {
+export async function checkpointJourney(place, { keyCount, options, phase }) {
   const cluster = await Cluster.form(place, 3, options);
   const rounds = new Uint16Array(keyCount);
   const random = new SeededRandom(1);
   const step = (name, work) => phase(name, cluster.nodes, work);
-  const wait = (what, check) => until(what, async () => (await Bun.sleep(20), check()), patienceMs);
   const change = async (client, count) => {
     const draw = () => Array.from({ length: count }, () => random.below(keyCount));
     const written = draw();
@@ -23,26 +22,26 @@ export async function checkpointJourney(place, { keyCount, options, patienceMs, 
     await checkMixed(client, draw(), rounds);
   };
   const underWrites = async (entrance, work) => {
-    const client = await entrance.connect(patienceMs);
+    const client = await entrance.connect();
     const done = work();
     for (; Bun.peek.status(done) === "pending"; await Bun.sleep(50)) await change(client, 10);
     await done;
-    await cluster.settled(patienceMs);
+    await cluster.settled();
   };
   const comeBack = async (node) => {
     await node.start();
-    const index = Number(await (await cluster.leader(patienceMs)).field("commit_index"));
-    await wait("it has caught up", async () => Number(await node.field("last_applied_index")) >= index);
+    const index = Number(await (await cluster.leader()).field("commit_index"));
+    await node.untilApplied(index);
   };
   const readAll = async (node) => {
-    const client = await node.connect(patienceMs);
+    const client = await node.connect();
     for (const keys of inBatches(keyCount)) await checkMixed(client, keys, rounds);
   };
 
   await step("loading", async () => {
-    const client = await (await cluster.leader()).connect(patienceMs);
+    const client = await (await cluster.leader()).connect();
     for (const keys of inBatches(keyCount)) await writeMixed(client, keys, rounds);
-    await cluster.settled(patienceMs);
+    await cluster.settled();
   });
   await step("a rolling restart", async () => {
     for (const node of cluster.nodes)
@@ -52,14 +51,14 @@ export async function checkpointJourney(place, { keyCount, options, patienceMs, 
   const [behind] = cluster.others(await cluster.leader());
   await step("a follower misses changes to 1 % of the keys", async () => {
     await behind.kill();
-    const client = await (await cluster.leader()).connect(patienceMs);
+    const client = await (await cluster.leader()).connect();
     for (const keys of inBatches(Math.ceil(keyCount / 100))) await change(client, keys.length);
     // These writes push its next entry out of the leader's log.
     const sizes = await client.ask("CONFIG", "GET", "log-segment-size", "log-max-file-size");
     const filler = ["SET", "filler", "x".repeat(500_000), "PX", "1"];
     for (let left = Number(sizes[1]) + Number(sizes[3]); left > 0; left -= filler[2].length)
       await client.ask(...filler);
-    await wait("a checkpoint", async () => (await client.ask("SAVE")) === "OK");
+    await until("a checkpoint", async () => (await client.ask("SAVE")) === "OK");
     const before = loopbackBytes();
     await comeBack(behind);
     sentShare = (loopbackBytes() - before) / (await tierFigure(client, "cold_bytes"));
@@ -70,8 +69,8 @@ export async function checkpointJourney(place, { keyCount, options, patienceMs, 
   await step("a new member", async () => {
     const leader = await cluster.leader();
     await underWrites(leader, async () => {
-      await (await fourth.connect(patienceMs)).ask("RAFT.CLUSTER", "JOIN", leader.address);
-      await wait("it votes", async () => (await fourth.field("is_voting")) === "yes");
+      await (await fourth.connect()).ask("RAFT.CLUSTER", "JOIN", leader.address);
+      await until("it votes", async () => (await fourth.field("is_voting")) === "yes");
     });
   });
   await step("reading all from it", () => readAll(fourth));

@@ -88,12 +88,12 @@ export class Cluster {
   }
 
   /** The leader that a majority of all nodes follows; waits for it. */
-  leader(timeoutMs?: number): Promise<VlotProcess> {
-    return until("a leader with a majority", async () => this.#leaderOf(await this.#infos()), timeoutMs);
+  leader(): Promise<VlotProcess> {
+    return until("a leader with a majority", async () => this.#leaderOf(await this.#infos()));
   }
 
   /** Waits until all running nodes vote, follow one leader and have applied the same entries; gives that leader. */
-  settled(timeoutMs?: number): Promise<VlotProcess> {
+  settled(): Promise<VlotProcess> {
     const settled = async (): Promise<VlotProcess | null> => {
       const infos = await this.#infos();
       const all = [...infos.values()];
@@ -104,34 +104,30 @@ export class Cluster {
         ["leader_id", "current_term", "num_nodes", "last_applied_index", "current_index"].every(same);
       return isDone ? this.#leaderOf(infos) : null;
     };
-    return until("all nodes of one mind", settled, timeoutMs);
+    return until("all nodes of one mind", settled);
   }
 
   /** Waits until all running nodes have applied what their leader has committed by now, also while writes go on. */
   async caughtUp(): Promise<void> {
     const leader = await this.leader();
     const reached = Number(await leader.field("commit_index"));
-    await until("all nodes have caught up", async () => {
-      const infos = await this.#infos();
-      const hasCaughtUp = (info: RaftInfo): boolean => Number(info.get("last_applied_index")) >= reached;
-      return infos.size === this.running.length && [...infos.values()].every(hasCaughtUp);
-    });
+    await Promise.all(this.running.map((node) => node.untilApplied(reached)));
   }
 
   /**
    * What each node says of its state after the same entry, once the cluster is settled: the same when replicas are equal.
    * Throws when one does not run.
    */
-  digests(timeoutMs?: number): Promise<string[]> {
+  digests(): Promise<string[]> {
     const asked = async (): Promise<string[] | null> => {
-      await this.settled(timeoutMs);
+      await this.settled();
       const answers = await Promise.all(this.nodes.map((node) => node.ask("RAFT.DEBUG", "DIGEST")));
       const states = answers.map((answer) => answer as [appliedIndex: number, digest: string]);
       // An entry may follow, such as one that moves the clock.
       const isSameEntry = new Set(states.map(([appliedIndex]) => appliedIndex)).size === 1;
       return isSameEntry ? states.map(([, digest]) => digest) : null;
     };
-    return until("all nodes after the same entry", asked, timeoutMs);
+    return until("all nodes after the same entry", asked);
   }
 
   #leaderOf(infos: ReadonlyMap<VlotProcess, RaftInfo>): VlotProcess | null {

@@ -5,6 +5,7 @@ import { expect } from "bun:test";
 import { FollowingClient } from "./following-client.ts";
 import type { RespClientOptions } from "./resp-client.ts";
 import { Pace } from "./pace.ts";
+import { Watchdog } from "./watchdog.ts";
 
 export interface CounterLoadOptions {
   /** Of the nodes to write to. */
@@ -57,12 +58,14 @@ export class CounterLoad {
   }
 
   /** Resolves when so many more acknowledgements have come. */
-  async more(count: number, timeoutMs = 15_000): Promise<void> {
+  async more(count: number): Promise<void> {
     const goal = this.acknowledgedCount + count;
-    const deadlineMs = performance.now() + timeoutMs;
-    while (this.acknowledgedCount < goal) {
-      if (performance.now() > deadlineMs) throw new Error(`no ${count} more writes in ${timeoutMs} ms`);
+    using watchdog = new Watchdog(`${count} more writes`);
+    for (let before = this.acknowledgedCount; before < goal; before = this.acknowledgedCount) {
+      if (watchdog.hasExpired)
+        throw new Error(`writes have stopped, ${goal - before} short of ${count} more`);
       await Promise.race([Bun.sleep(5), this.#work]);
+      if (this.acknowledgedCount > before) watchdog.reset();
       if (this.#stopping) throw new Error("the load has been stopped");
     }
   }

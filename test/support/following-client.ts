@@ -3,6 +3,7 @@
 
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
 import { isUnanswered, RespClient, type RespClientOptions } from "./resp-client.ts";
+import { Watchdog } from "./watchdog.ts";
 
 export type Outcome =
   | { readonly kind: "answered"; readonly reply: ReplyValue }
@@ -11,8 +12,6 @@ export type Outcome =
 export interface FollowingClientOptions {
   /** Of the nodes to try, in order. */
   readonly ports: readonly number[];
-  /** How long to go on with a command that was refused. */
-  readonly patienceMs?: number;
   /** How long to wait for one reply. */
   readonly replyTimeoutMs?: number;
   readonly password?: string;
@@ -36,9 +35,9 @@ export class FollowingClient {
 
   /** Throws when it was refused everywhere for too long. */
   async call(...args: string[]): Promise<Outcome> {
-    const deadlineMs = performance.now() + (this.#options.patienceMs ?? 20_000);
+    using watchdog = new Watchdog(`a node that takes ${args[0]}`);
     let refusal = "";
-    while (performance.now() < deadlineMs && !this.#closed) {
+    while (!watchdog.hasExpired && !this.#closed) {
       const connection = await this.#connected();
       if (connection === null) {
         await Bun.sleep(pauseMs);

@@ -75,7 +75,7 @@ export async function startApiServer(place: Place): Promise<ApiServer> {
     if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
     return response.text();
   };
-  await until("the API server", () => request("/readyz"), 60_000);
+  await until("the API server", () => request("/readyz"));
   return { kubeconfig, port, ca, request };
 }
 

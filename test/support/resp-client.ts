@@ -1,8 +1,9 @@
-// A client of the integration tests: one connection, pipelining, and a time limit on everything.
+// A client of the integration tests: one connection, pipelining, and a watchdog on every wait.
 
 import { encodeRequest, encodeRequests } from "../../src/resp/request-encoder.ts";
 import { defaultReplyLimits, ReplyParser, type ReplyValue } from "../../src/resp/reply-parser.ts";
 import { plain } from "../server/test-client.ts";
+import { noteProgress, stallLimitMs, Watchdog } from "./watchdog.ts";
 
 /** The connection ended, or could not be made: what was under way has no reply. */
 export class ConnectionLost extends Error {
@@ -32,7 +33,7 @@ export interface ClientTls {
 }
 
 export interface RespClientOptions {
-  /** Milliseconds for the connection, and for each call. */
+  /** How long the server may be silent while a call waits. Only for a client that expects no reply from some servers. */
   readonly timeoutMs?: number;
   /** Sent with AUTH first. */
   readonly password?: string;
@@ -49,6 +50,7 @@ export class RespClient {
   // The largest value, and what stands around it.
   readonly #parser = new ReplyParser({ ...defaultReplyLimits, maxReplyBytes: 513 * 1024 * 1024 });
   readonly #waiters: Waiter[] = [];
+  readonly #watchdogs = new Set<Watchdog>();
   #socket: Bun.Socket | null = null;
   #unsent: Buffer = Buffer.alloc(0);
   #end: Error | null = null;
@@ -61,7 +63,7 @@ export class RespClient {
   }
 
   static async connect(port: number, options: RespClientOptions = {}): Promise<RespClient> {
-    const timeoutMs = options.timeoutMs ?? 30_000;
+    const timeoutMs = options.timeoutMs ?? stallLimitMs();
     const client = new RespClient(port, timeoutMs, options.tls);
     await client.#within(`connecting to ${port}`, client.#open());
     const { password, user } = options;
@@ -158,6 +160,8 @@ export class RespClient {
   }
 
   #take(chunk: Buffer): void {
+    noteProgress();
+    for (const watchdog of this.#watchdogs) watchdog.reset();
     this.#parser.push(chunk);
     for (let reply = this.#parser.next(); reply !== null; reply = this.#parser.next()) {
       const waiter = this.#waiters.shift();
@@ -181,19 +185,18 @@ export class RespClient {
   }
 
   async #within<T>(what: string, work: Promise<T>): Promise<T> {
-    let timer: Timer | undefined;
-    const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => {
-        const error = new NoReply(`no reply to ${what} in ${this.#timeoutMs} ms (port ${this.port})`);
-        reject(error);
-        this.#finish(error);
-        this.#socket?.terminate();
-      }, this.#timeoutMs);
+    const late = Promise.withResolvers<never>();
+    using watchdog = new Watchdog(`${what} (port ${this.port})`, this.#timeoutMs, () => {
+      const error = new NoReply(`no reply to ${what} in ${this.#timeoutMs} ms (port ${this.port})`);
+      late.reject(error);
+      this.#finish(error);
+      this.#socket?.terminate();
     });
+    this.#watchdogs.add(watchdog);
     try {
-      return await Promise.race([work, late]);
+      return await Promise.race([work, late.promise]);
     } finally {
-      clearTimeout(timer);
+      this.#watchdogs.delete(watchdog);
     }
   }
 }

@@ -82,7 +82,7 @@ export class S3Server {
     const timing = { ...defaultS3Timing, backoffMs: 2 };
     const client = new S3Client({ bucket: this.bucket, endpoint: this.endpoint, env: this.env, timing });
     const request = { purpose: "list", method: "GET", key: "", query: { "max-keys": "1" } } as const;
-    await until("the S3 server", () => client.send(request), 60_000);
+    await until("the S3 server", () => client.send(request));
   }
 
   /** Kills it. */

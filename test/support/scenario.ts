@@ -8,11 +8,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { killDescendants } from "./descendants.ts";
 import { RespClient, type RespClientOptions } from "./resp-client.ts";
-import { busyMachineFactor } from "./until.ts";
+import { noteProgress, whileProgressing } from "./watchdog.ts";
 
 const logTailLines = 25;
-/** Bun's own limit comes later than ours, which also tells what was running. */
-const marginMs = 10_000;
 
 /** Processes of ours that may still run, of all places. */
 const running = new Set<Bun.Subprocess>();
@@ -38,6 +36,7 @@ export class Place {
     running.add(child);
     this.#children.add(child);
     void child.exited.then(() => {
+      noteProgress();
       running.delete(child);
       this.#children.delete(child);
     });
@@ -100,13 +99,12 @@ export class Place {
   }
 }
 
-/** A test with a place of its own, and so many seconds on an idle machine. */
-export function scenario(title: string, seconds: number, body: (place: Place) => Promise<void>): void {
-  const limitMs = seconds * 1000 * busyMachineFactor;
+/** A test with a place of its own. It may take any time while it makes progress (watchdog.ts). */
+export function scenario(title: string, body: (place: Place) => Promise<void>): void {
   const run = async (): Promise<void> => {
     const place = new Place();
     try {
-      await withLimit(limitMs, body(place));
+      await whileProgressing(() => body(place));
     } catch (error) {
       await place.end();
       console.error(place.report());
@@ -116,17 +114,6 @@ export function scenario(title: string, seconds: number, body: (place: Place) =>
     await place.end();
     place.remove();
   };
-  test(title, run, limitMs + marginMs);
-}
-
-async function withLimit(limitMs: number, work: Promise<void>): Promise<void> {
-  let timer: Timer | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`the test took longer than ${limitMs} ms`)), limitMs);
-  });
-  try {
-    await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
-  }
+  // Without Bun's limit, which counts all time and would not end the processes.
+  test(title, run, { timeout: 0 });
 }

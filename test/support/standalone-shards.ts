@@ -71,7 +71,7 @@ export class StandaloneShards {
       const owned = rows.filter(([, , [, port]]) => this.shards[to]!.ports.includes(port));
       return owned.some(([start, end]) => start <= first && last <= end);
     };
-    await until("the migration ends", hasEnded, 60_000);
+    await until("the migration ends", hasEnded);
   }
 
   /** Moves half of the first shard's slots from shard to shard. The returned function stops that, and tells how many migrations ended. */

@@ -5,17 +5,15 @@ import { executableOf, vlotExecutable } from "./executable.ts";
 import { hasCommit } from "./history.ts";
 import { scenario } from "./scenario.ts";
 
-const buildTimeoutMs = 300_000;
-
 /** Returns `scenario`, with the executable of `commit` built beforehand; without that commit, one that does nothing: the gate says so. */
-export function scenarioFrom(commit) {
+export function scenarioFrom(commit: string): typeof scenario {
   if (!hasCommit(commit)) return () => undefined;
   return (...definition) => {
     // Here, so that a file whose scenarios are all long builds nothing in the quick run.
     beforeAll(() => {
       executableOf(commit);
       vlotExecutable();
-    }, buildTimeoutMs);
+    });
     scenario(...definition);
   };
 }

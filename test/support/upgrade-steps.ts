@@ -27,6 +27,8 @@ export async function upgrade(node: VlotProcess): Promise<void> {
 /** A busy machine may take longer than a transfer has. */
 export async function makeLeader(cluster: Cluster, node: VlotProcess): Promise<void> {
   const id = await node.field("node_id");
+  // A node that still replays its log is refused as the target.
+  await node.untilApplied(Number(await (await cluster.leader()).field("commit_index")));
   await until(`${node.name} to lead`, async () => {
     if ((await node.field("role")) === "leader") return true;
     await (await cluster.leader()).ask("RAFT.TRANSFER_LEADER", id);

@@ -197,6 +197,16 @@ export class VlotProcess {
     return (await this.info())?.get(name) ?? "";
   }
 
+  /** Waits until the node has applied the entry at `index`. */
+  async untilApplied(index: number): Promise<void> {
+    let applied = -1;
+    const hasApplied = async (): Promise<boolean> => {
+      applied = Number((await this.info())?.get("last_applied_index") ?? -1);
+      return applied >= index;
+    };
+    await until(`${this.name} has applied entry ${index}`, hasApplied, { progress: () => applied });
+  }
+
   /** Resident memory in bytes, as the kernel counts it. */
   get residentBytes(): number {
     const status = readFileSync(`/proc/${this.pid}/status`, "utf8");

@@ -11,7 +11,6 @@ import { silentLogger } from "../support/silent-logger.ts";
 
 scenario(
   "with a certificate WebPort speaks HTTPS only, and shows a new one when there is one",
-  20,
   async (place) => {
     const authority = new TestAuthority(place);
     const pairOf = (name: string): ReturnType<typeof readKeyPair> => {

@@ -92,4 +92,4 @@ test("who asks for nothing more is not kept, nor who does not come to an end", a
   const half = await answerTo(`${head.replace(/\r\n$/, end)}{`);
   expect(whole).toEndWith("\r\n\r\nchanged");
   expect(half).toStartWith("HTTP/1.1 400");
-}, 40_000);
+});

@@ -80,7 +80,7 @@ export function count(client: StockClient): Watch {
 
 /** A call to pop that began before a leader died, made again by the user when it fails. */
 export function popThrough(client: StockClient, key: string): Promise<string> {
-  const popped = until(`${client.name} pops`, () => client.pop(key, 5), 30_000);
+  const popped = until(`${client.name} pops`, () => client.pop(key, 5));
   // Whoever waits for it hears of it; until then it is not lost.
   popped.catch(() => undefined);
   return popped;

@@ -107,15 +107,17 @@ export async function restoring({ builds: [{ path: executable }], rounds, alone,
   console.error(`writing ${keys} keys`);
   await fill(node.port, { keys, valueBytes: 100 });
   const hasAll = async () => /archive_lag_entries:0\r/.test(await node.ask("INFO", "archive"));
-  await until("the archive", hasAll, waitMsMax);
-  await until("a snapshot of all keys", () => isSaved(node), waitMsMax);
+  await until("the archive", hasAll, { stallMs: waitMsMax });
+  await until("a snapshot of all keys", () => isSaved(node), { stallMs: waitMsMax });
   const figures = [];
   for (let round = 1; round <= rounds; round++)
     await alone(async () => {
       await node.stop();
       const loadedAtMs = performance.now();
       node.launch(["--archive-url", ""]);
-      await until("the data", async () => (await node.ask("EXISTS", keyName(keys - 1))) === 1, waitMsMax);
+      await until("the data", async () => (await node.ask("EXISTS", keyName(keys - 1))) === 1, {
+        stallMs: waitMsMax,
+      });
       const load = { seconds: (performance.now() - loadedAtMs) / 1000, bytes: ownMemoryBytes(node.pid) };
       const startedMs = performance.now();
       const command = [

@@ -7,6 +7,7 @@ import { measuredPhases } from "./measured-phases.ts";
 import type { Options, Report } from "./options.ts";
 import { newPlace, remove } from "./servers.ts";
 import { digits, table } from "./table.ts";
+import { setStallLimitMs } from "../../support/watchdog.ts";
 
 const backlogBytes = Number(process.env["BACKLOG_MEGABYTES"] ?? 2048) * 2 ** 20;
 const elementBytes = 1024;
@@ -20,11 +21,11 @@ export async function backlogCapacity({ builds }: Options): Promise<Report> {
     [["hash"], backlogBytes / 2],
   ] as const) {
     const place = newPlace();
+    setStallLimitMs(1_800_000);
     await backlogJourney(place, {
       backlogs: types.map((type) => new Backlog(type, elementBytes)),
       count: bytes / elementBytes,
       options: { executable: builds[0]!.path, flags },
-      patienceMs: 1_800_000,
       phase: measuredPhases(rows, `${types.join(" and ")}: `),
     }).finally(() => remove(place));
   }

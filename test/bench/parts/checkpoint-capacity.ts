@@ -7,6 +7,7 @@ import { measuredPhases } from "./measured-phases.ts";
 import type { Options, Report } from "./options.ts";
 import { newPlace, remove } from "./servers.ts";
 import { count, digits, table } from "./table.ts";
+import { setStallLimitMs } from "../../support/watchdog.ts";
 
 const keyCount = Math.round((Number(process.env["TIERED_MEGABYTES"] ?? 4096) * 2 ** 20) / mixedValueBytes);
 const sentShareMax = 0.05;
@@ -14,11 +15,11 @@ const flags = ["--tier-memory", "64mb", "--log-segment-size", "64mb", "--followe
 
 export async function checkpointCapacity({ builds }: Options): Promise<Report> {
   const place = newPlace();
+  setStallLimitMs(1_800_000);
   const rows: [string, number, number][] = [];
   const { sentShare } = await checkpointJourney(place, {
     keyCount,
     options: { executable: builds[0]!.path, flags },
-    patienceMs: 1_800_000,
     phase: measuredPhases(rows, ""),
   }).finally(() => remove(place));
   const cells = rows.map(([name, ...figures]) => [name, ...figures.map(digits)]);

@@ -86,7 +86,7 @@ async function fill(port: number, scale: number = 1): Promise<void> {
 }
 
 function saved(client: RespClient): Promise<boolean> {
-  return until("a snapshot", async () => (await client.ask("SAVE")) === "OK", patienceMs);
+  return until("a snapshot", async () => (await client.ask("SAVE")) === "OK", { stallMs: patienceMs });
 }
 
 /** The median. */

@@ -83,7 +83,7 @@ async function measure(client: RespClient, pid: number, documentCount: number): 
     stallMs = Math.max(stallMs, (await timed("PING"))[1]);
     return (await infoField("search_indexes_building")) === 0;
   };
-  await until("the index is built", isBuilt, 600_000);
+  await until("the index is built", isBuilt, { stallMs: 600_000 });
   const buildUsPerDocument = (cpuUsOf(pid) - beforeUs) / documentCount;
   const times: number[] = [];
   for (let at = 0; at < 2000; at++) {

@@ -48,7 +48,7 @@ export async function restart({ builds, rounds, alone }: Options): Promise<Repor
     await ask(port, compact);
     const isDone = async (): Promise<boolean> =>
       !/_in_progress:1/.test(String(await ask(port, "INFO", "persistence")));
-    await until("the data are written", isDone, restartMsMax);
+    await until("the data are written", isDone, { stallMs: restartMsMax });
     servers.push(server);
   };
   for (const build of builds) await alone(() => prepare(startVlot(build.name, build, 1), "SAVE"));
@@ -77,7 +77,7 @@ async function secondsToServe(server: Server): Promise<number> {
   const last = keyName(restartContents.keys - 1);
   const isServed = async (): Promise<boolean> =>
     String(await ask(port, "GET", last)).length === restartContents.valueBytes;
-  await until(`${server.name} serves its data`, isServed, restartMsMax);
+  await until(`${server.name} serves its data`, isServed, { stallMs: restartMsMax });
   return (performance.now() - startedMs) / 1000;
 }
 

@@ -28,4 +28,4 @@ test("compare() measures servers with redis-benchmark, and with the mixed load o
         expect(p999Ms).toBeGreaterThanOrEqual(p99Ms);
       }
     }
-}, 30_000);
+});

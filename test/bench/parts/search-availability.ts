@@ -41,13 +41,13 @@ export async function searchAvailability({ alone, builds }: Options): Promise<Re
   await alone(async () => {
     const built = async (): Promise<void> => {
       await client.ask(...create);
-      await until("the build", async () => (await infoOf(client, "indexing")) === 0, patienceMs);
+      await until("the build", async () => (await infoOf(client, "indexing")) === 0, { stallMs: patienceMs });
     };
     rows.push(await beside(node, "build; the other client writes", built, ["HSET", "item:1", "price", "5"]));
     await until(
       "the graph",
       async () => (await Bun.sleep(500), await infoOf(client, "vector_graph_backlog")) === 0,
-      patienceMs,
+      { stallMs: patienceMs },
     );
     await untilSaved(node);
     rows.push(...(await queries(node, client)));
@@ -175,11 +175,9 @@ async function beside(
 /** A quiet index is saved within ten seconds. */
 async function untilSaved(node: VlotProcess): Promise<void> {
   await Bun.sleep(13_000);
-  await until(
-    "the file",
-    () => !readdirSync(`${node.directory}/node/indexes`).includes("unfinished"),
-    patienceMs,
-  );
+  await until("the file", () => !readdirSync(`${node.directory}/node/indexes`).includes("unfinished"), {
+    stallMs: patienceMs,
+  });
 }
 
 async function restartOf(node: VlotProcess): Promise<{ keysMs: number; indexMs: number }> {
@@ -187,12 +185,14 @@ async function restartOf(node: VlotProcess): Promise<{ keysMs: number; indexMs: 
   const startMs = performance.now();
   await node.start();
   const client = await node.connect(patienceMs);
-  await until("the keys", async () => (await client.call("DBSIZE")).kind === "integer", patienceMs);
+  await until("the keys", async () => (await client.call("DBSIZE")).kind === "integer", {
+    stallMs: patienceMs,
+  });
   const keysMs = performance.now() - startMs;
   await until(
     "the index",
     async () => (await client.call("FT.SEARCH", "items", "@kind:{none}")).kind === "array",
-    patienceMs,
+    { stallMs: patienceMs },
   );
   const indexMs = performance.now() - startMs - keysMs;
   if ((await infoOf(client, "vector_graph_backlog")) > documentCount / 100)

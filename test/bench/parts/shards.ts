@@ -42,7 +42,7 @@ export async function moveSlots(
   await until(
     `slots ${first} to ${last} to arrive`,
     async () => (await slotsAt(to)) === before + last - first + 1,
-    moveTimeoutMs,
+    { stallMs: moveTimeoutMs },
   );
 }
 
@@ -52,7 +52,7 @@ export function movesEnded(node: VlotProcess): Promise<unknown> {
     !/"(?!success|cancelled|failed)[\w-]+","message"/.test(
       JSON.stringify(await node.ask("CLUSTER", "GETSLOTMIGRATIONS")),
     );
-  return until("all moves to end", isOver, moveTimeoutMs);
+  return until("all moves to end", isOver, { stallMs: moveTimeoutMs });
 }
 
 /** Gives each of the nodes' shards as many slots as the others; the first has all. */

@@ -134,7 +134,9 @@ async function prepareExpiry(client: RespClient, { keys }: Filled): Promise<() =
   if (Date.now() > dueMs) throw new Error(`${many} keys could not be given one deadline before it came`);
   await Bun.sleep(Math.max(0, dueMs - Date.now() - marginMs));
   return async () => {
-    await until("all keys have expired", async () => (await asked(client, "DBSIZE")) === size, timeoutMs);
+    await until("all keys have expired", async () => (await asked(client, "DBSIZE")) === size, {
+      stallMs: timeoutMs,
+    });
   };
 }
 
@@ -142,7 +144,7 @@ async function saved(client: RespClient): Promise<void> {
   await until(
     "no snapshot is being made",
     async () => !/_in_progress:1/.test(await asked(client, "INFO", "persistence")),
-    timeoutMs,
+    { stallMs: timeoutMs },
   );
 }
 

@@ -61,11 +61,9 @@ export async function tierCapacity({ builds }: Options): Promise<Report> {
     const before = await saveCount();
     // It is refused if the node has begun one by itself.
     await other.ask("BGSAVE");
-    const saved = until(
-      "a snapshot",
-      async () => (await Bun.sleep(200), (await saveCount()) !== before),
-      patienceMs,
-    );
+    const saved = until("a snapshot", async () => (await Bun.sleep(200), (await saveCount()) !== before), {
+      stallMs: patienceMs,
+    });
     await mix(client, rounds, random, () => Bun.peek.status(saved) === "pending");
     await saved;
   });
@@ -73,11 +71,9 @@ export async function tierCapacity({ builds }: Options): Promise<Report> {
     await node.kill();
     await node.start();
     client = await node.connect(patienceMs);
-    await until(
-      "the data",
-      async () => (await Bun.sleep(200), await client.ask("DBSIZE")) === keyCount,
-      patienceMs,
-    );
+    await until("the data", async () => (await Bun.sleep(200), await client.ask("DBSIZE")) === keyCount, {
+      stallMs: patienceMs,
+    });
   });
   await phase("read all", async () => {
     for (const keys of inBatches(keyCount)) await checkMixed(client, keys, rounds);

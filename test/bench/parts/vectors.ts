@@ -156,7 +156,9 @@ async function fill({ add, isReady, process }: Contender, vectors: readonly Floa
     await client.pipeline(
       vectors.slice(from, from + batchSize).map((vector, at) => add(`v${from + at}`, blobOf(vector))),
     );
-  await until("the graph is built", async () => (await Bun.sleep(500), isReady(client)), patienceMs);
+  await until("the graph is built", async () => (await Bun.sleep(500), isReady(client)), {
+    stallMs: patienceMs,
+  });
   client.close();
   return cpuUsOf(process.pid) / 1e6;
 }

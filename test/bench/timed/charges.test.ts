@@ -63,7 +63,7 @@ let luaNanoseconds;
 beforeAll(() => {
   // The runtime optimizes the engine after some time.
   for (let round = 0; round < 3; round++) luaNanoseconds = calibrate();
-}, 60_000);
+});
 
 /** A case's CPU time per step as a multiple of plain Lua's: the first that is within the bounds, or else the last. */
 function ratioOf(text) {
@@ -84,12 +84,8 @@ function printedRatioOf(text) {
   return ratio;
 }
 
-test.each(cases.filter((text) => only.test(text)))(
-  "%s is charged by its CPU time",
-  (text) => {
-    const ratio = ratioFor(text);
-    expect(ratio).toBeGreaterThanOrEqual(ratioMin);
-    expect(ratio).toBeLessThanOrEqual(ratioMax);
-  },
-  600_000,
-);
+test.each(cases.filter((text) => only.test(text)))("%s is charged by its CPU time", (text) => {
+  const ratio = ratioFor(text);
+  expect(ratio).toBeGreaterThanOrEqual(ratioMin);
+  expect(ratio).toBeLessThanOrEqual(ratioMax);
+});

@@ -13,7 +13,7 @@ const watchesMax = 8;
 /** Of one core. Some 0.007 on the node that is asked, and half of it on the others, once the program is compiled. */
 const coreShareMax = 0.01;
 
-scenario("somebody who looks at the console takes less than a hundredth of a core", 120, async (place) => {
+scenario("somebody who looks at the console takes less than a hundredth of a core", async (place) => {
   const ports = freePorts(3);
   const envOf = (name: string): Record<string, string> => ({
     VLOT_METRICS_PORT: String(ports[Number(name.slice(1)) - 1]),

@@ -9,7 +9,6 @@ const rounds = 2;
 
 scenario(
   "a leader that is killed, hangs or is cut off is replaced in time, and nothing is lost",
-  90,
   async (place) => {
     const trial = await FailoverTrial.begin(place);
     for (const fault of leaderFaults) {

@@ -8,4 +8,4 @@ test("no command's CPU time grows faster than its input, data and reply", () => 
   const { probes, faults } = reportOf(["measure.ts", "8"], {});
   expect(probes).toBeGreaterThan(0);
   expect(faults).toEqual({});
-}, 3_600_000);
+});

@@ -16,7 +16,7 @@ const coreShareMax = 0.06;
 const wakingsPerSecondMax = 30;
 const residentBytesMax = 60_000_000;
 
-scenario("three idle nodes hardly use the processor, and little memory", 40, async (place) => {
+scenario("three idle nodes hardly use the processor, and little memory", async (place) => {
   const { nodes } = await Cluster.form(place, 3);
   await until("every node has given back the memory of its start", () =>
     nodes.every(({ residentBytes }) => residentBytes < residentBytesMax),

@@ -12,7 +12,7 @@ const startMsMax = 50;
 const emptyStartsMax = 8;
 const startsMax = 20;
 
-scenario("a node serves 50 ms after its start, if no other process keeps it waiting", 30, async (place) => {
+scenario("a node serves 50 ms after its start, if no other process keeps it waiting", async (place) => {
   let bestMs = Infinity;
   let bestEmptyMs = Infinity;
   for (let start = 0; start < startsMax && bestMs >= startMsMax; start++) {

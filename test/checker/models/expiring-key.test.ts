@@ -201,7 +201,7 @@ test("the zones are exact: the verdicts are those of a model that tries every cl
   }
   expect(verdicts.violation).toBeGreaterThan(seeds / 4);
   expect(verdicts.linearizable).toBeGreaterThan(seeds);
-}, 60_000);
+});
 
 /** One possibility; the clock and the deadline are plain numbers. */
 type Guess = readonly [value: string | null, clockMs: number, deadlineMs: number];

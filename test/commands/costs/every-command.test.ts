@@ -62,7 +62,7 @@ test("a replica that was loaded from a snapshot, has served reads and is writing
     expect({ text, charges: charged }).toEqual({ text, charges: expected });
     expect(expected.every((steps) => steps > 0 && steps < Infinity)).toBe(true);
   }
-}, 600_000);
+});
 
 const seed = Number(process.env["SEED"] ?? 1);
 
@@ -83,7 +83,6 @@ test.each(groups.filter((group) => group !== "scripting"))(
       expect(wrong).toEqual([]);
     }
   },
-  600_000,
 );
 
 test.each([...casesByCommand])("%s uses up the steps of a script that repeats it", (_, texts) => {

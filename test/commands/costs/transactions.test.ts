@@ -48,7 +48,6 @@ test.each(groups.filter((group) => group !== "scripting"))(
       expect(unread.at(-1)[1]).toBeLessThan(budgetOn(replica).stepsLeft);
     }
   },
-  600_000,
 );
 
 test.each([

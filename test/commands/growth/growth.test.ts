@@ -9,61 +9,39 @@ import { exempt, inherent, refused } from "./exceptions.ts";
 import { commands } from "./probes.ts";
 import { reportOf } from "./reports.ts";
 
-const limitMs = sized({ quick: 600_000, long: 1_800_000 });
-
 describe("with ten times the arguments and the stored data", () => {
   let report;
   const measured = () =>
     (report ??= reportOf(["--preload", "./counting.ts", "measure.ts", sized({ quick: "100", long: "1" })]));
 
-  test(
-    "no command's steps, allocations or use of the tier grow faster than its input, data and reply",
-    () => expect(measured().faults).toEqual({}),
-    limitMs,
-  );
+  test("no command's steps, allocations or use of the tier grow faster than its input, data and reply", () =>
+    expect(measured().faults).toEqual({}));
 
-  test(
-    "indexing one document is linear and has pauses, for every type of field",
-    () => expect(measured().documentFaults).toEqual({}),
-    limitMs,
-  );
+  test("indexing one document is linear and has pauses, for every type of field", () =>
+    expect(measured().documentFaults).toEqual({}));
 
-  test(
-    "writes are also measured with their notifications and effects, and with a tier",
-    () => {
-      const { derivedBytes, tierBytes } = measured();
-      expect(Math.min(derivedBytes, tierBytes.read, tierBytes.written)).toBeGreaterThan(100_000);
-    },
-    limitMs,
-  );
+  test("writes are also measured with their notifications and effects, and with a tier", () => {
+    const { derivedBytes, tierBytes } = measured();
+    expect(Math.min(derivedBytes, tierBytes.read, tierBytes.written)).toBeGreaterThan(100_000);
+  });
 
-  test(
-    "every command is measured on a call that it accepts",
-    () => {
-      expect([...measured().commands, ...Object.keys(exempt)].sort()).toEqual([...commands.keys()].sort());
-      // An internal command gets arbitrary arguments, not the encoding that nodes use.
-      const unexpected = Object.entries(measured().refused).filter(
-        ([name]) => !isBetweenNodes(commands.get(name)),
-      );
-      // A new command in this list needs valid arguments in samples.ts.
-      expect(Object.fromEntries(unexpected)).toEqual(
-        Object.fromEntries(
-          Object.values(refused).flatMap((names) =>
-            names.split(" ").map((name) => [name, expect.any(String)]),
-          ),
-        ),
-      );
-    },
-    limitMs,
-  );
+  test("every command is measured on a call that it accepts", () => {
+    expect([...measured().commands, ...Object.keys(exempt)].sort()).toEqual([...commands.keys()].sort());
+    // An internal command gets arbitrary arguments, not the encoding that nodes use.
+    const unexpected = Object.entries(measured().refused).filter(
+      ([name]) => !isBetweenNodes(commands.get(name)),
+    );
+    // A new command in this list needs valid arguments in samples.ts.
+    expect(Object.fromEntries(unexpected)).toEqual(
+      Object.fromEntries(
+        Object.values(refused).flatMap((names) => names.split(" ").map((name) => [name, expect.any(String)])),
+      ),
+    );
+  });
 
-  test(
-    "each accepted product is found",
-    () => {
-      expect(new Set(measured().inherent)).toEqual(new Set(Object.keys(inherent)));
-    },
-    limitMs,
-  );
+  test("each accepted product is found", () => {
+    expect(new Set(measured().inherent)).toEqual(new Set(Object.keys(inherent)));
+  });
 });
 
 const seed = process.env["SEED"] ?? "1";
@@ -74,16 +52,12 @@ describe(`after random writes and deletions (SEED=${seed})`, () => {
   const fixedBytesMax = 3 * 1024 * 1024;
   let report;
 
-  test.each([...valueTypeNames])(
-    "the process retains little more than used_memory of type %s",
-    (type) => {
-      report ??= reportOf(["churn.ts", seed, sized({ quick: "40", long: "200" })]);
-      const { filled, thinned, flushed } = report[type];
-      expect(thinned.usedBytes).toBeLessThan(filled.usedBytes / 2);
-      expect(flushed.usedBytes).toBeLessThan(1000);
-      for (const { retainedBytes, usedBytes } of [filled, thinned, flushed])
-        expect(retainedBytes).toBeLessThan(factorMax * usedBytes + fixedBytesMax);
-    },
-    limitMs,
-  );
+  test.each([...valueTypeNames])("the process retains little more than used_memory of type %s", (type) => {
+    report ??= reportOf(["churn.ts", seed, sized({ quick: "40", long: "200" })]);
+    const { filled, thinned, flushed } = report[type];
+    expect(thinned.usedBytes).toBeLessThan(filled.usedBytes / 2);
+    expect(flushed.usedBytes).toBeLessThan(1000);
+    for (const { retainedBytes, usedBytes } of [filled, thinned, flushed])
+      expect(retainedBytes).toBeLessThan(factorMax * usedBytes + fixedBytesMax);
+  });
 });

@@ -208,7 +208,6 @@ test.each(groups)(
   (group) => {
     for (const seed of seeds) runHistory(group, seed, () => featureLevel);
   },
-  seeds.length * countFor("stream") * 20,
 );
 
 test.each(["stream", "hash"])(
@@ -217,5 +216,4 @@ test.each(["stream", "hash"])(
     for (const seed of seeds)
       runHistory(group, seed, (index) => (index < countFor(group) * 0.8 ? 8 : featureLevel));
   },
-  seeds.length * countFor("stream") * 20,
 );

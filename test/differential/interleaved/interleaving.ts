@@ -11,6 +11,7 @@ import {
   restrictedUser,
   setupCommands,
 } from "./schedule.ts";
+import { Watchdog } from "../../support/watchdog.ts";
 
 const shownSteps = 12;
 const replyMsMax = 30_000;
@@ -70,9 +71,9 @@ function send(client, commands) {
 }
 
 async function replyOrSilence(reply) {
-  let timer;
-  const silence = new Promise((resolve) => (timer = setTimeout(resolve, replyMsMax, "no reply")));
-  return Promise.race([reply, silence]).finally(() => clearTimeout(timer));
+  const silence = Promise.withResolvers();
+  const watchdog = new Watchdog("a reply", replyMsMax, () => silence.resolve("no reply"));
+  return Promise.race([reply, silence.promise]).finally(() => watchdog.stop());
 }
 
 /** Removes the commands that do not block on Redis from `blocked`, and returns them. */

@@ -8,6 +8,7 @@ import { comparablePart } from "./session-exceptions.ts";
 import { sessionClients, type Step } from "./session-generator.ts";
 import { shown } from "../comparison/comparison.ts";
 import type { Args } from "../targets/target.ts";
+import { Watchdog } from "../../support/watchdog.ts";
 
 /** Redis reads so much of a connection a turn. */
 const bytesPerTurn = 16_000;
@@ -108,20 +109,20 @@ export class SessionComparison {
   async #settle(client: string, calls: readonly Args[], mayWait: boolean): Promise<void> {
     const bytes = calls.flat().reduce((sum, arg) => sum + arg.length, 0);
     await this.#theirs.turns(2 + Math.ceil(bytes / bytesPerTurn));
-    const deadlineMs = performance.now() + 1000;
+    using watchdog = new Watchdog(`Redis has served ${client}`, 1000);
     do this.#states = await this.#theirs.states();
-    while (!mayWait && this.#isWaiting(client) && performance.now() < deadlineMs);
+    while (!mayWait && this.#isWaiting(client) && !watchdog.hasExpired);
     // What came before this answer has been read after it.
     await this.#theirs.turns(1);
   }
 
   async #compare(): Promise<string | null> {
-    const deadlineMs = performance.now() + this.#patienceMs;
+    using watchdog = new Watchdog("equal sessions", this.#patienceMs);
     for (;;) {
       const states = await this.#ours.states();
       const difference = this.#difference(states);
       if (difference === null) break;
-      if (difference.isFinal || performance.now() > deadlineMs) return difference.text;
+      if (difference.isFinal || watchdog.hasExpired) return difference.text;
       await Bun.sleep(0);
     }
     for (const client of sessionClients) {

@@ -1,6 +1,7 @@
 // One connection to a server, and all that comes over it as a byte string.
 
 import { encodeRequest } from "../../../src/resp/request-encoder.ts";
+import { noteProgress } from "../../support/watchdog.ts";
 
 /** Where to reach it. */
 export type Server = { readonly path: string } | { readonly port: number };
@@ -74,6 +75,7 @@ export class Line {
   }
 
   #take(text: string): void {
+    noteProgress();
     this.#received += text;
     this.#wake();
   }

@@ -4,6 +4,7 @@ import { createConnection, type Socket } from "node:net";
 import { encodeRequests } from "../../../src/resp/request-encoder.ts";
 import { replyEnd } from "../comparison/reply-text.ts";
 import type { Args, Target } from "./target.ts";
+import { noteProgress } from "../../support/watchdog.ts";
 
 interface Waiter {
   resolve(reply: string): void;
@@ -56,6 +57,7 @@ export class SocketTarget implements Target {
   }
 
   #take(chunk: string): void {
+    noteProgress();
     this.#received += chunk;
     let at = 0;
     for (;;) {

@@ -36,7 +36,7 @@ async function archivingNode(place, ...flags) {
   return { node, url, archived };
 }
 
-scenario("a FLUSHALL is found in the log, and undone for some keys and for all", 60, async (place) => {
+scenario("a FLUSHALL is found in the log, and undone for some keys and for all", async (place) => {
   const { node, url, archived } = await archivingNode(place, "--archive-interval", "50");
   const vlot = (...args) => runVlot(place, args);
   await writeSamples(node.port);
@@ -106,7 +106,6 @@ scenario("a FLUSHALL is found in the log, and undone for some keys and for all",
 
 scenario(
   "a changed byte, a missing object and a wrong key are named, and nothing is restored",
-  60,
   async (place) => {
     const keyFile = (name, digits) => {
       writeFileSync(join(place.folder, name), `${digits.repeat(32)}\n`);
@@ -164,7 +163,6 @@ scenario(
 
 scenario(
   "prune deletes what is older than the retention period, and keeps the newest chain",
-  60,
   async (place) => {
     const { node, url, archived } = await archivingNode(
       place,
@@ -199,7 +197,7 @@ scenario(
   },
 );
 
-scenario("a wrong source, period or target is refused before anything is read", 30, async (place) => {
+scenario("a wrong source, period or target is refused before anything is read", async (place) => {
   writeFileSync(join(place.folder, "b.gz"), Bun.gzipSync("vlotsnap"));
   writeFileSync(join(place.folder, "notes"), "some text");
   const missing = `file://${place.folder}/missing.vlot`;

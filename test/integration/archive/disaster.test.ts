@@ -53,7 +53,7 @@ function archived(clusters) {
       const index = Number(await (await cluster.leader()).field("commit_index"));
       const hasIndex = async () =>
         Number(await archiveField(await cluster.leader(), "restorable_index")) >= index;
-      await until("the archive to catch up", hasIndex, 40_000);
+      await until("the archive to catch up", hasIndex);
     }),
   );
 }
@@ -98,7 +98,7 @@ async function disaster(place, sizes) {
   place.atEnd(() => writers.stop());
   const written = (more) => {
     const count = writers.count + more;
-    return until("more writes", () => writers.count >= count, 30_000);
+    return until("more writes", () => writers.count >= count);
   };
   const disturb = async () => {
     for (const tag of clusters.length > 1 ? tags : []) await migrate(clusters, tag, random);
@@ -145,10 +145,10 @@ async function disaster(place, sizes) {
     expect(nodes.map(({ log }) => log).join("")).not.toContain(secret);
 }
 
-long(scenario)(`three nodes are restored to any time from their archive (SEED=${seed})`, 400, (place) =>
+long(scenario)(`three nodes are restored to any time from their archive (SEED=${seed})`, (place) =>
   disaster(place, [3]),
 );
 
-long(scenario)(`three shards are restored to any time from their archive (SEED=${seed})`, 400, (place) =>
+long(scenario)(`three shards are restored to any time from their archive (SEED=${seed})`, (place) =>
   disaster(place, [3, 3, 3]),
 );

@@ -8,10 +8,11 @@ import { JobQueue } from "../../applications/job-queue.ts";
 import { Locks } from "../../applications/locks.ts";
 import { RateLimits } from "../../applications/rate-limits.ts";
 import { WebSessions } from "../../applications/web-sessions.ts";
-import { Cluster, leaderAmong } from "../../support/cluster.ts";
+import { Cluster } from "../../support/cluster.ts";
 import { sized } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
+import { makeLeader } from "../../support/upgrade-steps.ts";
 
 const host = "127.0.0.1";
 const kills = sized({ quick: 1, long: 2 });
@@ -37,7 +38,7 @@ async function startAll(place: Place, ports: readonly number[], proxyPort: numbe
   ];
 }
 
-scenario("applications keep their promises while leaders are killed", 150, async (place) => {
+scenario("applications keep their promises while leaders are killed", async (place) => {
   const cluster = await Cluster.form(place, 3);
   // The node that plain clients know. It lives, for they know no other.
   const [gate] = cluster.others(await cluster.leader());
@@ -48,7 +49,7 @@ scenario("applications keep their promises while leaders are killed", 150, async
     const before = applications.map(({ pulse }) => pulse.count);
     for (const [at, { name, pulse, shift }] of applications.entries()) {
       const isAtWork = (): boolean => pulse.count > (before[at] ?? 0) + sized({ quick: 2, long: 5 });
-      await until(`${name} is at work`, isAtWork, 30_000).catch((error) => {
+      await until(`${name} is at work`, isAtWork).catch((error) => {
         throw new Error(`On the way there were ${shift.problems}`, { cause: error });
       });
     }
@@ -59,8 +60,8 @@ scenario("applications keep their promises while leaders are killed", 150, async
   for (let round = 0; round < kills; round++) {
     let leader = await cluster.leader();
     if (leader === gate) {
-      await gate.ask("RAFT.TRANSFER_LEADER");
-      leader = await leaderAmong(cluster.others(gate));
+      leader = cluster.others(gate)[0]!;
+      await makeLeader(cluster, leader);
     }
     killsMs.push(performance.now());
     await leader.kill();
@@ -68,9 +69,7 @@ scenario("applications keep their promises while leaders are killed", 150, async
     await works();
     const reached = Number(await successor.field("commit_index"));
     await leader.start();
-    const hasCaughtUp = async (): Promise<boolean> =>
-      Number(await leader.field("last_applied_index")) >= reached;
-    await until("the killed node has caught up", hasCaughtUp, 30_000);
+    await leader.untilApplied(reached);
     await works();
   }
   const endMs = performance.now();

@@ -12,7 +12,7 @@ const password = "correct horse \u00e9";
 const noAuth = "-NOAUTH Authentication required.";
 const shared = new SharedCluster(3, { password });
 
-scenario("a cluster with passwords serves those who know them", 30, async (place) => {
+scenario("a cluster with passwords serves those who know them", async (place) => {
   const cluster = await shared.lend(place);
   const leader = await cluster.leader();
   const stranger = await place.connect(leader.port);
@@ -39,7 +39,7 @@ scenario("a cluster with passwords serves those who know them", 30, async (place
   expect(await stranger.ask("SET", "k", "v")).toBe("OK");
 });
 
-scenario("a node with a wrong cluster-password cannot join", 30, async (place) => {
+scenario("a node with a wrong cluster-password cannot join", async (place) => {
   const [n1] = (await shared.lend(place)).nodes as [VlotProcess, VlotProcess, VlotProcess];
   for (const [at, flags] of [["--cluster-password", "wrong"], []].entries()) {
     const [port = 0] = freePorts(1);
@@ -56,7 +56,6 @@ scenario("a node with a wrong cluster-password cannot join", 30, async (place) =
 
 scenario(
   "a member that lost its cluster-password disturbs nobody, and is back once it has it",
-  40,
   async (place) => {
     const cluster = await shared.lend(place);
     const leader = await cluster.leader();

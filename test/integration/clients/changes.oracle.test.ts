@@ -40,7 +40,7 @@ const lines = [
 ];
 
 withRedis("rdb_changes_since_last_save", (redis) => {
-  scenario("grows with each change as in redis-server, until a snapshot is made", 30, async (place) => {
+  scenario("grows with each change as in redis-server, until a snapshot is made", async (place) => {
     const cluster = await Cluster.form(place, 1);
     const ours = await SocketTarget.connect("vlot", { host: "127.0.0.1", port: cluster.ports[0] ?? 0 });
     const theirs = await SocketTarget.connect("redis", { path: redis().socketPath });

@@ -70,7 +70,7 @@ const keys = ["a", "b", "c", "d"];
 const proxied = new SharedCluster(3, { flags: ["--follower-proxy", "yes"] });
 
 describe("client caches", () => {
-  scenario("on all nodes hold nothing old while others write and the leader changes", 60, async (place) => {
+  scenario("on all nodes hold nothing old while others write and the leader changes", async (place) => {
     const cluster = await proxied.lend(place);
     const leader = await cluster.leader();
     const caches = await Promise.all(
@@ -80,16 +80,12 @@ describe("client caches", () => {
       ]),
     );
     const writer = await cluster.others(leader)[0]?.connect();
-    const untilMs = performance.now() + 3000;
-    let hasMoved = false;
-    let written = 0;
-    while (performance.now() < untilMs) {
+    const writeCount = 400;
+    for (let written = 0; written < writeCount; written++) {
       for (const cache of caches) for (const key of keys) cache.read(key);
-      await writer?.ask("INCR", keys[written++ % keys.length] ?? "");
+      await writer?.ask("INCR", keys[written % keys.length] ?? "");
       await Bun.sleep(5);
-      if (hasMoved || performance.now() < untilMs - 1500) continue;
-      hasMoved = true;
-      await leader.ask("RAFT.TRANSFER_LEADER");
+      if (written === writeCount / 2) await leader.ask("RAFT.TRANSFER_LEADER");
     }
     const values = await writer?.ask("MGET", ...keys);
     await Promise.all(caches.map((cache) => cache.idle()));
@@ -100,7 +96,7 @@ describe("client caches", () => {
     for (const cache of caches) expect(cache.invalidations).toBeGreaterThan(10);
   });
 
-  scenario("are emptied when their node loses its leader", 30, async (place) => {
+  scenario("are emptied when their node loses its leader", async (place) => {
     const cluster = await proxied.lend(place);
     const [follower] = cluster.others(await cluster.leader());
     if (follower === undefined) throw new Error("a cluster without followers");

@@ -26,7 +26,7 @@ async function openAll(place: Place, ports: readonly number[], proxyPort: number
   return clients;
 }
 
-long(scenario)("stock clients use everything, and follow when the leader is killed", 60, async (place) => {
+long(scenario)("stock clients use everything, and follow when the leader is killed", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const leader = await cluster.leader();
   const [follower] = cluster.others(leader);
@@ -63,7 +63,7 @@ long(scenario)("stock clients use everything, and follow when the leader is kill
   const before = watches.map(({ pulse }) => pulse.count);
   for (const [at, { pulse, failures }] of watches.entries()) {
     const goesOn = (): boolean => pulse.count > (before[at] ?? 0) + 10;
-    await until(`${clients[at]?.name} goes on`, goesOn, 15_000).catch((error) => {
+    await until(`${clients[at]?.name} goes on`, goesOn).catch((error) => {
       throw new Error(`${failures.length} calls failed, the last: ${failures.at(-1)}`, { cause: error });
     });
   }

@@ -86,7 +86,7 @@ async function failuresUntilServed(application: Application, key: string): Promi
   return failures;
 }
 
-long(scenario)("cluster clients find the leader, and follow it when it is killed", 60, async (place) => {
+long(scenario)("cluster clients find the leader, and follow it when it is killed", async (place) => {
   const cluster = await shared.lend(place);
   const applications = new Map<string, Application>([
     ["ioredis", ioredisCluster(place, cluster)],
@@ -111,7 +111,7 @@ long(scenario)("cluster clients find the leader, and follow it when it is killed
 });
 
 describe("a leader that is stopped in good order", () => {
-  scenario("costs cluster clients not one error", 60, async (place) => {
+  scenario("costs cluster clients not one error", async (place) => {
     const cluster = await Cluster.form(place, 3, { flags: ["--shutdown-drain-timeout", "1500"] });
     const applications = [ioredisCluster(place, cluster), await nodeRedisCluster(place, cluster, 3)];
     const leader = await cluster.leader();
@@ -134,7 +134,6 @@ describe("a leader that is stopped in good order", () => {
 describe("single connections", () => {
   scenario(
     "ioredis and node-redis do the main job on the leader, and are told where it is elsewhere",
-    60,
     async (place) => {
       const cluster = await shared.lend(place);
       const leader = await cluster.leader();
@@ -189,7 +188,6 @@ describe("single connections", () => {
 describe("while a leader is elected", () => {
   scenario(
     "a follower that serves no others answers with the new leader once there is one",
-    60,
     async (place) => {
       const cluster = await shared.lend(place);
       const leader = await cluster.leader();

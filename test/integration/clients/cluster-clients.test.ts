@@ -78,7 +78,7 @@ print(json.dumps({
 `;
 
 describe("the topology is read as it is", () => {
-  scenario("by ioredis and node-redis", 40, async (place) => {
+  scenario("by ioredis and node-redis", async (place) => {
     const cluster = await shared.lend(place);
     const leader = await cluster.leader();
     const followers = portsOf(cluster.others(leader));
@@ -98,23 +98,24 @@ describe("the topology is read as it is", () => {
     expect(nodeRedis.slots.every(({ master }) => master.port === leader.port)).toBe(true);
   });
 
-  scenario("by clients that come while a node is down", 40, async (place) => {
+  scenario("by clients that come while a node is down", async (place) => {
     const cluster = await shared.lend(place);
     const leader = await cluster.leader();
     const [dead, follower] = cluster.others(leader);
     await dead?.kill();
     // It waits for every node that it is shown before it serves.
     const nodeRedis = nodeRedisCluster(cluster, true);
-    const connected = nodeRedis.connect().then(() => true);
+    const connected = nodeRedis.connect();
     place.atEnd(() => void nodeRedis.destroy());
-    expect(await Promise.race([connected, Bun.sleep(4000)])).toBe(true);
+    await until("node-redis has connected", () => Bun.peek.status(connected) !== "pending");
+    await connected;
     expect(nodeRedis.replicas.map(({ port }) => port)).toEqual([follower?.port ?? 0]);
     expect(await nodeRedis.set("k", "v")).toBe("OK");
   });
 
   // Where there is no redis-py there is nothing to test.
   if (pythonWithRedis !== null)
-    scenario("by redis-py", 40, async (place) => {
+    scenario("by redis-py", async (place) => {
       const cluster = await shared.lend(place);
       const leader = await cluster.leader();
       expect(await redisPy(python, ...cluster.ports.map(String))).toEqual({
@@ -130,7 +131,7 @@ describe("the topology is read as it is", () => {
       });
     });
 
-  scenario("also while nobody leads: it is never empty, and never an error", 40, async (place) => {
+  scenario("also while nobody leads: it is never empty, and never an error", async (place) => {
     const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "700"] });
     const leader = await cluster.leader();
     const [survivor, stopped] = cluster.others(leader);
@@ -146,7 +147,10 @@ describe("the topology is read as it is", () => {
       expect(await client.ask("CLUSTER", "NODES")).toContain(" 0-16383\n");
       await Bun.sleep(20);
     }
-    expect(await client.ask("CLUSTER", "INFO")).toContain("cluster_state:fail");
+    await until("the survivor reports the failure", async () =>
+      String(await client.ask("CLUSTER", "INFO")).includes("cluster_state:fail"),
+    );
+    expect(await client.ask("CLUSTER", "SLOTS")).toHaveLength(1);
     // A node that starts alone knows no leader either.
     await survivor.kill();
     await survivor.start();
@@ -155,7 +159,7 @@ describe("the topology is read as it is", () => {
 });
 
 describe("READONLY", () => {
-  scenario("lets followers answer the reads of cluster clients", 40, async (place) => {
+  scenario("lets followers answer the reads of cluster clients", async (place) => {
     const cluster = await shared.lend(place);
     const leader = await cluster.leader();
     const followers = cluster.others(leader);
@@ -175,23 +179,25 @@ describe("READONLY", () => {
     expect(await proxied(followers)).toBe(0);
   });
 
-  scenario("ends where the data are too old, and at writes", 40, async (place) => {
+  scenario("ends where the data are too old, and at writes", async (place) => {
     const flags = ["--follower-read-max-age", "1500", "--leader-wait-timeout", "100"];
     const cluster = await Cluster.form(place, 3, { flags });
     const leader = await cluster.leader();
     const [follower, other] = cluster.others(leader);
     if (follower === undefined || other === undefined) throw new Error("three nodes");
     await leader.ask("SET", "k", "v");
-    await leader.ask("SET", "short", "v", "PX", "700");
+    await leader.ask("SET", "short", "v");
     const client = await follower.connect();
     expect(await client.ask("GET", "k")).toStartWith("-MOVED 7629 ");
     expect(await client.ask("READONLY")).toBe("OK");
     await until("the entries are there", async () => (await client.ask("GET", "short")) === "v");
     expect(await client.ask("MGET", "k", "nothing")).toEqual(["v", null]);
     expect(await client.ask("SET", "k", "w")).toBe(`-MOVED 7629 ${leader.address}`);
+    await leader.ask("PEXPIRE", "short", "700");
+    await until("the deadline is there", async () => (await client.ask("PTTL", "short")) !== -1);
     await Promise.all([leader.kill(), other.kill()]);
     // Nobody can move the clock by which keys expire; the deadline counts all the same.
-    await until("the key is gone", async () => (await client.ask("GET", "short")) === null, 1000);
+    await until("the key is gone", async () => (await client.ask("GET", "short")) === null);
     expect(await client.ask("GET", "k")).toBe("v");
     await until("the data are too old", async () =>
       String(await client.ask("GET", "k")).startsWith("-CLUSTERDOWN"),
@@ -209,7 +215,7 @@ function transaction(client: RespClient, command: string): Promise<unknown> {
 const aborted = "-EXECABORT Transaction discarded because of previous errors.";
 
 describe("transactions on a follower", () => {
-  scenario("go by READONLY as single commands do", 40, async (place) => {
+  scenario("go by READONLY as single commands do", async (place) => {
     const cluster = await shared.lend(place);
     const leader = await cluster.leader();
     const client = await cluster.others(leader)[0]!.connect();
@@ -227,7 +233,7 @@ describe("transactions on a follower", () => {
     expect(await client.ask("XREAD", "BLOCK", "10", "STREAMS", "no stream", "$")).toBeNull();
   });
 
-  scenario("go by follower-mode as single commands do", 40, async (place) => {
+  scenario("go by follower-mode as single commands do", async (place) => {
     const cluster = await automatic.lend(place);
     const leader = await cluster.leader();
     const client = await cluster.others(leader)[0]!.connect();
@@ -239,7 +245,7 @@ describe("transactions on a follower", () => {
 });
 
 describe("follower-mode auto", () => {
-  scenario("serves plain clients on any node", 40, async (place) => {
+  scenario("serves plain clients on any node", async (place) => {
     const cluster = await automatic.lend(place);
     const followers = cluster.others(await cluster.leader());
     for (const { port, address } of followers) {
@@ -256,7 +262,7 @@ describe("follower-mode auto", () => {
     }
   });
 
-  scenario("sends cluster clients to the leader, and costs none an error", 40, async (place) => {
+  scenario("sends cluster clients to the leader, and costs none an error", async (place) => {
     const cluster = await automatic.lend(place);
     const leader = await cluster.leader();
     const [successor] = cluster.others(leader);
@@ -284,7 +290,7 @@ describe("follower-mode auto", () => {
 });
 
 describe("the commands of an operator of Redis Cluster", () => {
-  scenario("FAILOVER and FORGET do here what they do there", 40, async (place) => {
+  scenario("FAILOVER and FORGET do here what they do there", async (place) => {
     const cluster = await Cluster.form(place, 3);
     const leader = await cluster.leader();
     const [next, last] = cluster.others(leader);

@@ -49,7 +49,7 @@ const sessions: Readonly<Record<string, readonly string[]>> = {
 };
 
 withRedis("INFO", (redis) => {
-  scenario("counts commands and errors as redis-server does", 30, async (place) => {
+  scenario("counts commands and errors as redis-server does", async (place) => {
     const cluster = await Cluster.form(place, 1);
     for (const [title, lines] of Object.entries(sessions)) {
       const ours = await SocketTarget.connect("vlot", { host: "127.0.0.1", port: cluster.ports[0] ?? 0 });

@@ -14,7 +14,7 @@ async function outputOf(place, line, env = {}) {
 }
 
 describe.skipIf(goWithRedis === null)("go-redis", () => {
-  scenario("loads and runs a script in every follower mode", 90, async (place) => {
+  scenario("loads and runs a script in every follower mode", async (place) => {
     const program = join(place.folder, "client");
     const env = {
       GO111MODULE: "off",

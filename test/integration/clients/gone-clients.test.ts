@@ -18,7 +18,7 @@ async function blocked(node: VlotProcess, count: number): Promise<void> {
   );
 }
 
-scenario("who has sent much more behind a command that waits, and goes, gets nothing", 30, async (place) => {
+scenario("who has sent much more behind a command that waits, and goes, gets nothing", async (place) => {
   const cluster = await proxied.lend(place);
   for (const node of cluster.nodes) {
     for (const leave of ["close", "halfClose"] as const) {
@@ -38,21 +38,17 @@ scenario("who has sent much more behind a command that waits, and goes, gets not
   }
 });
 
-scenario(
-  "a client sends a pipeline and closes its socket at once: all of it is executed",
-  20,
-  async (place) => {
-    for (const node of (await proxied.lend(place)).nodes) {
-      const key = `sent-to-${node.port}`;
-      // PING waits for the write before it, whose reply would reset the connection.
-      const socket = connect(node.port, "127.0.0.1");
-      socket.write(`INCR ${key}\r\nPING\r\n`.repeat(9), () => socket.destroy());
-      await until("all nine writes", async () => ((await node.ask("GET", key)) === "9" ? true : null));
-    }
-  },
-);
+scenario("a client sends a pipeline and closes its socket at once: all of it is executed", async (place) => {
+  for (const node of (await proxied.lend(place)).nodes) {
+    const key = `sent-to-${node.port}`;
+    // PING waits for the write before it, whose reply would reset the connection.
+    const socket = connect(node.port, "127.0.0.1");
+    socket.write(`INCR ${key}\r\nPING\r\n`.repeat(9), () => socket.destroy());
+    await until("all nine writes", async () => ((await node.ask("GET", key)) === "9" ? true : null));
+  }
+});
 
-scenario("who sends without end behind a command that waits is closed", 20, async (place) => {
+scenario("who sends without end behind a command that waits is closed", async (place) => {
   const cluster = await Cluster.form(place, 1, { flags: ["--client-query-buffer-limit", "1mb"] });
   const node = cluster.nodes[0] as VlotProcess;
   const client = await node.connect();
@@ -63,7 +59,7 @@ scenario("who sends without end behind a command that waits is closed", 20, asyn
   await blocked(node, 0);
 });
 
-scenario("CLIENT UNBLOCK ends a wait from the first moment on at which it is seen", 30, async (place) => {
+scenario("CLIENT UNBLOCK ends a wait from the first moment on at which it is seen", async (place) => {
   const cluster = await proxied.lend(place);
   for (const node of cluster.nodes) {
     const other = await node.connect();
@@ -104,7 +100,7 @@ const takers = [
   ],
 ] as const;
 
-scenario("what comes right after the end of a client that waited stays, or comes back", 40, async (place) => {
+scenario("what comes right after the end of a client that waited stays, or comes back", async (place) => {
   const cluster = await proxied.lend(place);
   const pusher = await (await cluster.leader()).connect();
   for (const node of cluster.nodes) {
@@ -124,20 +120,24 @@ scenario("what comes right after the end of a client that waited stays, or comes
   expect(new Set(await cluster.digests()).size).toBe(1);
 });
 
-scenario("who goes before his command could run leaves what is there", 30, async (place) => {
+scenario("who goes before his command could run leaves what is there", async (place) => {
   const cluster = await proxied.lend(place);
   for (const node of cluster.nodes) {
     const other = await node.connect();
     await other.ask("RPUSH", "queue", "a", "b");
-    await other.ask("CLIENT", "PAUSE", "300", "WRITE");
+    await other.ask("CLIENT", "PAUSE", "3600000", "WRITE");
     const gone = await node.connect();
     gone.ask("BLPOP", "queue", "0").catch(() => "gone");
     // He ends his side together with the command, as those do who only have to be answered.
     const piping = await node.connect();
     const answer = piping.ask("BRPOP", "queue", "0");
     piping.halfClose();
+    // The node has read the commands, and time passes before the other one goes.
+    await other.ask("PING");
     await Bun.sleep(50);
     gone.hangUp();
+    await other.ask("PING");
+    await other.ask("CLIENT", "UNPAUSE");
     expect(await answer).toEqual(["queue", "b"]);
     await until("the element back in its place", async () =>
       isDeepStrictEqual(await other.ask("LRANGE", "queue", "0", "-1"), ["a"]),

@@ -52,7 +52,6 @@ withRedis(
   (redis) => {
     scenario(
       "has redis-server's sections in its order, and its fields but for those listed",
-      30,
       async (place) => {
         const cluster = await Cluster.form(place, 1);
         const ours = await SocketTarget.connect("vlot", { host: "127.0.0.1", port: cluster.ports[0] ?? 0 });

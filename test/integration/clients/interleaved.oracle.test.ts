@@ -12,7 +12,6 @@ import { StandaloneShards } from "../../support/standalone-shards.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const stepCount = Number(process.env["COUNT"] ?? sized({ quick: 100, long: 2000 }));
-const seconds = 90 + stepCount / 5;
 const password = "secret";
 const options = { flags: ["--follower-mode", "standalone"], password };
 
@@ -25,14 +24,14 @@ withRedis(
       expect(await firstDifference(schedule, run)).toBe("");
     };
 
-    scenario("on one node", seconds, async (place) => compare((await Cluster.form(place, 1, options)).nodes));
+    scenario("on one node", async (place) => compare((await Cluster.form(place, 1, options)).nodes));
 
-    scenario("on followers, while the leader dies", seconds, async (place) => {
+    scenario("on followers, while the leader dies", async (place) => {
       const [leader, ...followers] = (await Cluster.form(place, 3, options)).nodes;
       await compare(followers, { fault: () => leader.kill() });
     });
 
-    long(scenario)("on three shards, and while their slots migrate", 2 * seconds, async (place) => {
+    long(scenario)("on three shards, and while their slots migrate", async (place) => {
       const shards = await StandaloneShards.form(place, [1, 2, 1], { password });
       await compare(shards.nodes);
       const stopMigrating = shards.keepMigrating();
@@ -41,7 +40,7 @@ withRedis(
       expect(await stopMigrating()).toBeGreaterThan(0);
     });
 
-    long(scenario)("on three shards, while a leader dies", seconds, async (place) => {
+    long(scenario)("on three shards, while a leader dies", async (place) => {
       const shards = await StandaloneShards.form(place, [1, 3, 1], { password });
       const [first, leader, ...others] = shards.nodes;
       await compare([first, ...others], { fault: () => leader.kill() });

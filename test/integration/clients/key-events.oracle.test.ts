@@ -372,7 +372,7 @@ withRedis(
   (redis) => {
     compareEvents(redis, commands);
 
-    scenario("of keys that expire: those of redis-server", 30, async (place) => {
+    scenario("of keys that expire: those of redis-server", async (place) => {
       const [ours, theirs] = await listeningTo(place, redis().socketPath);
       const [own, wanted] = await Promise.all(
         [ours, theirs].map((talk) => untilExpired(talk, ["SET k v PX 10", "SADD s a", "PEXPIRE s 150"], 2)),
@@ -389,7 +389,7 @@ withRedis("keyspace notifications", (redis) => compareEvents(redis, ofValkey), {
 
 function compareEvents(redis: () => RedisServer, families: typeof commands): void {
   for (const [family, lines] of Object.entries(families)) {
-    scenario(`of commands on ${family}: those of redis-server`, 30, async (place) => {
+    scenario(`of commands on ${family}: those of redis-server`, async (place) => {
       const [ours, theirs] = await listeningTo(place, redis().socketPath);
       const differences: string[] = [];
       for (const line of lines) {

@@ -8,7 +8,6 @@ const valueOf = (number) => `${number}:`.padEnd(9000, "v");
 
 scenario(
   "long values in logs, transactions, through a follower and across a leader change",
-  30,
   async (place) => {
     const cluster = await Cluster.form(place, 2, { flags: ["--follower-mode", "proxy"], password: "secret" });
     const [leader, follower] = cluster.nodes;

@@ -209,7 +209,7 @@ withRedis(
   "messages",
   (redis) => {
     for (const [title, steps] of Object.entries(conversations)) {
-      scenario(`${title}: what redis-server sends`, 30, async (place) => {
+      scenario(`${title}: what redis-server sends`, async (place) => {
         const cluster = await single.lend(place);
         const ours = new Named({ port: cluster.ports[0] ?? 0 });
         const theirs = new Named({ path: redis().socketPath });

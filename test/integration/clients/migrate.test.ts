@@ -29,7 +29,7 @@ const fill = async (ask: Ask): Promise<void> => {
 const keys = ["text", "volatile", "scores", "stream"];
 
 withRedis("MIGRATE", (redis) => {
-  scenario("moves keys to a Redis, and from there back", 30, async (place) => {
+  scenario("moves keys to a Redis, and from there back", async (place) => {
     const { ask, port } = await clusterOf(place, 3);
     const target = await SocketTarget.connect("redis-server", { path: redis().socketPath });
     place.atEnd(() => void target.close());
@@ -65,7 +65,7 @@ async function openPort(target: SocketTarget): Promise<string> {
   return port;
 }
 
-scenario("MIGRATE logs in on another cluster", 30, async (place) => {
+scenario("MIGRATE logs in on another cluster", async (place) => {
   const source = await clusterOf(place, 1);
   const [port = 0] = freePorts(1);
   const node = new VlotProcess(place, { name: "target", port });
@@ -85,7 +85,7 @@ scenario("MIGRATE logs in on another cluster", 30, async (place) => {
   expect(await source.ask("MIGRATE", "127.0.0.1", String(port), "text", "3", "5000")).toBe("NOKEY");
 });
 
-scenario("MIGRATE keeps the keys that nobody has taken", 30, async (place) => {
+scenario("MIGRATE keeps the keys that nobody has taken", async (place) => {
   const { ask } = await clusterOf(place, 1);
   await fill(ask);
   const nobody = String(freePorts(1)[0]);
@@ -100,7 +100,7 @@ scenario("MIGRATE keeps the keys that nobody has taken", 30, async (place) => {
   expect(await ask("EXISTS", ...keys)).toBe(2);
 });
 
-scenario("MIGRATE sends a key again that is changed on its way", 30, async (place) => {
+scenario("MIGRATE sends a key again that is changed on its way", async (place) => {
   const { ask, cluster } = await clusterOf(place, 1);
   const other = await cluster.nodes[0]?.connect();
   await ask("SET", "k", "old");

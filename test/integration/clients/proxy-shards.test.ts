@@ -67,7 +67,6 @@ const keys = Array.from({ length: 100 }, (_, at) => `key:${at}`);
 
 long(scenario)(
   `plain clients see one big server, whichever node they talk to (SEED=${seed})`,
-  120,
   async (place) => {
     const shardedCluster = await halves(place, 3);
     const { first, second } = shardedCluster;
@@ -91,7 +90,7 @@ long(scenario)(
   },
 );
 
-scenario("links to other shards are encrypted where all links are", 30, async (place) => {
+scenario("links to other shards are encrypted where all links are", async (place) => {
   // Nodes with these flags take no others.
   const encrypted = [...new TestAuthority(place).flags(), "--tls-cluster", "yes", ...flags];
   const options = { flags: encrypted, envOf: careless };
@@ -144,7 +143,7 @@ async function checkMoves({ first, second, nodes }: ShardedCluster): Promise<voi
   const random = new SeededRandom(seed);
   let isOver = false;
   const work = nodes.map(async (node, at) => {
-    const client = await node.connect(20_000);
+    const client = await node.connect();
     const model = new CommandModel(`c${at}`, new SeededRandom(random.below(2 ** 31)));
     while (!isOver) {
       await checkOrder(client, model, 1);
@@ -178,7 +177,7 @@ async function checkDeath({ first, second }: ShardedCluster): Promise<void> {
   const lists = Array.from({ length: 6 }, (_, at) => `{${keyOf("first")}}${at}`);
   let isOver = false;
   const written = lists.map(async (key) => {
-    const client = await node?.connect(20_000);
+    const client = await node?.connect();
     const outcomes = new Map<string, unknown>();
     for (let count = 0; !isOver; count++) {
       const tokens = Array.from({ length: 5 }, (_, each) => `<${5 * count + each}>`);
@@ -325,7 +324,7 @@ async function hasBlocked(node: VlotProcess): Promise<boolean> {
   return !String(await node.ask("INFO", "clients")).includes("blocked_clients:0");
 }
 
-scenario("standalone mode refuses what would cover only one shard", 60, async (place) => {
+scenario("standalone mode refuses what would cover only one shard", async (place) => {
   const { nodes } = await halves(place);
   const [node] = nodes as [VlotProcess];
   expect(await node.ask("CONFIG", "SET", "follower-mode", "standalone")).toBe("OK");

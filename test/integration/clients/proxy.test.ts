@@ -31,7 +31,7 @@ async function answeredReads({ nodes }: Cluster): Promise<number> {
 }
 
 describe("with follower-proxy", () => {
-  scenario("replies keep their RESP3 types on every node, and their RESP2 forms", 30, async (place) => {
+  scenario("replies keep their RESP3 types on every node, and their RESP2 forms", async (place) => {
     const cluster = await proxied.lend(place);
     const leader = await cluster.leader();
     await leader.ask("MSET", "a", "ohmytext", "b", "mynewtext", "n", "5");
@@ -60,34 +60,30 @@ describe("with follower-proxy", () => {
     }
   });
 
-  scenario(
-    `many clients at once get their own replies in their own order (SEED=${seed})`,
-    40,
-    async (place) => {
-      const cluster = await proxied.lend(place);
-      const leader = await cluster.leader();
-      const followers = cluster.others(leader);
-      const before = await Promise.all(followers.map(taken));
-      const random = new SeededRandom(seed);
-      const work: Promise<void>[] = [];
-      for (let at = 0; at < 30; at++) {
-        const node = cluster.nodes[at % 3];
-        const client = await node?.connect(20_000);
-        if (client === undefined) throw new Error("three nodes");
-        const model = new CommandModel(`c${at}`, new SeededRandom(random.below(2 ** 31)));
-        work.push(checkOrder(client, model, pipelines));
-      }
-      await Promise.all(work);
-      // The followers have passed on what they were sent or answered it themselves, and nothing is left over.
-      for (const [at, node] of followers.entries()) {
-        expect((await taken(node)) - (before[at] ?? 0)).toBeGreaterThanOrEqual(10 * pipelines * 40);
-        expect(await node.field("proxy_outstanding_reqs")).toBe("0");
-        expect(await node.field("proxy_failed_responses")).toBe("0");
-      }
-    },
-  );
+  scenario(`many clients at once get their own replies in their own order (SEED=${seed})`, async (place) => {
+    const cluster = await proxied.lend(place);
+    const leader = await cluster.leader();
+    const followers = cluster.others(leader);
+    const before = await Promise.all(followers.map(taken));
+    const random = new SeededRandom(seed);
+    const work: Promise<void>[] = [];
+    for (let at = 0; at < 30; at++) {
+      const node = cluster.nodes[at % 3];
+      const client = await node?.connect();
+      if (client === undefined) throw new Error("three nodes");
+      const model = new CommandModel(`c${at}`, new SeededRandom(random.below(2 ** 31)));
+      work.push(checkOrder(client, model, pipelines));
+    }
+    await Promise.all(work);
+    // The followers have passed on what they were sent or answered it themselves, and nothing is left over.
+    for (const [at, node] of followers.entries()) {
+      expect((await taken(node)) - (before[at] ?? 0)).toBeGreaterThanOrEqual(10 * pipelines * 40);
+      expect(await node.field("proxy_outstanding_reqs")).toBe("0");
+      expect(await node.field("proxy_failed_responses")).toBe("0");
+    }
+  });
 
-  scenario("what a client wrote through one node it reads through any other", 30, async (place) => {
+  scenario("what a client wrote through one node it reads through any other", async (place) => {
     const cluster = await proxied.lend(place);
     const clients = await Promise.all(cluster.nodes.map((node) => node.connect()));
     const before = await answeredReads(cluster);
@@ -100,7 +96,7 @@ describe("with follower-proxy", () => {
     expect(await answeredReads(cluster)).toBeGreaterThan(before);
   });
 
-  scenario("commands are held rather than refused while a leader is elected", 60, async (place) => {
+  scenario("commands are held rather than refused while a leader is elected", async (place) => {
     const cluster = await proxied.lend(place);
     const leader = await cluster.leader();
     const client = await cluster.others(leader)[0]!.connect();
@@ -118,12 +114,11 @@ describe("with follower-proxy", () => {
   for (const ending of sized({ quick: ["killed"], long: ["killed", "stopped", "made to hand over"] })) {
     scenario(
       `a leader ${ending} amid proxied writes: each is done once, and answered as if nothing had happened`,
-      60,
       async (place) => {
         const cluster = await proxied.lend(place);
         const leader = await cluster.leader();
         const survivors = cluster.others(leader);
-        const clients = await Promise.all([...survivors, ...survivors].map((node) => node.connect(20_000)));
+        const clients = await Promise.all([...survivors, ...survivors].map((node) => node.connect()));
         const begun = Number(await leader.field("commit_index"));
         let isOver = false;
         const written = clients.map((client, at) => appendUntil(client, `log:${at}`, () => isOver));

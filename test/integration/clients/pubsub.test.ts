@@ -70,7 +70,7 @@ class Publisher {
 const shared = new SharedCluster(3);
 
 describe("messages", () => {
-  scenario("reach the subscribers of all nodes in one order while the leader dies", 60, async (place) => {
+  scenario("reach the subscribers of all nodes in one order while the leader dies", async (place) => {
     const cluster = await shared.lend(place);
     const leader = await cluster.leader();
     const survivors = cluster.others(leader);
@@ -104,7 +104,7 @@ describe("messages", () => {
     expect(first.slice(0, atLeader.length)).toEqual(atLeader);
   });
 
-  long(scenario)("of the past do not come again when a node starts and reads its log", 60, async (place) => {
+  long(scenario)("of the past do not come again when a node starts and reads its log", async (place) => {
     const cluster = await shared.lend(place);
     const leader = await cluster.leader();
     const [follower] = cluster.others(leader);
@@ -126,7 +126,7 @@ describe("messages", () => {
     expect(plain(await message)).toEqual(["message", "news", "new"]);
   });
 
-  scenario("go through cluster clients as they are", 30, async (place) => {
+  scenario("go through cluster clients as they are", async (place) => {
     const cluster = await shared.lend(place);
     const newClient = (): IoRedisCluster => {
       const client = new IoRedisCluster(cluster.ports.map((port) => ({ host: "127.0.0.1", port })));

@@ -32,12 +32,12 @@ const lines = [
   "EVAL return{1,{2}} 0",
 ];
 
-scenario(`every command has its reply in its place (SEED=${seed})`, 60, async (place) => {
+scenario(`every command has its reply in its place (SEED=${seed})`, async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: ["--follower-proxy", "yes"] });
   const random = new SeededRandom(seed);
   const work: Promise<void>[] = [];
   for (let at = 0; at < 12; at++) {
-    const client = await cluster.nodes[at % 3]?.connect(30_000);
+    const client = await cluster.nodes[at % 3]?.connect();
     if (client !== undefined) work.push(checkOrder(client, new SeededRandom(random.below(2 ** 31))));
   }
   expect(work).toHaveLength(12);

@@ -8,7 +8,7 @@ import { until } from "../../support/until.ts";
 
 const count = 500;
 
-scenario("scripts and functions outlive their leader, and all nodes agree", 120, async (place) => {
+scenario("scripts and functions outlive their leader, and all nodes agree", async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: ["--log-max-file-size", "64kb"] });
   const first = await cluster.leader();
   const sha = String(
@@ -19,7 +19,7 @@ redis.register_function('add', function(keys, args) return redis.call('RPUSH', k
   expect(await first.ask("FUNCTION", "LOAD", code)).toBe("lib");
   await first.ask("EVAL", "return 'by EVAL'", "0");
 
-  const client = await first.connect(60_000);
+  const client = await first.connect();
   const counts = Array.from({ length: count }, () => client.call("EVALSHA", sha, "1", "n", "1000"));
   expect(new Set(await Promise.all(counts)).size).toBe(count);
   client.close();
@@ -36,10 +36,10 @@ redis.register_function('add', function(keys, args) return redis.call('RPUSH', k
   expect(new Set(await cluster.digests()).size).toBe(1);
 });
 
-long(scenario)("a script that does not end is stopped by all nodes at the same place", 120, async (place) => {
+long(scenario)("a script that does not end is stopped by all nodes at the same place", async (place) => {
   const cluster = await Cluster.form(place, 2);
   const leader = await cluster.leader();
-  const client = await leader.connect(60_000);
+  const client = await leader.connect();
   // Repeating nothing uses up a script's steps several times as fast as Lua's instructions do.
   const script =
     "for i = 1, 1000 do redis.call('INCR', 'runs') end while true do local s = (''):rep(1e8) end";
@@ -50,8 +50,6 @@ long(scenario)("a script that does not end is stopped by all nodes at the same p
 });
 
 const jobs = 30_000;
-/** The drain takes seconds of CPU time, in which a node answers nothing: many times as long on a busy machine. */
-const drainMsMax = 60_000;
 
 /** What BullMQ does when it drains a queue. */
 const drain = `
@@ -70,11 +68,10 @@ const drain = `
 
 long(scenario)(
   "a script that goes on making calls runs to its end, also when its leader dies",
-  120,
   async (place) => {
     const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "300"] });
     const leader = await cluster.leader();
-    const client = await leader.connect(60_000);
+    const client = await leader.connect();
     await client.ask("RPUSH", "{q}", ...Array.from({ length: jobs }, (_, at) => String(at + 1)));
     const fill = "for i = 1, ARGV[1] do redis.call('HSET', KEYS[1] .. i, 'data', i) end";
     await client.ask("EVAL", fill, "1", "{q}", String(jobs));
@@ -83,29 +80,21 @@ long(scenario)(
     await Bun.sleep(300);
     await leader.kill();
     await answer;
-    const next = await until(
-      "another leader that serves",
-      async () => {
-        const found = await leaderAmong(cluster.others(leader));
-        return typeof (await found.ask("DBSIZE")) === "number" ? found : null;
-      },
-      drainMsMax,
-    );
+    const next = await until("another leader that serves", async () => {
+      const found = await leaderAmong(cluster.others(leader));
+      return typeof (await found.ask("DBSIZE")) === "number" ? found : null;
+    });
     // Each of the two once: nobody took the place of one that was busy with the script.
     const elections = cluster.nodes.flatMap(({ log }) => log.match(/Raft: leader in term/g) ?? []);
     expect(elections).toHaveLength(2);
     // All of it or nothing: the entry was committed, or it was not and can be given again.
     const left = Number(await next.ask("DBSIZE"));
     expect([1, jobs + 1]).toContain(left);
-    if (left > 1) expect(await (await next.connect(60_000)).ask("EVAL", drain, "1", "{q}")).toBe(jobs);
+    if (left > 1) expect(await (await next.connect()).ask("EVAL", drain, "1", "{q}")).toBe(jobs);
     const survivors = cluster.others(leader);
-    await until(
-      "equal replicas",
-      async () => {
-        const states = await Promise.all(survivors.map((node) => node.ask("RAFT.DEBUG", "DIGEST")));
-        return new Set(states.map(String)).size === 1;
-      },
-      drainMsMax,
-    );
+    await until("equal replicas", async () => {
+      const states = await Promise.all(survivors.map((node) => node.ask("RAFT.DEBUG", "DIGEST")));
+      return new Set(states.map(String)).size === 1;
+    });
   },
 );

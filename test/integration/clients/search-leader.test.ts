@@ -5,9 +5,9 @@ import { Cluster } from "../../support/cluster.ts";
 import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 
-long(scenario)("a query of four seconds ends at its limit, in the same term", 60, async (place) => {
+long(scenario)("a query of four seconds ends at its limit, in the same term", async (place) => {
   const leader = await (await Cluster.form(place, 3)).leader();
-  const client = await leader.connect(20_000);
+  const client = await leader.connect();
   await client.ask("FT.CREATE", "i", "SCHEMA", "t", "TEXT");
   await client.pipeline(Array.from({ length: 20_000 }, (_, at) => ["HSET", `k${at}`, "t", `word${at}`]));
   const termOf = async () => /current_term:(\d+)/.exec(await client.ask("INFO", "raft"))[1];

@@ -146,7 +146,7 @@ async function repository(url, dataStructure) {
   return { round, close: () => client.quit() };
 }
 
-scenario("LangGraph, LangChain's vector store, and redis-om on JSON and on hashes", 60, async (place) => {
+scenario("LangGraph, LangChain's vector store, and redis-om on JSON and on hashes", async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: ["--follower-mode", "standalone"] });
   const leader = await cluster.leader();
   const url = `redis://${cluster.others(leader)[0].address}`;
@@ -163,7 +163,7 @@ scenario("LangGraph, LangChain's vector store, and redis-om on JSON and on hashe
     for (; !shift.isOver; rounds[at]++) await applications[at].round(rounds[at]);
   });
   const reach = (count) =>
-    until(`${count} rounds`, () => shift.problems !== "" || Math.min(...rounds) >= count, 30_000);
+    until(`${count} rounds`, () => shift.problems !== "" || Math.min(...rounds) >= count);
   await reach(1);
   await leader.kill();
   await reach(Math.min(...rounds) + 3);

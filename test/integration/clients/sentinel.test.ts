@@ -41,14 +41,13 @@ async function follow(place: Place, cluster: Cluster, settings: SentinelSettings
 
 const shared = new SharedCluster(3);
 
-scenario("clients of Sentinel follow a leader that hands over, and one that is killed", 40, async (place) => {
+scenario("clients of Sentinel follow a leader that hands over, and one that is killed", async (place) => {
   const cluster = await shared.lend(place);
   await follow(place, cluster, { ports: cluster.ports, master: "mymaster" });
 });
 
 long(scenario)(
   "the master may have a name and a password; with cluster-enabled no clients use a database of their own, and are told at once to go",
-  40,
   async (place) => {
     const password = "secret";
     const flags = ["--cluster-name", "orders", "--cluster-enabled", "no"];
@@ -67,7 +66,7 @@ long(scenario)(
   },
 );
 
-scenario("every node publishes that another one leads, and tells the same as ROLE", 20, async (place) => {
+scenario("every node publishes that another one leads, and tells the same as ROLE", async (place) => {
   const cluster = await shared.lend(place);
   const leader = await cluster.leader();
   const followers = cluster.others(leader);

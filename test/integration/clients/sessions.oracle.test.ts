@@ -81,13 +81,13 @@ withRedis(
   "the executable",
   (redis) => {
     for (const [title, lines] of Object.entries(onceDifferent)) {
-      scenario(`${title}, as with redis-server`, 30, async (place) => {
+      scenario(`${title}, as with redis-server`, async (place) => {
         const comparison = await comparisonWith(redis(), place);
         expect(await comparison().run(lines.map(stepOf), "whole")).toBeNull();
       });
     }
 
-    scenario(`holds sessions as redis-server does (SEED=${seed})`, 60 + count, async (place) => {
+    scenario(`holds sessions as redis-server does (SEED=${seed})`, async (place) => {
       const comparison = await comparisonWith(redis(), place);
       const generator = new SessionGenerator(comparableCommands, seed);
       for (let session = 0; session < count; session++) {

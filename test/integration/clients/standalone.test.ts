@@ -41,7 +41,6 @@ async function expectChat(users, text) {
 
 long(scenario)(
   "plain clients work on every node, and those of followers miss nothing when the leader dies",
-  90,
   async (place) => {
     const cluster = await Cluster.form(place, 3, { flags });
     const leader = await cluster.leader();
@@ -53,7 +52,7 @@ long(scenario)(
     const allWork = async (those) => {
       const pulses = [...those.flatMap(({ counters }) => counters), ...queues].map(({ pulse }) => pulse);
       const before = pulses.map((pulse) => pulse.count);
-      await until("all to work", () => pulses.every((pulse, at) => pulse.count > before[at] + 2), 30_000);
+      await until("all to work", () => pulses.every((pulse, at) => pulse.count > before[at] + 2));
     };
     await allWork(users);
     await expectChat(users, "before");
@@ -80,15 +79,11 @@ long(scenario)(
   },
 );
 
-scenario(
-  "vlot doctor and the log point plain clients of a follower to standalone mode",
-  30,
-  async (place) => {
-    const cluster = await Cluster.form(place, 2);
-    const [follower] = cluster.others(await cluster.leader());
-    for (let left = 20; left > 0; left--) expect(await follower.ask("GET", "k")).toStartWith("-MOVED ");
-    const { output } = await runVlot(place, ["doctor", follower.address]);
-    expect(output).toContain("CONFIG SET follower-mode standalone");
-    expect(follower.log).toContain("set follower-mode standalone on all nodes");
-  },
-);
+scenario("vlot doctor and the log point plain clients of a follower to standalone mode", async (place) => {
+  const cluster = await Cluster.form(place, 2);
+  const [follower] = cluster.others(await cluster.leader());
+  for (let left = 20; left > 0; left--) expect(await follower.ask("GET", "k")).toStartWith("-MOVED ");
+  const { output } = await runVlot(place, ["doctor", follower.address]);
+  expect(output).toContain("CONFIG SET follower-mode standalone");
+  expect(follower.log).toContain("set follower-mode standalone on all nodes");
+});

@@ -94,7 +94,7 @@ function redisPyCounter(ports: readonly number[], ca: string, { cert, key }: Cer
   return { name: "redis-py", increment: async () => Number(await redisPy(pythonProgram, settings)) };
 }
 
-long(scenario)("clients with certificates follow a killed leader by TLS", 60, async (place) => {
+long(scenario)("clients with certificates follow a killed leader by TLS", async (place) => {
   const authority = new TestAuthority(place);
   const { cluster, tlsPorts } = await form(place, authority);
   const paths = authority.issue("client");
@@ -110,9 +110,7 @@ long(scenario)("clients with certificates follow a killed leader by TLS", 60, as
   await (await cluster.leader()).kill();
   await cluster.leader();
   await Promise.all(
-    counters.map(({ name, increment }) =>
-      until(`${name} goes on`, async () => (await increment()) > 1, 30_000),
-    ),
+    counters.map(({ name, increment }) => until(`${name} goes on`, async () => (await increment()) > 1)),
   );
 });
 
@@ -122,7 +120,6 @@ function portsIn(value: unknown, pattern: RegExp): number[] {
 
 scenario(
   "whoever comes by TLS is sent to ports for TLS, also through a tunnel, and others to the others",
-  30,
   async (place) => {
     const authority = new TestAuthority(place);
     const tunnelPort = 4433;

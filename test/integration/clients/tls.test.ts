@@ -46,30 +46,25 @@ async function isServed(port: number, tls: ClientTls): Promise<boolean> {
   }
 }
 
-scenario(
-  "clients with a certificate are served by TLS, beside those of the plain port",
-  20,
-  async (place) => {
-    const { node, tlsPort, authority } = await serve(place);
-    const client = await place.connect(tlsPort, { tls: authority.client() });
-    expect(await client.ask("SET", "key", "value")).toBe("OK");
-    expect(await node.ask("GET", "key")).toBe("value");
-    const large = "x".repeat(3_000_000);
-    expect(await client.ask("SET", "large", large)).toBe("OK");
-    expect((await client.ask("GET", "large")) === large).toBeTrue();
-    const many = Array.from({ length: 10_000 }, (_, at) => ["INCRBY", "count", String(at)]);
-    expect((await client.askAll(many)).at(-1)).toBe((10_000 * 9_999) / 2);
-    if (redisCliPath !== null) {
-      const { cert, key } = authority.issue("cli");
-      const flags = ["--tls", "--cacert", authority.ca, "--cert", cert, "--key", key];
-      expect(await redisCli(tlsPort, ...flags, "GET", "key")).toBe("value");
-    }
-  },
-);
+scenario("clients with a certificate are served by TLS, beside those of the plain port", async (place) => {
+  const { node, tlsPort, authority } = await serve(place);
+  const client = await place.connect(tlsPort, { tls: authority.client() });
+  expect(await client.ask("SET", "key", "value")).toBe("OK");
+  expect(await node.ask("GET", "key")).toBe("value");
+  const large = "x".repeat(3_000_000);
+  expect(await client.ask("SET", "large", large)).toBe("OK");
+  expect((await client.ask("GET", "large")) === large).toBeTrue();
+  const many = Array.from({ length: 10_000 }, (_, at) => ["INCRBY", "count", String(at)]);
+  expect((await client.askAll(many)).at(-1)).toBe((10_000 * 9_999) / 2);
+  if (redisCliPath !== null) {
+    const { cert, key } = authority.issue("cli");
+    const flags = ["--tls", "--cacert", authority.ca, "--cert", cert, "--key", key];
+    expect(await redisCli(tlsPort, ...flags, "GET", "key")).toBe("value");
+  }
+});
 
 scenario(
   "who has no certificate of the authority is not let in, whatever the environment says",
-  30,
   async (place) => {
     const authority = new TestAuthority(place);
     const rogue = new TestAuthority(place, "rogue");
@@ -106,7 +101,7 @@ const visitsInRow = 30;
 const objectBytesMax = 1200;
 const residentBytesMax = 15_000;
 
-scenario("connections that are over leave no memory behind", 60, async (place) => {
+scenario("connections that are over leave no memory behind", async (place) => {
   const { node, tlsPort, authority } = await serve(place);
   const tls = authority.client();
   const memory = async (): Promise<readonly [objects: number, resident: number]> => {
@@ -132,7 +127,7 @@ scenario("connections that are over leave no memory behind", 60, async (place) =
   expect(last[1]).toBeLessThan(residentBytesMax);
 });
 
-scenario("with port 0 there is nothing but TLS", 20, async (place) => {
+scenario("with port 0 there is nothing but TLS", async (place) => {
   const authority = new TestAuthority(place);
   const [port = 0] = freePorts(1);
   const tls = authority.client();
@@ -156,7 +151,7 @@ scenario("with port 0 there is nothing but TLS", 20, async (place) => {
     expect(listening.split("\n").filter((line) => line.includes(`pid=${child.pid},`))).toHaveLength(1);
 });
 
-scenario("protocols and ciphers are those that were asked for", 20, async (place) => {
+scenario("protocols and ciphers are those that were asked for", async (place) => {
   const { node, tlsPort, authority } = await serve(place, "--tls-protocols", "TLSv1.2");
   const protocolWith = (options: object): Promise<string | null> =>
     new Promise((resolve, reject) => {
@@ -178,7 +173,7 @@ scenario("protocols and ciphers are those that were asked for", 20, async (place
   expect(await protocolWith({})).toStartWith("TLSv1.3 ");
 });
 
-scenario("a certificate can say as which user a client comes", 20, async (place) => {
+scenario("a certificate can say as which user a client comes", async (place) => {
   const { node, tlsPort, authority } = await serve(place, "--tls-auth-clients-user", "CN");
   await node.ask("ACL", "SETUSER", "ann", "on", "~a*", "+@all");
   await node.ask("ACL", "SETUSER", "urn:bob", "on", "+@all");
@@ -205,7 +200,7 @@ scenario("a certificate can say as which user a client comes", 20, async (place)
 const shown = ({ cert, key }: CertificatePaths): string[] => ["-cert", cert, "-key", key];
 
 if (Bun.which("openssl") !== null) {
-  scenario("a session that goes on later is worth what it was", 20, async (place) => {
+  scenario("a session that goes on later is worth what it was", async (place) => {
     const { node, tlsPort, authority } = await serve(place, "--tls-auth-clients-user", "CN");
     await node.ask("ACL", "SETUSER", "client", "on", "+@all");
     const session = join(place.folder, "session");
@@ -230,7 +225,6 @@ if (Bun.which("openssl") !== null) {
 
 scenario(
   "connections that are reset right after the handshake, as by a health check, do no harm",
-  30,
   async (place) => {
     const { node, tlsPort, authority } = await serve(place, "--tls-auth-clients", "no");
     for (let round = 0; round < 20; round++) {

@@ -8,7 +8,7 @@ import { SharedCluster } from "../../support/shared-cluster.ts";
 const proxied = new SharedCluster(3, { flags: ["--follower-proxy", "yes"] });
 const single = new SharedCluster(1);
 
-scenario("a transaction is one, through every node, with what its node does itself", 30, async (place) => {
+scenario("a transaction is one, through every node, with what its node does itself", async (place) => {
   const cluster = await proxied.lend(place);
   for (const [at, node] of cluster.nodes.entries()) {
     const client = await node.connect();
@@ -42,14 +42,13 @@ scenario("a transaction is one, through every node, with what its node does itse
 
 scenario(
   "a watched key that changes makes nothing of the transaction, whoever leads by then",
-  60,
   async (place) => {
     const cluster = await proxied.lend(place);
     const leader = await cluster.leader();
     const [follower] = cluster.others(leader);
     if (follower === undefined) throw new Error("three nodes");
-    const client = await follower.connect(20_000);
-    const other = await follower.connect(20_000);
+    const client = await follower.connect();
+    const other = await follower.connect();
     const attempt = async (between: () => Promise<unknown>): Promise<unknown> => {
       await client.ask("WATCH", "a", "b");
       await between();
@@ -76,7 +75,7 @@ scenario(
   },
 );
 
-scenario("a follower without the proxy says while queueing that it cannot do it", 30, async (place) => {
+scenario("a follower without the proxy says while queueing that it cannot do it", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const leader = await cluster.leader();
   const [follower] = cluster.others(leader);
@@ -94,7 +93,7 @@ scenario("a follower without the proxy says while queueing that it cannot do it"
   ]);
 });
 
-scenario("answers that come later keep their places in a transaction", 30, async (place) => {
+scenario("answers that come later keep their places in a transaction", async (place) => {
   const cluster = await proxied.lend(place);
   const commands = [
     "SET k v",
@@ -111,7 +110,7 @@ scenario("answers that come later keep their places in a transaction", 30, async
   }
 });
 
-scenario("CLIENT LIST tells what a transaction holds until it ends", 30, async (place) => {
+scenario("CLIENT LIST tells what a transaction holds until it ends", async (place) => {
   const [node] = (await single.lend(place)).nodes;
   const [client, other] = [await node?.connect(), await node?.connect()];
   await client?.askAll([["MULTI"], ["ECHO", "twelve bytes"]]);
@@ -121,7 +120,7 @@ scenario("CLIENT LIST tells what a transaction holds until it ends", 30, async (
   expect(await list()).not.toMatch(/ multi-mem=16 /);
 });
 
-scenario("SLOWLOG has the commands of transactions and scripts, each by itself", 30, async (place) => {
+scenario("SLOWLOG has the commands of transactions and scripts, each by itself", async (place) => {
   const [node] = (await Cluster.form(place, 1)).nodes;
   const client = await node?.connect();
   // And nothing that only waited.

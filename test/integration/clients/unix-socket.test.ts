@@ -19,7 +19,7 @@ function connect(place: Place, path: string): Redis {
   return client;
 }
 
-scenario("a client on the unix socket is served and shown as in Redis", 20, async (place) => {
+scenario("a client on the unix socket is served and shown as in Redis", async (place) => {
   const path = join(place.folder, "socket");
   const cluster = await Cluster.form(place, 1, { flags: flagsFor(path) });
   const [node] = cluster.nodes;
@@ -55,7 +55,7 @@ scenario("a client on the unix socket is served and shown as in Redis", 20, asyn
   expect(existsSync(path)).toBeFalse();
 });
 
-scenario("protected mode takes clients on the unix socket for local", 20, async (place) => {
+scenario("protected mode takes clients on the unix socket for local", async (place) => {
   const path = join(place.folder, "socket");
   const cluster = await Cluster.form(place, 1, { flags: ["--protected-mode", "yes", ...flagsFor(path)] });
   expect(await connect(place, path).ping()).toBe("PONG");
@@ -69,27 +69,23 @@ scenario("protected mode takes clients on the unix socket for local", 20, async 
   ]);
 });
 
-scenario(
-  "a socket that was left behind is replaced, one in use and other files are not",
-  20,
-  async (place) => {
-    const path = join(place.folder, "socket");
-    const cluster = await Cluster.form(place, 1, { flags: flagsFor(path) });
-    const [node] = cluster.nodes;
-    await node.kill();
-    expect(existsSync(path)).toBeTrue();
-    await node.start();
-    const client = connect(place, path);
-    expect(await client.ping()).toBe("PONG");
+scenario("a socket that was left behind is replaced, one in use and other files are not", async (place) => {
+  const path = join(place.folder, "socket");
+  const cluster = await Cluster.form(place, 1, { flags: flagsFor(path) });
+  const [node] = cluster.nodes;
+  await node.kill();
+  expect(existsSync(path)).toBeTrue();
+  await node.start();
+  const client = connect(place, path);
+  expect(await client.ping()).toBe("PONG");
 
-    const [port] = freePorts(1);
-    const start = (socket: string) =>
-      runVlot(place, ["--port", String(port), "--bind", "127.0.0.1", "--dir", "other", ...flagsFor(socket)]);
-    expect(await start(path)).toMatchObject({ status: 1, output: expect.stringContaining("EADDRINUSE") });
-    expect(await client.ping()).toBe("PONG");
-    const file = join(place.folder, "file");
-    writeFileSync(file, "text");
-    expect(await start(file)).toMatchObject({ status: 1 });
-    expect(await Bun.file(file).text()).toBe("text");
-  },
-);
+  const [port] = freePorts(1);
+  const start = (socket: string) =>
+    runVlot(place, ["--port", String(port), "--bind", "127.0.0.1", "--dir", "other", ...flagsFor(socket)]);
+  expect(await start(path)).toMatchObject({ status: 1, output: expect.stringContaining("EADDRINUSE") });
+  expect(await client.ping()).toBe("PONG");
+  const file = join(place.folder, "file");
+  writeFileSync(file, "text");
+  expect(await start(file)).toMatchObject({ status: 1 });
+  expect(await Bun.file(file).text()).toBe("text");
+});

@@ -32,7 +32,7 @@ async function expectInForce(place: Place, node: VlotProcess): Promise<void> {
   );
 }
 
-scenario("users are the same on every node, whatever happens to the nodes", 90, async (place) => {
+scenario("users are the same on every node, whatever happens to the nodes", async (place) => {
   const cluster = await Cluster.form(place, 3, { password });
   const first = await cluster.leader();
   const rules = ["on", `>${secret}`, "~app:*", "+@read", "+@write", "+acl|whoami", "-flushall"];
@@ -83,7 +83,7 @@ function filesWith(folder: string, text: string): string[] {
   });
 }
 
-scenario("a cluster whose default user is off comes back after all nodes were gone", 60, async (place) => {
+scenario("a cluster whose default user is off comes back after all nodes were gone", async (place) => {
   const cluster = await Cluster.form(place, 3, { password });
   const leader = await cluster.leader();
   expect(await leader.ask("ACL", "SETUSER", "root", "on", ">r", "~*", "&*", "+@all")).toBe("OK");
@@ -115,7 +115,7 @@ scenario("a cluster whose default user is off comes back after all nodes were go
   });
 });
 
-scenario("links that new rules cut off come back with a cluster-password", 60, async (place) => {
+scenario("links that new rules cut off come back with a cluster-password", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const leader = await cluster.leader();
   const [member] = cluster.others(leader) as [VlotProcess];
@@ -142,7 +142,7 @@ scenario("links that new rules cut off come back with a cluster-password", 60, a
 const rulesChanged =
   "-NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is no longer allowed for the following reason: ";
 
-scenario("permissions count when a command is queued, and again when EXEC runs it", 60, async (place) => {
+scenario("permissions count when a command is queued, and again when EXEC runs it", async (place) => {
   const cluster = await Cluster.form(place, 3, { password, flags: ["--follower-proxy", "yes"] });
   const leader = await cluster.leader();
   const admin = await leader.connect();

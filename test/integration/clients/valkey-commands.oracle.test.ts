@@ -104,7 +104,7 @@ const clusterArgs = [
 withRedis(
   "administration commands",
   (valkey) => {
-    scenario("answer as Valkey does, in RESP2 and RESP3", 30, async (place) => {
+    scenario("answer as Valkey does, in RESP2 and RESP3", async (place) => {
       const path = valkey().socketPath;
       const [cluster] = await Promise.all([Cluster.form(place, 1), giveAllSlots(path)]);
       const address = { host: "127.0.0.1", port: cluster.ports[0]! } as const;

@@ -20,7 +20,7 @@ function blocked(node: VlotProcess, count: number): Promise<unknown> {
   );
 }
 
-scenario("who waits longest is served first, whichever node he is connected to", 40, async (place) => {
+scenario("who waits longest is served first, whichever node he is connected to", async (place) => {
   const cluster = await proxied.lend(place);
   const answers: unknown[] = [];
   const waiting: Promise<void>[] = [];
@@ -44,7 +44,7 @@ scenario("who waits longest is served first, whichever node he is connected to",
   expect(new Set(await cluster.digests()).size).toBe(1);
 });
 
-scenario("waiting ends with its time, by CLIENT UNBLOCK, and with the connection", 40, async (place) => {
+scenario("waiting ends with its time, by CLIENT UNBLOCK, and with the connection", async (place) => {
   const cluster = await proxied.lend(place);
   for (const node of cluster.nodes) {
     const client = await node.connect();
@@ -92,16 +92,15 @@ scenario("waiting ends with its time, by CLIENT UNBLOCK, and with the connection
 
 scenario(
   "a leader dies: what waits through the others goes on waiting, and nothing is lost",
-  60,
   async (place) => {
     const cluster = await proxied.lend(place);
     const leader = await cluster.leader();
     const survivors = cluster.others(leader);
     const [follower] = survivors;
     if (follower === undefined) throw new Error("three nodes");
-    const client = await follower.connect(30_000);
-    const reader = await follower.connect(30_000);
-    const lost = await leader.connect(30_000);
+    const client = await follower.connect();
+    const reader = await follower.connect();
+    const lost = await leader.connect();
     const dead = lost.ask("BLPOP", "queue", "0").catch(() => "gone");
     await blocked(leader, 1);
     const waiting = client.ask("BLPOP", "queue", "0");
@@ -119,7 +118,7 @@ scenario(
   },
 );
 
-scenario("WAIT tells on how many other nodes the writes are", 30, async (place) => {
+scenario("WAIT tells on how many other nodes the writes are", async (place) => {
   const cluster = await proxied.lend(place);
   const client = await (await cluster.leader()).connect();
   await client.ask("SET", "a", "1");
@@ -133,7 +132,6 @@ scenario("WAIT tells on how many other nodes the writes are", 30, async (place) 
 
 scenario(
   "a client that closes its connection in order waits no more, and nothing is lost to it",
-  40,
   async (place) => {
     const cluster = await proxied.lend(place);
     for (const node of cluster.nodes) {
@@ -165,7 +163,6 @@ scenario(
 
 scenario(
   "a transaction whose client has gone in the midst of it leaves no subscription behind",
-  30,
   async (place) => {
     const cluster = await single.lend(place);
     const [node] = cluster.nodes;
@@ -181,7 +178,7 @@ scenario(
   },
 );
 
-scenario("MONITOR shows a command that waits when it begins to, and once", 30, async (place) => {
+scenario("MONITOR shows a command that waits when it begins to, and once", async (place) => {
   const [node] = (await single.lend(place)).nodes;
   if (node === undefined) throw new Error("a node");
   const [monitor, client, other] = [await node.connect(), await node.connect(), await node.connect()];

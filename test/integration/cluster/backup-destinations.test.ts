@@ -52,7 +52,7 @@ function writeChanged(place: Place, from: string, to: string): void {
   writeFileSync(join(place.folder, to), bytes);
 }
 
-scenario("one shard is backed up to a pipe and to URLs, and checked", 90, async (place) => {
+scenario("one shard is backed up to a pipe and to URLs, and checked", async (place) => {
   const starting = minioPath === null ? null : S3Server.start(place);
   const node = (await Cluster.form(place, 1)).nodes[0]!;
   await node.ask("MSET", ...pairs);
@@ -101,7 +101,7 @@ scenario("one shard is backed up to a pipe and to URLs, and checked", 90, async 
   }
 });
 
-scenario("several shards are backed up as one tar archive, which must have all slots", 60, async (place) => {
+scenario("several shards are backed up as one tar archive, which must have all slots", async (place) => {
   const clusters = await Promise.all([Cluster.form(place, 1), Cluster.form(place, 1, { prefix: "b" })]);
   const [one, two] = [clusters[0].nodes[0]!, clusters[1].nodes[0]!];
   await one.ask("MSET", ...pairs);

@@ -22,7 +22,6 @@ async function countsAt(node: VlotProcess): Promise<number[]> {
 
 scenario(
   "a backup holds what was acknowledged before, and founds a cluster that others join",
-  60,
   async (place) => {
     const cluster = await Cluster.form(place, 2);
     const leader = await cluster.leader();
@@ -60,7 +59,7 @@ scenario(
   },
 );
 
-scenario("a backup goes on where a connection broke, and leaves a whole file or none", 40, async (place) => {
+scenario("a backup goes on where a connection broke, and leaves a whole file or none", async (place) => {
   const cluster = await Cluster.form(place, 1, { password: "secret" });
   const [node] = cluster.nodes as [VlotProcess];
   await writeSamples(node.port, { password: "secret" });
@@ -85,7 +84,7 @@ scenario("a backup goes on where a connection broke, and leaves a whole file or 
   expect(files).toEqual([]);
 });
 
-scenario("restore refuses a directory that has a node, and a file that is no backup", 30, async (place) => {
+scenario("restore refuses a directory that has a node, and a file that is no backup", async (place) => {
   const cluster = await Cluster.form(place, 1);
   const [node] = cluster.nodes as [VlotProcess];
   await node.ask("SET", "k", "v".repeat(1000));

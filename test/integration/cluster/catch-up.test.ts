@@ -13,7 +13,7 @@ const valueBytes = 8 * kilobyte;
 const writesAtOnce = 50;
 
 async function fill(node: VlotProcess, name: string, bytes: number): Promise<void> {
-  const client = await node.connect(30_000);
+  const client = await node.connect();
   const value = "v".repeat(valueBytes);
   const count = Math.ceil(bytes / value.length);
   for (let from = 0; from < count; from += writesAtOnce) {
@@ -29,7 +29,6 @@ async function fill(node: VlotProcess, name: string, bytes: number): Promise<voi
 
 long(scenario)(
   "a node that was away for twelve megabytes of log gets them, and so does one that joins",
-  60,
   async (place) => {
     const cluster = await Cluster.form(place, 3);
     const leader = await cluster.leader();
@@ -48,13 +47,12 @@ long(scenario)(
 
 long(scenario)(
   "values far larger than a file of the log are kept by all nodes, also when these are killed",
-  60,
   async (place) => {
     // A leader that is still loading after the restart may hand over.
     const cluster = await Cluster.form(place, 3, { flags: ["--follower-proxy", "yes"] });
     const leader = await cluster.leader();
     const sizes = [megabyte - 200, megabyte, megabyte + 1, 5 * megabyte, 17 * megabyte];
-    const client = await leader.connect(30_000);
+    const client = await leader.connect();
     for (const size of sizes) {
       expect(await client.ask("SET", `size:${size}`, "x".repeat(size))).toBe("OK");
       expect(await client.ask("SET", `after:${size}`, "y")).toBe("OK");

@@ -33,7 +33,6 @@ async function serve(place: Place, options?: CertificateOptions) {
 
 scenario(
   "CONFIG SET gives new connections another certificate, and refuses what does not go together",
-  20,
   async (place) => {
     const { authority, node, shown, old } = await serve(place);
     const [second, third] = [authority.issue("second"), authority.issue("third")];
@@ -51,7 +50,7 @@ scenario(
   },
 );
 
-scenario("files that are replaced are noticed, once they go together", 20, async (place) => {
+scenario("files that are replaced are noticed, once they go together", async (place) => {
   const { authority, node, shown, old } = await serve(place);
   const [first, second] = [authority.issue("first"), authority.issue("second")];
   expect(await shown()).toBe("first");
@@ -74,7 +73,7 @@ scenario("files that are replaced are noticed, once they go together", 20, async
   expect(await old.ask("PING")).toBe("PONG");
 });
 
-scenario("a certificate that ends soon is told of", 20, async (place) => {
+scenario("a certificate that ends soon is told of", async (place) => {
   const { authority, node } = await serve(place, { days: 12.5 });
   const secondsLeft = async (): Promise<number> =>
     Number(/tls_server_cert_expires_in_seconds:(\d+)/.exec(String(await node.ask("INFO", "server")))?.[1]);
@@ -88,7 +87,6 @@ scenario("a certificate that ends soon is told of", 20, async (place) => {
 
 scenario(
   "a key may have a password, authorities a directory, and links a certificate of their own",
-  20,
   async (place) => {
     const authority = new TestAuthority(place);
     const { cert, key } = authority.issue("node");
@@ -119,7 +117,7 @@ scenario(
 );
 
 describe.skipIf(opensslPath === null)("with certificates from openssl", () => {
-  scenario("one that other nodes would refuse does not replace a good one", 20, async (place) => {
+  scenario("one that other nodes would refuse does not replace a good one", async (place) => {
     const openssl = new Openssl(place.folder);
     const forHost = "subjectAltName=IP:127.0.0.1";
     for (const name of ["ca", "other"]) openssl.issue(name);

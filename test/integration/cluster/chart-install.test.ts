@@ -34,7 +34,7 @@ const serviceMonitors = {
 };
 
 describe.skipIf(helmPath === null || apiServerPaths === null)("with an API server", () => {
-  long(scenario)("the chart installs, and refuses upgrades that would harm its pods", 90, async (place) => {
+  long(scenario)("the chart installs, and refuses upgrades that would harm its pods", async (place) => {
     const { kubeconfig, request } = await startApiServer(place);
     const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
     await request("/api/v1/namespaces", { metadata: { name: chartNamespace, labels } });

@@ -29,16 +29,16 @@ async function startCluster(place) {
     helm,
     request: api.request,
     upgrade: (values, ...flags) => helm(["upgrade", "--install", "vlot", chartPath, ...flags], values),
-    readyPods: (count) => until(`${count} ready pods`, () => kubelet.ready.length === count, 20_000),
+    readyPods: (count) => until(`${count} ready pods`, () => kubelet.ready.length === count),
     /** Waits until the updater prints `text` from now on. */
     printed: (text, from = kubelet.updaterLog.length) =>
-      until(text, () => kubelet.updaterLog.includes(text, from), 20_000),
-    stopped: (count) => until(`${count} stopped pods`, () => kubelet.stops.length >= count, 20_000),
+      until(text, () => kubelet.updaterLog.includes(text, from)),
+    stopped: (count) => until(`${count} stopped pods`, () => kubelet.stops.length >= count),
   };
 }
 
 describe.skipIf(helmPath === null || apiServerPaths === null)("with Kubernetes' controllers", () => {
-  long(scenario)("an update stops a pod only while all others are ready", 120, async (place) => {
+  long(scenario)("an update stops a pod only while all others are ready", async (place) => {
     const { kubelet, request, upgrade, readyPods, printed, stopped } = await startCluster(place);
     await upgrade(quick, "--wait");
     expect(kubelet.ready).toHaveLength(3);
@@ -79,7 +79,7 @@ describe.skipIf(helmPath === null || apiServerPaths === null)("with Kubernetes' 
   });
 
   describe.skipIf(!hasCommit(releasedCommits.level15))("a release of 0.15", () => {
-    long(scenario)("is upgraded safely while a pod is down, and can be rolled back", 120, async (place) => {
+    long(scenario)("is upgraded safely while a pod is down, and can be rolled back", async (place) => {
       const { kubelet, helm, request, upgrade, readyPods, printed, stopped } = await startCluster(place);
       const released = join(place.folder, "vlot.tgz");
       const archive = [

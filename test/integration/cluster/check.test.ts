@@ -39,7 +39,6 @@ function flipByte(path: string, offset: number): void {
 
 scenario(
   "check tells whether a directory is in use, sound, mendable, damaged or none at all",
-  40,
   async (place) => {
     const cluster = await Cluster.form(place, 2);
     const node = await cluster.leader();
@@ -104,7 +103,7 @@ scenario(
   },
 );
 
-scenario("check reads snapshots to their end, and says what a start says", 30, async (place) => {
+scenario("check reads snapshots to their end, and says what a start says", async (place) => {
   const cluster = await Cluster.form(place, 1);
   const [node] = cluster.nodes as [VlotProcess];
   for (let key = 0; key < 50; key++) expect(await node.ask("SET", `key:${key}`, "v".repeat(100))).toBe("OK");
@@ -145,7 +144,7 @@ scenario("check reads snapshots to their end, and says what a start says", 30, a
   expect(await node.ask("DBSIZE")).toBe(51);
 });
 
-scenario("check leaves the files as they are, to the moment of their last change", 30, async (place) => {
+scenario("check leaves the files as they are, to the moment of their last change", async (place) => {
   const cluster = await Cluster.form(place, 1);
   const [node] = cluster.nodes as [VlotProcess];
   expect(await node.ask("SET", "k", "v")).toBe("OK");

@@ -119,16 +119,16 @@ class Release {
   async hasVoters(count: number, port = 6379): Promise<void> {
     const fields = `raft_num_nodes:${count}\r\nraft_num_voting_nodes:${count}\r\n`;
     const info = (): Promise<unknown> => this.ask(this.pods.port(0, port), "INFO", "raft");
-    await until(`${count} voters`, async () => String(await info()).includes(fields), 30_000);
+    await until(`${count} voters`, async () => String(await info()).includes(fields));
   }
 
   async succeeds(what: string, ...command: string[]): Promise<void> {
-    await until(what, async () => (await this.pods.exec(0, command).exited) === 0, 30_000);
+    await until(what, async () => (await this.pods.exec(0, command).exited) === 0);
   }
 
   /** Waits for the startup probe of a pod with several shards. */
   async hasStarted(at: number): Promise<void> {
-    await until(`the start of pod ${at}`, async () => (await this.pods.probe(at)) === 0, 30_000);
+    await until(`the start of pod ${at}`, async () => (await this.pods.probe(at)) === 0);
   }
 
   /** Waits until both shards have slots. */
@@ -138,14 +138,14 @@ class Release {
       const texts = await Promise.all(metrics.map((response) => response.text()));
       return texts.every((text) => /^redis_cluster_size 2$/m.test(text));
     };
-    await until("two shards with slots", sizes, 30_000);
+    await until("two shards with slots", sizes);
   }
 }
 
 /** Deletes the keys, and gets them back with the subcommands in a pod. */
 async function restoresFromArchive(release: Release, url: string): Promise<void> {
   const port = release.pods.port(1);
-  await until("a write", async () => (await release.ask(port, "MSET", ...pairs)) === "OK", 30_000);
+  await until("a write", async () => (await release.ask(port, "MSET", ...pairs)) === "OK");
   await release.succeeds("the upload", "sh", "-c", 'vlot log "$0" | grep -q MSET', url);
   const before = new Date().toISOString();
   expect(await release.ask(port, "DEL", ...keys)).toBe(keys.length);
@@ -156,7 +156,7 @@ async function restoresFromArchive(release: Release, url: string): Promise<void>
 }
 
 describe.skipIf(helmPath === null)("the chart", () => {
-  scenario("pods that are scaled away leave no voters behind, and can come back", 90, async (place) => {
+  scenario("pods that are scaled away leave no voters behind, and can come back", async (place) => {
     const release = new Release(place, { replicas: 5, tls: { enabled: true } });
     const pods = release.start(0, 1, 2, 3, 4);
     const [first, last] = [release.pods.port(0), release.pods.port(4)];
@@ -178,36 +178,29 @@ describe.skipIf(helmPath === null)("the chart", () => {
     await release.hasVoters(4);
   });
 
-  long(scenario)(
-    "two shards form by themselves, with TLS and the HTTP API, and scale",
-    120,
-    async (place) => {
-      const tls = { enabled: true, authClients: true };
-      const release = new Release(place, { replicas: 4, shards: 2, tls, http: { enabled: true } });
-      const pods = release.start(0, 1, 2, 3);
-      await release.isSharded();
-      await until(
-        "a write",
-        async () => (await release.ask(release.pods.port(3), "MSET", ...pairs)) === "OK",
-      );
-      for (const port of [6379, 6380]) await release.hasVoters(4, port);
-      await stop(pods.slice(3));
-      for (const port of [6379, 6380]) await release.hasVoters(3, port);
-      const last = release.start(3);
-      await release.hasStarted(3);
-      for (const port of [6379, 6380]) await release.hasVoters(4, port);
-      expect(await release.ask(release.pods.port(3, 6380), "MGET", ...keys)).toEqual(keys);
-      await until("the updater to see four pods serve", () => release.mayReplace(2, [2, 2, 2, 2]));
-      await stop(last);
-      expect(await release.mayReplace(2, [2, 2, 2, 2])).toBe(false);
-      await stop(pods.slice(1, 3));
-      await until("the probe to fail without a majority", async () => (await release.pods.probe(0)) === 1);
-    },
-  );
+  long(scenario)("two shards form by themselves, with TLS and the HTTP API, and scale", async (place) => {
+    const tls = { enabled: true, authClients: true };
+    const release = new Release(place, { replicas: 4, shards: 2, tls, http: { enabled: true } });
+    const pods = release.start(0, 1, 2, 3);
+    await release.isSharded();
+    await until("a write", async () => (await release.ask(release.pods.port(3), "MSET", ...pairs)) === "OK");
+    for (const port of [6379, 6380]) await release.hasVoters(4, port);
+    await stop(pods.slice(3));
+    for (const port of [6379, 6380]) await release.hasVoters(3, port);
+    const last = release.start(3);
+    await release.hasStarted(3);
+    for (const port of [6379, 6380]) await release.hasVoters(4, port);
+    expect(await release.ask(release.pods.port(3, 6380), "MGET", ...keys)).toEqual(keys);
+    await until("the updater to see four pods serve", () => release.mayReplace(2, [2, 2, 2, 2]));
+    await stop(last);
+    expect(await release.mayReplace(2, [2, 2, 2, 2])).toBe(false);
+    await stop(pods.slice(1, 3));
+    await until("the probe to fail without a majority", async () => (await release.pods.probe(0)) === 1);
+  });
 
   for (const shardsAtFirst of [1, 2]) {
     const title = `rolling updates remove and add a shard of a release that began with ${shardsAtFirst}`;
-    long(scenario)(title, 120, async (place) => {
+    long(scenario)(title, async (place) => {
       const release = new Release(place, { shards: shardsAtFirst });
       const pods = release.start(0, 1, 2);
       if (shardsAtFirst === 1) {
@@ -237,7 +230,7 @@ describe.skipIf(helmPath === null)("the chart", () => {
     });
   }
 
-  long(scenario)("all pods can be restarted with TLS, and keep their data", 60, async (place) => {
+  long(scenario)("all pods can be restarted with TLS, and keep their data", async (place) => {
     const release = new Release(place, {});
     const pods = release.start(0, 1, 2);
     await release.hasVoters(3);
@@ -251,7 +244,7 @@ describe.skipIf(helmPath === null)("the chart", () => {
     expect(await response.json()).toEqual({ result: "key:1" });
   });
 
-  long(scenario)("pods with a tier archive to a shared claim", 90, async (place) => {
+  long(scenario)("pods with a tier archive to a shared claim", async (place) => {
     const archive = { claimName: "shared", keySecretName: "vlot-archive-key" };
     const release = new Release(place, { archive, tier: { enabled: true }, maxmemory: "8Gi" });
     release.start(0, 1, 2);
@@ -260,7 +253,7 @@ describe.skipIf(helmPath === null)("the chart", () => {
   });
 
   describe.skipIf(minioPath === null)("with S3", () => {
-    long(scenario)("pods archive and back up with the credentials of a Secret", 90, async (place) => {
+    long(scenario)("pods archive and back up with the credentials of a Secret", async (place) => {
       const s3 = await S3Server.start(place);
       const archive = { url: s3.url("vlot"), endpoint: s3.endpoint, credentialsSecretName: "vlot-s3" };
       const values = { archive: { ...archive, keySecretName: "vlot-archive-key" } };
@@ -273,21 +266,17 @@ describe.skipIf(helmPath === null)("the chart", () => {
   });
 });
 
-long(scenario)(
-  "the services of compose.yml form a cluster, and pass their health checks",
-  60,
-  async (place) => {
-    const services = new Containers(place, composeServices(place, passwords));
-    for (const at of [0, 1, 2]) services.start(at);
-    for (const at of [0, 1, 2]) await until("health", async () => (await services.probe(at)) === 0, 30_000);
-    expect(await call(services.port(0), { password }, "MSET", ...pairs)).toBe("OK");
-    expect(await call(services.port(2), { password }, "MGET", ...keys)).toEqual(keys);
-    expect(await call(services.port(1), { password }, "INFO", "cluster")).toContain("cluster_enabled:0");
-  },
-);
+long(scenario)("the services of compose.yml form a cluster, and pass their health checks", async (place) => {
+  const services = new Containers(place, composeServices(place, passwords));
+  for (const at of [0, 1, 2]) services.start(at);
+  for (const at of [0, 1, 2]) await until("health", async () => (await services.probe(at)) === 0);
+  expect(await call(services.port(0), { password }, "MSET", ...pairs)).toBe("OK");
+  expect(await call(services.port(2), { password }, "MGET", ...keys)).toEqual(keys);
+  expect(await call(services.port(1), { password }, "INFO", "cluster")).toContain("cluster_enabled:0");
+});
 
 describe.skipIf(haproxyPath === null)("haproxy.cfg", () => {
-  scenario("closes the connections to a node that has handed over", 60, async (place) => {
+  scenario("closes the connections to a node that has handed over", async (place) => {
     const authority = new TestAuthority(place);
     const { cert, key } = authority.issue("node");
     const variables = {
@@ -312,7 +301,7 @@ describe.skipIf(haproxyPath === null)("haproxy.cfg", () => {
     );
     const login = { password, tls: authority.client(null) };
     const writes = (): Promise<boolean> =>
-      until("writes", async () => (await call(front, login, "SET", "k", "v")) === "OK", 30_000);
+      until("writes", async () => (await call(front, login, "SET", "k", "v")) === "OK");
     await writes();
     const idle = await until("a connection to the leader", async () => {
       const client = await place.connect(front, login);

@@ -99,34 +99,30 @@ async function asks(node: VlotProcess): Promise<void> {
   );
 }
 
-long(scenario)(
-  "a leader stays when any one line is cut, one way or both, and comes back",
-  90,
-  async (place) => {
-    const stable = await Stable.begin(place);
-    const { leader } = stable;
-    const [near, far] = stable.followers;
-    const cuts: readonly (readonly [VlotProcess, VlotProcess, "one way" | "both ways"])[] = [
-      [near, far, "one way"],
-      [near, far, "both ways"],
-      [leader, near, "one way"],
-      [near, leader, "one way"],
-      [leader, near, "both ways"],
-    ];
-    for (const [from, to, ways] of cuts) {
-      network.cut(from.name, to.name);
-      if (ways === "both ways") network.cut(to.name, from.name);
-      await noticed(from, to);
-      if (from === leader) await asks(to);
-      await stable.serves();
-      network.heal();
-      await stable.stayed();
-    }
-    await stable.end();
-  },
-);
+long(scenario)("a leader stays when any one line is cut, one way or both, and comes back", async (place) => {
+  const stable = await Stable.begin(place);
+  const { leader } = stable;
+  const [near, far] = stable.followers;
+  const cuts: readonly (readonly [VlotProcess, VlotProcess, "one way" | "both ways"])[] = [
+    [near, far, "one way"],
+    [near, far, "both ways"],
+    [leader, near, "one way"],
+    [near, leader, "one way"],
+    [leader, near, "both ways"],
+  ];
+  for (const [from, to, ways] of cuts) {
+    network.cut(from.name, to.name);
+    if (ways === "both ways") network.cut(to.name, from.name);
+    await noticed(from, to);
+    if (from === leader) await asks(to);
+    await stable.serves();
+    network.heal();
+    await stable.stayed();
+  }
+  await stable.end();
+});
 
-scenario("a leader stays when one node is cut off, one way or both, and comes back", 60, async (place) => {
+scenario("a leader stays when one node is cut off, one way or both, and comes back", async (place) => {
   const stable = await Stable.begin(place);
   const { leader } = stable;
   const [near, far] = stable.followers;
@@ -146,7 +142,7 @@ scenario("a leader stays when one node is cut off, one way or both, and comes ba
   await stable.end();
 });
 
-long(scenario)("a leader stays when one node hangs, dies and starts again and again", 60, async (place) => {
+long(scenario)("a leader stays when one node hangs, dies and starts again and again", async (place) => {
   const stable = await Stable.begin(place);
   const [node] = stable.followers;
   for (let round = 0; round < 2; round++) {
@@ -174,7 +170,7 @@ async function heartbeats(node: VlotProcess, count: number): Promise<void> {
 
 if (canSetWallClocks) {
   const title = "an idle leader stays when the wall clock of any node steps by an hour, either way";
-  long(scenario)(title, 90, async (place) => {
+  long(scenario)(title, async (place) => {
     const clocks = new WallClocks(place);
     const cluster = await Cluster.form(place, 3, { envOf: (name) => clocks.envOf(name) });
     const leader = await cluster.leader();

@@ -26,7 +26,6 @@ function startLoad(place: Place, cluster: Cluster): CounterLoad {
 
 scenario(
   "a killed leader is replaced within two election timeouts, and no acknowledged write is lost",
-  60,
   async (place) => {
     const cluster = await shared.lend(place);
     const load = startLoad(place, cluster);
@@ -46,7 +45,7 @@ scenario(
   },
 );
 
-scenario("all nodes killed at once come back with everything acknowledged", 60, async (place) => {
+scenario("all nodes killed at once come back with everything acknowledged", async (place) => {
   const cluster = await shared.lend(place);
   const load = startLoad(place, cluster);
   for (let round = 0; round < 2; round++) {
@@ -63,7 +62,6 @@ scenario("all nodes killed at once come back with everything acknowledged", 60, 
 
 scenario(
   "without a majority nothing is acknowledged and nothing read, until one node returns",
-  60,
   async (place) => {
     const cluster = await Cluster.form(place, 3, { flags: ["--leader-wait-timeout", "300"] });
     const leader = await cluster.leader();
@@ -102,14 +100,13 @@ scenario(
 
 long(scenario)(
   "a leader that hung serves no stale read, and says of its open writes what is true",
-  60,
   async (place) => {
     const cluster = await shared.lend(place);
     for (let round = 0; round < 2; round++) {
       const old = await cluster.leader();
       const survivors = cluster.others(old);
-      const writer = await old.connect(20_000);
-      const readers = await Promise.all(Array.from({ length: 4 }, () => old.connect(20_000)));
+      const writer = await old.connect();
+      const readers = await Promise.all(Array.from({ length: 4 }, () => old.connect()));
       expect(await writer.ask("SET", "k", `old ${round}`)).toBe("OK");
       old.pause();
       // On their way into a process that does not run: its kernel takes them.
@@ -143,12 +140,11 @@ long(scenario)(
 
 long(scenario)(
   "writes that a hung leader had taken up are answered once it is known what became of them",
-  60,
   async (place) => {
     const cluster = await shared.lend(place);
     const old = await cluster.leader();
     const survivors = cluster.others(old);
-    const writer = await old.connect(20_000);
+    const writer = await old.connect();
     const writes = 200;
     // The followers hang first, so that the leader takes the writes up and cannot commit them.
     for (const node of survivors) node.pause();

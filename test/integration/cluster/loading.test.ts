@@ -60,7 +60,7 @@ async function expectTruth(node: VlotProcess, truth: readonly string[]): Promise
   }
 }
 
-long(scenario)("a node that starts tells nothing of its data before it has them", 40, async (place) => {
+long(scenario)("a node that starts tells nothing of its data before it has them", async (place) => {
   const [port = 0] = freePorts(1);
   // Who does not serve says so at once.
   const flags = ["--init", "--leader-wait-timeout", "0"];
@@ -89,7 +89,7 @@ async function untilWaited(place: Place, node: VlotProcess): Promise<unknown> {
   return client.ask("DBSIZE");
 }
 
-long(scenario)("so does a follower, and one that is new", 60, async (place) => {
+long(scenario)("so does a follower, and one that is new", async (place) => {
   const cluster = await Cluster.form(place, 3);
   await fill(await cluster.leader());
   await cluster.settled();

@@ -7,7 +7,7 @@ import { Cluster } from "../../support/cluster.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 
-scenario("a log goes on where logrotate wants it, with and without a signal", 20, async (place) => {
+scenario("a log goes on where logrotate wants it, with and without a signal", async (place) => {
   const path = join(place.folder, "vlot.log");
   const cluster = await Cluster.start(place, 1, { flags: ["--logfile", path, "--loglevel", "verbose"] });
   const [node] = cluster.nodes;

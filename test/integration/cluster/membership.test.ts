@@ -10,7 +10,7 @@ import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
-scenario("a leader that is removed ends, another takes over, and no write is lost", 40, async (place) => {
+scenario("a leader that is removed ends, another takes over, and no write is lost", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const load = new CounterLoad({ ports: cluster.ports, clients: 6 });
   place.atEnd(() => load.abandon());
@@ -30,7 +30,6 @@ scenario("a leader that is removed ends, another takes over, and no write is los
 
 scenario(
   "a node that was removed while it was away hears of it when it comes back, and leaves",
-  40,
   async (place) => {
     const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "3000"] });
     const leader = await cluster.leader();
@@ -47,7 +46,7 @@ scenario(
   },
 );
 
-scenario("a node that is added and never comes holds nobody up", 40, async (place) => {
+scenario("a node that is added and never comes holds nobody up", async (place) => {
   const cluster = await Cluster.form(place, 2);
   const leader = await cluster.leader();
   const [other] = cluster.others(leader) as [VlotProcess];
@@ -63,7 +62,7 @@ scenario("a node that is added and never comes holds nobody up", 40, async (plac
   expect(await cluster.settled()).toBe(leader);
 });
 
-long(scenario)("a cluster shrinks to one node and grows again", 40, async (place) => {
+long(scenario)("a cluster shrinks to one node and grows again", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const [n1, n2, n3] = cluster.nodes as [VlotProcess, VlotProcess, VlotProcess];
   expect(await n1.ask("SET", "k", "v")).toBe("OK");
@@ -89,33 +88,29 @@ long(scenario)("a cluster shrinks to one node and grows again", 40, async (place
   expect(await successor.ask("INCR", "n")).toBe(2);
 });
 
-scenario(
-  "nodes are removed down to the last one, and each archives its files and ends",
-  40,
-  async (place) => {
-    const cluster = await Cluster.form(place, 3);
-    expect(await (await cluster.leader()).ask("SET", "k", "v")).toBe("OK");
-    let [leaving] = cluster.nodes as [VlotProcess];
-    for (let left = 3; left > 0; left--) {
-      const leader = await cluster.settled();
-      expect(await leader.field("num_nodes")).toBe(String(left));
-      leaving = cluster.others(leader).find((node) => node.isRunning) ?? leader;
-      const id = await leaving.field("node_id");
-      // A change may still be under way: the one before, or the first entry of a leader's term.
-      const removed = await until("the removal", async () => {
-        const reply = await leader.ask("RAFT.NODE", "REMOVE", id);
-        return reply === "-ERR one voting change only" ? null : reply;
-      });
-      expect(removed).toBe("OK");
-      expect(await leaving.exited).toBe(0);
-      expect(readdirSync(leaving.directory).filter((name) => /^(node$|removed-)/.test(name))).toEqual([
-        `removed-${id}`,
-      ]);
-    }
-    // Nothing is left of the cluster: the node that was its last belongs to none, and may found another.
-    await leaving.start();
-    expect(await leaving.ask("GET", "k")).toBe("-NOCLUSTER No Raft Cluster");
-    expect(await leaving.ask("RAFT.CLUSTER", "INIT")).toMatch(/^OK /);
-    expect(await leaving.ask("GET", "k")).toBe(null);
-  },
-);
+scenario("nodes are removed down to the last one, and each archives its files and ends", async (place) => {
+  const cluster = await Cluster.form(place, 3);
+  expect(await (await cluster.leader()).ask("SET", "k", "v")).toBe("OK");
+  let [leaving] = cluster.nodes as [VlotProcess];
+  for (let left = 3; left > 0; left--) {
+    const leader = await cluster.settled();
+    expect(await leader.field("num_nodes")).toBe(String(left));
+    leaving = cluster.others(leader).find((node) => node.isRunning) ?? leader;
+    const id = await leaving.field("node_id");
+    // A change may still be under way: the one before, or the first entry of a leader's term.
+    const removed = await until("the removal", async () => {
+      const reply = await leader.ask("RAFT.NODE", "REMOVE", id);
+      return reply === "-ERR one voting change only" ? null : reply;
+    });
+    expect(removed).toBe("OK");
+    expect(await leaving.exited).toBe(0);
+    expect(readdirSync(leaving.directory).filter((name) => /^(node$|removed-)/.test(name))).toEqual([
+      `removed-${id}`,
+    ]);
+  }
+  // Nothing is left of the cluster: the node that was its last belongs to none, and may found another.
+  await leaving.start();
+  expect(await leaving.ask("GET", "k")).toBe("-NOCLUSTER No Raft Cluster");
+  expect(await leaving.ask("RAFT.CLUSTER", "INIT")).toMatch(/^OK /);
+  expect(await leaving.ask("GET", "k")).toBe(null);
+});

@@ -18,7 +18,7 @@ async function run(place: Place, command: readonly string[], cwd = place.folder)
   return said;
 }
 
-scenario("the package for Debian holds a service with its options", 60, async (place) => {
+scenario("the package for Debian holds a service with its options", async (place) => {
   await run(place, [
     process.execPath,
     join(root, "build.ts"),
@@ -48,7 +48,7 @@ scenario("the package for Debian holds a service with its options", 60, async (p
   expect(template).toContain("\nExecStart=/usr/bin/vlot /etc/vlot/%i.conf ");
 });
 
-long(scenario)("the npm package has a command that builds what it needs, once", 60, async (place) => {
+long(scenario)("the npm package has a command that builds what it needs, once", async (place) => {
   await run(place, ["npm", "pack", "--pack-destination", place.folder], root);
   const [file = ""] = readdirSync(place.folder);
   const modules = join(place.folder, "node_modules");

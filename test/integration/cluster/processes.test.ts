@@ -37,7 +37,7 @@ async function slotCounts(ports: readonly number[]): Promise<string | null> {
   return new Set(shown).size === 1 ? (shown[0] ?? null) : null;
 }
 
-scenario("one line runs several shards, and more when it says so", 90, async (place) => {
+scenario("one line runs several shards, and more when it says so", async (place) => {
   const first = freePortRow(3);
   const two = [first, first + 1];
   const notified = new NotifySocket(place, `@${place.folder}`);
@@ -89,7 +89,7 @@ scenario("one line runs several shards, and more when it says so", 90, async (pl
   expect(fewer).toMatchObject({ status: 3, errors: expect.stringContaining("shard-3 has data of a shard") });
 });
 
-long(scenario)("leaders are spread over the machines", 60, async (place) => {
+long(scenario)("leaders are spread over the machines", async (place) => {
   const port = freePortRow(2);
   const hosts = ["127.0.0.1", "127.0.0.2"];
   const machines = hosts.map((host, at) => {
@@ -100,11 +100,7 @@ long(scenario)("leaders are spread over the machines", 60, async (place) => {
   });
   for (const machine of machines) machine.launch();
   // The lowest address founds both shards.
-  await until(
-    "a leader that is moved",
-    () => machines.some(({ log }) => log.includes("to lead its shard")),
-    40_000,
-  );
+  await until("a leader that is moved", () => machines.some(({ log }) => log.includes("to lead its shard")));
   const client = await place.connect(port);
   await until("one on each machine", async () => {
     const rows = (await client.ask("CLUSTER", "SLOTS")) as [number, number, [string]][];

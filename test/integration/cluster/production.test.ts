@@ -41,7 +41,7 @@ async function start(site) {
     const halves = shards.map(({ slots }) => slots).sort();
     return halves.join() === (shardCount === 2 ? "0-8191,8192-16383" : "0-16383");
   };
-  await until("all shards to have their slots", isReady, 60_000);
+  await until("all shards to have their slots", isReady);
   const sets = keys.map((key) => ["SET", key, key]);
   expect(await site.askAll(ports[2], sets)).toEqual(keys.map(() => "OK"));
 }
@@ -79,7 +79,7 @@ async function migrateSlots(site) {
   expect(task).not.toStartWith("-");
   const hasArrived = async () =>
     (await shardsOf(site, site.ports[0])).some(({ slots }) => slots === "0-999,8192-16383");
-  await until("the slots to arrive", hasArrived, 30_000);
+  await until("the slots to arrive", hasArrived);
 }
 
 /** Hands the first shard to the last machine, and kills that machine. */
@@ -92,10 +92,10 @@ async function failOver(site) {
     ]);
     return info.includes("raft_role:leader");
   };
-  await until("the handover", leads, 30_000);
+  await until("the handover", leads);
   await machines[2].kill();
   const gets = keys.map((key) => ["GET", key]);
-  await until("all keys", async () => (await site.askAll(ports[0], gets)).join() === keys.join(), 30_000);
+  await until("all keys", async () => (await site.askAll(ports[0], gets)).join() === keys.join());
   expect((await site.run("doctor", ports[0])).output).toContain(`:${ports[2]} does not answer`);
 }
 
@@ -135,7 +135,7 @@ async function repair(place, site) {
 for (const row of rows) {
   const choice = Object.fromEntries(siteOptions.map((name, at) => [name, row[at] === "1"]));
   const named = siteOptions.filter((name) => choice[name]).join(", ") || "one password";
-  scenario(`an operator runs a cluster with ${named}`, 180, async (place) => {
+  scenario(`an operator runs a cluster with ${named}`, async (place) => {
     const site = await productionSite(place, choice);
     await start(site);
     await lookAt(site, choice);

@@ -11,7 +11,7 @@ import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
 
-scenario("what one node has goes on as a new cluster, after a yes", 60, async (place) => {
+scenario("what one node has goes on as a new cluster, after a yes", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const leader = await cluster.leader();
   const [survivor, lost] = cluster.others(leader) as [VlotProcess, VlotProcess];
@@ -62,7 +62,7 @@ scenario("what one node has goes on as a new cluster, after a yes", 60, async (p
   expect([back.status, back.output]).toEqual([0, expect.stringContaining(fresh.address)]);
 });
 
-scenario("a node that is alone already, or holds nothing, needs no recovery", 30, async (place) => {
+scenario("a node that is alone already, or holds nothing, needs no recovery", async (place) => {
   const cluster = await Cluster.form(place, 1);
   const [node] = cluster.nodes as [VlotProcess];
   expect(await node.stop()).toBe(0);

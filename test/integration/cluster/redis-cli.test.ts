@@ -14,7 +14,6 @@ const nameOf = async (node: VlotProcess): Promise<string> => String(await node.a
 
 scenario(
   "redis-cli --cluster creates shards, adds and removes some, and finds nothing wrong",
-  180,
   async (place) => {
     const { nodes, addresses } = await Cluster.start(place, 6);
     const [first, , third] = nodes as [VlotProcess, VlotProcess, VlotProcess];
@@ -115,7 +114,7 @@ scenario(
   },
 );
 
-long(scenario)("a node that leaves its cluster keeps nothing of the data in memory", 60, async (place) => {
+long(scenario)("a node that leaves its cluster keeps nothing of the data in memory", async (place) => {
   const { nodes } = await Cluster.form(place, 2);
   const [first, second] = nodes as [VlotProcess, VlotProcess];
   const usedBytes = async (): Promise<number> => {

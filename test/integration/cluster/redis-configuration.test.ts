@@ -46,7 +46,7 @@ async function rewritten(place: Place, path: string, commands: readonly string[]
 if (realServers["redis-7.2"].path === null) {
   console.log("Redis 7.2 is not installed: no file that it has rewritten is tried");
 } else {
-  scenario("a file that redis-server has rewritten starts a node, with the same users", 30, async (place) => {
+  scenario("a file that redis-server has rewritten starts a node, with the same users", async (place) => {
     const path = fileOf(place, "redis.conf", [
       "bind 127.0.0.1 -::1",
       "daemonize yes",
@@ -79,7 +79,6 @@ const guarded = `user default on ">${secret}" ~* &* +@all`;
 
 scenario(
   "users of the configuration are there when a cluster begins, and are the cluster's then",
-  40,
   async (place) => {
     const path = fileOf(place, "vlot.conf", [
       guarded,
@@ -126,7 +125,6 @@ scenario(
 
 scenario(
   "all that is wrong with a configuration is told at once, and nobody is let in for want of a file",
-  20,
   async (place) => {
     const path = fileOf(place, "vlot.conf", [
       "timeout soon",

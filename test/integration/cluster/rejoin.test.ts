@@ -18,7 +18,7 @@ import { VlotProcess } from "../../support/vlot-process.ts";
 const keys = ["a", "b", "c", "d"];
 
 if (redisCliPath !== null)
-  long(scenario)("the lost first shard is replaced, with passwords and TLS", 60, async (place) => {
+  long(scenario)("the lost first shard is replaced, with passwords and TLS", async (place) => {
     const site = await securedNodes(place);
     const [lost, other, fresh] = [site.node("lost"), site.node("other"), site.node("fresh")];
     await Promise.all([site.start(lost), site.start(other)]);
@@ -71,7 +71,7 @@ if (redisCliPath !== null)
     expect(await site.ask(fresh, "GET", "b")).toBe("saved");
   });
 
-scenario("under processes, an emptied folder does not become a new shard", 60, async (place) => {
+scenario("under processes, an emptied folder does not become a new shard", async (place) => {
   const port = freePortRow(2);
   const url = `file://${place.folder}/archive`;
   const archiving = ["--archive-url", url, "--archive-interval", "50"];

@@ -22,7 +22,6 @@ const counts = sized({ quick: { core: 1, json: 4, search: 2 }, long: { core: 100
 const protocols = sized({ quick: ["2"], long: ["2", "3"] });
 /** The others have the replies of Redis, so the differential tests notice a change. */
 const isReplayed = sized({ quick: (path) => /json|search/.test(path), long: () => true });
-const limitSeconds = sized({ quick: 60, long: 600 });
 
 /** Options of Redis' modules that are known, fixed, or unknown here. */
 const moduleOptions = callsOf(
@@ -49,62 +48,54 @@ for (const [level, commit] of [
   describe.skipIf(!hasCommit(commit))(`against 0.${level} (SEED=${seed})`, () => {
     const changes = changedResults.filter(({ from }) => from.includes(level));
 
-    scenario(
-      "each difference is a listed change, and each listed change has an example",
-      limitSeconds,
-      async (place) => {
-        const builds = await startBuilds(place, commit);
-        expect(await namesLost(builds)).toEqual([]);
-        for (const change of changes) {
-          const { seen, unexplained } = await compare({ ...builds, changes }, examplesOf([change]), "2");
-          expect([change.note, seen.has(change), unexplained]).toEqual([change.note, true, []]);
-        }
-        await expectListed({ ...builds, changes }, [
-          { title: "options", calls: moduleOptions },
-          ...examplesOf(changedResults.filter((change) => !changes.includes(change))),
-          ...coreEpisodes(seed, counts.core),
-          ...moduleEpisodes(commit),
-        ]);
-        if (level !== 15) return;
+    scenario("each difference is a listed change, and each listed change has an example", async (place) => {
+      const builds = await startBuilds(place, commit);
+      expect(await namesLost(builds)).toEqual([]);
+      for (const change of changes) {
+        const { seen, unexplained } = await compare({ ...builds, changes }, examplesOf([change]), "2");
+        expect([change.note, seen.has(change), unexplained]).toEqual([change.note, true, []]);
+      }
+      await expectListed({ ...builds, changes }, [
+        { title: "options", calls: moduleOptions },
+        ...examplesOf(changedResults.filter((change) => !changes.includes(change))),
+        ...coreEpisodes(seed, counts.core),
+        ...moduleEpisodes(commit),
+      ]);
+      if (level !== 15) return;
 
-        for (const setting of redisSettings)
-          expect(await builds.current.exchange([["CONFIG", "SET", ...setting.split(" ")]])).toEqual([
-            "+OK\r\n",
-          ]);
-        const optional = changes.filter(({ setting }) => setting !== undefined);
-        await expectListed({ ...builds, changes: changes.filter((change) => !optional.includes(change)) }, [
-          ...examplesOf(optional),
-          ...moduleEpisodes(commit),
+      for (const setting of redisSettings)
+        expect(await builds.current.exchange([["CONFIG", "SET", ...setting.split(" ")]])).toEqual([
+          "+OK\r\n",
         ]);
-      },
-    );
+      const optional = changes.filter(({ setting }) => setting !== undefined);
+      await expectListed({ ...builds, changes: changes.filter((change) => !optional.includes(change)) }, [
+        ...examplesOf(optional),
+        ...moduleEpisodes(commit),
+      ]);
+    });
 
-    long(scenario)(
-      "large documents that the release took are stored and found",
-      limitSeconds,
-      async (place) => {
-        const builds = await startBuilds(place, commit);
-        const objects = JSON.stringify(Array.from({ length: 400_000 }, (_, at) => ({ a: at, b: 1 })));
-        const words = Array.from({ length: 30_000 }, (_, at) => `w${at}`).join(" ");
-        const calls = [
-          ...callsOf(["CONFIG SET maxmemory 120mb", "FT.CREATE i PREFIX 1 h SCHEMA t TEXT"]),
-          ["HSET", "h", "t", words],
-          ...callsOf(["FT.SEARCH i w29999 NOCONTENT", "FLUSHALL"]),
-          ...(level === 14
-            ? [
-                ["JSON.SET", "j", "$", objects],
-                ...callsOf(["JSON.GET j $[-1]", "JSON.TYPE j $..a", "JSON.DEL j $[*].b"]),
-              ]
-            : []),
-        ];
-        const [before, now] = await Promise.all([
-          builds.released.exchange(calls),
-          builds.current.exchange(calls),
-        ]);
-        expect(now.filter((reply) => reply.startsWith("-"))).toEqual([]);
-        expect(now.map((reply) => Bun.hash(reply))).toEqual(before.map((reply) => Bun.hash(reply)));
-      },
-    );
+    long(scenario)("large documents that the release took are stored and found", async (place) => {
+      const builds = await startBuilds(place, commit);
+      const objects = JSON.stringify(Array.from({ length: 400_000 }, (_, at) => ({ a: at, b: 1 })));
+      const words = Array.from({ length: 30_000 }, (_, at) => `w${at}`).join(" ");
+      const calls = [
+        ...callsOf(["CONFIG SET maxmemory 120mb", "FT.CREATE i PREFIX 1 h SCHEMA t TEXT"]),
+        ["HSET", "h", "t", words],
+        ...callsOf(["FT.SEARCH i w29999 NOCONTENT", "FLUSHALL"]),
+        ...(level === 14
+          ? [
+              ["JSON.SET", "j", "$", objects],
+              ...callsOf(["JSON.GET j $[-1]", "JSON.TYPE j $..a", "JSON.DEL j $[*].b"]),
+            ]
+          : []),
+      ];
+      const [before, now] = await Promise.all([
+        builds.released.exchange(calls),
+        builds.current.exchange(calls),
+      ]);
+      expect(now.filter((reply) => reply.startsWith("-"))).toEqual([]);
+      expect(now.map((reply) => Bun.hash(reply))).toEqual(before.map((reply) => Bun.hash(reply)));
+    });
   });
 
 function examplesOf(changes) {

@@ -33,7 +33,7 @@ async function untilListed(nodes: readonly VlotProcess[]): Promise<void> {
   }
 }
 
-scenario("nodes that come back at other ports, also the leader, are the same nodes", 60, async (place) => {
+scenario("nodes that come back at other ports, also the leader, are the same nodes", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const leader = await cluster.leader();
   const [second, third] = cluster.others(leader) as [VlotProcess, VlotProcess];
@@ -63,7 +63,7 @@ scenario("nodes that come back at other ports, also the leader, are the same nod
   );
 });
 
-scenario("a node that has lost its directory joins with one command, as a new one", 60, async (place) => {
+scenario("a node that has lost its directory joins with one command, as a new one", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const leader = await cluster.leader();
   const [wiped, other] = cluster.others(leader) as [VlotProcess, VlotProcess];
@@ -72,7 +72,7 @@ scenario("a node that has lost its directory joins with one command, as a new on
   await wiped.kill();
   rmSync(wiped.directory, { recursive: true });
   await wiped.start();
-  const client = await wiped.connect(20_000);
+  const client = await wiped.connect();
   expect(await client.call("RAFT.CLUSTER", "JOIN", other.address)).toMatchObject({ text: "OK" });
   await cluster.settled();
   expect(await leader.field("num_nodes")).toBe("3");

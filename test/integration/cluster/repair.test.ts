@@ -40,52 +40,47 @@ function flipByte(node: VlotProcess, where: "log" | "snapshots" = "log"): void {
   writeFileSync(path, bytes);
 }
 
-scenario(
-  "a node whose log is damaged comes back by itself, as a new one with all data",
-  60,
-  async (place) => {
-    const cluster = await Cluster.form(place, 3);
-    const leader = await cluster.leader();
-    await write(leader, "before:");
-    const [damaged, other] = cluster.others(leader) as [VlotProcess, VlotProcess];
-    const oldId = await damaged.field("node_id");
-    expect(await damaged.stop()).toBe(0);
-    flipByte(damaged);
-    await write(leader, "meanwhile:");
+scenario("a node whose log is damaged comes back by itself, as a new one with all data", async (place) => {
+  const cluster = await Cluster.form(place, 3);
+  const leader = await cluster.leader();
+  await write(leader, "before:");
+  const [damaged, other] = cluster.others(leader) as [VlotProcess, VlotProcess];
+  const oldId = await damaged.field("node_id");
+  expect(await damaged.stop()).toBe(0);
+  flipByte(damaged);
+  await write(leader, "meanwhile:");
 
-    // Switched off, it says what is damaged, and ends.
-    damaged.launch(["--repair", "no"]);
-    expect(await damaged.exited).toBe(4);
-    expect(damaged.log).toMatch(
-      /the log is corrupt: entry \d+ at offset \d+ of \S+\.segment .*RAFT\.NODE REMOVE/,
-    );
+  // Switched off, it says what is damaged, and ends.
+  damaged.launch(["--repair", "no"]);
+  expect(await damaged.exited).toBe(4);
+  expect(damaged.log).toMatch(
+    /the log is corrupt: entry \d+ at offset \d+ of \S+\.segment .*RAFT\.NODE REMOVE/,
+  );
 
-    await damaged.start();
-    await cluster.settled();
-    const newId = await damaged.field("node_id");
-    expect(newId).not.toBe(oldId);
-    expect(damaged.log).toContain(`is asking the cluster to replace it with node ${newId}`);
-    expect(readdirSync(damaged.directory).sort()).toEqual([
-      "LOCK",
-      "apply-marker",
-      `damaged-${oldId}`,
-      "node",
-      "reserve",
-    ]);
-    expect(await leader.field("num_voting_nodes")).toBe("3");
+  await damaged.start();
+  await cluster.settled();
+  const newId = await damaged.field("node_id");
+  expect(newId).not.toBe(oldId);
+  expect(damaged.log).toContain(`is asking the cluster to replace it with node ${newId}`);
+  expect(readdirSync(damaged.directory).sort()).toEqual([
+    "LOCK",
+    "apply-marker",
+    `damaged-${oldId}`,
+    "node",
+    "reserve",
+  ]);
+  expect(await leader.field("num_voting_nodes")).toBe("3");
 
-    await other.kill();
-    await write(leader, "with one lost:");
-    await leader.kill();
-    await other.start();
-    const next = await until("a leader of the two", () => cluster.leader());
-    for (const prefix of ["before:", "meanwhile:", "with one lost:"]) await expectAll(next, prefix);
-  },
-);
+  await other.kill();
+  await write(leader, "with one lost:");
+  await leader.kill();
+  await other.start();
+  const next = await until("a leader of the two", () => cluster.leader());
+  for (const prefix of ["before:", "meanwhile:", "with one lost:"]) await expectAll(next, prefix);
+});
 
 long(scenario)(
   "a node whose snapshot is damaged comes back by itself, as a new one with all data",
-  60,
   async (place) => {
     const cluster = await Cluster.form(place, 3);
     const leader = await cluster.leader();
@@ -121,30 +116,24 @@ long(scenario)(
   },
 );
 
-scenario(
-  "a node without term and vote waits for the others, says so, and ends on SIGTERM",
-  60,
-  async (place) => {
-    const cluster = await Cluster.form(place, 3);
-    const leader = await cluster.leader();
-    const [damaged, other] = cluster.others(leader) as [VlotProcess, VlotProcess];
-    await write(leader, "k:");
-    await damaged.kill();
-    const hardState = join(damaged.directory, "node", "hard-state");
-    writeFileSync(hardState, readFileSync(hardState).fill(0x5a));
-    await other.kill();
-    await leader.kill();
+scenario("a node without term and vote waits for the others, says so, and ends on SIGTERM", async (place) => {
+  const cluster = await Cluster.form(place, 3);
+  const leader = await cluster.leader();
+  const [damaged, other] = cluster.others(leader) as [VlotProcess, VlotProcess];
+  await write(leader, "k:");
+  await damaged.kill();
+  const hardState = join(damaged.directory, "node", "hard-state");
+  writeFileSync(hardState, readFileSync(hardState).fill(0x5a));
+  await other.kill();
+  await leader.kill();
 
-    await damaged.start();
-    expect(await damaged.field("state")).toBe("replacing");
-    expect(await damaged.ask("GET", "k:1")).toMatch(/^-CLUSTERDOWN /);
-    await until("it says why it waits", () =>
-      /This node is not replaced yet .*ECONNREFUSED/.test(damaged.log),
-    );
-    expect(await damaged.stop()).toBe(0);
+  await damaged.start();
+  expect(await damaged.field("state")).toBe("replacing");
+  expect(await damaged.ask("GET", "k:1")).toMatch(/^-CLUSTERDOWN /);
+  await until("it says why it waits", () => /This node is not replaced yet .*ECONNREFUSED/.test(damaged.log));
+  expect(await damaged.stop()).toBe(0);
 
-    await Promise.all([leader.start(), other.start(), damaged.start()]);
-    await expectAll(await cluster.settled(), "k:");
-    expect(await damaged.field("state")).toBe("up");
-  },
-);
+  await Promise.all([leader.start(), other.start(), damaged.start()]);
+  await expectAll(await cluster.settled(), "k:");
+  expect(await damaged.field("state")).toBe("up");
+});

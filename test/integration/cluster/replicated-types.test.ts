@@ -11,6 +11,7 @@ import { Cluster } from "../../support/cluster.ts";
 import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { until } from "../../support/until.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? 250);
@@ -27,7 +28,7 @@ function generatorsOf(seedOfAll: number): CommandGenerator[] {
     .filter(({ commandNames }) => commandNames.length > 1);
 }
 
-long(scenario)(`all types are the same on all nodes after kills (SEED=${seed})`, 180, async (place) => {
+long(scenario)(`all types are the same on all nodes after kills (SEED=${seed})`, async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: ["--log-max-file-size", "200kb"] });
   const random = new SeededRandom(seed);
   const generators = generatorsOf(seed);
@@ -70,7 +71,7 @@ async function work(
     const leader = await cluster.leader();
     await workOn(leader).catch(async (error: unknown) => {
       // Only the kill may end the connection; of that it is known a moment later.
-      await Promise.race([leader.exited, Bun.sleep(1000)]);
+      await until("the leader exits", () => !leader.isRunning).catch(() => undefined);
       if (leader.ending !== "SIGKILL") throw error;
     });
   }

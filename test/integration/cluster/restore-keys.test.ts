@@ -52,7 +52,7 @@ function relatedLines(verb: string): string {
     .join("");
 }
 
-scenario("matching keys come back with their TTLs, and refusals are explained", 60, async (place) => {
+scenario("matching keys come back with their TTLs, and refusals are explained", async (place) => {
   const node = (await Cluster.form(place, 1)).nodes[0]!;
   await writeSamples(node.port);
   await node.ask("MSET", "u:1", "old", "u:2", "old");
@@ -114,122 +114,114 @@ scenario("matching keys come back with their TTLs, and refusals are explained", 
   expect(await contentsOf(node.port)).toEqual(contents);
 });
 
-scenario(
-  "after a FLUSHALL, the keys come back with their indexes and their feed's groups",
-  60,
-  async (place) => {
-    const node = (await Cluster.form(place, 1)).nodes[0]!;
-    const client = await node.connect();
-    const ask = (line: string): Promise<unknown> => client.ask(...line.split(" "));
-    const askAll = (...lines: readonly string[]): Promise<unknown[]> => Promise.all(lines.map(ask));
-    /** As `seq event`, of a reply of XREADGROUP. */
-    const eventsFor = async (group: string, from: string): Promise<string[]> => {
-      const reply = (await ask(`XREADGROUP GROUP ${group} c STREAMS changes ${from}`)) as [
-        string,
-        [string, string[]][],
-      ][];
-      return reply[0]![1].map(([, fields]) => `${fields[1]} ${fields[3]}`);
-    };
-    await askAll(
-      "FT.CREATE users PREFIX 1 user: SCHEMA name TEXT",
-      "FT.ALTER users SCHEMA ADD weight NUMERIC",
-      "FT.ALIASADD people users",
-      "FT.CREATE orders PREFIX 1 order: SCHEMA item TAG",
-      "CHANGEFEED CREATE changes MATCH user:*",
-      "XGROUP CREATE changes mail 0",
-      "XGROUP CREATE changes audit 0",
-      "HSET user:1 name ada weight 1",
-      "HSET user:2 name bob weight 2",
-      "XREADGROUP GROUP mail c COUNT 1 STREAMS changes >",
-      "ACL SETUSER limited on >secret +exists +restore +select ~user:*",
-    );
-    expect((await runVlot(place, ["backup", node.address, "b.vlot"])).status).toBe(0);
-    const files = [join(place.folder, "b.vlot")];
-    // One consumer has created its group again.
-    await askAll("FLUSHALL", "XGROUP CREATE changes audit 0", "XREADGROUP GROUP audit c STREAMS changes >");
+scenario("after a FLUSHALL, the keys come back with their indexes and their feed's groups", async (place) => {
+  const node = (await Cluster.form(place, 1)).nodes[0]!;
+  const client = await node.connect();
+  const ask = (line: string): Promise<unknown> => client.ask(...line.split(" "));
+  const askAll = (...lines: readonly string[]): Promise<unknown[]> => Promise.all(lines.map(ask));
+  /** As `seq event`, of a reply of XREADGROUP. */
+  const eventsFor = async (group: string, from: string): Promise<string[]> => {
+    const reply = (await ask(`XREADGROUP GROUP ${group} c STREAMS changes ${from}`)) as [
+      string,
+      [string, string[]][],
+    ][];
+    return reply[0]![1].map(([, fields]) => `${fields[1]} ${fields[3]}`);
+  };
+  await askAll(
+    "FT.CREATE users PREFIX 1 user: SCHEMA name TEXT",
+    "FT.ALTER users SCHEMA ADD weight NUMERIC",
+    "FT.ALIASADD people users",
+    "FT.CREATE orders PREFIX 1 order: SCHEMA item TAG",
+    "CHANGEFEED CREATE changes MATCH user:*",
+    "XGROUP CREATE changes mail 0",
+    "XGROUP CREATE changes audit 0",
+    "HSET user:1 name ada weight 1",
+    "HSET user:2 name bob weight 2",
+    "XREADGROUP GROUP mail c COUNT 1 STREAMS changes >",
+    "ACL SETUSER limited on >secret +exists +restore +select ~user:*",
+  );
+  expect((await runVlot(place, ["backup", node.address, "b.vlot"])).status).toBe(0);
+  const files = [join(place.folder, "b.vlot")];
+  // One consumer has created its group again.
+  await askAll("FLUSHALL", "XGROUP CREATE changes audit 0", "XREADGROUP GROUP audit c STREAMS changes >");
 
-    expect((await restore(files, node, { pattern: "user:*", dryRun: true })).output).toEndWith(
-      relatedLines("Would restore"),
-    );
-    expect(await askAll("FT._LIST", "XLEN changes")).toEqual([[], 1]);
-    const target = {
-      address: { host: "127.0.0.1", port: node.port },
-      login: { user: "limited", password: "secret" },
-    };
-    expect(await restore(files, node, { pattern: "user:1", target })).toMatchObject({
-      status: 1,
-      output: "Restored 1 of 1 key matching user:1.\n",
-      errors: expect.stringMatching(/stream 'changes'.*NOPERM[^]*index 'users'.*NOPERM.*--keys-only/),
-    });
-    expect(await restore(files, node, { pattern: "user:1", target, keysOnly: true })).toMatchObject({
-      status: 0,
-      errors: "",
-    });
+  expect((await restore(files, node, { pattern: "user:*", dryRun: true })).output).toEndWith(
+    relatedLines("Would restore"),
+  );
+  expect(await askAll("FT._LIST", "XLEN changes")).toEqual([[], 1]);
+  const target = {
+    address: { host: "127.0.0.1", port: node.port },
+    login: { user: "limited", password: "secret" },
+  };
+  expect(await restore(files, node, { pattern: "user:1", target })).toMatchObject({
+    status: 1,
+    output: "Restored 1 of 1 key matching user:1.\n",
+    errors: expect.stringMatching(/stream 'changes'.*NOPERM[^]*index 'users'.*NOPERM.*--keys-only/),
+  });
+  expect(await restore(files, node, { pattern: "user:1", target, keysOnly: true })).toMatchObject({
+    status: 0,
+    errors: "",
+  });
 
-    expect(await restore(files, node, { pattern: "user:*" })).toEqual({
-      status: 0,
-      output: expect.stringContaining(relatedLines("Restored")),
-      errors: "",
-    });
-    expect(await client.ask("FT.SEARCH", "people", "@weight:[2 2]", "NOCONTENT")).toEqual([1, "user:2"]);
-    expect(await ask("FT._LIST")).toEqual(["users"]);
-    expect(await eventsFor("mail", "0")).toEqual(["1 hset"]);
-    expect(await eventsFor("mail", ">")).toEqual(["2 hset", "3 flushall", "4 restore", "5 restore"]);
-    expect(await eventsFor("audit", "0")).toEqual(["3 flushall"]);
-    expect(await eventsFor("audit", ">")).toEqual(["4 restore", "5 restore"]);
+  expect(await restore(files, node, { pattern: "user:*" })).toEqual({
+    status: 0,
+    output: expect.stringContaining(relatedLines("Restored")),
+    errors: "",
+  });
+  expect(await client.ask("FT.SEARCH", "people", "@weight:[2 2]", "NOCONTENT")).toEqual([1, "user:2"]);
+  expect(await ask("FT._LIST")).toEqual(["users"]);
+  expect(await eventsFor("mail", "0")).toEqual(["1 hset"]);
+  expect(await eventsFor("mail", ">")).toEqual(["2 hset", "3 flushall", "4 restore", "5 restore"]);
+  expect(await eventsFor("audit", "0")).toEqual(["3 flushall"]);
+  expect(await eventsFor("audit", ">")).toEqual(["4 restore", "5 restore"]);
 
-    const again = (await restore(files, node)).output;
-    expect(again.match(/^Restored the .*/gm)).toEqual(["Restored the index 'orders'."]);
-    expect(again).toContain("The index 'users' exists, and is left unchanged.");
-    expect(await ask("XLEN changes")).toBe(5);
-  },
-);
+  const again = (await restore(files, node)).output;
+  expect(again.match(/^Restored the .*/gm)).toEqual(["Restored the index 'orders'."]);
+  expect(again).toContain("The index 'users' exists, and is left unchanged.");
+  expect(await ask("XLEN changes")).toBe(5);
+});
 
-long(scenario)(
-  "keys are restored into two shards while slots migrate and a leader dies",
-  90,
-  async (place) => {
-    const [big, small] = await Promise.all([Cluster.form(place, 3), Cluster.form(place, 1, { prefix: "b" })]);
-    const [leader, follower, other] = [big.nodes[0]!, big.nodes[1]!, small.nodes[0]!];
-    const count = 1500;
-    const pairs = Array.from({ length: count }, (_, at) => [`k:${at}`, String(at).padEnd(400)]);
-    await leader.ask("MSET", ...pairs.flat());
-    const contents = await contentsOf(leader.port);
-    await leader.ask("CLUSTER", "MEET", "127.0.0.1", String(other.port));
-    const target = String(await other.ask("CLUSTER", "MYID"));
-    const migrate = (from: string, to: string): Promise<unknown> =>
-      leader.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", from, to, "NODE", target);
-    await migrate("0", "3999");
-    await until("the slots to be handed over", async () =>
-      String(await leader.ask("CLUSTER", "NODES")).includes(" 0-3999\n"),
-    );
-    expect((await runVlot(place, ["backup", other.address, "all"])).status).toBe(0);
-    const files = shardFiles(join(place.folder, "all"));
-    const flush = (): Promise<unknown> => Promise.all([leader.ask("FLUSHALL"), other.ask("FLUSHALL")]);
-    const complete = { status: 0, output: `Restored ${count} of ${count} keys matching *.\n`, errors: "" };
+long(scenario)("keys are restored into two shards while slots migrate and a leader dies", async (place) => {
+  const [big, small] = await Promise.all([Cluster.form(place, 3), Cluster.form(place, 1, { prefix: "b" })]);
+  const [leader, follower, other] = [big.nodes[0]!, big.nodes[1]!, small.nodes[0]!];
+  const count = 1500;
+  const pairs = Array.from({ length: count }, (_, at) => [`k:${at}`, String(at).padEnd(400)]);
+  await leader.ask("MSET", ...pairs.flat());
+  const contents = await contentsOf(leader.port);
+  await leader.ask("CLUSTER", "MEET", "127.0.0.1", String(other.port));
+  const target = String(await other.ask("CLUSTER", "MYID"));
+  const migrate = (from: string, to: string): Promise<unknown> =>
+    leader.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", from, to, "NODE", target);
+  await migrate("0", "3999");
+  await until("the slots to be handed over", async () =>
+    String(await leader.ask("CLUSTER", "NODES")).includes(" 0-3999\n"),
+  );
+  expect((await runVlot(place, ["backup", other.address, "all"])).status).toBe(0);
+  const files = shardFiles(join(place.folder, "all"));
+  const flush = (): Promise<unknown> => Promise.all([leader.ask("FLUSHALL"), other.ask("FLUSHALL")]);
+  const complete = { status: 0, output: `Restored ${count} of ${count} keys matching *.\n`, errors: "" };
 
+  await flush();
+  expect((await restore(files.slice(0, 1), follower, { dryRun: true })).output).toStartWith(
+    "The source is one shard of several",
+  );
+  for (const mode of ["standalone", "proxy", "auto", "redirect"]) {
+    expect(await follower.ask("CONFIG", "SET", "follower-mode", mode)).toBe("OK");
+    expect(await restore(files, follower)).toEqual(complete);
     await flush();
-    expect((await restore(files.slice(0, 1), follower, { dryRun: true })).output).toStartWith(
-      "The source is one shard of several",
-    );
-    for (const mode of ["standalone", "proxy", "auto", "redirect"]) {
-      expect(await follower.ask("CONFIG", "SET", "follower-mode", mode)).toBe("OK");
-      expect(await restore(files, follower)).toEqual(complete);
-      await flush();
-    }
+  }
 
-    const faults: Promise<unknown>[] = [];
-    const outcome = await restore(files, leader, {}, (fraction) => {
-      if (fraction > 0.1 && faults.length === 0) faults.push(migrate("4000", "7999"));
-      if (fraction > 0.6 && faults.length === 1) faults.push(faults[0]!.then(() => leader.kill()));
-    });
-    expect(outcome).toEqual(complete);
-    expect(leader.isRunning).toBe(false);
-    expect((await Promise.all(faults))[0]).toBe("OK");
-    await until("every key to be in one shard", async () => {
-      const { port } = await big.leader();
-      const now = await Promise.all([contentsOf(port), contentsOf(other.port)]);
-      return Bun.deepEquals(now.flat().sort(), contents);
-    });
-  },
-);
+  const faults: Promise<unknown>[] = [];
+  const outcome = await restore(files, leader, {}, (fraction) => {
+    if (fraction > 0.1 && faults.length === 0) faults.push(migrate("4000", "7999"));
+    if (fraction > 0.6 && faults.length === 1) faults.push(faults[0]!.then(() => leader.kill()));
+  });
+  expect(outcome).toEqual(complete);
+  expect(leader.isRunning).toBe(false);
+  expect((await Promise.all(faults))[0]).toBe("OK");
+  await until("every key to be in one shard", async () => {
+    const { port } = await big.leader();
+    const now = await Promise.all([contentsOf(port), contentsOf(other.port)]);
+    return Bun.deepEquals(now.flat().sort(), contents);
+  });
+});

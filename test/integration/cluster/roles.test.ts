@@ -7,7 +7,6 @@ import { until } from "../../support/until.ts";
 
 scenario(
   "ROLE tells who leads, FAILOVER changes it, and DEBUG DIGEST finds all nodes equal",
-  40,
   async (place) => {
     const cluster = await Cluster.form(place, 3);
     const leader = await cluster.leader();
@@ -40,7 +39,6 @@ scenario(
 
 scenario(
   "the leader's SLOWLOG has what came through another node, under that one's address",
-  40,
   async (place) => {
     const flags = ["--follower-proxy", "yes", "--slowlog-log-slower-than", "1000"];
     const cluster = await Cluster.form(place, 2, { flags });
@@ -54,7 +52,7 @@ scenario(
   },
 );
 
-scenario("a slow sync of the log shows up in LATENCY, and a long command in SLOWLOG", 40, async (place) => {
+scenario("a slow sync of the log shows up in LATENCY, and a long command in SLOWLOG", async (place) => {
   const cluster = await Cluster.form(place, 1, { flags: ["--latency-monitor-threshold", "1"] });
   const [node] = cluster.nodes;
   if (node === undefined) throw new Error("one node");

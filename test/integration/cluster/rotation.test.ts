@@ -180,7 +180,6 @@ async function rotatePasswords(site: Site, load: CounterLoad): Promise<void> {
 describe.skipIf(redisCliPath === null || opensslPath === null)("on three nodes under load", () => {
   long(scenario)(
     "a renewal without clientAuth is refused, and the CA and passwords are rotated",
-    90,
     async (place) => {
       const site = new Site(place);
       await site.start();

@@ -12,7 +12,6 @@ import { until } from "../../support/until.ts";
 
 scenario(
   "nodes in the background get secrets from a pipe and a descriptor, also when restarted",
-  20,
   async (place) => {
     const port = freePortRow(2);
     const [pidFile, logFile] = [join(place.folder, "pid"), join(place.folder, "host.log")];

@@ -12,7 +12,7 @@ import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
 
-scenario("systemd hears when a node serves, and when it ends", 30, async (place) => {
+scenario("systemd hears when a node serves, and when it ends", async (place) => {
   const path = join(place.folder, "notify");
   const notified = new NotifySocket(place, path);
   const cluster = await Cluster.form(place, 3, {
@@ -41,7 +41,7 @@ scenario("systemd hears when a node serves, and when it ends", 30, async (place)
   await until("the word", () => notified.lines.slice(before).includes("READY=1"));
 });
 
-scenario("systemd may listen at an abstract socket", 20, async (place) => {
+scenario("systemd may listen at an abstract socket", async (place) => {
   const path = `@${place.folder}`;
   const notified = new NotifySocket(place, path);
   const flags = ["--supervised", "systemd", "--daemonize", "yes"];
@@ -52,7 +52,7 @@ scenario("systemd may listen at an abstract socket", 20, async (place) => {
   expect(await node.stop()).toBe(0);
 });
 
-scenario("upstart goes on when the node serves, and lets it go on", 20, async (place) => {
+scenario("upstart goes on when the node serves, and lets it go on", async (place) => {
   const [port = 0] = freePorts(1);
   const flags = ["--supervised", "upstart"];
   const node = new VlotProcess(place, { name: "n1", port, flags, env: { UPSTART_JOB: "vlot" } });
@@ -70,7 +70,7 @@ function endWithTest(place: Place, path: string): void {
   });
 }
 
-scenario("daemonize ends when the node listens, or as the node does", 20, async (place) => {
+scenario("daemonize ends when the node listens, or as the node does", async (place) => {
   const [port = 0] = freePorts(1);
   const pidFile = join(place.folder, "pid");
   endWithTest(place, pidFile);

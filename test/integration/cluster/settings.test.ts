@@ -43,7 +43,7 @@ function limitOfSecond(name: string): Readonly<Record<string, string>> {
   return name === "n2" ? { VLOT_MAXMEMORY: "1gb" } : {};
 }
 
-scenario("all nodes publish the changes of keys that one was told to, once each", 40, async (place) => {
+scenario("all nodes publish the changes of keys that one was told to, once each", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const leader = await cluster.leader();
   const [follower, other] = cluster.others(leader) as [VlotProcess, VlotProcess];
@@ -78,7 +78,6 @@ scenario("all nodes publish the changes of keys that one was told to, once each"
 
 scenario(
   "what the cluster was told goes before what a node was given, also where it joins",
-  40,
   async (place) => {
     const cluster = await Cluster.form(place, 3, { envOf: limitOfSecond });
     const [first, second] = cluster.nodes as [VlotProcess, VlotProcess];
@@ -124,27 +123,23 @@ scenario(
   },
 );
 
-scenario(
-  "before INIT an option is the node's own; what a cluster was told outlives it",
-  30,
-  async (place) => {
-    const cluster = await Cluster.start(place, 2);
-    const [node, second] = cluster.nodes as [VlotProcess, VlotProcess];
-    expect(await node.ask("CONFIG", "SET", events, "Ex")).toBe("OK");
-    expect(await node.ask("RAFT.CONFIG", "RESET", events)).toStartWith("-NOCLUSTER");
-    expect(await node.ask("RAFT.CLUSTER", "INIT")).toStartWith("OK");
-    expect(await second.ask("RAFT.CLUSTER", "JOIN", node.address)).toBe("OK");
-    expect(await valuesOf(cluster.nodes, events)).toEqual(["xE", ""]);
-    expect(await second.ask("CONFIG", "SET", "maxmemory", "1gb")).toBe("OK");
-    expect((await runVlot(place, ["backup", node.address, "b"])).status).toBe(0);
-    const restored = await foundedNode(place, "restored", ["restore", "b"]);
-    expect(await valuesOf([restored], "maxmemory")).toEqual(["1073741824"]);
-    expect(await valuesOf([restored], events)).toEqual([""]);
+scenario("before INIT an option is the node's own; what a cluster was told outlives it", async (place) => {
+  const cluster = await Cluster.start(place, 2);
+  const [node, second] = cluster.nodes as [VlotProcess, VlotProcess];
+  expect(await node.ask("CONFIG", "SET", events, "Ex")).toBe("OK");
+  expect(await node.ask("RAFT.CONFIG", "RESET", events)).toStartWith("-NOCLUSTER");
+  expect(await node.ask("RAFT.CLUSTER", "INIT")).toStartWith("OK");
+  expect(await second.ask("RAFT.CLUSTER", "JOIN", node.address)).toBe("OK");
+  expect(await valuesOf(cluster.nodes, events)).toEqual(["xE", ""]);
+  expect(await second.ask("CONFIG", "SET", "maxmemory", "1gb")).toBe("OK");
+  expect((await runVlot(place, ["backup", node.address, "b"])).status).toBe(0);
+  const restored = await foundedNode(place, "restored", ["restore", "b"]);
+  expect(await valuesOf([restored], "maxmemory")).toEqual(["1073741824"]);
+  expect(await valuesOf([restored], events)).toEqual([""]);
 
-    await Promise.all(cluster.nodes.map((member) => member.kill()));
-    const line = ["recover", "--dir", second.directory, "--force-new-cluster", "--yes"];
-    expect((await runVlot(place, line)).status).toBe(0);
-    await second.start();
-    await untilAll([second], "maxmemory", "1073741824");
-  },
-);
+  await Promise.all(cluster.nodes.map((member) => member.kill()));
+  const line = ["recover", "--dir", second.directory, "--force-new-cluster", "--yes"];
+  expect((await runVlot(place, line)).status).toBe(0);
+  await second.start();
+  await untilAll([second], "maxmemory", "1073741824");
+});

@@ -49,22 +49,17 @@ async function expectRanges(clusters: readonly Cluster[], expected: () => Promis
 }
 
 async function noMovesLeft(clusters: readonly Cluster[]): Promise<void> {
-  await until(
-    "all moves to end",
-    async () => {
-      for (const cluster of clusters) {
-        const moves = (await (await cluster.leader()).ask("CLUSTER", "GETSLOTMIGRATIONS")) as unknown[][];
-        for (const move of moves) if (!/success|failed|cancelled/.test(String(move[17]))) return false;
-      }
-      return true;
-    },
-    60_000,
-  );
+  await until("all moves to end", async () => {
+    for (const cluster of clusters) {
+      const moves = (await (await cluster.leader()).ask("CLUSTER", "GETSLOTMIGRATIONS")) as unknown[][];
+      for (const move of moves) if (!/success|failed|cancelled/.test(String(move[17]))) return false;
+    }
+    return true;
+  });
 }
 
 long(scenario)(
   "two clusters become shards of one, whose slots move with their keys, channels and clients",
-  180,
   async (place) => {
     const clusters = await twoShards(place);
     const { port } = await clusters[0].leader();
@@ -150,11 +145,11 @@ async function checkDeaths(place: Place, clusters: Shards): Promise<void> {
     for (const cluster of [from, to]) {
       const leader = await cluster.leader();
       await leader.kill();
-      await load.more(sized({ quick: 12, long: 30 }), 30_000);
+      await load.more(sized({ quick: 12, long: 30 }));
       await leader.start();
     }
     await noMovesLeft(clusters);
-    await load.more(20, 30_000);
+    await load.more(20);
   }
   await load.stop();
   await Promise.all(clusters.map((cluster) => cluster.settled()));
@@ -174,7 +169,7 @@ async function checkDeaths(place: Place, clusters: Shards): Promise<void> {
   });
 }
 
-long(scenario)("redis-cli moves slots between shards, and finds nothing wrong", 120, async (place) => {
+long(scenario)("redis-cli moves slots between shards, and finds nothing wrong", async (place) => {
   const clusters = await Promise.all([Cluster.form(place, 1), Cluster.form(place, 1, { prefix: "b" })]);
   const [one, two] = clusters.map(({ nodes }) => nodes[0] as VlotProcess) as [VlotProcess, VlotProcess];
   await one.ask("MSET", ...Array.from({ length: 50 }, (_, key) => [`key:${key}`, String(key)]).flat());
@@ -229,7 +224,7 @@ while r.get("over") is None:
 print(json.dumps({"errors": errors[:5], "rounds": rounds}))
 `;
 
-long(scenario)("clients as they come see no error while slots move", 60, async (place) => {
+long(scenario)("clients as they come see no error while slots move", async (place) => {
   const clusters = await Promise.all([Cluster.form(place, 1), Cluster.form(place, 1, { prefix: "b" })]);
   const [one, two] = clusters.map(({ nodes }) => nodes[0] as VlotProcess) as [VlotProcess, VlotProcess];
   expect(await two.ask("CLUSTER", "MEET", "127.0.0.1", String(one.port))).toBe("OK");

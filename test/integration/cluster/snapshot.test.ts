@@ -49,7 +49,7 @@ class Overwriting {
   /** Waits until so many more bytes have been written. */
   async more(bytes: number): Promise<void> {
     const goal = this.writtenBytes + bytes;
-    await until("more writes", () => this.writtenBytes >= goal, 30_000);
+    await until("more writes", () => this.writtenBytes >= goal);
   }
 
   async stop(): Promise<void> {
@@ -93,7 +93,6 @@ const tookOver = "Installed the leader's snapshot";
 
 scenario(
   "a node that was away for longer than the logs reach back comes back by a snapshot, under load",
-  60,
   async (place) => {
     const cluster = await Cluster.form(place, 3, { flags: shortLogs });
     const [away] = cluster.others(await cluster.leader()) as [VlotProcess];
@@ -113,7 +112,7 @@ scenario(
     await overwriting.more(dataBytes);
     await overwriting.stop();
     await load.stop();
-    expect(new Set(await cluster.digests(30_000)).size).toBe(1);
+    expect(new Set(await cluster.digests()).size).toBe(1);
     await load.verify((...args) => away.ask("RAFT.DEBUG", "EXEC", ...args));
     expect(mostBytes).toBeLessThan(8 * dataBytes);
   },
@@ -121,7 +120,6 @@ scenario(
 
 long(scenario)(
   `killed at any moment while snapshots are made, sent and put in force, nodes start and lose nothing (SEED=${seed})`,
-  60 + 3 * kills,
   async (place) => {
     const random = new SeededRandom(seed);
     const cluster = await Cluster.form(place, 3, { flags: shortLogs });
@@ -148,7 +146,7 @@ long(scenario)(
     await overwriting.more(dataBytes);
     await overwriting.stop();
     await load.stop();
-    expect(new Set(await cluster.digests(30_000)).size).toBe(1);
+    expect(new Set(await cluster.digests()).size).toBe(1);
     for (const node of cluster.nodes) await load.verify((...args) => node.ask("RAFT.DEBUG", "EXEC", ...args));
     // Otherwise nothing was tried.
     expect(countIn(cluster.nodes, "Compacted the log")).toBeGreaterThan(kills / 2);

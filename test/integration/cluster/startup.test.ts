@@ -77,7 +77,7 @@ describe("the same line on every node", () => {
     { title: "--bootstrap-expect 3 --join", line: expectThree },
   ];
   for (const { title, line } of lines) {
-    scenario(`${title} makes one cluster, and is without effect ever after`, 40, async (place) => {
+    scenario(`${title} makes one cluster, and is without effect ever after`, async (place) => {
       const nodes = nodesWithLine(place, "n", line);
       for (const node of nodes.toReversed()) node.launch();
       await untilOneCluster(nodes);
@@ -97,7 +97,6 @@ describe("the same line on every node", () => {
 
   long(scenario)(
     `never makes two clusters, however nodes come and go meanwhile (SEED=${seed})`,
-    60,
     async (place) => {
       const random = new SeededRandom(seed);
       // The simulator has many more of these histories. Both at once: most of a start is waiting.
@@ -128,7 +127,6 @@ describe("the same line on every node", () => {
 
   long(scenario)(
     "brings a node with a wiped disk back, as a new one in the place of its old self",
-    40,
     async (place) => {
       const nodes = nodesWithLine(place, "n", expectThree);
       for (const node of nodes) node.launch();
@@ -159,7 +157,7 @@ function single(place: Place, flags: readonly string[] = ["--init"]): VlotProces
 }
 
 describe("a start that fails says why", () => {
-  scenario("wrong flags and values", 20, async (place) => {
+  scenario("wrong flags and values", async (place) => {
     const unknown = await runVlot(place, ["--elction-timeout", "500"]);
     expect(unknown.status).toBe(2);
     expect(unknown.errors).toBe(
@@ -177,7 +175,7 @@ describe("a start that fails says why", () => {
     expect(environment.errors).toContain("VLOT_ELECTION_TIMEOUT");
   });
 
-  scenario("a log file that cannot be opened, in one line", 20, async (place) => {
+  scenario("a log file that cannot be opened, in one line", async (place) => {
     const { status, errors } = await runVlot(place, [
       "--dir",
       "n",
@@ -191,7 +189,7 @@ describe("a start that fails says why", () => {
     expect(errors.trimEnd()).not.toContain("\n");
   });
 
-  scenario("a directory that cannot be", 20, async (place) => {
+  scenario("a directory that cannot be", async (place) => {
     for (const dir of ["/dev/null", "/proc/none"]) {
       const { status, output } = await runVlot(place, ["--port", "0", "--bind", "127.0.0.1", "--dir", dir]);
       expect([dir, status]).toEqual([dir, 1]);
@@ -199,7 +197,7 @@ describe("a start that fails says why", () => {
     }
   });
 
-  scenario("a directory that another process uses, and a port in use", 20, async (place) => {
+  scenario("a directory that another process uses, and a port in use", async (place) => {
     const node = single(place);
     await node.start();
     const locked = await runVlot(place, ["--port", "0", "--dir", node.directory]);
@@ -221,7 +219,7 @@ describe("a start that fails says why", () => {
     await node.start();
   });
 
-  scenario("a log that is damaged where it was acknowledged", 20, async (place) => {
+  scenario("a log that is damaged where it was acknowledged", async (place) => {
     const node = single(place);
     await node.start();
     for (let at = 0; at < 50; at++) expect(await node.ask("SET", `k${at}`, "v".repeat(100))).toBe("OK");
@@ -245,7 +243,6 @@ describe("a start that fails says why", () => {
 
 scenario(
   "the torn end of a log is cut with a warning, and everything acknowledged is there",
-  20,
   async (place) => {
     const node = single(place);
     await node.start();
@@ -270,7 +267,6 @@ scenario(
 describe("signals", () => {
   scenario(
     "SIGTERM hands leadership over, answers MOVED until clients have left, and exits 0; a second one ends at once",
-    40,
     async (place) => {
       const nodes = nodesWithLine(place, "n", foundOrJoin);
       for (const node of nodes) node.launch();
@@ -301,14 +297,14 @@ describe("signals", () => {
     },
   );
 
-  scenario("a node without cluster ends on SIGTERM with 0", 20, async (place) => {
+  scenario("a node without cluster ends on SIGTERM with 0", async (place) => {
     const node = single(place, []);
     await node.start();
     expect(await node.stop()).toBe(0);
   });
 });
 
-scenario("a log file and a pid file that cannot be written do not stop a node", 20, async (place) => {
+scenario("a log file and a pid file that cannot be written do not stop a node", async (place) => {
   const node = single(place, ["--logfile", "logs/now/log", "--pidfile", "/proc/none/pid"]);
   await node.start();
   renameSync(join(place.folder, "logs/now"), join(place.folder, "logs/before"));
@@ -323,7 +319,7 @@ scenario("a log file and a pid file that cannot be written do not stop a node", 
   expect(await node.stop()).toBe(0);
 });
 
-scenario("more connections than the process may have files leave it what it needs", 30, async (place) => {
+scenario("more connections than the process may have files leave it what it needs", async (place) => {
   const [port = 0] = freePorts(1);
   const line = ["--port", String(port), "--bind", "127.0.0.1", "--dir", "n", "--init"];
   const few = ["sh", "-c", 'ulimit -n 60 && exec "$0" "$@"', vlotExecutable(), ...line];
@@ -345,7 +341,6 @@ scenario("more connections than the process may have files leave it what it need
 
 scenario(
   "a flag goes before the environment, that before the file, and REWRITE keeps what was set",
-  30,
   async (place) => {
     const file = join(place.folder, "vlot.conf");
     writeFileSync(
@@ -385,7 +380,7 @@ scenario(
   },
 );
 
-scenario("a node does not join a cluster of another name", 30, async (place) => {
+scenario("a node does not join a cluster of another name", async (place) => {
   const node = (name: string, ...flags: string[]): VlotProcess =>
     new VlotProcess(place, { name, port: freePorts(1)[0] ?? 0, flags });
   const founder = node("founder", "--init", "--cluster-name", "lab");

@@ -24,7 +24,7 @@ function statusNodes(json: string): StatusNode[] {
   return nodes.toSorted((a, b) => a.address.localeCompare(b.address));
 }
 
-scenario("wait and status tell what state the cluster is in", 40, async (place) => {
+scenario("wait and status tell what state the cluster is in", async (place) => {
   const cluster = await Cluster.start(place, 3);
   const [n1, n2, n3] = cluster.nodes as [VlotProcess, VlotProcess, VlotProcess];
   const early = await runVlot(place, ["wait", n1.address, "--leader", "--timeout", "0"]);
@@ -62,7 +62,7 @@ scenario("wait and status tell what state the cluster is in", 40, async (place) 
   expect((await runVlot(place, ["demo", "5"])).status).toBe(2);
 });
 
-scenario("demo runs a cluster until it is interrupted, and takes it up again", 60, async (place) => {
+scenario("demo runs a cluster until it is interrupted, and takes it up again", async (place) => {
   const port = freePortRow(3);
   const line = [vlotExecutable(), "demo", "--nodes", "3", "--port", String(port), "--dir", "demo"];
   // Ctrl-C, and the terminal that is closed.
@@ -97,7 +97,7 @@ scenario("demo runs a cluster until it is interrupted, and takes it up again", 6
   }
 });
 
-scenario("demo runs several shards, which share the slots", 60, async (place) => {
+scenario("demo runs several shards, which share the slots", async (place) => {
   const port = freePortRow(2);
   const line = ["demo", "--nodes", "1", "--port", String(port), "--dir", "demo"];
   const demo = place.adopt(

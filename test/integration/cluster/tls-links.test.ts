@@ -31,7 +31,7 @@ async function joinWith(
   return answer === "OK" ? answer : (node.log.trimEnd().split("\n").at(-1) ?? "");
 }
 
-scenario("nodes with certificates of one authority get links, and nobody else", 60, async (place) => {
+scenario("nodes with certificates of one authority get links, and nobody else", async (place) => {
   const authority = new TestAuthority(place);
   const encrypted = ["--tls-cluster", "yes"];
   const wiretap = new Wiretap(place);
@@ -62,7 +62,7 @@ scenario("nodes with certificates of one authority get links, and nobody else", 
   );
 });
 
-scenario("a certificate for another host makes no link", 30, async (place) => {
+scenario("a certificate for another host makes no link", async (place) => {
   const authority = new TestAuthority(place);
   const flags = [...authority.flags("node", { hosts: ["elsewhere.example"] }), "--tls-cluster", "yes"];
   const [first, second] = (await Cluster.start(place, 2, { flags, envOf: careless })).nodes;
@@ -73,7 +73,6 @@ scenario("a certificate for another host makes no link", 30, async (place) => {
 
 long(scenario)(
   "a running cluster goes over to encrypted links and back, and is served throughout",
-  60,
   async (place) => {
     const authority = new TestAuthority(place);
     const { cert, key } = authority.issue("node");
@@ -110,7 +109,7 @@ long(scenario)(
   },
 );
 
-scenario("--join and --processes log a certificate for another host", 30, async (place) => {
+scenario("--join and --processes log a certificate for another host", async (place) => {
   const authority = new TestAuthority(place);
   const tls = [...authority.flags("node", { hosts: ["elsewhere.example"] }), "--tls-cluster", "yes"];
   const port = freePortRow(3);

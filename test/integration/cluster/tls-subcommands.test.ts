@@ -11,7 +11,6 @@ import { until } from "../../support/until.ts";
 
 scenario(
   "certificates are made, a cluster uses them, and status, wait and backup reach it",
-  60,
   async (place) => {
     const made = await runVlot(place, ["certs", "--dir", "certs", "10.0.0.1,node1.example", "node2.example"]);
     expect(made.output).toMatch(/ca\.key +SECRET/);
@@ -35,7 +34,7 @@ scenario(
     void (async () => {
       for await (const text of demo.stdout.pipeThrough(new TextDecoderStream())) welcome += text;
     })();
-    await until("a cluster", () => welcome.includes("Ctrl-C"), 30_000);
+    await until("a cluster", () => welcome.includes("Ctrl-C"));
     expect(welcome).toContain(`redis-cli --tls --cacert demo/certs/ca.crt --cert demo/certs/client.crt`);
 
     const client = [

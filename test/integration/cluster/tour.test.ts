@@ -28,7 +28,7 @@ describe.each(["linux", "portable"])("the tour on the platform %s", (platform) =
     return;
   }
 
-  scenario("goes as the design says, with redis-cli", 30, async (place) => {
+  scenario("goes as the design says, with redis-cli", async (place) => {
     const { nodes } = await Cluster.start(place, 3, { envOf });
     const [n1, n2, n3] = nodes as [VlotProcess, VlotProcess, VlotProcess];
     expect(await redisCli(n1.port, "INCR", "counter:1")).toBe("NOCLUSTER No Raft Cluster");
@@ -81,7 +81,6 @@ describe.each(["linux", "portable"])("the tour on the platform %s", (platform) =
 
 long(scenario)(
   "a fourth node joins and the third is removed while writes go on, and none is lost",
-  40,
   async (place) => {
     const cluster = await Cluster.form(place, 3, { flags: calm });
     const [n1, , n3] = cluster.nodes as [VlotProcess, VlotProcess, VlotProcess];
@@ -113,7 +112,7 @@ long(scenario)(
   },
 );
 
-scenario("an id is used once in the life of a cluster", 40, async (place) => {
+scenario("an id is used once in the life of a cluster", async (place) => {
   const cluster = await Cluster.form(place, 2);
   const [n1, n2] = cluster.nodes as [VlotProcess, VlotProcess];
   const ids = [Number(await n1.field("node_id")), Number(await n2.field("node_id"))];
@@ -143,7 +142,7 @@ scenario("an id is used once in the life of a cluster", 40, async (place) => {
   expect(await n1.ask("RAFT.DEBUG", "USED_NODE_IDS")).toEqual([...ids, newId]);
 });
 
-scenario("an election takes one entry of the log", 30, async (place) => {
+scenario("an election takes one entry of the log", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const [n1, n2] = cluster.nodes as [VlotProcess, VlotProcess];
   expect(await currentIndex(n1)).toBe(6);

@@ -46,13 +46,12 @@ async function evictWith(cluster, node) {
 
 long(scenario)(
   "replicas stay equal, and scripts change their integers on all nodes at once",
-  90,
   async (place) => {
     const flags = ["--follower-mode", "proxy"];
     const cluster = await Cluster.form(place, 3, { executable: executableOf(releasedCommit), flags });
     const [first, second, third] = cluster.nodes;
     await upgrade(second);
-    const popped = (await second.connect(80_000)).ask("BLPOP", "queue", "0");
+    const popped = (await second.connect()).ask("BLPOP", "queue", "0");
     expect(await evictWith(cluster, first)).toEqual(["2147483647"]);
     expect(await evictWith(cluster, second)).toEqual(["2147483647"]);
     await upgrade(first);

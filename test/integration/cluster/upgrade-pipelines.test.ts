@@ -59,7 +59,6 @@ class Appender {
 
 long(scenarioFrom(commit))(
   "a rolling upgrade loses, repeats and reorders no pipelined command",
-  120,
   async (place) => {
     const flags = ["--follower-mode", "standalone"];
     const cluster = await Cluster.form(place, 3, {

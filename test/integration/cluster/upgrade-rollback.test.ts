@@ -13,7 +13,7 @@ import type { VlotProcess } from "../../support/vlot-process.ts";
 const scenario = scenarioFrom(releasedCommits.level8);
 
 if (redisCliPath !== null)
-  scenario("a held upgrade is rolled back, repeated and released", 60, async (place) => {
+  scenario("a held upgrade is rolled back, repeated and released", async (place) => {
     const site = await securedNodes(place);
     const old = executableOf(process.env["ROLLBACK_TO"] ?? releasedCommits.level8);
     const [first, second] = [site.node("a"), site.node("b")];

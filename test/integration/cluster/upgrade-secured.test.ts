@@ -13,7 +13,7 @@ import { scenarioFrom } from "../../support/upgrade-scenario.ts";
 const scenario = scenarioFrom(releasedCommits.level8);
 
 if (redisCliPath !== null)
-  long(scenario)("a cluster with passwords and TLS is upgraded node by node", 60, async (place) => {
+  long(scenario)("a cluster with passwords and TLS is upgraded node by node", async (place) => {
     const site = await securedNodes(place);
     const nodes = ["a", "b", "c"].map((name) => site.node(name));
     const [first] = nodes;

@@ -23,7 +23,6 @@ async function upgrade(node: VlotProcess): Promise<void> {
 
 long(scenario)(
   "shards of builds old and new hand slots to each other, and hold the same on all nodes",
-  60,
   async (place) => {
     const executable = executableOf(releasedCommit);
     const [many, few] = await Promise.all([

@@ -36,38 +36,34 @@ async function useAll(cluster, isUpgraded) {
   expect(new Set(infos.map((info) => /^used_memory:\d+/m.exec(info)[0])).size).toBe(1);
 }
 
-long(scenarioFrom(commit))(
-  "replicas stay equal, and WATCH changes on all of them at once",
-  90,
-  async (place) => {
-    const options = {
-      executable: executableOf(commit),
-      flags: ["--follower-mode", "standalone"],
-      password: "secret",
-    };
-    const cluster = await Cluster.form(place, 3, options);
-    await cluster.nodes[0].ask("JSON.SET", "items", "$", document);
-    for (const node of cluster.nodes.toReversed()) {
-      await useAll(cluster, false);
-      expect(await node.ask("SAVE")).toBe("OK");
-      expect(await node.stop()).toBe(0);
-      node.executable = vlotExecutable();
-      await node.start();
-      // So that each build leads the other one.
-      if (node !== cluster.nodes[1]) continue;
-      await useAll(cluster, false);
-      const id = await node.field("node_id");
-      await until("an upgraded leader", async () => {
-        const leader = await cluster.settled();
-        if (leader !== node) await leader.ask("RAFT.TRANSFER_LEADER", id);
-        return leader === node;
-      });
-    }
-    for (const node of cluster.nodes)
-      await until(
-        "the new level",
-        async () => (await node.field("cluster_feature_level")) === String(featureLevel),
-      );
-    await useAll(cluster, true);
-  },
-);
+long(scenarioFrom(commit))("replicas stay equal, and WATCH changes on all of them at once", async (place) => {
+  const options = {
+    executable: executableOf(commit),
+    flags: ["--follower-mode", "standalone"],
+    password: "secret",
+  };
+  const cluster = await Cluster.form(place, 3, options);
+  await cluster.nodes[0].ask("JSON.SET", "items", "$", document);
+  for (const node of cluster.nodes.toReversed()) {
+    await useAll(cluster, false);
+    expect(await node.ask("SAVE")).toBe("OK");
+    expect(await node.stop()).toBe(0);
+    node.executable = vlotExecutable();
+    await node.start();
+    // So that each build leads the other one.
+    if (node !== cluster.nodes[1]) continue;
+    await useAll(cluster, false);
+    const id = await node.field("node_id");
+    await until("an upgraded leader", async () => {
+      const leader = await cluster.settled();
+      if (leader !== node) await leader.ask("RAFT.TRANSFER_LEADER", id);
+      return leader === node;
+    });
+  }
+  for (const node of cluster.nodes)
+    await until(
+      "the new level",
+      async () => (await node.field("cluster_feature_level")) === String(featureLevel),
+    );
+  await useAll(cluster, true);
+});

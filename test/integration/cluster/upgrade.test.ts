@@ -45,7 +45,7 @@ async function start(place: Place): Promise<{ cluster: Cluster; load: CounterLoa
   return { cluster, load };
 }
 
-scenario("a cluster is upgraded node by node under load, and nobody notices", 30, async (place) => {
+scenario("a cluster is upgraded node by node under load, and nobody notices", async (place) => {
   const { cluster, load } = await start(place);
   const oldLeader = await cluster.leader();
   const [first, second] = cluster.others(oldLeader) as [VlotProcess, VlotProcess];
@@ -78,7 +78,7 @@ scenario("a cluster is upgraded node by node under load, and nobody notices", 30
   expect(new Set(await cluster.digests()).size).toBe(1);
 });
 
-long(scenario)("old and new nodes join each other, until the cluster has risen", 30, async (place) => {
+long(scenario)("old and new nodes join each other, until the cluster has risen", async (place) => {
   const cluster = await Cluster.form(place, 1, { executable: executableOf(releasedCommit) });
   const [founder] = cluster.nodes as [VlotProcess];
   expect(await founder.ask("SET", "k", "v")).toBe("OK");
@@ -147,7 +147,6 @@ async function fillEvenly(cluster: Cluster): Promise<void> {
 
 scenario(
   `both builds agree on all types, and the new one waits for the other (SEED=${seed})`,
-  40,
   async (place) => {
     const cluster = await Cluster.form(place, 3, { executable: executableOf(releasedCommit) });
     const [first, ...others] = cluster.nodes as [VlotProcess, ...VlotProcess[]];
@@ -183,7 +182,6 @@ async function limitsOf(nodes: readonly VlotProcess[]): Promise<unknown[]> {
 
 long(scenario)(
   "what feature level 4 has stored and set goes on, and settings become the cluster's",
-  60,
   async (place) => {
     const flags = ["--maxmemory", "3gb"];
     const cluster = await Cluster.form(place, 3, { executable: executableOf(releasedCommit), flags });

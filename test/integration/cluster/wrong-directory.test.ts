@@ -14,7 +14,7 @@ function nodeIn(place: Place, name: string): VlotProcess {
   return new VlotProcess(place, { name, port });
 }
 
-scenario("data one folder away are found, and nothing is begun beside them", 40, async (place) => {
+scenario("data one folder away are found, and nothing is begun beside them", async (place) => {
   const above = join(place.folder, "lib");
   mkdirSync(above);
   for (const name of ["file", "another"]) writeFileSync(join(above, name), "");

@@ -17,13 +17,13 @@ const program = join(import.meta.dir, "../../applications/python_applications.py
 
 /** `rounds` tells how much work has been done. */
 async function killLeaderDuring(shards, rounds) {
-  await until("some work", () => rounds() >= 2, 60_000);
+  await until("some work", () => rounds() >= 2);
   await (await shards.shards[1].leader()).kill();
   const before = rounds();
-  await until("more work", () => rounds() >= before + sized({ quick: 2, long: 5 }), 60_000);
+  await until("more work", () => rounds() >= before + sized({ quick: 2, long: 5 }));
 }
 
-long(scenario)("keyv", 60, async (place) => {
+long(scenario)("keyv", async (place) => {
   const shards = await StandaloneShards.form(place, [1, 3, 1]);
   const store = new KeyvRedis(`redis://${shards.nodes[0].address}`);
   const keyv = new Keyv({ store, namespace: "cache" });
@@ -47,7 +47,7 @@ long(scenario)("keyv", 60, async (place) => {
 });
 
 if (python !== undefined)
-  long(scenario)("Celery, RQ and django-redis", 180, async (place) => {
+  long(scenario)("Celery, RQ and django-redis", async (place) => {
     const shards = await StandaloneShards.form(place, [1, 3, 1]);
     const start = (role, options) =>
       place.adopt(

@@ -25,7 +25,7 @@ const rounds = sized({ quick: 1, long: 6 });
 const writePauseMs = sized({ quick: 50, long: 3 });
 const keys = Array.from({ length: 8 }, (_, at) => `list:${at}`);
 
-long(scenario)("vlot feed prints each write once, in order for each key", 120, async (place) => {
+long(scenario)("vlot feed prints each write once, in order for each key", async (place) => {
   const flags = ["--follower-mode", "standalone"];
   const [one, other] = await Promise.all([
     Cluster.form(place, 1, { flags, prefix: "a" }),
@@ -100,7 +100,6 @@ long(scenario)("vlot feed prints each write once, in order for each key", 120, a
 
 long(scenario)(
   "vlot feed needs only the documented permissions, and survives the loss of its node",
-  90,
   async (place) => {
     const cluster = await Cluster.form(place, 3);
     const leader = await cluster.leader();
@@ -132,33 +131,29 @@ long(scenario)(
   },
 );
 
-long(scenario)(
-  "a backup of two shards has the feed, and its RDB file only the streams",
-  90,
-  async (place) => {
-    const shards = await StandaloneShards.form(place, [1, 1]);
-    const [node] = shards.nodes as [VlotProcess];
-    const written = [0, 1].map((at) => shards.keyOn(at, `key${at}`));
-    await node.ask("CHANGEFEED", "CREATE", "changes");
-    for (const key of written) await node.ask("SET", key, "1");
-    const run = async (...args: string[]): Promise<string> => {
-      const { status, output, errors } = await runVlot(place, args);
-      expect([status, errors]).toEqual([0, ""]);
-      return output;
-    };
-    await run("backup", node.address, "whole");
-    const restored = await foundedNode(place, "restored", ["restore", "whole"]);
-    await restored.ask("SET", "later", "1");
-    const lines = linesOf(await run("feed", restored.address, "changes", "--once"));
-    expect(lines.map(({ key }) => String(key)).sort()).toEqual([...written, "later"]);
-    await run("backup", restored.address, "dump.rdb", "--rdb");
-    const imported = await foundedNode(place, "imported", ["import", "dump.rdb"]);
-    expect([await imported.ask("CHANGEFEED", "LIST"), await imported.ask("TYPE", "changes")]).toEqual([
-      [],
-      "stream",
-    ]);
-  },
-);
+long(scenario)("a backup of two shards has the feed, and its RDB file only the streams", async (place) => {
+  const shards = await StandaloneShards.form(place, [1, 1]);
+  const [node] = shards.nodes as [VlotProcess];
+  const written = [0, 1].map((at) => shards.keyOn(at, `key${at}`));
+  await node.ask("CHANGEFEED", "CREATE", "changes");
+  for (const key of written) await node.ask("SET", key, "1");
+  const run = async (...args: string[]): Promise<string> => {
+    const { status, output, errors } = await runVlot(place, args);
+    expect([status, errors]).toEqual([0, ""]);
+    return output;
+  };
+  await run("backup", node.address, "whole");
+  const restored = await foundedNode(place, "restored", ["restore", "whole"]);
+  await restored.ask("SET", "later", "1");
+  const lines = linesOf(await run("feed", restored.address, "changes", "--once"));
+  expect(lines.map(({ key }) => String(key)).sort()).toEqual([...written, "later"]);
+  await run("backup", restored.address, "dump.rdb", "--rdb");
+  const imported = await foundedNode(place, "imported", ["import", "dump.rdb"]);
+  expect([await imported.ask("CHANGEFEED", "LIST"), await imported.ask("TYPE", "changes")]).toEqual([
+    [],
+    "stream",
+  ]);
+});
 
 /** The returned function stops that, and gives the acknowledged tokens. */
 function keepPushing(node: VlotProcess): () => Promise<string[]> {

@@ -90,20 +90,18 @@ function comparing(redis, commands, wrap = (target) => target) {
   };
 }
 
-const seconds = 60 + count / 20;
-
 withRedis(
   "three shards",
   (redis) => {
-    scenario(`answer as one redis-server does (SEED=${seed})`, seconds, comparing(redis, single));
-    long(scenario)(`do so in transactions (SEED=${seed})`, seconds, comparing(redis, queued, inTransactions));
-    long(scenario)(`do so in scripts (SEED=${seed})`, seconds, comparing(redis, scriptable, inScripts));
+    scenario(`answer as one redis-server does (SEED=${seed})`, comparing(redis, single));
+    long(scenario)(`do so in transactions (SEED=${seed})`, comparing(redis, queued, inTransactions));
+    long(scenario)(`do so in scripts (SEED=${seed})`, comparing(redis, scriptable, inScripts));
   },
   { release: "redis-7.2" },
 );
 
 withRedis(
   "three shards",
-  (redis) => long(scenario)(`do so for later commands (SEED=${seed})`, seconds, comparing(redis, later)),
+  (redis) => long(scenario)(`do so for later commands (SEED=${seed})`, comparing(redis, later)),
   { release: "redis-8.8" },
 );

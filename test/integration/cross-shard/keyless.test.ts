@@ -8,7 +8,7 @@ import type { RespClient } from "../../support/resp-client.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 
-long(scenario)("commands without keys cover all shards", 120, async (place) => {
+long(scenario)("commands without keys cover all shards", async (place) => {
   const shards = await StandaloneShards.form(place, sized({ quick: [1, 2, 1], long: [1, 3, 1] }));
   const clients = await Promise.all(shards.nodes.map((node) => node.connect()));
   await findsScripts(shards, clients);

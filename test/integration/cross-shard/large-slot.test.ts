@@ -12,14 +12,13 @@ const batch = 2000;
 
 long(scenario)(
   "a large slot migrates under writes, and survives the death of both leaders",
-  120,
   async (place) => {
     const formed = await StandaloneShards.form(place, [3, 3]);
     const [source, target] = [formed.shards[0]!, formed.shards[1]!];
     const tag = formed.keyOn(0, "large");
     const hash = `{${tag}}hash`;
     const leaders = await Promise.all([source.leader(), target.leader()]);
-    const client = await source.others(leaders[0])[0]!.connect(30_000);
+    const client = await source.others(leaders[0])[0]!.connect();
     for (let first = 0; first < elements; first += batch) {
       const names = Array.from({ length: batch }, (_, at) => `{${tag}}${first + at}`);
       const pairs = names.flatMap((name) => [name, "0"]);
@@ -41,7 +40,7 @@ long(scenario)(
     const arrived = async (): Promise<number> =>
       Number(await witness.ask("CLUSTER", "COUNTKEYSINSLOT", slot));
     for (const [at, leader] of leaders.entries()) {
-      await until("more keys are staged", async () => (await arrived()) > ((at + 1) * elements) / 4, 60_000);
+      await until("more keys are staged", async () => (await arrived()) > ((at + 1) * elements) / 4);
       await leader.kill();
       await leader.start();
     }
@@ -50,7 +49,6 @@ long(scenario)(
     await until(
       "the source has freed the keys",
       async () => (await arrived()) > elements && (await isFreed()),
-      60_000,
     );
     state.isWriting = false;
     await writing;

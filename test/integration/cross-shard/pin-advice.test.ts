@@ -20,12 +20,12 @@ async function refusedScript(place, bytes) {
   return { call, client, pin: ["CLUSTER", "PINPREFIX", prefix], shards };
 }
 
-long(scenario)("the proposed pin covers the declared key too", 60, async (place) => {
+long(scenario)("the proposed pin covers the declared key too", async (place) => {
   const { call, client, pin } = await refusedScript(place, 17e6);
   expect(await client.askAll([pin, call, ["GET", "tasks"]])).toEqual(["OK", 34e6, "1"]);
 });
 
-long(scenario)("a pin of too much data is accepted after the proposed migrations", 120, async (place) => {
+long(scenario)("a pin of too much data is accepted after the proposed migrations", async (place) => {
   const { call, client, pin, shards } = await refusedScript(place, 68e6);
   const advice = /leader of shard (\w+) for each of the slots ([\d ]+)$/;
   const [, shardId, slots] = advice.exec(await client.ask(...pin));
@@ -33,6 +33,6 @@ long(scenario)("a pin of too much data is accepted after the proposed migrations
   const leader = shards.nodes[infos.findIndex((info) => info.includes(`dbid:${shardId}`))];
   for (const slot of slots.split(" "))
     expect(await leader.ask("CLUSTER", "MIGRATION", "IMPORT", slot, slot)).toMatch(/^\w+$/);
-  await until("the pin is accepted", async () => (await client.ask(...pin)) === "OK", 60_000);
+  await until("the pin is accepted", async () => (await client.ask(...pin)) === "OK");
   expect(await client.askAll([call, ["GET", "tasks"]])).toEqual([136e6, "1"]);
 });

@@ -44,7 +44,7 @@ async function expectWhole(client: RespClient): Promise<void> {
   expect(await client.ask("MGET", ...names)).toEqual(names.map((name) => name.slice(1)));
 }
 
-long(scenario)("a pinned database is one slot, which migrates as a unit", 60, async (place) => {
+long(scenario)("a pinned database is one slot, which migrates as a unit", async (place) => {
   const shards = await StandaloneShards.form(place, [1, 2, 1]);
   const [first, , follower, last] = shards.nodes as [VlotProcess, VlotProcess, VlotProcess, VlotProcess];
   const [client, other, waiter] = await Promise.all([follower, last, last].map((node) => clientOf(node, 3)));
@@ -113,7 +113,7 @@ long(scenario)("a pinned database is one slot, which migrates as a unit", 60, as
   expect(new Set(await shards.shards[1]!.digests()).size).toBe(1);
 });
 
-long(scenario)("no write is lost while a database is pinned and unpinned", 120, async (place) => {
+long(scenario)("no write is lost while a database is pinned and unpinned", async (place) => {
   // KEYS and the changes of the pins all lock every shard, and wait for each other.
   const shards = await StandaloneShards.form(place, [1, 2, 1], { flags: ["--leader-wait-timeout", "25000"] });
   const state = { isOver: false, changes: 0, rounds: 0 };
@@ -141,7 +141,6 @@ long(scenario)("no write is lost while a database is pinned and unpinned", 120, 
 
 long(scenario)(
   "BullMQ runs unchanged in a pinned database, through a failover and migrations",
-  150,
   async (place) => {
     const shards = await StandaloneShards.form(place, [3, 1, 1]);
     const gate = shards.shards[1]!.nodes[0]!;
@@ -153,7 +152,7 @@ long(scenario)(
     });
     const works = async (): Promise<void> => {
       const before = queue.pulse.count;
-      await until("jobs are completed", () => queue.pulse.count > before + 5, 30_000);
+      await until("jobs are completed", () => queue.pulse.count > before + 5);
     };
     await works();
     await (await shards.shards[0]!.leader()).kill();
@@ -175,7 +174,6 @@ long(scenario)(
 
 long(scenario)(
   "a database that was pinned with keys stays whole when a shard is added, in any follower mode",
-  60,
   async (place) => {
     const clusters = await Promise.all(["a-", "b-"].map((prefix) => Cluster.form(place, 2, { prefix })));
     const [[first, follower], [second, other]] = clusters.map(({ nodes }) => nodes) as [
@@ -217,7 +215,7 @@ long(scenario)(
   },
 );
 
-scenario("indexes cover their own database, pinned or not, also after a migration", 60, async (place) => {
+scenario("indexes cover their own database, pinned or not, also after a migration", async (place) => {
   const shards = await StandaloneShards.form(place, [1, 2]);
   const [first, , follower] = shards.nodes as [VlotProcess, VlotProcess, VlotProcess];
   await changePins(follower, "PINDB", "3");

@@ -22,7 +22,7 @@ async function archived(nodes: readonly VlotProcess[]): Promise<void> {
     );
 }
 
-long(scenario)("backups and points in time hold each transaction whole or not at all", 90, async (place) => {
+long(scenario)("backups and points in time hold each transaction whole or not at all", async (place) => {
   const url = `file://${place.folder}/archive`;
   const shards = await StandaloneShards.form(place, [1, 1], {
     flags: ["--archive-url", url, "--archive-interval", "50"],
@@ -83,7 +83,7 @@ long(scenario)("backups and points in time hold each transaction whole or not at
   }
 });
 
-long(scenario)("a shard that rejoins ends the transactions that were in doubt", 90, async (place) => {
+long(scenario)("a shard that rejoins ends the transactions that were in doubt", async (place) => {
   const url = `file://${place.folder}/archive`;
   const flags = ["--archive-url", url, "--archive-interval", "50"];
   const shards = await StandaloneShards.form(place, [1, 1], { flags });
@@ -95,7 +95,7 @@ long(scenario)("a shard that rejoins ends the transactions that were in doubt", 
   );
   const state = { isOver: false, count: 0 };
   const writing = pairs.map(async ([left, right], at) => {
-    const client = await shards.nodes[at % 2]!.connect(30_000);
+    const client = await shards.nodes[at % 2]!.connect();
     while (!state.isOver) {
       const value = String(++state.count);
       await client.ask("MSET", left, value, right, value).catch(() => (state.isOver = true));
@@ -131,10 +131,8 @@ long(scenario)("a shard that rejoins ends the transactions that were in doubt", 
   const successor = new VlotProcess(place, { name: "new", port, flags: ["--follower-mode", "standalone"] });
   await successor.start();
   for (const node of [survivor, successor])
-    await until(
-      "no open transaction",
-      async () => /_prepared:0\r[^]*_decisions:0\r/.test(String(await node.ask("INFO", "crossshard"))),
-      30_000,
+    await until("no open transaction", async () =>
+      /_prepared:0\r[^]*_decisions:0\r/.test(String(await node.ask("INFO", "crossshard"))),
     );
   const [lefts, rights] = await Promise.all(
     [0, 1].map((side) => survivor.ask("MGET", ...pairs.map((pair) => pair[side]!))),
@@ -145,7 +143,6 @@ long(scenario)("a shard that rejoins ends the transactions that were in doubt", 
 
 long(scenario)(
   "an archive that ends early cuts a restore back, and is reported by a rejoin",
-  90,
   async (place) => {
     const folder = join(place.folder, "archive");
     const url = `file://${folder}`;
@@ -217,7 +214,6 @@ long(scenario)(
 for (const isPinnedFirst of [true, false])
   long(scenario)(
     `keys of a prefix that is pinned ${isPinnedFirst ? "before" : "after"} a backup are restored`,
-    90,
     async (place) => {
       const shards = await StandaloneShards.form(place, [1, 1]);
       const [survivor, lost] = shards.nodes;

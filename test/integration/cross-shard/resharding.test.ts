@@ -18,7 +18,7 @@ async function succeeds(place, ...args) {
   return output;
 }
 
-long(scenario)("a cluster grows and shrinks with one command each, while BullMQ runs", 120, async (place) => {
+long(scenario)("a cluster grows and shrinks with one command each, while BullMQ runs", async (place) => {
   const size = sized({ quick: 1, long: 3 });
   const first = await Cluster.form(place, size, { flags: [...flags, "--maxmemory", "1gb"], prefix: "a" });
   const second = await Cluster.start(place, size, { prefix: "b" });
@@ -66,7 +66,6 @@ long(scenario)("a cluster grows and shrinks with one command each, while BullMQ 
 
 long(scenario)(
   "the first shard can be removed, also with a dead node and after an interruption",
-  120,
   async (place) => {
     const first = await Cluster.form(place, 3, { flags, prefix: "a" });
     const second = await Cluster.start(place, 3, { flags, prefix: "b" });
@@ -82,7 +81,7 @@ long(scenario)(
   },
 );
 
-scenario("wait tells when a shard has slots, and remove refuses slots that do not fit", 60, async (place) => {
+scenario("wait tells when a shard has slots, and remove refuses slots that do not fit", async (place) => {
   const forming = ["a", "b"].map((prefix) =>
     Cluster.form(place, 1, { flags: [...flags, "--maxmemory", "2000000"], prefix }),
   );
@@ -107,7 +106,6 @@ scenario("wait tells when a shard has slots, and remove refuses slots that do no
 
 long(scenario)(
   "a shard is removed by the sizes of its slots, and not at all if one does not fit",
-  120,
   async (place) => {
     const shards = await StandaloneShards.form(place, [1, 1, 1], { flags: ["--maxmemory", "2000000"] });
     const [first, second, leaving] = shards.nodes;

@@ -22,7 +22,7 @@ const seed = Number(process.env["SEED"] ?? 1);
 const isLong = sized({ quick: false, long: true });
 const flags = ["--election-timeout", "500"];
 
-long(scenario)(`three shards answer as one (SEED=${seed})`, 240, async (place) => {
+long(scenario)(`three shards answer as one (SEED=${seed})`, async (place) => {
   const [shards, single] = await Promise.all([
     StandaloneShards.form(place, [1, 3, 1], { flags }),
     Cluster.form(place, sized({ quick: 1, long: 3 }), { flags: ["--follower-mode", "proxy"] }),
@@ -47,7 +47,6 @@ long(scenario)(`three shards answer as one (SEED=${seed})`, 240, async (place) =
 
 scenario(
   "JSON documents go only to shards that can store them; a flush drops indexes on all",
-  60,
   async (place) => {
     const shards = await StandaloneShards.form(place, [1, 1], { flags: ["--max-feature-level", "13"] });
     const [newer, older] = shards.nodes;
@@ -396,7 +395,7 @@ async function survivesFailures(site) {
   const others = clients.filter((_, at) => shards.nodes[at] !== leader);
   await Promise.all([leader.kill(), compares({ ...site, clients: others }, sized({ quick: 4, long: 30 }))]);
   if (isLong) {
-    const patient = await shards.nodes[0].connect(40_000);
+    const patient = await shards.nodes[0].connect();
     shards.shards[2].nodes[0].pause();
     expect(await patient.ask("FT.SEARCH", "hash", "*")).toStartWith("-TRYAGAIN");
   }

@@ -132,12 +132,12 @@ async function permissionsAndMemoryRefuseAllParts({ shards, client }) {
   expect(await limited.ask("MSET", a, "1", b, "1")).toBe("OK");
 }
 
-long(scenario)("commands on three shards, through a follower", 60, async (place) => {
+long(scenario)("commands on three shards, through a follower", async (place) => {
   const [metricsPort] = freePorts(1);
   const envOf = (name) => (name === "s1-n2" ? { VLOT_METRICS_PORT: String(metricsPort) } : {});
   const shards = await StandaloneShards.form(place, [1, 2, 1], { password: "shared secret", envOf });
   const follower = shards.shards[1].nodes[1];
-  const given = { shards, client: await follower.connect(20_000), other: await shards.nodes[0].connect() };
+  const given = { shards, client: await follower.connect(), other: await shards.nodes[0].connect() };
   await readsWriteNoEntry(given);
   await watchSeesOtherShards(given);
   await blockingPopsOnce(given);
@@ -156,7 +156,6 @@ long(scenario)("commands on three shards, through a follower", 60, async (place)
 
 long(scenario)(
   "locks outlast a restart from a snapshot, and doctor reports them until the home is back",
-  90,
   async (place) => {
     const flags = ["--election-timeout", "5000", "--leader-wait-timeout", "20000"];
     const shards = await StandaloneShards.form(place, [1, 1, 1], { flags });
@@ -179,7 +178,7 @@ long(scenario)(
       /^-TRYAGAIN .* locked/.test(await nodeOf(participant).ask("GET", keys[participant])),
     );
     const diagnosis = async () => (await runVlot(place, ["doctor", nodeOf(participant).address])).output;
-    await until("the finding", async () => (await diagnosis()).includes(`Only shard ${ids[home]}`), 30_000);
+    await until("the finding", async () => (await diagnosis()).includes(`Only shard ${ids[home]}`));
     await nodeOf(home).start();
     await until("the abort", async () => (await nodeOf(last).ask("EXISTS", ...keys)) === 0);
     for (const node of shards.nodes)

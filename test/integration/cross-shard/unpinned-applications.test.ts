@@ -18,7 +18,6 @@ const [redisPort] = freePorts(1);
 const folder = join(import.meta.dir, "../../applications");
 const python = process.env["PYTHON_DRAMATIQ"];
 const jobCount = 400;
-const patienceMs = 90_000;
 
 /** `use(place, client, halfway)` runs the application, calls `halfway` once, and returns its results. */
 function comparing(use) {
@@ -32,7 +31,7 @@ function comparingBoth(use) {
   return async (place) => {
     const shards = await StandaloneShards.form(place, [1, 3, 1]);
     const [ours, theirs] = await Promise.all(
-      [shards.nodes[0].port, redisPort].map((port) => RespClient.connect(port, { timeoutMs: patienceMs })),
+      [shards.nodes[0].port, redisPort].map((port) => RespClient.connect(port)),
     );
     place.atEnd(() => (ours.close(), theirs.close()));
     await theirs.ask("FLUSHALL");
@@ -66,7 +65,9 @@ async function flows(_, { port }, halfway) {
     await producer.add({ name: "parent", queueName: "parents", children });
     if (number === count / 2) await halfway();
   }
-  await until("all parents have run", () => sums.length + errors.length >= count, patienceMs);
+  await until("all parents have run", () => sums.length + errors.length >= count, {
+    progress: () => sums.length,
+  });
   await Promise.all([producer, ...workers].map((each) => each.close()));
   expect(errors).toEqual([]);
   return sums.sort((one, other) => one - other);
@@ -88,13 +89,11 @@ function jobs(workerCommand, producerCommand) {
     const output = Promise.all(
       [worker.stdout, worker.stderr, producer.stderr].map((each) => new Response(each).text()),
     );
-    const hasDone = (count) => async () => (
-      await Bun.sleep(20),
-      (await client.ask("HLEN", "results")) >= count
-    );
-    await until("some jobs are done", hasDone(jobCount / 10), patienceMs);
+    const progress = () => client.ask("HLEN", "results");
+    const hasDone = (count) => async () => (await progress()) >= count;
+    await until("some jobs are done", hasDone(jobCount / 10), { progress });
     await halfway();
-    await until("all jobs are done", hasDone(jobCount), patienceMs);
+    await until("all jobs are done", hasDone(jobCount), { progress });
     expect(await producer.exited).toBe(0);
     await stop();
     expect((await output).join("\n")).not.toMatch(/TRYAGAIN|TIMEOUT|ERR /);
@@ -128,16 +127,16 @@ async function tokensOf(client) {
 withRedis(
   "on three shards without pins",
   () => {
-    long(scenario)("BullMQ flows", 200, comparing(flows));
+    long(scenario)("BullMQ flows", comparing(flows));
     if (Bun.which("sidekiq") !== null) {
       const worker = ["sidekiq", "-r", "./sidekiq_jobs.rb", "-q", "critical", "-q", "default"];
-      long(scenario)("Sidekiq", 200, comparing(jobs(worker, ["ruby", "sidekiq_jobs.rb"])));
+      long(scenario)("Sidekiq", comparing(jobs(worker, ["ruby", "sidekiq_jobs.rb"])));
     }
     if (python !== undefined) {
       const worker = [python, "-m", "dramatiq", "dramatiq_jobs"];
-      long(scenario)("Dramatiq", 200, comparing(jobs(worker, [python, "dramatiq_jobs.py"])));
+      long(scenario)("Dramatiq", comparing(jobs(worker, [python, "dramatiq_jobs.py"])));
     }
-    if (rspamdPath !== null) long(scenario)("Rspamd", 200, comparingBoth(mails));
+    if (rspamdPath !== null) long(scenario)("Rspamd", comparingBoth(mails));
   },
   { args: ["--port", String(redisPort), "--bind", "127.0.0.1"] },
 );

@@ -28,7 +28,7 @@ const isMessage = (text) => text.startsWith("news");
 
 /** A client, and a subscriber of all messages and notifications. */
 async function sideAt(place, port) {
-  const client = await RespClient.connect(port, { timeoutMs: 60_000 });
+  const client = await RespClient.connect(port);
   const subscriber = new Redis({ host: "127.0.0.1", port, retryStrategy: null });
   place.atEnd(() => (client.close(), subscriber.disconnect()));
   const heard = [];
@@ -102,7 +102,7 @@ function comparing(hasFeed) {
 async function comparingDependent(place) {
   const shards = await StandaloneShards.form(place, [1, 2, 1]);
   const [ours, theirs] = await Promise.all(
-    [shards.nodes[2].port, redisPort].map((port) => RespClient.connect(port, { timeoutMs: 60_000 })),
+    [shards.nodes[2].port, redisPort].map((port) => RespClient.connect(port)),
   );
   place.atEnd(() => (ours.close(), theirs.close()));
   const both = (commands) => Promise.all([ours, theirs].map((client) => client.askAll(commands)));
@@ -127,19 +127,15 @@ async function comparingDependent(place) {
   }
 }
 
-const seconds = 60 + count / 5;
-
 withRedis(
   "scripts on three shards",
   () => {
     long(scenario)(
       `have the replies, data and notifications of one redis-server (SEED=${seed})`,
-      seconds,
       comparing(false),
     );
     long(scenario)(
       `whose keys depend on their reads have a result that redis-server can give, in few rounds (SEED=${seed})`,
-      seconds,
       comparingDependent,
     );
   },
@@ -148,8 +144,4 @@ withRedis(
     args: ["--port", String(redisPort), "--bind", "127.0.0.1", "--notify-keyspace-events", "KA"],
   },
 );
-long(scenario)(
-  `scripts on three shards have the feed entries of one node (SEED=${seed})`,
-  seconds,
-  comparing(true),
-);
+long(scenario)(`scripts on three shards have the feed entries of one node (SEED=${seed})`, comparing(true));

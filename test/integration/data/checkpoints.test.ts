@@ -43,17 +43,15 @@ function filesBelow(directory) {
   return names.filter((name) => statSync(join(directory, name)).isFile());
 }
 
-scenario(
-  "values of every type work after a start from a new checkpoint, and from a stored one",
-  60,
-  (place) => startsFromCheckpoints(place, "checkpoint-2", pagedWrites, pagedCalls),
+scenario("values of every type work after a start from a new checkpoint, and from a stored one", (place) =>
+  startsFromCheckpoints(place, "checkpoint-2", pagedWrites, pagedCalls),
 );
 
-long(scenario)("so do cuckoo filters, count-min sketches, Top-K sketches and t-digests", 60, (place) =>
+long(scenario)("so do cuckoo filters, count-min sketches, Top-K sketches and t-digests", (place) =>
   startsFromCheckpoints(place, "checkpoint-2-sketches", sketchWrites, sketchCalls),
 );
 
-long(scenario)("so do time series with their rules", 60, (place) =>
+long(scenario)("so do time series with their rules", (place) =>
   startsFromCheckpoints(place, "checkpoint-2-time-series", seriesWrites, seriesCalls),
 );
 
@@ -87,7 +85,6 @@ async function startsFromCheckpoints(place, storedName, writes, calls) {
 
 long(scenario)(
   "backup, check, restore and recover read a checkpoint, and check names a corrupt key",
-  60,
   async (place) => {
     const node = await filledNode(place, "", tier, { nodeCount: 2 });
     const digest = await node.ask("DEBUG", "DIGEST");
@@ -137,13 +134,11 @@ long(scenario)(
 
 long(scenario)(
   "three nodes go through a rolling restart, a catch-up, a new member and a backup",
-  180,
   async (place) => {
     const flags = ["--tier-memory", "1mb", "--log-max-file-size", "2mb", "--follower-mode", "standalone"];
     const { cluster } = await checkpointJourney(place, {
       keyCount: 3000,
       options: { flags },
-      patienceMs: 60_000,
       phase: (_name, _nodes, work) => work(),
     });
     expect(new Set(await cluster.digests()).size).toBe(1);
@@ -152,7 +147,6 @@ long(scenario)(
 
 long(scenarioFrom(releasedCommits.level15))(
   "an upgrade with tiers that is held at level 15 is rolled back",
-  120,
   async (place) => {
     const old = executableOf(releasedCommits.level15);
     const flags = ["--tier-memory", "256kb", "--max-feature-level", "15", "--follower-mode", "standalone"];
@@ -181,15 +175,15 @@ long(scenarioFrom(releasedCommits.level15))(
   },
 );
 
-long(scenario)("several connections read distant parts of one export", 120, async (place) => {
+long(scenario)("several connections read distant parts of one export", async (place) => {
   const node = await (await Cluster.form(place, 1, { flags: ["--tier-memory", "1mb"] })).leader();
-  const client = await node.connect(60_000);
+  const client = await node.connect();
   for (const keys of inBatches(4000)) await writeMixed(client, keys, new Uint8Array(4000));
   const [id, , sizeBytes, checksum] = await client.ask("RAFT.SNAPSHOT", "CREATE");
   const count = 2 ** 20;
   const offsets = Array.from({ length: Math.ceil(sizeBytes / count) }, (_, at) => at * count);
   const read = async (some) =>
-    (await node.connect(60_000)).askAll(
+    (await node.connect()).askAll(
       some.map((offset) => ["RAFT.SNAPSHOT", "READ", id, String(offset), String(count)]),
     );
   const [last, first] = await Promise.all([read(offsets.slice(-3)), read(offsets.slice(0, -3))]);

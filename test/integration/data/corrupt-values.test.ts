@@ -27,39 +27,31 @@ async function corruptLeader(place, nodeCount, flags = []) {
   return node;
 }
 
-scenario(
-  "a single node with a corrupt value is backed up, restored, and repaired by DEL",
-  60,
-  async (place) => {
-    const node = await corruptLeader(place, 1);
-    const run = (...args) => runVlot(place, args);
-    expect(await run("backup", node.address, "all.vlot")).toMatchObject({ status: 0, errors: leftOut });
-    const restored = await run("restore", "all.vlot", "--dir", "restored");
-    expect(restored).toMatchObject({
-      status: 0,
-      errors: leftOut,
-      output: expect.stringContaining("199 keys"),
-    });
-    expect(String(await node.ask("APPEND", "k1", "y"))).toContain('"k1" is corrupt');
-    expect((await run("doctor", node.address)).output).toContain('"k1" in database 0');
-    await node.kill();
-    await node.start();
-    await until("its data", async () => (await node.ask("GET", "k2")) === valueOf("k2"));
-    await node.ask("DEL", "k1");
-    await until("no finding", async () => (await run("doctor", node.address)).status === 0);
-  },
-);
+scenario("a single node with a corrupt value is backed up, restored, and repaired by DEL", async (place) => {
+  const node = await corruptLeader(place, 1);
+  const run = (...args) => runVlot(place, args);
+  expect(await run("backup", node.address, "all.vlot")).toMatchObject({ status: 0, errors: leftOut });
+  const restored = await run("restore", "all.vlot", "--dir", "restored");
+  expect(restored).toMatchObject({
+    status: 0,
+    errors: leftOut,
+    output: expect.stringContaining("199 keys"),
+  });
+  expect(String(await node.ask("APPEND", "k1", "y"))).toContain('"k1" is corrupt');
+  expect((await run("doctor", node.address)).output).toContain('"k1" in database 0');
+  await node.kill();
+  await node.start();
+  await until("its data", async () => (await node.ask("GET", "k2")) === valueOf("k2"));
+  await node.ask("DEL", "k1");
+  await until("no finding", async () => (await run("doctor", node.address)).status === 0);
+});
 
-long(scenario)(
-  "one of three voters exits with a status after which systemd restarts it",
-  60,
-  async (place) => {
-    const node = await corruptLeader(place, 3, ["--tier-scrub-interval", "1"]);
-    const unit = readFileSync(`${import.meta.dir}/../../../docs/deploy/vlot.service`, "utf8");
-    const status = await node.exited;
-    expect(status).toBe(6);
-    expect(/^RestartPreventExitStatus=(.*)$/m.exec(unit)[1].split(" ")).not.toContain(String(status));
-    await node.start();
-    await until("the replacement", () => node.log.includes("The cluster has replaced node"));
-  },
-);
+long(scenario)("one of three voters exits with a status after which systemd restarts it", async (place) => {
+  const node = await corruptLeader(place, 3, ["--tier-scrub-interval", "1"]);
+  const unit = readFileSync(`${import.meta.dir}/../../../docs/deploy/vlot.service`, "utf8");
+  const status = await node.exited;
+  expect(status).toBe(6);
+  expect(/^RestartPreventExitStatus=(.*)$/m.exec(unit)[1].split(" ")).not.toContain(String(status));
+  await node.start();
+  await until("the replacement", () => node.log.includes("The cluster has replaced node"));
+});

@@ -19,21 +19,17 @@ withRedis(
   "the executable",
   (redis) => {
     for (const protocol of ["2", "3"]) {
-      scenario(
-        `answers as redis-server does over RESP${protocol} (SEED=${seed})`,
-        60 + count / 200,
-        async (place) => {
-          const cluster = await single.lend(place);
-          const ours = await SocketTarget.connect("vlot", { host: "127.0.0.1", port: cluster.ports[0] ?? 0 });
-          const theirs = await SocketTarget.connect("redis", { path: redis().socketPath });
-          const clean = [["HELLO", protocol], ["FLUSHALL"], ["FUNCTION", "FLUSH"], ["SCRIPT", "FLUSH"]];
-          await Promise.all([ours.exchange(clean), theirs.exchange(clean)]);
-          const generator = new CommandGenerator(comparableCommands, seed + Number(protocol));
-          const result = await new Comparison({ ours, theirs, generator, count, differencesMax: 5 }).run();
-          expect(result.differences.join("\n\n")).toBe("");
-          await Promise.all([ours.close(), theirs.close()]);
-        },
-      );
+      scenario(`answers as redis-server does over RESP${protocol} (SEED=${seed})`, async (place) => {
+        const cluster = await single.lend(place);
+        const ours = await SocketTarget.connect("vlot", { host: "127.0.0.1", port: cluster.ports[0] ?? 0 });
+        const theirs = await SocketTarget.connect("redis", { path: redis().socketPath });
+        const clean = [["HELLO", protocol], ["FLUSHALL"], ["FUNCTION", "FLUSH"], ["SCRIPT", "FLUSH"]];
+        await Promise.all([ours.exchange(clean), theirs.exchange(clean)]);
+        const generator = new CommandGenerator(comparableCommands, seed + Number(protocol));
+        const result = await new Comparison({ ours, theirs, generator, count, differencesMax: 5 }).run();
+        expect(result.differences.join("\n\n")).toBe("");
+        await Promise.all([ours.close(), theirs.close()]);
+      });
     }
   },
   { release: "redis-7.2" },

@@ -37,7 +37,7 @@ async function expectSameState(cluster: Cluster): Promise<void> {
   expect(digests[0]?.length).toBeGreaterThan(0);
 }
 
-scenario("keys go on all nodes at their deadline, also when nobody asks", 30, async (place) => {
+scenario("keys go on all nodes at their deadline, also when nobody asks", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const leader = await cluster.leader();
   const keys = Array.from({ length: 20 }, (_, at) => `k${at}`);
@@ -56,7 +56,7 @@ scenario("keys go on all nodes at their deadline, also when nobody asks", 30, as
   expect(await leader.field("current_index")).toBe(index);
 });
 
-scenario("a deadline means the same to the next leader", 30, async (place) => {
+scenario("a deadline means the same to the next leader", async (place) => {
   const cluster = await shared.lend(place);
   const leader = await cluster.leader();
   const sentAtMs = Date.now();
@@ -73,7 +73,6 @@ scenario("a deadline means the same to the next leader", 30, async (place) => {
 
 long(scenario)(
   `no key goes before its deadline, is read after it, or comes back, while leaders die (SEED=${seed})`,
-  60,
   async (place) => {
     const cluster = await shared.lend(place);
     const random = new SeededRandom(seed);

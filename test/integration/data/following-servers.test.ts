@@ -27,13 +27,12 @@ async function bothEnds(place: Place, more: readonly string[] = []) {
 }
 
 if (redisServerPath === null)
-  scenario("there is no redis-server to follow", 1, async () => {
+  scenario("there is no redis-server to follow", async () => {
     expect(process.env["REQUIRE_REDIS"]).toBeUndefined();
   });
 else {
   scenario(
     "a replica's stream continues in its master's database, and the master is paused",
-    40,
     async (place) => {
       const masterPort = await startRedis(place);
       const master = await place.connect(masterPort);
@@ -86,7 +85,7 @@ else {
       ["--user", "default", "on", "nopass", "~*", "&*", "+@all", "-psync", "-replconf"],
     ],
   ] as const)
-    scenario(`SYNC is followed where PSYNC ${how}`, 40, async (place) => {
+    scenario(`SYNC is followed where PSYNC ${how}`, async (place) => {
       const { redis, node, args, promote } = await bothEnds(place, options);
       await redis.ask("SET", "before", "1");
       follow(place, "import", args);
@@ -102,7 +101,7 @@ else {
       expect(String(await redis.ask("INFO", "stats"))).toContain("sync_full:1\r\n");
     });
 
-  scenario("a server that forbids PSYNC and SYNC is copied with SCAN and DUMP", 40, async (place) => {
+  scenario("a server that forbids PSYNC and SYNC is copied with SCAN and DUMP", async (place) => {
     const forbidden = ["--rename-command", "PSYNC", "", "--rename-command", "SYNC", ""];
     const { port, redis, node, args, promote } = await bothEnds(place, forbidden);
     await writeSamples(port);
@@ -121,7 +120,7 @@ else {
     for (const target of [node, founded]) expect(await target.ask("FCALL", "f", "0")).toBe(1);
   });
 
-  scenario("--pause-source is refused while Sentinel monitors the source", 40, async (place) => {
+  scenario("--pause-source is refused while Sentinel monitors the source", async (place) => {
     const { port, redis, node, promote } = await bothEnds(place);
     const [sentinelPort = 0] = freePorts(1);
     const file = join(place.folder, "sentinel.conf");
@@ -138,54 +137,45 @@ else {
     expect(await node.ask("GET", "k")).toBe("v");
   });
 
-  scenario(
-    "a promotion is refused where source and cluster differ, unless it is forced",
-    40,
-    async (place) => {
-      const { redis, node, args, promote } = await bothEnds(place);
-      await redis.askAll([
-        ["SADD", "value", "a", "b"],
-        ["SET", "ttl", "v", "PXAT", "4000000000000"],
-        ["SET", "gone", "v"],
-      ]);
-      const running = follow(place, "import", args);
-      await until("it follows", saysFollowing(place, "import"));
-      const unreplicated = `redis.set_repl(redis.REPL_NONE) redis.call('SADD', 'value', 'c') redis.call('PEXPIREAT', 'ttl', 4000000000007)
+  scenario("a promotion is refused where source and cluster differ, unless it is forced", async (place) => {
+    const { redis, node, args, promote } = await bothEnds(place);
+    await redis.askAll([
+      ["SADD", "value", "a", "b"],
+      ["SET", "ttl", "v", "PXAT", "4000000000000"],
+      ["SET", "gone", "v"],
+    ]);
+    const running = follow(place, "import", args);
+    await until("it follows", saysFollowing(place, "import"));
+    const unreplicated = `redis.set_repl(redis.REPL_NONE) redis.call('SADD', 'value', 'c') redis.call('PEXPIREAT', 'ttl', 4000000000007)
       redis.call('EXPIRE', 'gone', 1000) redis.call('SELECT', 2) redis.call('SET', 'new', 1)`;
-      await redis.ask("EVAL", unreplicated, "0");
-      const refused = await promote("--pause-source");
-      expect(refused.status).toBe(1);
-      expect(refused.errors.split("\n").sort()).toEqual([
-        "",
-        "  database 0, key 'gone': only the source has a TTL",
-        "  database 0, key 'ttl': the expiry times differ by 7 ms",
-        "  database 0, key 'value': the values differ",
-        "  database 0: the source has 3 keys (2 with a TTL), the cluster 3 (1)",
-        "  database 2, key 'new': missing in the cluster",
-        "  database 2: the source has 1 key (0 with a TTL), the cluster 0 (0)",
-        "--force promotes anyway. The cluster was not promoted.",
-        "vlot import: the comparison of source and cluster failed:",
-      ]);
-      expect(await redis.ask("SET", "unpaused", "1")).toBe("OK");
-      await until("the import continues", async () => (await node.ask("GET", "unpaused")) === "1");
-      expect(await node.ask("SET", "own", "1")).toContain("READONLY");
-      const ofVlot = await runVlot(place, [
-        "import",
-        "--follow",
-        `redis://${node.address}`,
-        ...args.slice(1),
-      ]);
-      expect([ofVlot.status, ofVlot.errors]).toEqual([1, expect.stringContaining("is a vlot node")]);
-      const forced = await promote("--force");
-      expect([forced.status, forced.output]).toEqual([0, expect.stringContaining("WARNING: database 2")]);
-      expect(await node.ask("SET", "own", "1")).toBe("OK");
-      expect(await running.exited).toBe(0);
-    },
-  );
+    await redis.ask("EVAL", unreplicated, "0");
+    const refused = await promote("--pause-source");
+    expect(refused.status).toBe(1);
+    expect(refused.errors.split("\n").sort()).toEqual([
+      "",
+      "  database 0, key 'gone': only the source has a TTL",
+      "  database 0, key 'ttl': the expiry times differ by 7 ms",
+      "  database 0, key 'value': the values differ",
+      "  database 0: the source has 3 keys (2 with a TTL), the cluster 3 (1)",
+      "  database 2, key 'new': missing in the cluster",
+      "  database 2: the source has 1 key (0 with a TTL), the cluster 0 (0)",
+      "--force promotes anyway. The cluster was not promoted.",
+      "vlot import: the comparison of source and cluster failed:",
+    ]);
+    expect(await redis.ask("SET", "unpaused", "1")).toBe("OK");
+    await until("the import continues", async () => (await node.ask("GET", "unpaused")) === "1");
+    expect(await node.ask("SET", "own", "1")).toContain("READONLY");
+    const ofVlot = await runVlot(place, ["import", "--follow", `redis://${node.address}`, ...args.slice(1)]);
+    expect([ofVlot.status, ofVlot.errors]).toEqual([1, expect.stringContaining("is a vlot node")]);
+    const forced = await promote("--force");
+    expect([forced.status, forced.output]).toEqual([0, expect.stringContaining("WARNING: database 2")]);
+    expect(await node.ask("SET", "own", "1")).toBe("OK");
+    expect(await running.exited).toBe(0);
+  });
 }
 
 if (realServers["redis-8.8"].path !== null)
-  scenario("a promotion is refused where clients use commands that vlot does not have", 40, async (place) => {
+  scenario("a promotion is refused where clients use commands that vlot does not have", async (place) => {
     const [port, cluster] = await Promise.all([startRedis(place, [], "redis-8.8"), Cluster.form(place, 1)]);
     await (
       await place.connect(port)

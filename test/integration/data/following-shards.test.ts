@@ -63,11 +63,11 @@ function digestsOf(servers: readonly Pick<RespClient, "ask">[]): Promise<unknown
 }
 
 if (redisServerPath === null)
-  scenario("there is no redis-server to follow", 1, async () => {
+  scenario("there is no redis-server to follow", async () => {
     expect(process.env["REQUIRE_REDIS"]).toBeUndefined();
   });
 else {
-  long(scenario)("three masters are followed into one shard, and into three", 60, async (place) => {
+  long(scenario)("three masters are followed into one shard, and into three", async (place) => {
     const databases = hasValkey ? ["0", "3"] : ["0"];
     const [masters, shards, single] = await Promise.all([
       hasValkey
@@ -111,7 +111,6 @@ else {
 
   long(scenario)(
     "one server is followed into two shards, with TLS, named users and standalone mode",
-    60,
     async (place) => {
       const authority = new TestAuthority(place);
       const [tlsPort = 0] = freePorts(1);
@@ -180,7 +179,7 @@ else {
 }
 
 if (process.env["IMPORT_FAULTS"] !== undefined) {
-  scenario("a Redis Cluster is followed through a failover and a slot migration", 120, async (place) => {
+  scenario("a Redis Cluster is followed through a failover and a slot migration", async (place) => {
     const [masters, replica, shards] = await Promise.all([
       startRedisCluster(place, ["--cluster-node-timeout", "1000"]),
       startClusterNode(place, ["--cluster-node-timeout", "1000"]),
@@ -208,10 +207,8 @@ if (process.env["IMPORT_FAULTS"] !== undefined) {
     await writeRound(masters, 0);
     await first.client.ask("WAIT", "2", "5000");
     await first.client.ask("SHUTDOWN", "NOSAVE", "NOW").catch(() => null);
-    await until(
-      "it follows the new master",
-      () => outputOf(place, "import").includes(`Replicating from redis://127.0.0.1:${replica.port}`),
-      30_000,
+    await until("it follows the new master", () =>
+      outputOf(place, "import").includes(`Replicating from redis://127.0.0.1:${replica.port}`),
     );
     expect(String(await replica.client.ask("INFO", "stats"))).toContain("sync_full:0\r\n");
     const now = [replica, second, third];
@@ -237,38 +234,34 @@ if (process.env["IMPORT_FAULTS"] !== undefined) {
     expect(await contentsOfAll(shards)).toEqual(await contentsOfAll(now));
   });
 
-  long(scenario)(
-    "shards that stand at different offsets after kills get each write once",
-    120,
-    async (place) => {
-      const [masters, shards] = await Promise.all([
-        startRedisCluster(place, ["--repl-backlog-size", "64mb"]),
-        startShards(place, [0, 8192]),
-      ]);
-      const args = [`redis://127.0.0.1:${masters[0]!.port}`, "--into", shards[0]!.address];
-      let round = 0;
-      const stop = new AbortController();
-      const writing = (async (): Promise<void> => {
-        for (; !stop.signal.aborted; await Bun.sleep(10)) await writeRound(masters, round++);
-      })();
-      for (let kill = 0; kill < 6; kill++) {
-        const running = follow(place, `import${kill}`, args);
-        await until("it follows", saysFollowing(place, `import${kill}`));
-        await Bun.sleep(100 * kill);
-        const shard = shards[kill % 2]!;
-        shard.pause();
-        await Bun.sleep(300);
-        running.kill("SIGKILL");
-        await shard.kill();
-        await shard.start();
-        await until("it leads", async () => (await shard.field("role")) === "leader");
-      }
-      stop.abort();
-      await writing;
-      await promote(place, args);
-      expect(await contentsOfAll(shards)).toEqual(await contentsOfAll(masters));
-      for (const { client } of masters)
-        expect(String(await client.ask("INFO", "stats"))).toContain("sync_full:1\r\n");
-    },
-  );
+  long(scenario)("shards that stand at different offsets after kills get each write once", async (place) => {
+    const [masters, shards] = await Promise.all([
+      startRedisCluster(place, ["--repl-backlog-size", "64mb"]),
+      startShards(place, [0, 8192]),
+    ]);
+    const args = [`redis://127.0.0.1:${masters[0]!.port}`, "--into", shards[0]!.address];
+    let round = 0;
+    const stop = new AbortController();
+    const writing = (async (): Promise<void> => {
+      for (; !stop.signal.aborted; await Bun.sleep(10)) await writeRound(masters, round++);
+    })();
+    for (let kill = 0; kill < 6; kill++) {
+      const running = follow(place, `import${kill}`, args);
+      await until("it follows", saysFollowing(place, `import${kill}`));
+      await Bun.sleep(100 * kill);
+      const shard = shards[kill % 2]!;
+      shard.pause();
+      await Bun.sleep(300);
+      running.kill("SIGKILL");
+      await shard.kill();
+      await shard.start();
+      await until("it leads", async () => (await shard.field("role")) === "leader");
+    }
+    stop.abort();
+    await writing;
+    await promote(place, args);
+    expect(await contentsOfAll(shards)).toEqual(await contentsOfAll(masters));
+    for (const { client } of masters)
+      expect(String(await client.ask("INFO", "stats"))).toContain("sync_full:1\r\n");
+  });
 }

@@ -95,89 +95,87 @@ function sharedWithReplicas(contents: readonly string[]): string[] {
 }
 
 if (redisServerPath === null)
-  scenario("there is no redis-server to follow", 1, async () => {
+  scenario("there is no redis-server to follow", async () => {
     expect(process.env["REQUIRE_REDIS"]).toBeUndefined();
   });
 else {
-  long(scenario)(
-    "a cluster follows a Redis through broken connections and kills",
-    seconds + 60,
-    async (place) => {
-      const port = await startRedis(place);
-      const redis = await place.connect(port);
-      await writeSamples(port);
-      await redis.askAll([
-        ["XGROUP", "CREATE", "stream", "g", "0", "MKSTREAM"],
-        ["FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('f', function() return 1 end)"],
+  long(scenario)("a cluster follows a Redis through broken connections and kills", async (place) => {
+    const port = await startRedis(place);
+    const redis = await place.connect(port);
+    await writeSamples(port);
+    await redis.askAll([
+      ["XGROUP", "CREATE", "stream", "g", "0", "MKSTREAM"],
+      ["FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('f', function() return 1 end)"],
+    ]);
+    const proxy = new CuttingProxy(place, port, 1e12);
+    const source = `redis://127.0.0.1:${proxy.port}`;
+    // A killed leader is replaced at once, and a busy machine must not depose the next one.
+    const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "10000"] });
+    const leader = await cluster.leader();
+    const args = [source, "--into", leader.address];
+    const first = follow(place, "first", args);
+    const writer = await place.connect(port);
+    const writing = write(writer);
+    await until("the first import follows", saysFollowing(place, "first"));
+    expect(await leader.ask("SET", "own", "1")).toContain("READONLY");
+
+    const stepMs = (seconds * 1000) / 3;
+    const resumed = async (): Promise<number> =>
+      Number(/sync_partial_ok:(\d+)/.exec(String(await redis.ask("INFO", "stats")))?.[1]);
+    for (let cuts = 1; cuts <= 3; cuts++) {
+      await Bun.sleep(stepMs);
+      proxy.cut();
+      if (cuts === 2) await leader.kill();
+      await until("it is connected again", async () => (await resumed()) >= cuts);
+    }
+    await leader.start();
+    // The second import gives up on a node that is still loading.
+    await cluster.caughtUp();
+    await redis.ask("SET", "kept", "v", "PX", "500");
+    await redis.ask("WAIT", "1", "5000");
+    first.kill("SIGKILL");
+    await first.exited;
+    // The deadline that the cluster knows comes before the commands that prolong it.
+    for (let step = 0; step < 4; step++) {
+      await redis.ask("PEXPIRE", "kept", "500");
+      await Bun.sleep(200);
+    }
+    await redis.ask("PERSIST", "kept");
+    const second = follow(place, "second", args);
+    await until("the second import follows", saysFollowing(place, "second"));
+    const promotion = await runVlot(place, ["import", "--follow", ...args, "--promote", "--pause-source"]);
+    expect([promotion.errors, promotion.status]).toEqual(["", 0]);
+    expect(promotion.output).toContain("The cluster was promoted");
+    expect(await second.exited).toBe(0);
+    // What it has under way is held back, and never runs.
+    writer.close();
+    expect(await writing).toBeGreaterThan((seconds * writesPerSecond) / 2);
+    await redis.ask("CLIENT", "UNPAUSE");
+
+    const last = await cluster.leader();
+    await until("what lives for a second has ended", async () => {
+      const keys = [redis, last].flatMap((side) => [
+        side.ask("KEYS", "session:*"),
+        side.ask("KEYS", "limit:*"),
       ]);
-      const proxy = new CuttingProxy(place, port, 1e12);
-      const source = `redis://127.0.0.1:${proxy.port}`;
-      // A killed leader is replaced at once, and a busy machine must not depose the next one.
-      const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "10000"] });
-      const leader = await cluster.leader();
-      const args = [source, "--into", leader.address];
-      const first = follow(place, "first", args);
-      const writer = await place.connect(port, { timeoutMs: 60_000 });
-      const writing = write(writer);
-      await until("the first import follows", saysFollowing(place, "first"), 30_000);
-      expect(await leader.ask("SET", "own", "1")).toContain("READONLY");
+      return (await Promise.all(keys)).flat().length === 0;
+    });
+    expect(sharedWithReplicas(await contentsOf(last.port))).toEqual(
+      sharedWithReplicas(await contentsOf(port)),
+    );
+    // Other versions have other digits for fractions.
+    if (realServers["redis-7.2"].path === null)
+      for (const side of [redis, last]) await side.ask("DEL", "zset:3", `zset:${largeSampleSize}`);
+    expect(await last.ask("DEBUG", "DIGEST")).toBe(await redis.ask("DEBUG", "DIGEST"));
+    expect(await last.ask("FCALL", "f", "0")).toBe(1);
+    expect(new Set(await cluster.digests()).size).toBe(1);
+    expect(await last.ask("SET", "own", "1")).toBe("OK");
+    // Whoever began anew went on where the others were.
+    expect(String(await redis.ask("INFO", "stats"))).toContain("sync_full:1\r\n");
+    expect(await resumed()).toBeGreaterThanOrEqual(4);
+  });
 
-      const stepMs = (seconds * 1000) / 3;
-      const resumed = async (): Promise<number> =>
-        Number(/sync_partial_ok:(\d+)/.exec(String(await redis.ask("INFO", "stats")))?.[1]);
-      for (let cuts = 1; cuts <= 3; cuts++) {
-        await Bun.sleep(stepMs);
-        proxy.cut();
-        if (cuts === 2) await leader.kill();
-        await until("it is connected again", async () => (await resumed()) >= cuts);
-      }
-      await leader.start();
-      await redis.ask("SET", "kept", "v", "PX", "500");
-      await redis.ask("WAIT", "1", "5000");
-      first.kill("SIGKILL");
-      await first.exited;
-      // The deadline that the cluster knows comes before the commands that prolong it.
-      for (let step = 0; step < 4; step++) {
-        await redis.ask("PEXPIRE", "kept", "500");
-        await Bun.sleep(200);
-      }
-      await redis.ask("PERSIST", "kept");
-      const second = follow(place, "second", args);
-      await until("the second import follows", saysFollowing(place, "second"), 30_000);
-      const promotion = await runVlot(place, ["import", "--follow", ...args, "--promote", "--pause-source"]);
-      expect([promotion.errors, promotion.status]).toEqual(["", 0]);
-      expect(promotion.output).toContain("The cluster was promoted");
-      expect(await second.exited).toBe(0);
-      // What it has under way is held back, and never runs.
-      writer.close();
-      expect(await writing).toBeGreaterThan((seconds * writesPerSecond) / 2);
-      await redis.ask("CLIENT", "UNPAUSE");
-
-      const last = await cluster.leader();
-      await until("what lives for a second has ended", async () => {
-        const keys = [redis, last].flatMap((side) => [
-          side.ask("KEYS", "session:*"),
-          side.ask("KEYS", "limit:*"),
-        ]);
-        return (await Promise.all(keys)).flat().length === 0;
-      });
-      expect(sharedWithReplicas(await contentsOf(last.port))).toEqual(
-        sharedWithReplicas(await contentsOf(port)),
-      );
-      // Other versions have other digits for fractions.
-      if (realServers["redis-7.2"].path === null)
-        for (const side of [redis, last]) await side.ask("DEL", "zset:3", `zset:${largeSampleSize}`);
-      expect(await last.ask("DEBUG", "DIGEST")).toBe(await redis.ask("DEBUG", "DIGEST"));
-      expect(await last.ask("FCALL", "f", "0")).toBe(1);
-      expect(new Set(await cluster.digests()).size).toBe(1);
-      expect(await last.ask("SET", "own", "1")).toBe("OK");
-      // Whoever began anew went on where the others were.
-      expect(String(await redis.ask("INFO", "stats"))).toContain("sync_full:1\r\n");
-      expect(await resumed()).toBeGreaterThanOrEqual(4);
-    },
-  );
-
-  scenario("--promote alone moves all data, and --as-is needs no server any more", 40, async (place) => {
+  scenario("--promote alone moves all data, and --as-is needs no server any more", async (place) => {
     const port = await startRedis(place);
     const redis = await place.connect(port);
     await redis.askAll([
@@ -219,39 +217,33 @@ else {
     expect(await node.ask("SET", "own", "1")).toBe("OK");
     expect(await node.ask("GET", "c")).toBe("1");
   });
-  long(scenario)(
-    "by TLS, too, from a server and into a cluster that speak nothing else",
-    40,
-    async (place) => {
-      const authority = new TestAuthority(place);
-      const [tlsPort = 0] = freePorts(1);
-      const port = await startRedis(place, ["--tls-port", String(tlsPort), ...authority.flags("redis")]);
-      const redis = await place.connect(port);
-      await redis.ask("SET", "a", "1");
-      const flags = [...authority.flags(), "--tls-cluster", "yes"];
-      const [node] = (await Cluster.form(place, 1, { flags })).nodes as [VlotProcess];
-      const args = [`rediss://127.0.0.1:${tlsPort}`, "--into", node.address, "--tls"];
-      const { cert, key } = authority.issue("client");
-      const shown = ["--cert", cert, "--key", key];
-      const problemWith = async (...files: string[]): Promise<string> =>
-        (await runVlot(place, ["import", "--follow", ...args, ...shown, ...files])).errors;
-      const rogue = new TestAuthority(place, "rogue");
-      expect(await problemWith("--cacert", rogue.ca)).toContain("not signed by a trusted CA");
-      expect(await problemWith("--cacert", authority.ca, "--sni", "x.example")).toContain(
-        "not for x.example",
-      );
+  long(scenario)("by TLS, too, from a server and into a cluster that speak nothing else", async (place) => {
+    const authority = new TestAuthority(place);
+    const [tlsPort = 0] = freePorts(1);
+    const port = await startRedis(place, ["--tls-port", String(tlsPort), ...authority.flags("redis")]);
+    const redis = await place.connect(port);
+    await redis.ask("SET", "a", "1");
+    const flags = [...authority.flags(), "--tls-cluster", "yes"];
+    const [node] = (await Cluster.form(place, 1, { flags })).nodes as [VlotProcess];
+    const args = [`rediss://127.0.0.1:${tlsPort}`, "--into", node.address, "--tls"];
+    const { cert, key } = authority.issue("client");
+    const shown = ["--cert", cert, "--key", key];
+    const problemWith = async (...files: string[]): Promise<string> =>
+      (await runVlot(place, ["import", "--follow", ...args, ...shown, ...files])).errors;
+    const rogue = new TestAuthority(place, "rogue");
+    expect(await problemWith("--cacert", rogue.ca)).toContain("not signed by a trusted CA");
+    expect(await problemWith("--cacert", authority.ca, "--sni", "x.example")).toContain("not for x.example");
 
-      const trusting = [...args, "--cacert", authority.ca, ...shown];
-      const running = follow(place, "running", trusting);
-      await until("it follows", saysFollowing(place, "running"));
-      await redis.ask("CLIENT", "KILL", "TYPE", "replica");
-      await redis.ask("SET", "b", "2");
-      await until("it is connected again", async () => (await node.ask("GET", "b")) === "2");
-      const promotion = ["import", "--follow", ...trusting, "--promote", "--pause-source"];
-      const promoted = await runVlot(place, promotion);
-      expect([promoted.errors, promoted.status]).toEqual(["", 0]);
-      expect(await running.exited).toBe(0);
-      expect(await contentsOf(node.port)).toEqual(await contentsOf(port));
-    },
-  );
+    const trusting = [...args, "--cacert", authority.ca, ...shown];
+    const running = follow(place, "running", trusting);
+    await until("it follows", saysFollowing(place, "running"));
+    await redis.ask("CLIENT", "KILL", "TYPE", "replica");
+    await redis.ask("SET", "b", "2");
+    await until("it is connected again", async () => (await node.ask("GET", "b")) === "2");
+    const promotion = ["import", "--follow", ...trusting, "--promote", "--pause-source"];
+    const promoted = await runVlot(place, promotion);
+    expect([promoted.errors, promoted.status]).toEqual(["", 0]);
+    expect(await running.exited).toBe(0);
+    expect(await contentsOf(node.port)).toEqual(await contentsOf(port));
+  });
 }

@@ -11,20 +11,15 @@ const megabyte = 1024 * 1024;
 const search = (node) => node.ask("FT.SEARCH", "i", "w0", "NOCONTENT");
 const expectSuspended = async (node) => {
   let peakBytes = 0;
-  await until(
-    `${node.name} has suspended the index`,
-    async () => {
-      peakBytes = Math.max(peakBytes, node.residentBytes);
-      return /search_indexes_suspended:1/.test(await node.ask("INFO", "search"));
-    },
-    60_000,
-  );
+  await until(`${node.name} has suspended the index`, async () => {
+    peakBytes = Math.max(peakBytes, node.residentBytes);
+    return /search_indexes_suspended:1/.test(await node.ask("INFO", "search"));
+  });
   expect(peakBytes).toBeLessThan(400 * megabyte);
 };
 
 long(scenario)(
   "a document beyond the limit suspends its index on all nodes, and is found with more memory",
-  180,
   async (place) => {
     const cluster = await Cluster.form(place, 3, {
       flags: ["--search-max-memory", "32mb", "--follower-mode", "proxy"],
@@ -45,17 +40,12 @@ long(scenario)(
     for (const node of cluster.nodes) expect(await search(node)).toContain("suspended");
     await last.ask("CONFIG", "SET", "search-max-memory", "1gb");
     for (const node of cluster.nodes)
-      await until(
-        "the document is found",
-        async () => Bun.deepEquals(await search(node), [1, "doc"]),
-        90_000,
-      );
+      await until("the document is found", async () => Bun.deepEquals(await search(node), [1, "doc"]));
   },
 );
 
 long(scenario)(
   "queries are answered while clients keep writing to a large document and to small ones",
-  120,
   async (place) => {
     const [node] = (await Cluster.form(place, 1)).nodes;
     await node.ask("FT.CREATE", "i", "SCHEMA", "t", "TEXT", "n", "NUMERIC");

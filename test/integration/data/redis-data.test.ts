@@ -31,11 +31,11 @@ async function startRedis(place: Place, dump?: Uint8Array): Promise<Redis> {
 const isPossible = redisServerPath !== null && redisCliPath !== null;
 
 if (!isPossible)
-  scenario("there is no redis-server and redis-cli to exchange data with", 1, async () => {
+  scenario("there is no redis-server and redis-cli to exchange data with", async () => {
     expect(process.env["REQUIRE_REDIS"]).toBeUndefined();
   });
 else {
-  scenario("import takes over a running Redis, or its RDB file", 60, async (place) => {
+  scenario("import takes over a running Redis, or its RDB file", async (place) => {
     const { port, server } = await startRedis(place);
     await writeSamples(port);
     const redis = await place.connect(port);
@@ -78,7 +78,7 @@ else {
     expect((await runVlot(place, ["import", "http://x", "--dir", "i4"])).status).toBe(2);
   });
 
-  scenario("Redis loads what vlot backup --rdb and redis-cli --rdb write", 60, async (place) => {
+  scenario("Redis loads what vlot backup --rdb and redis-cli --rdb write", async (place) => {
     const cluster = await Cluster.form(place, 2);
     const first = await cluster.leader();
     await writeSamples(first.port);
@@ -112,7 +112,6 @@ else {
 
   scenario(
     "below feature level 13, a Redis that is told to replicate vlot is refused, and keeps its data",
-    30,
     async (place) => {
       const cluster = await Cluster.form(place, 1, { flags: ["--max-feature-level", "12"] });
       const [node] = cluster.nodes as [VlotProcess];

@@ -60,11 +60,11 @@ async function startCluster(place: Place): Promise<Redis[]> {
 }
 
 if (redisServerPath === null)
-  scenario("there is no redis-server whose files could be imported", 1, async () => {
+  scenario("there is no redis-server whose files could be imported", async () => {
     expect(process.env["REQUIRE_REDIS"]).toBeUndefined();
   });
 else {
-  scenario("import reads the append-only file of a Redis that was killed", 30, async (place) => {
+  scenario("import reads the append-only file of a Redis that was killed", async (place) => {
     const [port = 0] = freePorts(1);
     const { client, folder } = await startRedis(place, port, ["--appendonly", "yes"]);
     await writeSamples(port);
@@ -95,7 +95,7 @@ else {
     expect([alone.status, alone.errors]).toEqual([4, expect.stringContaining("Name their directory")]);
   });
 
-  long(scenario)("import takes the keys of all masters of a Redis Cluster", 30, async (place) => {
+  long(scenario)("import takes the keys of all masters of a Redis Cluster", async (place) => {
     const masters = await startCluster(place);
     const expected: string[] = [];
     for (let number = 0; number < keyCount; number++) {
@@ -116,7 +116,7 @@ else {
   });
 }
 
-scenario("a cluster that begins beside a dump.rdb says how to begin with its data", 20, async (place) => {
+scenario("a cluster that begins beside a dump.rdb says how to begin with its data", async (place) => {
   const [port = 0] = freePorts(1);
   const node = new VlotProcess(place, { name: "n", port, flags: ["--init"] });
   mkdirSync(node.directory);

@@ -36,7 +36,7 @@ const reads = [
 ];
 const askAll = async (node, calls) => (await node.connect()).askAll(calls);
 
-long(scenario)("sketches survive a snapshot, a failover and a backup, with a tier", 60, async (place) => {
+long(scenario)("sketches survive a snapshot, a failover and a backup, with a tier", async (place) => {
   const cluster = await Cluster.form(place, 3, {
     flags: ["--follower-mode", "proxy", "--tier-memory", "1mb"],
   });
@@ -66,7 +66,7 @@ long(scenario)("sketches survive a snapshot, a failover and a backup, with a tie
   expect(await askAll(restored, reads)).toEqual(await askAll(successor, reads));
 });
 
-scenario("sketches on several shards are merged", 60, async (place) => {
+scenario("sketches on several shards are merged", async (place) => {
   const shards = await StandaloneShards.form(place, [1, 1]);
   const [a, b, c, d, e, f] = [0, 1, 1, 0, 1, 1].map((shard, at) => shards.keyOn(shard, `key${at}`));
   const replies = await askAll(
@@ -84,7 +84,7 @@ scenario("sketches on several shards are merged", 60, async (place) => {
 });
 
 if (library !== undefined)
-  scenario("RedisBloom's sketches are imported from a file, and live", 60, async (place) => {
+  scenario("RedisBloom's sketches are imported from a file, and live", async (place) => {
     const port = await startRedis(place, ["--dir", place.folder, "--loadmodule", library], "redis-8.8");
     const redis = await place.connect(port);
     await redis.askAll([...creations(1), ...additions(0), ["SAVE"]]);

@@ -29,7 +29,6 @@ async function stateOf(node) {
 
 long(scenario)(
   "nodes with and without a tier have equal data after kills, and after a fourth has joined",
-  120,
   async (place) => {
     const cluster = await Cluster.form(place, 3, {
       flags: ["--follower-mode", "standalone", "--log-max-file-size", "1mb"],
@@ -61,7 +60,6 @@ long(scenario)(
 
 long(scenario)(
   "damaged tier files that no checkpoint names lose nothing, and backups are restored and imported within a budget",
-  120,
   async (place) => {
     const flags = [...tier, "--log-max-file-size", "0"];
     const node = await (await Cluster.form(place, 1, { flags })).leader();
@@ -97,7 +95,7 @@ long(scenario)(
 /** In an RDB file, a string with a name of 6 bytes and a value of 5,000. */
 const keyAt = (at) => `\x00\x06${100_000 + at}\x53\x88${"v".repeat(5000)}`;
 
-long(scenario)("an import of 600 MB with a small budget takes less than 400 MB", 120, async (place) => {
+long(scenario)("an import of 600 MB with a small budget takes less than 400 MB", async (place) => {
   const file = `${place.folder}/large.rdb`;
   appendFileSync(file, "REDIS0011\xfe\x00", "latin1");
   for (const keys of inBatches(120_000)) appendFileSync(file, keys.map(keyAt).join(""), "latin1");
@@ -111,14 +109,12 @@ long(scenario)("an import of 600 MB with a small budget takes less than 400 MB",
 
 long(scenario)(
   "backlogs are drained in order through a snapshot, a restart, a failover and a migration",
-  240,
   async (place) => {
     const backlogs = ["list", "stream", "hash"].map((type) => new Backlog(type, 1024));
     const node = await backlogJourney(place, {
       backlogs,
       count: 50_000,
       options: { flags: [...tier, "--follower-mode", "standalone"] },
-      patienceMs: 100_000,
       phase: (_name, _nodes, work) => work(),
     });
     const client = await node.connect();

@@ -23,7 +23,6 @@ const askAll = async (node, calls) => (await node.connect()).askAll(calls);
 if (library !== undefined)
   scenario(
     "time series are imported from a file and live, and what cannot be copied is reported",
-    60,
     async (place) => {
       const port = await startRedis(place, ["--dir", place.folder, "--loadmodule", library], "redis-8.8");
       const redis = await place.connect(port);

@@ -71,7 +71,7 @@ class Progress {
   }
 }
 
-long(scenario)("walks over keys and elements go on where they were on the next leader", 60, async (place) => {
+long(scenario)("walks over keys and elements go on where they were on the next leader", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const lasting = names("lasting");
   const passing = names("passing");

@@ -53,7 +53,7 @@ async function expectCopiesExit(place: Place, cluster: Cluster): Promise<VlotPro
   return copies;
 }
 
-scenario("copies of running nodes exit, and their advice makes a separate cluster", 60, async (place) => {
+scenario("copies of running nodes exit, and their advice makes a separate cluster", async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: quick });
   const [copy] = (await expectCopiesExit(place, cluster)) as [VlotProcess];
   const advice = /run: vlot (recover .*?)\. To add/.exec(copy.log)![1]!.split(" ");
@@ -64,12 +64,12 @@ scenario("copies of running nodes exit, and their advice makes a separate cluste
   expect(await (await cluster.leader()).ask("GET", "k")).toBe("production");
 });
 
-long(scenarioFrom(releasedCommits.level16))("copies of running 0.16 nodes exit", 120, async (place) => {
+long(scenarioFrom(releasedCommits.level16))("copies of running 0.16 nodes exit", async (place) => {
   const executable = executableOf(releasedCommits.level16);
   await expectCopiesExit(place, await Cluster.form(place, 3, { flags: quick, executable }));
 });
 
-long(scenario)("the copy of a single node exits, and can be made a cluster of its own", 30, async (place) => {
+long(scenario)("the copy of a single node exits, and can be made a cluster of its own", async (place) => {
   const [node] = (await Cluster.form(place, 1)).nodes as [VlotProcess];
   await node.ask("SET", "k", "v");
   const copy = cloneOf(place, node);
@@ -90,7 +90,7 @@ long(scenario)("the copy of a single node exits, and can be made a cluster of it
   expect(await copy.field("dbid")).not.toBe(await node.field("dbid"));
 });
 
-scenario("a wiped node with init takes its place in its cluster", 60, async (place) => {
+scenario("a wiped node with init takes its place in its cluster", async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: quick });
   const [first] = cluster.nodes as [VlotProcess];
   expect(await first.ask("SET", "k", "v")).toBe("OK");
@@ -104,7 +104,7 @@ scenario("a wiped node with init takes its place in its cluster", 60, async (pla
   await untilHealthy(place, first);
 });
 
-long(scenario)("a second cluster with keys is reported by both sides, until REJOIN", 60, async (place) => {
+long(scenario)("a second cluster with keys is reported by both sides, until REJOIN", async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: quick });
   const [first, second, third] = cluster.nodes as [VlotProcess, VlotProcess, VlotProcess];
   expect(await first.ask("SET", "k", "old")).toBe("OK");
@@ -126,36 +126,32 @@ long(scenario)("a second cluster with keys is reported by both sides, until REJO
   await untilHealthy(place, first);
 });
 
-long(scenario)(
-  "a leader whose writes were lost by a restored disk stops, and lists them",
-  60,
-  async (place) => {
-    const cluster = await Cluster.form(place, 3, { flags: quick });
-    const leader = await cluster.leader();
-    const [restored, behind] = cluster.others(leader) as [VlotProcess, VlotProcess];
-    const older = cloneOf(place, restored);
-    await behind.kill();
-    for (const value of ["lost-1", "lost-2"]) expect(await leader.ask("SET", "k", value)).toBe("OK");
-    await Promise.all([leader.kill(), restored.kill()]);
-    rmSync(restored.directory, { recursive: true });
-    cpSync(older.directory, restored.directory, { recursive: true });
-    await Promise.all([restored.start(), behind.start()]);
-    const next = await leaderAmong([restored, behind]);
-    await until("it serves", async () => (await next.ask("SET", "k", "new")) === "OK");
+long(scenario)("a leader whose writes were lost by a restored disk stops, and lists them", async (place) => {
+  const cluster = await Cluster.form(place, 3, { flags: quick });
+  const leader = await cluster.leader();
+  const [restored, behind] = cluster.others(leader) as [VlotProcess, VlotProcess];
+  const older = cloneOf(place, restored);
+  await behind.kill();
+  for (const value of ["lost-1", "lost-2"]) expect(await leader.ask("SET", "k", value)).toBe("OK");
+  await Promise.all([leader.kill(), restored.kill()]);
+  rmSync(restored.directory, { recursive: true });
+  cpSync(older.directory, restored.directory, { recursive: true });
+  await Promise.all([restored.start(), behind.start()]);
+  const next = await leaderAmong([restored, behind]);
+  await until("it serves", async () => (await next.ask("SET", "k", "new")) === "OK");
 
-    await leader.start();
-    await until("it has stopped", async () => (await leader.field("state")) === "diverged");
-    expect(await leader.ask("GET", "k")).toStartWith("-");
-    expect((await runVlot(place, ["status", next.address])).status).not.toBe(0);
-    const { output } = await runVlot(place, ["doctor", next.address]);
-    expect(output).toContain("2 logged commands");
-    const list = /vlot (log \S+ --from-index \d+)/.exec(output.replaceAll(/\s+/g, " "))![1]!.split(" ");
-    expect((await runVlot(place, list)).output).toMatch(/^.* SET k lost-1\n.* SET k lost-2\n$/);
+  await leader.start();
+  await until("it has stopped", async () => (await leader.field("state")) === "diverged");
+  expect(await leader.ask("GET", "k")).toStartWith("-");
+  expect((await runVlot(place, ["status", next.address])).status).not.toBe(0);
+  const { output } = await runVlot(place, ["doctor", next.address]);
+  expect(output).toContain("2 logged commands");
+  const list = /vlot (log \S+ --from-index \d+)/.exec(output.replaceAll(/\s+/g, " "))![1]!.split(" ");
+  expect((await runVlot(place, list)).output).toMatch(/^.* SET k lost-1\n.* SET k lost-2\n$/);
 
-    expect(await leader.ask("RAFT.CLUSTER", "REJOIN")).toBe("OK");
-    expect(new Set(await cluster.digests()).size).toBe(1);
-    const kept = readdirSync(leader.directory).find((name) => name.startsWith("diverged-"))!;
-    expect((await runVlot(place, ["check", join(leader.directory, kept)])).status).toBe(0);
-    await untilHealthy(place, leader);
-  },
-);
+  expect(await leader.ask("RAFT.CLUSTER", "REJOIN")).toBe("OK");
+  expect(new Set(await cluster.digests()).size).toBe(1);
+  const kept = readdirSync(leader.directory).find((name) => name.startsWith("diverged-"))!;
+  expect((await runVlot(place, ["check", join(leader.directory, kept)])).status).toBe(0);
+  await untilHealthy(place, leader);
+});

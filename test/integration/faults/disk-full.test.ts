@@ -11,7 +11,6 @@ import { SmallDisk } from "../../support/small-disk.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 import { expectTimeBelow } from "../../support/time-limits.ts";
-import { expectTimeBelow } from "../../support/time-limits.ts";
 
 const value = "x".repeat(200_000);
 const writesMax = 150;
@@ -37,7 +36,6 @@ function timesIn(node: VlotProcess, text: string): number {
 
 scenario(
   "a disk that is full of the node's own data can be emptied; a deleted directory stops the node",
-  60,
   async (place) => {
     const disk = new SmallDisk(place, "n1");
     const node = await (await Cluster.form(place, 1, { flags: disk.flags })).leader();
@@ -72,7 +70,6 @@ scenario(
 
 long(scenario)(
   "logs that cannot grow: another leads, reads go on with all of them full, and it ends by itself",
-  60,
   async (place) => {
     const disks = new Map(["n1", "n2", "n3"].map((name) => [name, new SmallDisk(place, name, "EFBIG")]));
     const diskOf = (node: VlotProcess): SmallDisk => disks.get(node.name) as SmallDisk;

@@ -10,8 +10,6 @@ import { long, sized } from "../../support/long-tests.ts";
 
 const valueBytes = sized({ quick: 2000, long: 10_000 });
 const roomBytes = 2000 * valueBytes;
-/** Until the first key goes: on a busy machine it takes long to write so much. */
-const patienceMs = 40_000;
 
 async function infoField(client: RespClient, section: string, name: string): Promise<string> {
   const text = String(await client.ask("INFO", section));
@@ -20,19 +18,18 @@ async function infoField(client: RespClient, section: string, name: string): Pro
 
 long(scenario)(
   "a cache stays at its limit: keys go that nobody uses, on all nodes the same",
-  60,
   async (place) => {
     const cluster = await Cluster.form(place, 3, { flags: ["--follower-proxy", "yes"] });
     const leader = await cluster.leader();
     const [follower] = cluster.others(leader);
     const client = await leader.connect();
-    const listener = (await follower?.connect(patienceMs)) as RespClient;
+    const listener = (await follower?.connect()) as RespClient;
     const limit = Number(await infoField(client, "memory", "used_memory")) + roomBytes;
     const settings = ["maxmemory", String(limit), "maxmemory-policy", "allkeys-lru"];
     expect(await listener.ask("CONFIG", "SET", ...settings, "notify-keyspace-events", "Ee")).toBe("OK");
     await listener.call("SUBSCRIBE", "__keyevent@0__:evicted");
     const firstEvicted = listener.next();
-    const cache = (await follower?.connect(patienceMs)) as RespClient;
+    const cache = (await follower?.connect()) as RespClient;
     const reader = (await follower?.connect()) as RespClient;
     await reader.ask("CLIENT", "TRACKING", "ON", "REDIRECT", String(await cache.ask("CLIENT", "ID")));
     await cache.call("SUBSCRIBE", "__redis__:invalidate");
@@ -65,7 +62,7 @@ long(scenario)(
   },
 );
 
-scenario("where the policy leaves nothing to evict, what needs memory is refused", 40, async (place) => {
+scenario("where the policy leaves nothing to evict, what needs memory is refused", async (place) => {
   const cluster = await Cluster.form(place, 1);
   const client = await (await cluster.leader()).connect();
   for (let at = 0; at < 40; at++) await client.ask("SET", `lasting:${at}`, "x".repeat(1_000_000));

@@ -9,12 +9,12 @@ import { scenario } from "../../support/scenario.ts";
 
 const flags = ["--election-timeout", "250", "--request-timeout", "50", "--response-timeout", "100"];
 
-scenario("a leader that hangs outside the disk is replaced", 40, async (place) => {
+scenario("a leader that hangs outside the disk is replaced", async (place) => {
   const configFile = join(place.folder, "vlot.conf");
   writeFileSync(configFile, "");
   const cluster = await Cluster.form(place, 3, { flags, configFile });
   const leader = await cluster.leader();
-  const client = await leader.connect(60_000);
+  const client = await leader.connect();
   rmSync(configFile);
   Bun.spawnSync(["mkfifo", configFile]);
   const rewritten = client.call("CONFIG", "REWRITE").then(({ text }) => text, String);

@@ -19,7 +19,6 @@ function isInCommand({ directory }) {
 
 scenario(
   "a node that was killed twice in a command halts, names it, and serves again after a skip",
-  60,
   async (place) => {
     const cluster = await Cluster.form(place, 1, {
       password: "secret",

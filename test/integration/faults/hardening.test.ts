@@ -42,7 +42,7 @@ async function answers(hostname: string, port: number): Promise<string> {
   return answer;
 }
 
-scenario("a node needs no socket that tells of the machine's addresses", 20, async (place) => {
+scenario("a node needs no socket that tells of the machine's addresses", async (place) => {
   const restrictions = { families: [unix, ipv4, ipv6], noPriorities: true };
   const others = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   const isReached = others.some(({ internal, family }) => !internal && family === "IPv4");
@@ -54,7 +54,7 @@ for (const [missing, families, loopback, shown] of [
   ["IPv4", [unix, ipv6, netlink], "::1", "[::1]"],
   ["IPv6", [unix, ipv4, netlink], "127.0.0.1", "127.0.0.1"],
 ] as const) {
-  scenario(`a node serves on a machine without ${missing}`, 20, async (place) => {
+  scenario(`a node serves on a machine without ${missing}`, async (place) => {
     const { host, port } = await foundedAt(place, { families }, ["--bind", "* -::*"]);
     expect(host).toBe(shown);
     expect(await answers(loopback, port)).toBe("+PONG\r\n");
@@ -63,7 +63,6 @@ for (const [missing, families, loopback, shown] of [
 
 scenario(
   "a limit on the address space is named, and stops only a node that cannot run under it",
-  20,
   async (place) => {
     const launchUnder = (gigabytes: number) => {
       const script = `ulimit -v ${gigabytes * 2 ** 20} && exec "$0" --bind 127.0.0.1 --port 0 --dir n1`;
@@ -82,7 +81,7 @@ scenario(
   },
 );
 
-scenario("a node without executable memory names the directive", 20, async (place) => {
+scenario("a node without executable memory names the directive", async (place) => {
   const { exited, stderr } = launch(place, { noExecutableMemory: true }, []);
   expect(await exited).toBe(1);
   expect(await new Response(stderr).text()).toContain("remove MemoryDenyWriteExecute");

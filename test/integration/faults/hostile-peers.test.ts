@@ -43,7 +43,7 @@ function hello({ dbid, from, to }: Ids, channel = "control"): string[] {
 
 const timeoutNow = Buffer.concat(encodeFrame(frameType.timeoutNow, [1, 2, 3], []));
 
-scenario(`without the password nobody passes for a node (SEED=${seed})`, 40, async (place) => {
+scenario(`without the password nobody passes for a node (SEED=${seed})`, async (place) => {
   const flags = ["--election-timeout", "3000"];
   const cluster = await Cluster.form(place, 3, { flags, password });
   const [leader, node] = cluster.nodes as [VlotProcess, VlotProcess, VlotProcess];
@@ -118,7 +118,6 @@ async function link(place: Place, node: VlotProcess, command: readonly string[])
 
 long(scenario)(
   `frames of any size, shape and pace cost no more than their link (SEED=${seed})`,
-  60,
   async (place) => {
     const cluster = await Cluster.form(place, 3, { flags: ["--follower-proxy", "yes"] });
     const node = cluster.nodes[1] as VlotProcess;
@@ -186,7 +185,7 @@ long(scenario)(
   },
 );
 
-long(scenario)(`crowds and floods pass (SEED=${seed})`, 60, async (place) => {
+long(scenario)(`crowds and floods pass (SEED=${seed})`, async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: ["--election-timeout", "3000"] });
   const node = cluster.nodes[0] as VlotProcess;
   const pid = node.pid;
@@ -217,7 +216,7 @@ long(scenario)(`crowds and floods pass (SEED=${seed})`, 60, async (place) => {
   const big = "x".repeat(64 * 1024);
   // More than fits between the two.
   deaf.write(encodeRequests(Array.from({ length: 100 }, () => ["ECHO", big])));
-  const client = await place.connect(node.port, { timeoutMs: 30_000 });
+  const client = await place.connect(node.port);
   const replies = await client.askAll(
     Array.from({ length: 20_000 }, (_, at) => ["SET", `flood:${at % 100}`, String(at)]),
   );
@@ -229,5 +228,5 @@ long(scenario)(`crowds and floods pass (SEED=${seed})`, 60, async (place) => {
   await load.verify((...args) => leader.ask(...args));
   expect(load.unknown).toEqual([]);
   expect([node.pid, await leader.field("current_term")]).toEqual([pid, "1"]);
-  await until("the memory is back", () => node.residentBytes - beforeBytes < growthMax, 5000);
+  await until("the memory is back", () => node.residentBytes - beforeBytes < growthMax);
 });

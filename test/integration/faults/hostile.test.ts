@@ -35,7 +35,7 @@ interface Attack {
 
 /** Makes the attack on each node in turn while others are served, and checks that it was in vain. */
 function withstands(title: string, attack: (attack: Attack) => Promise<void>): void {
-  scenario(`${title} (SEED=${seed})`, 60, async (place) => {
+  scenario(`${title} (SEED=${seed})`, async (place) => {
     const cluster = await attacked.lend(place);
     const load = new CounterLoad({ ports: cluster.ports, clients: 2 });
     place.atEnd(() => load.abandon());
@@ -178,7 +178,6 @@ describe("a node withstands", () => {
 
 scenario(
   "frames that are none, from who has passed for a node, end that link and nothing else",
-  60,
   async (place) => {
     const cluster = await attacked.lend(place);
     const [n1, n2] = cluster.nodes as [VlotProcess, VlotProcess, VlotProcess];
@@ -213,7 +212,7 @@ scenario(
   },
 );
 
-scenario("connections that are gone before they are taken cost nothing", 30, async (place) => {
+scenario("connections that are gone before they are taken cost nothing", async (place) => {
   const cluster = await attacked.lend(place);
   const [, node] = cluster.nodes as [VlotProcess, VlotProcess, VlotProcess];
   const pid = node.pid;

@@ -27,7 +27,6 @@ async function readMany(client: RespClient, count: number): Promise<unknown[]> {
 
 long(scenario)(
   "a leader with quorum-reads lease that was stopped while another took writes answers nothing old",
-  60,
   async (place) => {
     const network = new PeerNetwork();
     place.atEnd(() => network.close());

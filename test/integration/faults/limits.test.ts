@@ -7,7 +7,6 @@ import { until } from "../../support/until.ts";
 
 scenario(
   "a leader without followers refuses writes once too much waits, and goes on with what it took when they return",
-  40,
   async (place) => {
     // Silence must not cost it the lead before it is full, and a held command should be refused soon.
     const flags = [
@@ -31,7 +30,7 @@ scenario(
     const answers: unknown[] = [];
     while (answers.length === 0 && open.length < 20) {
       const index = await leader.field("current_index");
-      const writer = await leader.connect(20_000);
+      const writer = await leader.connect();
       const answer = writer.ask("SET", `open:${open.length}`, value).catch((error: Error) => error.name);
       open.push(answer.then((text) => answers.push(text)));
       await until(

@@ -8,7 +8,6 @@ const outOfMemory = "-OOM command not allowed when used memory > 'maxmemory'.";
 
 scenario(
   "above maxmemory nothing comes that needs memory, and what frees some still works",
-  40,
   async (place) => {
     const cluster = await Cluster.form(place, 3, { flags: ["--follower-proxy", "yes"] });
     const leader = await cluster.leader();

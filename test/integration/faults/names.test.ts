@@ -11,7 +11,7 @@ import { expectTimeBelow } from "../../support/time-limits.ts";
 
 const nameOf = (node: string): string => `${node}.nodes.test`;
 
-scenario("a name server that does not answer keeps no node from writing", 60, async (place) => {
+scenario("a name server that does not answer keeps no node from writing", async (place) => {
   const names = await OwnNames.make(place, ["n1", "n2", "n3", "n4", "n5"].map(nameOf));
   const cluster = await Cluster.form(place, 5, {
     executable: names.executable,
@@ -41,7 +41,7 @@ scenario("a name server that does not answer keeps no node from writing", 60, as
   });
 });
 
-long(scenario)("a node asks whoever knows names by now, and then the system", 30, async (place) => {
+long(scenario)("a node asks whoever knows names by now, and then the system", async (place) => {
   const names = await OwnNames.make(place, []);
   const { nodes } = await Cluster.start(place, 3, { executable: names.executable });
   const [first, second, third] = nodes;

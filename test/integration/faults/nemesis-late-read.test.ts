@@ -11,7 +11,6 @@ const lifeMs = 50;
 
 scenario(
   "a key is not read after its deadline, also when the write that set it takes longer",
-  40,
   async (place) => {
     const network = new PeerNetwork();
     place.atEnd(() => network.close());

@@ -7,7 +7,7 @@ import { Machine } from "../../nemesis/machine.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { scenario } from "../../support/scenario.ts";
 
-scenario("a node that is paused while it stops may still end", 20, async (place) => {
+scenario("a node that is paused while it stops may still end", async (place) => {
   const node = await (await Cluster.form(place, 1)).leader();
   const findings = new Findings();
   const machine = new Machine(node, true, findings);
@@ -19,7 +19,7 @@ scenario("a node that is paused while it stops may still end", 20, async (place)
   expect(machine.state).toBe("down");
 });
 
-scenario("a node that ends without being asked is a finding", 20, async (place) => {
+scenario("a node that ends without being asked is a finding", async (place) => {
   const node = await (await Cluster.form(place, 1)).leader();
   const findings = new Findings();
   new Machine(node, true, findings);

@@ -14,7 +14,6 @@ for (const isProxied of sized({ quick: [true], long: [false, true] })) {
   const how = isProxied ? "through followers" : "at the leader";
   scenario(
     `nothing is lost, done twice, or read too late under faults of all kinds, ${how} (SEED=${seed})`,
-    120,
     async (place) => {
       const run = new NemesisRun({
         place,

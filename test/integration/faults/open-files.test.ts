@@ -23,7 +23,7 @@ function leaveFiles(node: VlotProcess, count: number): void {
   if (!Bun.spawnSync(command).success) throw new Error(`failed: ${command.join(" ")}`);
 }
 
-scenario("a cluster whose nodes may open none, one or two more files loses nobody", 90, async (place) => {
+scenario("a cluster whose nodes may open none, one or two more files loses nobody", async (place) => {
   const cluster = await Cluster.form(place, 3);
   for (const count of sized({ quick: [0], long: [0, 1, 2] })) {
     const leader = await cluster.leader();

@@ -25,7 +25,7 @@ const ways: Readonly<Record<string, (running: string, other: string) => void>> =
 
 describe("an executable that nodes run", () => {
   for (const way of sized({ quick: ["removed", "replaced by a package manager"], long: Object.keys(ways) }))
-    scenario(`can be ${way}: they compact and back up as before`, 20, async (place) => {
+    scenario(`can be ${way}: they compact and back up as before`, async (place) => {
       const running = join(place.folder, "vlot");
       copyFileSync(vlotExecutable(), running);
       const other = join(place.folder, "other");

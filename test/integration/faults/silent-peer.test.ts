@@ -6,13 +6,14 @@ import { readdirSync, readFileSync } from "node:fs";
 import { Cluster } from "../../support/cluster.ts";
 import { scenario } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
+import { Watchdog } from "../../support/watchdog.ts";
 
 /** More than the kernel keeps for a process that accepts none. */
 const connectionsMax = 600;
 /** Three channels to each of two peers, and three from each. */
 const linkCount = 12;
 
-scenario("attempts to reach a silent peer leave no descriptors behind", 60, async (place) => {
+scenario("attempts to reach a silent peer leave no descriptors behind", async (place) => {
   const flags = ["--connection-timeout", "50", "--response-timeout", "200"];
   const cluster = await Cluster.form(place, 3, { flags });
   const leader = await cluster.leader();
@@ -28,7 +29,9 @@ scenario("attempts to reach a silent peer leave no descriptors behind", 60, asyn
   expect(limit.success).toBe(true);
   let most = 0;
   const endMs = performance.now() + 4000;
-  while (performance.now() < endMs) {
+  using watchdog = new Watchdog("more than three failed attempts");
+  const hasTried = async (): Promise<boolean> => Number(await errorsOf(leader)) > 3 || watchdog.hasExpired;
+  while (performance.now() < endMs || !(await hasTried())) {
     expect(await client.ask("SET", "k", "v")).toBe("OK");
     most = Math.max(most, descriptorsOf(leader));
     await Bun.sleep(20);

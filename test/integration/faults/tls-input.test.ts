@@ -44,7 +44,6 @@ async function open(
 
 scenario(
   "plain text on the TLS port, and TLS on the plain one, end with a word in the log",
-  20,
   async (place) => {
     const { node, tlsPort, authority } = await serve(place);
     const bystander = await place.connect(tlsPort, { tls: authority.client() });
@@ -68,25 +67,21 @@ scenario(
   },
 );
 
-long(scenario)(
-  "who says nothing in a handshake counts as a client until its time is over",
-  30,
-  async (place) => {
-    const { node, tlsPort } = await serve(place, "--maxclients", "20");
-    const silent = await Promise.all(Array.from({ length: 20 }, () => open(place, tlsPort)));
-    silent[0]?.socket.write(Buffer.from([0x16, 3, 1]));
-    const isFull = async (): Promise<boolean> =>
-      (await node.ask("PING").catch(() => "")) === "-ERR max number of clients reached";
-    await until("no room for clients", isFull);
-    await Promise.all(silent.map(({ ended }) => ended));
-    expect(await node.ask("PING")).toBe("PONG");
-    expect(node.log).toContain("ended: the TLS handshake timed out");
-    const lines = node.log.match(/the TLS handshake timed out/g) ?? [];
-    expect(lines.length).toBeLessThan(15);
-  },
-);
+long(scenario)("who says nothing in a handshake counts as a client until its time is over", async (place) => {
+  const { node, tlsPort } = await serve(place, "--maxclients", "20");
+  const silent = await Promise.all(Array.from({ length: 20 }, () => open(place, tlsPort)));
+  silent[0]?.socket.write(Buffer.from([0x16, 3, 1]));
+  const isFull = async (): Promise<boolean> =>
+    (await node.ask("PING").catch(() => "")) === "-ERR max number of clients reached";
+  await until("no room for clients", isFull);
+  await Promise.all(silent.map(({ ended }) => ended));
+  expect(await node.ask("PING")).toBe("PONG");
+  expect(node.log).toContain("ended: the TLS handshake timed out");
+  const lines = node.log.match(/the TLS handshake timed out/g) ?? [];
+  expect(lines.length).toBeLessThan(15);
+});
 
-scenario("rubbish in an encrypted connection ends that one", 20, async (place) => {
+scenario("rubbish in an encrypted connection ends that one", async (place) => {
   const { node, tlsPort, authority } = await serve(place);
   const bystander = await place.connect(tlsPort, { tls: authority.client() });
   const { socket, ended } = await open(place, tlsPort);
@@ -116,7 +111,7 @@ async function isTaken(input: Bun.FileSink, text: string): Promise<boolean> {
 }
 
 if (Bun.which("openssl") !== null) {
-  scenario("who wants new keys again and again is sent away", 20, async (place) => {
+  scenario("who wants new keys again and again is sent away", async (place) => {
     const { node, tlsPort, authority } = await serve(place, "--tls-auth-clients", "no");
     const bystander = await place.connect(tlsPort, { tls: authority.client(null) });
     for (const [version, request] of [
@@ -143,7 +138,7 @@ if (Bun.which("openssl") !== null) {
     expect(await node.ask("PING")).toBe("PONG");
   });
 
-  scenario("the log tells when clients do not take the certificate", 20, async (place) => {
+  scenario("the log tells when clients do not take the certificate", async (place) => {
     const { node, tlsPort } = await serve(place);
     const { ca } = new TestAuthority(place, "rogue");
     for (const version of ["-tls1_2", "-tls1_3"]) {

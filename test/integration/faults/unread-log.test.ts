@@ -44,13 +44,13 @@ async function servesUnread(node: VlotProcess, pipe: number): Promise<void> {
   expect(linesFrom(pipe).at(-1)).toEndWith("bye bye...");
 }
 
-scenario("a node goes on whose standard output nobody reads", 20, async (place) => {
+scenario("a node goes on whose standard output nobody reads", async (place) => {
   const [port = 0] = freePorts(1);
   const node = new VlotProcess(place, { name: "n1", port, flags: ["--init"] });
   await servesUnread(node, fullPipe(place, node.logPath));
 });
 
-scenario("a node goes on whose log file is a named pipe that nobody reads", 20, async (place) => {
+scenario("a node goes on whose log file is a named pipe that nobody reads", async (place) => {
   const [port = 0] = freePorts(1);
   const path = join(place.folder, "pipe");
   const node = new VlotProcess(place, { name: "n1", port, flags: ["--init", "--logfile", path] });

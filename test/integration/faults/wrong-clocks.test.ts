@@ -21,7 +21,7 @@ async function minutesAhead(leader: VlotProcess): Promise<number> {
 }
 
 describe.skipIf(!canSetWallClocks)("wrong clocks", () => {
-  long(scenario)("one does not set the time; all do, until RAFT.RESET_TIME", 60, async (place) => {
+  long(scenario)("one does not set the time; all do, until RAFT.RESET_TIME", async (place) => {
     const clocks = new WallClocks(place);
     const cluster = await Cluster.form(place, 3, { envOf: (name) => clocks.envOf(name) });
     const leader = await cluster.leader();
@@ -51,7 +51,7 @@ describe.skipIf(!canSetWallClocks)("wrong clocks", () => {
     expect(await minutesAhead(await cluster.leader())).toBe(0);
   });
 
-  long(scenario)("a bootstrap node's clock does not set the time", 60, async (place) => {
+  long(scenario)("a bootstrap node's clock does not set the time", async (place) => {
     const clocks = new WallClocks(place);
     const ports = freePorts(3).toSorted((a, b) => (`${a}` < `${b}` ? -1 : 1));
     const flags = ["--bootstrap-expect", "3", "--join", ports.map((port) => `127.0.0.1:${port}`).join(",")];
@@ -64,7 +64,7 @@ describe.skipIf(!canSetWallClocks)("wrong clocks", () => {
     expect([nodes[0]!.log.includes("Bootstrapped"), await minutesAhead(nodes[0]!)]).toEqual([true, 0]);
   });
 
-  long(scenario)("after a reset, restore --at finds the right state, or warns", 60, async (place) => {
+  long(scenario)("after a reset, restore --at finds the right state, or warns", async (place) => {
     const clocks = new WallClocks(place);
     const url = Bun.pathToFileURL(join(place.folder, "archive")).href;
     const flags = ["--archive-url", url, "--archive-interval", "100"];

@@ -34,33 +34,28 @@ async function open(place, ...options) {
   return { admin, info, reaches, send, url: ports.urlOf(node) };
 }
 
-scenario(
-  "a response that is not read counts, and is cut off when its client is evicted",
-  30,
-  async (place) => {
-    const { admin, info, reaches, send } = await open(place);
-    await admin.ask("SET", "k", large);
-    const socket = send("GET /get/k");
-    const closed = new Promise((resolve) => socket.on("close", resolve));
-    const head = String(await once(socket.resume(), "data"));
-    socket.pause();
-    expect(await info("mem_clients_normal")).toBeGreaterThan(2_000_000);
-    await admin.ask("CONFIG", "SET", "maxmemory-clients", "1mb");
-    await reaches("evicted_clients", 1);
-    let text = "";
-    socket.on("data", (bytes) => (text += bytes.latin1Slice())).resume();
-    await closed;
-    expect([head.slice(0, 12), text.slice(-20).includes("\r\n0\r\n"), text.length < large.length]).toEqual([
-      "HTTP/1.1 200",
-      false,
-      true,
-    ]);
-  },
-);
+scenario("a response that is not read counts, and is cut off when its client is evicted", async (place) => {
+  const { admin, info, reaches, send } = await open(place);
+  await admin.ask("SET", "k", large);
+  const socket = send("GET /get/k");
+  const closed = new Promise((resolve) => socket.on("close", resolve));
+  const head = String(await once(socket.resume(), "data"));
+  socket.pause();
+  expect(await info("mem_clients_normal")).toBeGreaterThan(2_000_000);
+  await admin.ask("CONFIG", "SET", "maxmemory-clients", "1mb");
+  await reaches("evicted_clients", 1);
+  let text = "";
+  socket.on("data", (bytes) => (text += bytes.latin1Slice())).resume();
+  await closed;
+  expect([head.slice(0, 12), text.slice(-20).includes("\r\n0\r\n"), text.length < large.length]).toEqual([
+    "HTTP/1.1 200",
+    false,
+    true,
+  ]);
+});
 
 scenario(
   "replies over client-output-buffer-limit become errors, and a large one within it arrives",
-  30,
   async (place) => {
     const { admin, info, url } = await open(place, "client-output-buffer-limit", "normal 3mb 0 0");
     const value = large.slice(0, 2_000_000);
@@ -88,7 +83,7 @@ scenario(
   },
 );
 
-scenario("a body counts while it arrives, and commands while they wait", 30, async (place) => {
+scenario("a body counts while it arrives, and commands while they wait", async (place) => {
   const { admin, reaches, send, url } = await open(place, "maxmemory-clients", "1mb");
   const part = large.slice(0, 600_000);
   const waiting = askByHttp(url, ["BLPOP", part, 0]);
@@ -101,7 +96,7 @@ scenario("a body counts while it arrives, and commands while they wait", 30, asy
   expect(await admin.ask("EXISTS", "k")).toBe(0);
 });
 
-scenario("a message that a subscriber does not read counts", 30, async (place) => {
+scenario("a message that a subscriber does not read counts", async (place) => {
   const { admin, info, reaches, send } = await open(place);
   await once(send("GET /subscribe/news"), "readable");
   expect(await admin.ask("PUBLISH", "news", large)).toBe(1);

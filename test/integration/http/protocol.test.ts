@@ -54,7 +54,7 @@ async function events(url, signal) {
   };
 }
 
-scenario("a command is a JSON array, or a path with a body and a query", 20, async (place) => {
+scenario("a command is a JSON array, or a path with a body and a query", async (place) => {
   const { ask, node } = await open(place);
   expect(await ask("/", ["SET", "ключ", 'ü "\n😀'])).toEqual(result("OK"));
   expect(await ask(`/get/${encodeURIComponent("ключ")}`)).toEqual(result('ü "\n😀'));
@@ -71,7 +71,7 @@ scenario("a command is a JSON array, or a path with a body and a query", 20, asy
   );
 });
 
-scenario("a path is taken as it was sent, and an empty body as a missing value", 20, async (place) => {
+scenario("a path is taken as it was sent, and an empty body as a missing value", async (place) => {
   const { ask, node, url } = await open(place);
   await node.ask("MSET", "a", "1", "b", "2", "a\\b", "3");
   for (const path of [
@@ -92,7 +92,7 @@ scenario("a path is taken as it was sent, and an empty body as a missing value",
   expect([await ask("/set/empty?NX", ""), await ask("/get/empty", "")]).toEqual([result("OK"), result("")]);
 });
 
-scenario("integers keep all their digits, and binary values need base64", 20, async (place) => {
+scenario("integers keep all their digits, and binary values need base64", async (place) => {
   const { ask, url } = await open(place);
   const response = await fetch(`${url}/incrby/n/9223372036854775807`, { headers: bearer("any") });
   expect(await response.text()).toBe('{"result":9223372036854775807}');
@@ -108,7 +108,7 @@ scenario("integers keep all their digits, and binary values need base64", 20, as
   expect(replies.body).toEqual([{ result: btoa("PONG") }, { result: btoa("OK") }, { result: [btoa("OK")] }]);
 });
 
-scenario("a pipeline answers each command, and a transaction runs whole or not at all", 20, async (place) => {
+scenario("a pipeline answers each command, and a transaction runs whole or not at all", async (place) => {
   const { ask } = await open(place);
   const commands = [
     ["SET", "a", "x"],
@@ -138,7 +138,7 @@ scenario("a pipeline answers each command, and a transaction runs whole or not a
   expect(await ask("/exists/c/d")).toEqual(result(0));
 });
 
-scenario("no command about the connection takes another command's reply", 30, async (place) => {
+scenario("no command about the connection takes another command's reply", async (place) => {
   const { ask } = await open(place);
   const calls = allCommands
     .flatMap((command) => command.subcommands?.map((each) => [each, command.name]) ?? [[command]])
@@ -156,7 +156,7 @@ scenario("no command about the connection takes another command's reply", 30, as
   expect(calls.filter((_, at) => !Bun.deepEquals(body[2 * at + 1], { result: [] }))).toEqual([]);
 });
 
-scenario("a wrong or oversized request is refused, and changes nothing", 30, async (place) => {
+scenario("a wrong or oversized request is refused, and changes nothing", async (place) => {
   const { ask, url } = await open(place);
   const set = ["SET", "k", "v"];
   for (const [path, body, answer, headers] of [
@@ -184,7 +184,7 @@ scenario("a wrong or oversized request is refused, and changes nothing", 30, asy
   expect(await ask("/dbsize")).toEqual(result(0));
 });
 
-long(scenario)("the replies to one request may be larger than the output buffer", 60, async (place) => {
+long(scenario)("the replies to one request may be larger than the output buffer", async (place) => {
   const { ask } = await open(place);
   await ask("/setrange/big/20000000/x");
   const commands = Array.from({ length: 5 }, () => [["GET", "big"], ["TIME"]]).flat();
@@ -195,7 +195,7 @@ long(scenario)("the replies to one request may be larger than the output buffer"
   expect((await ask("/get/big")).body.result).toHaveLength(20_000_001);
 });
 
-scenario("without a password, what a web page can send runs no command", 20, async (place) => {
+scenario("without a password, what a web page can send runs no command", async (place) => {
   const { ask, url } = await open(place);
   expect((await fetch(`${url}/set/k/v`)).status).toBe(401);
   expect((await fetch(url, { method: "POST", body: '["SET","k","v"]' })).status).toBe(401);
@@ -212,7 +212,7 @@ scenario("without a password, what a web page can send runs no command", 20, asy
   expect(await ask("/dbsize")).toEqual(result(0));
 });
 
-scenario("a token is a user's login, and shows in no log", 20, async (place) => {
+scenario("a token is a user's login, and shows in no log", async (place) => {
   const { ask, node, url } = await open(place, { password: "app:hunter2", flags: ["--loglevel", "debug"] });
   await node.ask("ACL", "SETUSER", "app", "on", ">pa:ss", "~app:*", "+get", "+set", "+acl|whoami");
   await node.ask("CONFIG", "SET", "slowlog-log-slower-than", "0");
@@ -234,58 +234,53 @@ scenario("a token is a user's login, and shows in no log", 20, async (place) => 
   expect(logs + node.log).not.toMatch(/hunter2|pa:ss/);
 });
 
-scenario(
-  "a connection's next request gets its client, but no state and no outdated login",
-  20,
-  async (place) => {
-    const { ask, node } = await open(place, { password: "first" });
-    const admin = await node.connect();
-    const logins = async () =>
-      Number(/cmdstat_auth:calls=(\d+)/.exec(await admin.ask("INFO", "commandstats"))[1]);
-    const get = (token, key = "k") => ask(`/get/${key}`, undefined, bearer(token));
-    const before = await logins();
-    for (let count = 0; count < 50; count++) expect(await get("first")).toEqual(result(null));
-    expect((await logins()) - before).toBeLessThan(40);
+scenario("a connection's next request gets its client, but no state and no outdated login", async (place) => {
+  const { ask, node } = await open(place, { password: "first" });
+  const admin = await node.connect();
+  const logins = async () =>
+    Number(/cmdstat_auth:calls=(\d+)/.exec(await admin.ask("INFO", "commandstats"))[1]);
+  const get = (token, key = "k") => ask(`/get/${key}`, undefined, bearer(token));
+  const before = await logins();
+  for (let count = 0; count < 50; count++) expect(await get("first")).toEqual(result(null));
+  expect((await logins()) - before).toBeLessThan(40);
 
-    await ask("/", ["EVAL", "redis.call('SELECT', 1) redis.call('SET', 'k', 'v')", 0], bearer("first"));
-    expect(await get("first")).toEqual(result(null));
-    expect((await ask("/multi-exec", [["SET", "k", "v"], ["GET"]], bearer("first"))).status).toBe(400);
-    expect(await get("first")).toEqual(result(null));
-    await ask("/client/setname/mine", undefined, bearer("first"));
-    expect(await get("first")).toEqual(result(null));
-    expect(await admin.ask("CLIENT", "LIST")).not.toContain("name=mine");
-    expect((await get("firs")).status).toBe(401);
+  await ask("/", ["EVAL", "redis.call('SELECT', 1) redis.call('SET', 'k', 'v')", 0], bearer("first"));
+  expect(await get("first")).toEqual(result(null));
+  expect((await ask("/multi-exec", [["SET", "k", "v"], ["GET"]], bearer("first"))).status).toBe(400);
+  expect(await get("first")).toEqual(result(null));
+  await ask("/client/setname/mine", undefined, bearer("first"));
+  expect(await get("first")).toEqual(result(null));
+  expect(await admin.ask("CLIENT", "LIST")).not.toContain("name=mine");
+  expect((await get("firs")).status).toBe(401);
 
-    for (const [change, status] of [
-      [["SETUSER", "app", "resetpass", ">other"], 401],
-      [["SETUSER", "app", "off"], 401],
-      [["DELUSER", "app"], 401],
-      [["SETUSER", "app", "-get"], 400],
-    ]) {
-      await admin.ask("ACL", "SETUSER", "app", "reset", "on", ">word", "~app:*", "+get");
-      expect(await get("first")).toEqual(result(null));
-      expect((await get("app:word")).body.error).toStartWith("NOPERM");
-      expect(await get("app:word", "app:1")).toEqual(result(null));
-      await admin.ask("ACL", ...change);
-      expect((await get("app:word", "app:1")).status).toBe(status);
-    }
+  for (const [change, status] of [
+    [["SETUSER", "app", "resetpass", ">other"], 401],
+    [["SETUSER", "app", "off"], 401],
+    [["DELUSER", "app"], 401],
+    [["SETUSER", "app", "-get"], 400],
+  ]) {
+    await admin.ask("ACL", "SETUSER", "app", "reset", "on", ">word", "~app:*", "+get");
     expect(await get("first")).toEqual(result(null));
-    await admin.ask("CONFIG", "SET", "requirepass", "second");
-    // It is still the cluster password, which permits no command on data.
-    expect((await get("first")).body.error).toStartWith("NOPERM");
-    await admin.ask("CONFIG", "SET", "cluster-password", "third");
-    expect([(await get("first")).status, await get("second")]).toEqual([401, result(null)]);
+    expect((await get("app:word")).body.error).toStartWith("NOPERM");
+    expect(await get("app:word", "app:1")).toEqual(result(null));
+    await admin.ask("ACL", ...change);
+    expect((await get("app:word", "app:1")).status).toBe(status);
+  }
+  expect(await get("first")).toEqual(result(null));
+  await admin.ask("CONFIG", "SET", "requirepass", "second");
+  // It is still the cluster password, which permits no command on data.
+  expect((await get("first")).body.error).toStartWith("NOPERM");
+  await admin.ask("CONFIG", "SET", "cluster-password", "third");
+  expect([(await get("first")).status, await get("second")]).toEqual([401, result(null)]);
 
-    const clients = async () => (await admin.ask("CLIENT", "LIST")).trim().split("\n").length;
-    await until("the idle client has gone", async () => (await clients()) === 1);
-    await admin.ask("CONFIG", "SET", "maxclients", "2");
-    expect([await get("second"), await clients()]).toEqual([result(null), 1]);
-  },
-);
+  const clients = async () => (await admin.ask("CLIENT", "LIST")).trim().split("\n").length;
+  await until("the idle client has gone", async () => (await clients()) === 1);
+  await admin.ask("CONFIG", "SET", "maxclients", "2");
+  expect([await get("second"), await clients()]).toEqual([result(null), 1]);
+});
 
 long(scenario)(
   "a follower refuses an old password at once, also on a connection that has used it",
-  30,
   async (place) => {
     const own = new HttpPorts();
     const cluster = await Cluster.form(place, 3, { password: "first", envOf: own.envOf });
@@ -302,7 +297,7 @@ long(scenario)(
   },
 );
 
-scenario("a request counts for maxclients, and gets a response when the node exits", 20, async (place) => {
+scenario("a request counts for maxclients, and gets a response when the node exits", async (place) => {
   const { ask, node } = await open(place, {});
   const admin = await node.connect();
   const blocked = ask("/pipeline", [
@@ -316,27 +311,23 @@ scenario("a request counts for maxclients, and gets a response when the node exi
   expect(await blocked).toEqual({ status: 200, body: [{ result: 1 }, { error: httpErrors.outcomeUnknown }] });
 });
 
-scenario(
-  "a node that shuts down is not ready, and serves until requests stop arriving",
-  20,
-  async (place) => {
-    const [metricsPort] = freePorts(1);
-    const flags = ["--metrics-port", String(metricsPort), "--shutdown-drain-timeout", "60000"];
-    const { ask, node, url } = await open(place, { flags });
-    const blocked = ask("/blpop/list/0");
-    await until("it waits", async () => /cmd=blpop/.test(await node.ask("CLIENT", "LIST")));
-    const stopped = node.stop();
-    await until(
-      "not ready",
-      async () => (await fetch(`http://127.0.0.1:${metricsPort}/readyz`)).status === 503,
-    );
-    const pushed = await fetch(`${url}/rpush/list/a`, { headers: bearer("any") });
-    expect([pushed.headers.get("connection"), await pushed.json()]).toEqual(["close", { result: 1 }]);
-    expect([await blocked, await stopped]).toEqual([result(["list", "a"]), 0]);
-  },
-);
+scenario("a node that shuts down is not ready, and serves until requests stop arriving", async (place) => {
+  const [metricsPort] = freePorts(1);
+  const flags = ["--metrics-port", String(metricsPort), "--shutdown-drain-timeout", "60000"];
+  const { ask, node, url } = await open(place, { flags });
+  const blocked = ask("/blpop/list/0");
+  await until("it waits", async () => /cmd=blpop/.test(await node.ask("CLIENT", "LIST")));
+  const stopped = node.stop();
+  await until(
+    "not ready",
+    async () => (await fetch(`http://127.0.0.1:${metricsPort}/readyz`)).status === 503,
+  );
+  const pushed = await fetch(`${url}/rpush/list/a`, { headers: bearer("any") });
+  expect([pushed.headers.get("connection"), await pushed.json()]).toEqual(["close", { result: 1 }]);
+  expect([await blocked, await stopped]).toEqual([result(["list", "a"]), 0]);
+});
 
-scenario("a blocked request whose sender has gone takes no element", 20, async (place) => {
+scenario("a blocked request whose sender has gone takes no element", async (place) => {
   const { node, url } = await open(place);
   const sender = new AbortController();
   const gone = fetch(`${url}/blpop/list/0`, { headers: bearer("any"), signal: sender.signal }).catch(
@@ -350,7 +341,7 @@ scenario("a blocked request whose sender has gone takes no element", 20, async (
   expect(await node.ask("LLEN", "list")).toBe(1);
 });
 
-scenario("a subscription is a stream of events, each on one line", 20, async (place) => {
+scenario("a subscription is a stream of events, each on one line", async (place) => {
   const { ask, node, url } = await open(place);
   const next = await events(`${url}/psubscribe/news*`);
   expect(await next()).toBe("data: psubscribe,news*,1");
@@ -376,7 +367,7 @@ scenario("a subscription is a stream of events, each on one line", 20, async (pl
   await until("its client has gone", async () => (await clientCount(node)) === 1);
 });
 
-scenario("a subscriber that does not read is closed at client-output-buffer-limit", 30, async (place) => {
+scenario("a subscriber that does not read is closed at client-output-buffer-limit", async (place) => {
   const { node, url } = await open(place, { flags: ["--client-output-buffer-limit", "pubsub 1mb 0 0"] });
   const socket = connect(Number(new URL(url).port), "127.0.0.1").pause();
   place.atEnd(() => void socket.destroy());
@@ -391,7 +382,6 @@ scenario("a subscriber that does not read is closed at client-output-buffer-limi
 
 scenario(
   "with a tls-port the API uses HTTPS, the node's TLS settings and its new certificate",
-  20,
   async (place) => {
     const authority = new TestAuthority(place);
     const [first, second] = ["first", "second"].map((name) => authority.issue(name));

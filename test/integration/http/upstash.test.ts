@@ -28,7 +28,6 @@ function limitsOn(redis, count) {
 
 scenario(
   "counters and rate limits stay exact through followers while the leader is killed",
-  60,
   async (place) => {
     const ports = new HttpPorts();
     const cluster = await Cluster.form(place, 3, { password, envOf: ports.envOf });
@@ -71,7 +70,7 @@ scenario(
   },
 );
 
-scenario("a node in redirect mode serves all shards by HTTP", 60, async (place) => {
+scenario("a node in redirect mode serves all shards by HTTP", async (place) => {
   const ports = new HttpPorts();
   const shards = await StandaloneShards.form(place, [2, 1], { envOf: ports.envOf });
   for (const limit of Object.values(
@@ -102,7 +101,7 @@ scenario("a node in redirect mode serves all shards by HTTP", 60, async (place) 
   }
 });
 
-scenario("a write whose response was lost is not executed again by the client's retry", 20, async (place) => {
+scenario("a write whose response was lost is not executed again by the client's retry", async (place) => {
   const ports = new HttpPorts();
   const [node] = (await Cluster.form(place, 1, { envOf: ports.envOf })).nodes;
   let dropsNext = false;
@@ -130,7 +129,7 @@ scenario("a write whose response was lost is not executed again by the client's 
   expect(await redis.get("counter")).toBe(1);
 });
 
-scenario("the first write of a client that does not mark its retries is logged", 20, async (place) => {
+scenario("the first write of a client that does not mark its retries is logged", async (place) => {
   const ports = new HttpPorts();
   const [node] = (await Cluster.form(place, 1, { envOf: ports.envOf })).nodes;
   const [marking, other] = [true, false].map(

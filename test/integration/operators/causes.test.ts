@@ -37,55 +37,51 @@ class ConsoleReader {
   }
 }
 
-long(scenario)(
-  "the console names the wrong clock, and the full disks that stop writes",
-  90,
-  async (place) => {
-    const names = ["n1", "n2", "n3"];
-    const disks = new Map(names.map((name) => [name, new SmallDisk(place, name, "EFBIG")]));
-    const clocks = canSetWallClocks ? new WallClocks(place) : null;
-    const ports = freePorts(names.length);
-    const cluster = await Cluster.form(place, names.length, {
-      flags: disks.get("n1")?.flags ?? [],
-      envOf: (name) => ({
-        VLOT_METRICS_PORT: String(ports[names.indexOf(name)]),
-        ...clocks?.envOf(name),
-      }),
-    });
-    const page = new ConsoleReader(ports[0]!);
-    await page.untilItSays("3 of 3 nodes answer.");
+long(scenario)("the console names the wrong clock, and the full disks that stop writes", async (place) => {
+  const names = ["n1", "n2", "n3"];
+  const disks = new Map(names.map((name) => [name, new SmallDisk(place, name, "EFBIG")]));
+  const clocks = canSetWallClocks ? new WallClocks(place) : null;
+  const ports = freePorts(names.length);
+  const cluster = await Cluster.form(place, names.length, {
+    flags: disks.get("n1")?.flags ?? [],
+    envOf: (name) => ({
+      VLOT_METRICS_PORT: String(ports[names.indexOf(name)]),
+      ...clocks?.envOf(name),
+    }),
+  });
+  const page = new ConsoleReader(ports[0]!);
+  await page.untilItSays("3 of 3 nodes answer.");
 
-    const [, second, third] = cluster.nodes as [VlotProcess, VlotProcess, VlotProcess];
-    if (clocks !== null) {
-      clocks.set("n2", 3600);
-      await page.untilItSays(`The clock of ${second.address} is 1 hour ahead of the other nodes.`);
-      clocks.set("n2", 0);
-    }
+  const [, second, third] = cluster.nodes as [VlotProcess, VlotProcess, VlotProcess];
+  if (clocks !== null) {
+    clocks.set("n2", 3600);
+    await page.untilItSays(`The clock of ${second.address} is 1 hour ahead of the other nodes.`);
+    clocks.set("n2", 0);
+  }
 
-    for (const node of cluster.nodes.slice(1)) disks.get(node.name)?.fill(node);
-    const write = async (): Promise<boolean> =>
-      String(await (await cluster.leader()).ask("SET", `key:${Math.random()}`, "x".repeat(200_000))) === "OK";
-    await until("writes are refused", async () => !(await write()));
-    await page.untilItSays("Writes fail");
-    await page.untilItSays("Free disk space on");
-    for (const node of cluster.nodes.slice(1)) disks.get(node.name)?.clear(node);
-    await until("writes go on", write);
-    await page.untilItSays("Writes work");
+  for (const node of cluster.nodes.slice(1)) disks.get(node.name)?.fill(node);
+  const write = async (): Promise<boolean> =>
+    String(await (await cluster.leader()).ask("SET", `key:${Math.random()}`, "x".repeat(200_000))) === "OK";
+  await until("writes are refused", async () => !(await write()));
+  await page.untilItSays("Writes fail");
+  await page.untilItSays("Free disk space on");
+  for (const node of cluster.nodes.slice(1)) disks.get(node.name)?.clear(node);
+  await until("writes go on", write);
+  await page.untilItSays("Writes work");
 
-    // Two of three are a majority, and one of them stands still most of the time.
-    const leader = await cluster.leader();
-    const [away, slow] = [third, second, cluster.nodes[0]!].filter((node) => node !== leader) as [
-      VlotProcess,
-      VlotProcess,
-    ];
-    await away.kill();
-    const slowing = setInterval(() => {
-      slow.pause();
-      setTimeout(() => slow.resume(), 250);
-    }, 300);
-    const writing = setInterval(() => void leader.ask("SET", "k", "v").catch(() => undefined), 50);
-    await page.untilItSays(`Writes wait for ${slow.address}, which is too slow`);
-    clearInterval(slowing);
-    clearInterval(writing);
-  },
-);
+  // Two of three are a majority, and one of them stands still most of the time.
+  const leader = await cluster.leader();
+  const [away, slow] = [third, second, cluster.nodes[0]!].filter((node) => node !== leader) as [
+    VlotProcess,
+    VlotProcess,
+  ];
+  await away.kill();
+  const slowing = setInterval(() => {
+    slow.pause();
+    setTimeout(() => slow.resume(), 250);
+  }, 300);
+  const writing = setInterval(() => void leader.ask("SET", "k", "v").catch(() => undefined), 50);
+  await page.untilItSays(`Writes wait for ${slow.address}, which is too slow`);
+  clearInterval(slowing);
+  clearInterval(writing);
+});

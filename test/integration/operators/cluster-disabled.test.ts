@@ -75,7 +75,7 @@ async function inspectAndCopy(place: Place, node: VlotProcess, name: string): Pr
   await expectOneRedis(node);
 }
 
-long(scenario)("shards are added, migrated, pinned, read and removed", 170, async (place) => {
+long(scenario)("shards are added, migrated, pinned, read and removed", async (place) => {
   const archive = `file://${place.folder}/archive`;
   mkdirSync(`${place.folder}/archive`);
   const flags = [...packaged, "--archive-url", archive];
@@ -106,10 +106,8 @@ long(scenario)("shards are added, migrated, pinned, read and removed", 170, asyn
   const own = (await shardsOf(place, source)).map(({ slots }) => slots.split("-"));
   const name = String(await target.ask("CLUSTER", "MYID"));
   for (const range of own) await source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", ...range, "NODE", name);
-  const hint = await until(
-    "the doctor's hint for a shard without slots",
-    async () => /vlot (shard add .*)/.exec((await runVlot(place, ["doctor", other.address])).output),
-    30_000,
+  const hint = await until("the doctor's hint for a shard without slots", async () =>
+    /vlot (shard add .*)/.exec((await runVlot(place, ["doctor", other.address])).output),
   );
   await succeed(place, ...hint[1]!.split(" "));
   expect((await shardsOf(place, other)).filter(({ slots }) => slots !== "")).toHaveLength(2);
@@ -126,7 +124,7 @@ long(scenario)("shards are added, migrated, pinned, read and removed", 170, asyn
   expect(await succeed(place, "log", archive, "--command", "mset")).toContain("key:7");
 });
 
-long(scenario)("two shards take a live import, and a lost one is replaced", 170, async (place) => {
+long(scenario)("two shards take a live import, and a lost one is replaced", async (place) => {
   const first = await Cluster.form(place, 1, { flags: packaged });
   const [node, lost] = [first.nodes[0]!, (await grown(place, first, 1, packaged)).nodes[0]!];
   const sourcePort = await startRedis(place, ["--repl-diskless-sync-delay", "0"]);
@@ -134,7 +132,7 @@ long(scenario)("two shards take a live import, and a lost one is replaced", 170,
   await source.ask("MSET", ...pairs.slice(0, 200));
   const args = ["import", "--follow", `redis://127.0.0.1:${sourcePort}`, "--into", node.address];
   const importer = place.adopt(Bun.spawn([vlotExecutable(), ...args], { stdout: "ignore", stdin: "ignore" }));
-  await until("the first keys", async () => (await node.ask("DBSIZE")) === 100, 30_000);
+  await until("the first keys", async () => (await node.ask("DBSIZE")) === 100);
   await source.ask("MSET", ...pairs.slice(200));
   await until("all keys", async () => (await node.ask("DBSIZE")) === keys.length);
   importer.kill();
@@ -149,13 +147,12 @@ long(scenario)("two shards take a live import, and a lost one is replaced", 170,
   const where = ["--dir", successor.directory, "--port", String(port), "--bind", "127.0.0.1", ...packaged];
   await succeed(place, "restore", "backup", ...where, "--rejoin", node.address, "--yes");
   await successor.start();
-  await until("all keys", async () => (await node.ask("DBSIZE")) === keys.length, 30_000);
+  await until("all keys", async () => (await node.ask("DBSIZE")) === keys.length);
   await expectOneRedis(successor);
 });
 
 long(scenario)(
   "shards act as one server in any follower mode, also below feature level 15",
-  60,
   async (place) => {
     const flags = ["--cluster-enabled", "no", "--max-feature-level", "14", "--search-min-prefix", "1"];
     const first = await Cluster.form(place, 1, { flags });

@@ -10,7 +10,7 @@ import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
 
 if (chromiumPath !== null)
-  long(scenario)("a shard's row opens that shard, and its backup says what it holds", 60, async (place) => {
+  long(scenario)("a shard's row opens that shard, and its backup says what it holds", async (place) => {
     const port = freePortRow(4);
     const flags = ["--processes", "2", "--init", "--metrics-port", String(port + 2)];
     new VlotProcess(place, { name: "machine", port, flags }).launch();
@@ -18,7 +18,7 @@ if (chromiumPath !== null)
       const { status, output } = await runVlot(place, ["status", `127.0.0.1:${port}`, "--json"]);
       return status === 0 && JSON.parse(output).shards?.filter(({ slots }) => slots !== "").length === 2;
     };
-    await until("both shards to have their slots", hasShards, 30_000);
+    await until("both shards to have their slots", hasShards);
 
     const { page, complaints } = await openPage(place, `http://127.0.0.1:${port + 2}/`);
     const says = (text) => page.getByText(text).first().waitFor();

@@ -10,12 +10,13 @@ import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 import { waitMs } from "../../../src/web/console/sessions.ts";
+import { until } from "../../support/until.ts";
 
 /** What a user may call a key, and a browser must not take for more than that. */
 const hostileKey = '<img src="/icon.svg" onerror="document.title = 1">';
 
 if (chromiumPath !== null)
-  scenario("somebody mends a cluster whose leader has died, in a browser", 90, async (place) => {
+  scenario("somebody mends a cluster whose leader has died, in a browser", async (place) => {
     const ports = new Map<string, number>();
     const envOf = (name: string): Record<string, string> => {
       if (!ports.has(name)) ports.set(name, freePorts(1)[0]!);
@@ -28,7 +29,8 @@ if (chromiumPath !== null)
     await dead.ask("SET", hostileKey, "x".repeat(100_000));
 
     const { page, complaints } = await openPage(place, `http://127.0.0.1:${ports.get(asked.name)}/`);
-    const says = (text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
+    const says = (text: string | RegExp): Promise<unknown> =>
+      until(`the page says ${String(text)}`, () => page.getByText(text).first().isVisible());
     await logIn(page, "guessed");
     await says("There is no such user, or the password is wrong.");
     await Bun.sleep(waitMs);

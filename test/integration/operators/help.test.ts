@@ -7,7 +7,7 @@ import { runVlot } from "../../support/run-vlot.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 
-scenario("--help fits one screen on a terminal, and lists every option in a pipe", 10, async (place) => {
+scenario("--help fits one screen on a terminal, and lists every option in a pipe", async (place) => {
   const { output: full, status } = await runVlot(place, ["--help"]);
   expect(status).toBe(0);
   expect(options.filter(({ name }) => !full.includes(`\n  --${name} `))).toEqual([]);

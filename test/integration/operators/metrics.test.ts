@@ -11,7 +11,7 @@ import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import type { VlotProcess } from "../../support/vlot-process.ts";
 
-scenario("metrics and health say who leads, before and after the leader is killed", 40, async (place) => {
+scenario("metrics and health say who leads, before and after the leader is killed", async (place) => {
   const ports = new Map<string, number>();
   const envOf = (name: string): Record<string, string> => {
     if (!ports.has(name)) ports.set(name, freePorts(1)[0]!);

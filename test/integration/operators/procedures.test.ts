@@ -9,7 +9,7 @@ import { securedNodes } from "../../support/secured-nodes.ts";
 import { until } from "../../support/until.ts";
 
 function procedure(name, run) {
-  if (redisCliPath !== null) scenario(name, 90, async (place) => run(await securedNodes(place)));
+  if (redisCliPath !== null) scenario(name, async (place) => run(await securedNodes(place)));
 }
 
 async function started(site, ...names) {
@@ -39,7 +39,7 @@ async function expectMembers(site, nodes) {
     const isWell = listed.every(({ role }) => role === "leader" || role === "follower");
     return isWell && Bun.deepEquals(listed.map(({ address }) => address).sort(), expected);
   };
-  await until(`the members to be ${expected.join(", ")}`, holds, 30_000);
+  await until(`the members to be ${expected.join(", ")}`, holds);
   await until("the key", async () => (await site.ask(nodes.at(-1), "GET", "key")) === "kept");
 }
 

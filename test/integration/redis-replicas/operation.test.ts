@@ -27,7 +27,7 @@ async function expectSameData(replica: RedisReplica, node: VlotProcess): Promise
   expect(digests.replica).toBe(digests.node);
 }
 
-longScenario("a replica is listed, can be killed, and is no member", 60, async (place) => {
+longScenario("a replica is listed, can be killed, and is no member", async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: ["--follower-mode", "redirect"] });
   const [leader, follower] = cluster.nodes as [VlotProcess, VlotProcess];
   const client = await leader.connect();
@@ -80,7 +80,7 @@ longScenario("a replica is listed, can be killed, and is no member", 60, async (
   ]);
 });
 
-longScenario("a node without a majority disconnects and refuses replicas", 60, async (place) => {
+longScenario("a node without a majority disconnects and refuses replicas", async (place) => {
   const flags = ["--repl-ping-replica-period", "1", "--repl-timeout", "2"];
   const cluster = await Cluster.form(place, 2, { flags });
   const [leader, follower] = cluster.nodes as [VlotProcess, VlotProcess];
@@ -95,34 +95,30 @@ longScenario("a node without a majority disconnects and refuses replicas", 60, a
   expect(await infoField(follower, "sync_full")).toBe("1");
 });
 
-longScenario(
-  "a non-voting replica that installs a snapshot disconnects its Redis replica",
-  60,
-  async (place) => {
-    const cluster = await Cluster.form(place, 1, {
-      flags: ["--log-segment-size", "16kb", "--log-max-file-size", "16kb"],
-    });
-    const leader = cluster.nodes[0]!;
-    const learner = await cluster.grow();
-    await learner.stop();
-    await learner.start(["--voting", "no", "--join", leader.address]);
-    const replica = await RedisReplica.start(place);
-    await replica.follow(learner.port);
-    const installed = Number(await learner.field("snapshots_received"));
-    learner.pause();
-    // Otherwise the entries would wait in the buffers of the link.
-    await until("the leader has closed its link", () => /Link to node .* lost/.test(leader.log));
-    const client = await leader.connect();
-    for (let count = 0; count < 30; count++) await client.ask("SET", "a", String(count).repeat(10_000));
-    await client.ask("SAVE");
-    learner.resume();
-    await expectSameData(replica, leader);
-    expect(Number(await learner.field("snapshots_received"))).toBeGreaterThan(installed);
-    expect(await infoField(learner, "sync_full")).toBe("2");
-  },
-);
+longScenario("a non-voting replica that installs a snapshot disconnects its Redis replica", async (place) => {
+  const cluster = await Cluster.form(place, 1, {
+    flags: ["--log-segment-size", "16kb", "--log-max-file-size", "16kb"],
+  });
+  const leader = cluster.nodes[0]!;
+  const learner = await cluster.grow();
+  await learner.stop();
+  await learner.start(["--voting", "no", "--join", leader.address]);
+  const replica = await RedisReplica.start(place);
+  await replica.follow(learner.port);
+  const installed = Number(await learner.field("snapshots_received"));
+  learner.pause();
+  // Otherwise the entries would wait in the buffers of the link.
+  await until("the leader has closed its link", () => /Link to node .* lost/.test(leader.log));
+  const client = await leader.connect();
+  for (let count = 0; count < 30; count++) await client.ask("SET", "a", String(count).repeat(10_000));
+  await client.ask("SAVE");
+  learner.resume();
+  await expectSameData(replica, leader);
+  expect(Number(await learner.field("snapshots_received"))).toBeGreaterThan(installed);
+  expect(await infoField(learner, "sync_full")).toBe("2");
+});
 
-longScenario("the stream survives a restart from a snapshot, and ends after its TTL", 60, async (place) => {
+longScenario("the stream survives a restart from a snapshot, and ends after its TTL", async (place) => {
   const node = await oneNode(place);
   const replica = await RedisReplica.start(place);
   await replica.follow(node.port);
@@ -152,7 +148,7 @@ longScenario("the stream survives a restart from a snapshot, and ends after its 
   expect(await infoField(node, "sync_partial_err")).toBe("1");
 });
 
-longScenario("a cluster that is restored from a backup has another replication id", 60, async (place) => {
+longScenario("a cluster that is restored from a backup has another replication id", async (place) => {
   const node = await oneNode(place);
   const replica = await RedisReplica.start(place);
   await replica.follow(node.port);
@@ -183,7 +179,6 @@ longScenario("a cluster that is restored from a backup has another replication i
 
 longScenario(
   "a recovered cluster has another replication id, and stops without waiting for its replica",
-  60,
   async (place) => {
     const cluster = await Cluster.form(place, 2);
     const node = cluster.nodes[0]!;
@@ -202,7 +197,7 @@ longScenario(
   },
 );
 
-longScenario("a replica that stops reading is disconnected, and holds up no write", 60, async (place) => {
+longScenario("a replica that stops reading is disconnected, and holds up no write", async (place) => {
   const node = await oneNode(place, ["--repl-backlog-size", "1mb"]);
   await node.ask("CONFIG", "SET", "client-output-buffer-limit", "replica 4mb 0 0");
   const replica = await RedisReplica.start(place);
@@ -224,7 +219,7 @@ longScenario("a replica that stops reading is disconnected, and holds up no writ
   expect(await infoField(node, "sync_full")).toBe("2");
 });
 
-longScenario("a replica connects over TLS as a user, and syncs under load", 60, async (place) => {
+longScenario("a replica connects over TLS as a user, and syncs under load", async (place) => {
   const authority = new TestAuthority(place);
   const [tlsPort = 0] = freePorts(1);
   const node = await oneNode(place, ["--tls-port", String(tlsPort), ...authority.flags()]);
@@ -248,7 +243,6 @@ longScenario("a replica connects over TLS as a user, and syncs under load", 60, 
 
 longScenario(
   "redis-cli --replica prints the writes, while --rdb and vlot import get the data once",
-  60,
   async (place) => {
     const node = await oneNode(place);
     const command = [redisCliPath!, "-h", "127.0.0.1", "-p", String(node.port), "--replica"];
@@ -271,46 +265,42 @@ longScenario(
   },
 );
 
-longScenario(
-  "each shard has its replica, through cross-shard commands and a migration",
-  90,
-  async (place) => {
-    const shards = await StandaloneShards.form(place, [1, 1]);
-    const { nodes } = shards;
-    const replicas = await Promise.all(nodes.map(() => RedisReplica.start(place)));
-    await Promise.all(replicas.map((replica, at) => replica.follow(nodes[at]!.port)));
-    const client = await nodes[0]!.connect();
-    const write = async (round: number): Promise<void> => {
-      const [a, b] = [shards.keyOn(0, `a${round}`), shards.keyOn(1, `b${round}`)];
-      const replies = await client.askAll([
-        ["MSET", a, "1", b, "2"],
-        ...[["MULTI"], ["INCR", a], ["EXPIRE", b, "1000"], ["EXEC"]],
-        ["RENAME", b, `${a}:renamed`],
-        ["SADD", b, "x", "y", "z"],
-        ["SMOVE", b, `${a}:set`, "x"],
-        ["SUNIONSTORE", `${b}:union`, b, `${a}:set`],
-        ["EVAL", "redis.call('INCR', KEYS[1]) redis.call('SPOP', KEYS[2])", "2", a, b],
-      ]);
-      expect(replies.filter((reply) => String(reply).startsWith("-"))).toEqual([]);
-    };
-    const expectAllSame = async (): Promise<void> => {
-      for (const [at, node] of nodes.entries()) await expectSameData(replicas[at]!, node);
-    };
-    for (let round = 0; round < 20; round++) await write(round);
-    await expectAllSame();
-    await shards.migrate([0, 4000], 0, 1);
-    await write(20);
-    await until("the source has freed the migrated keys", async () => {
-      const sizes = await Promise.all(replicas.map(({ client: each }) => each.ask("DBSIZE")));
-      return Number(sizes[0]) + Number(sizes[1]) === (await client.ask("DBSIZE"));
-    });
-    await expectAllSame();
-    expect(await infoField(nodes[0]!, "sync_full")).toBe("1");
-    expect(Number(await infoField(nodes[1]!, "sync_full"))).toBeGreaterThan(1);
-  },
-);
+longScenario("each shard has its replica, through cross-shard commands and a migration", async (place) => {
+  const shards = await StandaloneShards.form(place, [1, 1]);
+  const { nodes } = shards;
+  const replicas = await Promise.all(nodes.map(() => RedisReplica.start(place)));
+  await Promise.all(replicas.map((replica, at) => replica.follow(nodes[at]!.port)));
+  const client = await nodes[0]!.connect();
+  const write = async (round: number): Promise<void> => {
+    const [a, b] = [shards.keyOn(0, `a${round}`), shards.keyOn(1, `b${round}`)];
+    const replies = await client.askAll([
+      ["MSET", a, "1", b, "2"],
+      ...[["MULTI"], ["INCR", a], ["EXPIRE", b, "1000"], ["EXEC"]],
+      ["RENAME", b, `${a}:renamed`],
+      ["SADD", b, "x", "y", "z"],
+      ["SMOVE", b, `${a}:set`, "x"],
+      ["SUNIONSTORE", `${b}:union`, b, `${a}:set`],
+      ["EVAL", "redis.call('INCR', KEYS[1]) redis.call('SPOP', KEYS[2])", "2", a, b],
+    ]);
+    expect(replies.filter((reply) => String(reply).startsWith("-"))).toEqual([]);
+  };
+  const expectAllSame = async (): Promise<void> => {
+    for (const [at, node] of nodes.entries()) await expectSameData(replicas[at]!, node);
+  };
+  for (let round = 0; round < 20; round++) await write(round);
+  await expectAllSame();
+  await shards.migrate([0, 4000], 0, 1);
+  await write(20);
+  await until("the source has freed the migrated keys", async () => {
+    const sizes = await Promise.all(replicas.map(({ client: each }) => each.ask("DBSIZE")));
+    return Number(sizes[0]) + Number(sizes[1]) === (await client.ask("DBSIZE"));
+  });
+  await expectAllSame();
+  expect(await infoField(nodes[0]!, "sync_full")).toBe("1");
+  expect(Number(await infoField(nodes[1]!, "sync_full"))).toBeGreaterThan(1);
+});
 
-longScenario("the way back to Redis loses no acknowledged write", 60, async (place) => {
+longScenario("the way back to Redis loses no acknowledged write", async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: ["--follower-mode", "proxy"] });
   const leader = await cluster.leader();
   const follower = cluster.others(leader)[0]!;
@@ -341,7 +331,6 @@ for (const [release, hasFieldTtls] of [
   if (pathOfRelease(release) === null) continue;
   longScenario(
     `${release} loads the RDB file, and ${hasFieldTtls ? "takes" : "rejects"} a later TTL of a field`,
-    60,
     async (place) => {
       const node = await oneNode(place);
       const client = await node.connect();

@@ -75,51 +75,47 @@ async function send(client: RespClient, calls: readonly Args[]): Promise<boolean
 }
 
 for (const release of releases.filter((each) => pathOfRelease(each) !== null)) {
-  scenario(
-    `${release} ends with vlot's digest after one full sync (seed ${seed})`,
-    sized({ quick: 60, long: 180 }),
-    async (place) => {
-      const flags = ["--maxmemory", "200kb", "--maxmemory-policy", "allkeys-random"];
-      const cluster = await Cluster.form(place, 3, { flags });
-      const replica = await RedisReplica.start(place, release);
-      const later = release === "redis-8.8" ? laterCommandsOf(release) : [];
-      const load = new RandomLoad([...comparableCommands, ...later]);
-      let leader = await cluster.leader();
-      await send(await leader.connect(), load.batch());
-      // Its entries are changes that no command declares.
-      expect(await leader.ask("CHANGEFEED", "CREATE", "changes", "MAXLEN", "20")).toBe("OK");
-      let fullSyncs = 0;
-      let evictedKeys = 0;
-      for (let round = 0; round <= killCount; round++) {
-        const client = await leader.connect();
-        const source = round % 2 === 0 ? leader : cluster.others(leader)[0]!;
-        const write = async (): Promise<void> => {
-          for (let left = batchesPerRound; left > 0; left--)
-            expect(await send(client, load.batch())).toBe(true);
-        };
-        await Promise.all([replica.follow(source.port), write()]);
-        const digests = await replica.digests(leader);
-        expect(digests.replica).toBe(digests.node);
-        expect(digests.node).not.toBe("0".repeat(40));
-        for (const node of cluster.running) {
-          fullSyncs += Number(await infoField(node, "sync_full"));
-          evictedKeys += Number(await infoField(node, "evicted_keys"));
-          await node.ask("CONFIG", "RESETSTAT");
-        }
-        if (round === killCount) break;
-        // So the node restarts from a snapshot, and rebuilds its backlog from there.
-        await leader.ask("SAVE");
-        const unanswered = send(client, [...load.batch(), ...load.batch()]);
-        await leader.kill();
-        await Promise.all([unanswered, leader.start()]);
-        leader = await cluster.leader();
+  scenario(`${release} ends with vlot's digest after one full sync (seed ${seed})`, async (place) => {
+    const flags = ["--maxmemory", "200kb", "--maxmemory-policy", "allkeys-random"];
+    const cluster = await Cluster.form(place, 3, { flags });
+    const replica = await RedisReplica.start(place, release);
+    const later = release === "redis-8.8" ? laterCommandsOf(release) : [];
+    const load = new RandomLoad([...comparableCommands, ...later]);
+    let leader = await cluster.leader();
+    await send(await leader.connect(), load.batch());
+    // Its entries are changes that no command declares.
+    expect(await leader.ask("CHANGEFEED", "CREATE", "changes", "MAXLEN", "20")).toBe("OK");
+    let fullSyncs = 0;
+    let evictedKeys = 0;
+    for (let round = 0; round <= killCount; round++) {
+      const client = await leader.connect();
+      const source = round % 2 === 0 ? leader : cluster.others(leader)[0]!;
+      const write = async (): Promise<void> => {
+        for (let left = batchesPerRound; left > 0; left--)
+          expect(await send(client, load.batch())).toBe(true);
+      };
+      await Promise.all([replica.follow(source.port), write()]);
+      const digests = await replica.digests(leader);
+      expect(digests.replica).toBe(digests.node);
+      expect(digests.node).not.toBe("0".repeat(40));
+      for (const node of cluster.running) {
+        fullSyncs += Number(await infoField(node, "sync_full"));
+        evictedKeys += Number(await infoField(node, "evicted_keys"));
+        await node.ask("CONFIG", "RESETSTAT");
       }
-      expect(fullSyncs).toBe(1);
-      expect(evictedKeys).toBeGreaterThan(0);
-      const commandStats = String(await replica.client.ask("INFO", "commandstats")).split("\r\n");
-      expect(commandStats.filter((line) => /(?:rejected|failed)_calls=[1-9]/.test(line))).toEqual([]);
-      expect(await replica.field("unexpected_error_replies")).toBe("0");
-      expect(new Set(await cluster.digests()).size).toBe(1);
-    },
-  );
+      if (round === killCount) break;
+      // So the node restarts from a snapshot, and rebuilds its backlog from there.
+      await leader.ask("SAVE");
+      const unanswered = send(client, [...load.batch(), ...load.batch()]);
+      await leader.kill();
+      await Promise.all([unanswered, leader.start()]);
+      leader = await cluster.leader();
+    }
+    expect(fullSyncs).toBe(1);
+    expect(evictedKeys).toBeGreaterThan(0);
+    const commandStats = String(await replica.client.ask("INFO", "commandstats")).split("\r\n");
+    expect(commandStats.filter((line) => /(?:rejected|failed)_calls=[1-9]/.test(line))).toEqual([]);
+    expect(await replica.field("unexpected_error_replies")).toBe("0");
+    expect(new Set(await cluster.digests()).size).toBe(1);
+  });
 }

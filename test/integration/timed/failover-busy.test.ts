@@ -16,7 +16,7 @@ const flags = ["--election-timeout", "250", "--request-timeout", "50", "--respon
 async function work(place: Place, cluster: Cluster, scriptCount: number): Promise<void> {
   const leader = await cluster.leader();
   const term = await leader.field("current_term");
-  const client = await place.connect(leader.port, { timeoutMs: 20_000 });
+  const client = await place.connect(leader.port);
   await client.call("SET", "k", "v");
   for (let count = 0; count < scriptCount; count++) {
     expect(await client.ask("EVAL", longScript, "0")).toBe("done");
@@ -28,11 +28,11 @@ async function work(place: Place, cluster: Cluster, scriptCount: number): Promis
   }
 }
 
-scenario("work longer than an election timeout costs neither the leader nor a link", 40, async (place) => {
+scenario("work longer than an election timeout costs neither the leader nor a link", async (place) => {
   await work(place, await Cluster.form(place, 3, { flags }), 2);
 });
 
-scenario("nor does it where links are encrypted", 40, async (place) => {
+scenario("nor does it where links are encrypted", async (place) => {
   const encrypted = [...new TestAuthority(place).flags(), "--tls-cluster", "yes", "--loglevel", "verbose"];
   const cluster = await Cluster.form(place, 3, { flags: [...flags, ...encrypted] });
   const accepted = /Link from node \d+ \(.*, heartbeats\) accepted/g;

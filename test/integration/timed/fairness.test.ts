@@ -24,13 +24,13 @@ const loads: readonly Load[] = [
   { name: "slow reads", args: ["EVAL_RO", slowScript, "0"], count: 30, answeredMax: 15 },
 ];
 
-scenario("a pipeline keeps other clients waiting for a small part of it only", 60, async (place: Place) => {
+scenario("a pipeline keeps other clients waiting for a small part of it only", async (place: Place) => {
   const cluster = await Cluster.form(place, 3);
   const leader = await cluster.leader();
   const term = await leader.field("current_term");
-  const other = await leader.connect(30_000);
+  const other = await leader.connect();
   for (const load of loads) {
-    const client = await leader.connect(30_000);
+    const client = await leader.connect();
     // From then on its node knows how long its commands take.
     await client.call(...load.args);
     const worst = await answeredMeanwhile(client, other, load);

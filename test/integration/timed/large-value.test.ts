@@ -10,12 +10,12 @@ import { scenario } from "../../support/scenario.ts";
 const valueBytes = 128 * 1024 * 1024;
 const flags = ["--election-timeout", "250", "--request-timeout", "50", "--response-timeout", "250"];
 
-scenario("a value of 128 MB reaches three nodes without an election", 120, async (place) => {
+scenario("a value of 128 MB reaches three nodes without an election", async (place) => {
   const cluster = await Cluster.form(place, 3, { flags });
   const leader = await cluster.leader();
   const term = await leader.field("current_term");
   const value = bytesOf(valueBytes);
-  const client = await leader.connect(100_000);
+  const client = await leader.connect();
   expect(plain(await client.call("SET", "k", value))).toBe("OK");
   const reply = await client.call("GET", "k");
   expect(reply.kind === "bulk" ? reply.text === value : reply).toBe(true);

@@ -7,6 +7,7 @@ import { SocketConnection } from "../../../src/peer/sockets/bun-network.ts";
 import { FrameParser, frameType } from "../../../src/peer/frame.ts";
 import { HeartbeatThread } from "../../../src/peer/heartbeats/heartbeat-thread.ts";
 import { Link } from "../../../src/peer/link.ts";
+import { until } from "../../support/until.ts";
 
 const frameBytesMax = 8 * 1024 * 1024;
 
@@ -135,8 +136,7 @@ test("never speaks within a frame, whatever is sent and however much is taken", 
     if (random.below(8) === 0) compute(random.below(4));
     if (random.below(8) === 0) await Bun.sleep(0);
   }
-  while (link.queuedBytes > 0) await Bun.sleep(1);
-  await Bun.sleep(50);
+  await until("all frames have arrived", () => ear.heard.length >= sent.length || ear.error !== null);
   expect(ear.error).toBeNull();
   expect(ear.heard).toEqual(sent);
   expect(ear.aliveCount - aliveCount).toBeGreaterThan(20);

@@ -14,6 +14,7 @@ import { appendEntries, appendEntriesResponse, heartbeat } from "../messages.ts"
 import { RecordingListener } from "../recording-listener.ts";
 import { quiet } from "../test-world.ts";
 import { silentLogger } from "../../support/silent-logger.ts";
+import { Watchdog } from "../../support/watchdog.ts";
 
 type Accept = (connection: Connection) => ConnectionHandlers;
 
@@ -59,7 +60,8 @@ function dial(
 }
 
 async function until(condition: () => boolean): Promise<void> {
-  for (let round = 0; round < 2000 && !condition(); round++) await Bun.sleep(2);
+  using watchdog = new Watchdog("a condition");
+  while (!condition() && !watchdog.hasExpired) await Bun.sleep(2);
   expect(condition()).toBeTrue();
 }
 

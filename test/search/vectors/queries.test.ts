@@ -21,24 +21,20 @@ const infoOf = (node, name) => {
   return info[info.indexOf(name) + 1];
 };
 
-test.each(["FLAT", "HNSW"])(
-  `%s queries equal a scan after random writes (SEED=${seed})`,
-  (algorithm) => {
-    const random = new SeededRandom(seed);
-    const node = new NodeState();
-    for (const definition of vectorDefinitions(algorithm)) node.ask(definition);
-    let found = 0;
-    for (let round = 0; round < sized({ quick: 40, long: 3000 }); round++) {
-      for (let count = 0; count < 30; count++) node.ask(randomVectorWrite(random));
-      node.pass(random.below(10));
-      for (const { contents } of indexesOf(node.keyspace).all)
-        for (let count = random.below(10); count > 0; count--) contents.maintainGraphs();
-      found += expectVectorsAsScan(random, [node.ask]);
-    }
-    expect(found).toBeGreaterThan(100);
-  },
-  120_000,
-);
+test.each(["FLAT", "HNSW"])(`%s queries equal a scan after random writes (SEED=${seed})`, (algorithm) => {
+  const random = new SeededRandom(seed);
+  const node = new NodeState();
+  for (const definition of vectorDefinitions(algorithm)) node.ask(definition);
+  let found = 0;
+  for (let round = 0; round < sized({ quick: 40, long: 3000 }); round++) {
+    for (let count = 0; count < 30; count++) node.ask(randomVectorWrite(random));
+    node.pass(random.below(10));
+    for (const { contents } of indexesOf(node.keyspace).all)
+      for (let count = random.below(10); count > 0; count--) contents.maintainGraphs();
+    found += expectVectorsAsScan(random, [node.ask]);
+  }
+  expect(found).toBeGreaterThan(100);
+});
 
 test("a write that leaves the vector as it is does not change the graph", () => {
   const node = new NodeState();

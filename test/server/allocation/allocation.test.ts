@@ -19,4 +19,4 @@ test("pipelined commands on small values allocate no object each, on three nodes
   expect(withStrings).toBeGreaterThanOrEqual(1);
   expect(Object.keys(perCommand)).toHaveLength(sized({ quick: 7, long: 18 }));
   expect(Object.entries(perCommand).filter(([, count]) => count >= limit)).toEqual([]);
-}, 180_000);
+});

@@ -17,4 +17,4 @@ test("clusters that meet have no slot twice, whoever meets whom and whatever bec
       throw new Error(`seed ${seed}: ${messageOf(error)}`, { cause: error });
     }
   }
-}, 600_000);
+});

@@ -23,4 +23,4 @@ test("slots that move lose, double and revive no key, whatever becomes of leader
   }
   if (process.env["TRACE"] !== undefined) console.log(total);
   if (only === undefined) expect(total.accepted).toBeGreaterThan(count);
-}, 600_000);
+});

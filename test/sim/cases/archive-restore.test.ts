@@ -43,7 +43,7 @@ test("a deep verification fails if replaying the log does not give the next snap
   );
 });
 
-scenario("a restore of one of several shares is refused while the archive grows", 20, async (place) => {
+scenario("a restore of one of several shares is refused while the archive grows", async (place) => {
   const { world, write, catchUp, history } = archivingWorld();
   using _ = spyOn(console, "log").mockImplementation(() => undefined);
   const restoreOf = (atMs: number): PointInTime =>

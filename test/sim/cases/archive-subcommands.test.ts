@@ -82,7 +82,7 @@ const withGap = lazily(() => {
   return { store, catalog, gap: catalog.gaps[0] };
 });
 
-scenario("an archive with a gap is sound, and only the states in the gap are refused", 20, async (place) => {
+scenario("an archive with a gap is sound, and only the states in the gap are refused", async (place) => {
   const { store, catalog, gap } = withGap();
   const url = copyOf(place, store);
   const range = `entries ${gap.first} to ${gap.last}`;
@@ -96,7 +96,7 @@ scenario("an archive with a gap is sound, and only the states in the gap are ref
   expect(await restoreTo(last)).toEqual(outcome(0, `replayed up to ${timeText(stampMs)} (index ${last})`));
 });
 
-scenario("vlot log says when the log of a period has expired, also if all of it has", 20, async (place) => {
+scenario("vlot log says when the log of a period has expired, also if all of it has", async (place) => {
   const { store, catalog } = withGap();
   const newestMs = catalog.snapshots.at(-1).stampMs;
   const [before, after] = [timeText(newestMs - 1), timeText(newestMs + 1)];
@@ -115,7 +115,7 @@ scenario("vlot log says when the log of a period has expired, also if all of it 
   expect(await run(log, pruned, "--until", before)).toEqual(outcome(0, "begins only at"));
 });
 
-scenario("--cluster chooses one of several clusters, and --json has whole arguments", 20, async (place) => {
+scenario("--cluster chooses one of several clusters, and --json has whole arguments", async (place) => {
   const url = copyOf(place, withGap().store);
   const folder = Bun.fileURLToPath(url);
   const [id] = readdirSync(folder) as [string];
@@ -125,7 +125,7 @@ scenario("--cluster chooses one of several clusters, and --json has whole argume
   expect(await run(log, url, "--cluster", id, "--json")).toEqual(outcome(0, `"${"x".repeat(3000)}"`));
 });
 
-scenario("a restore refuses a feature level that is too low, also in a dry run", 20, async (place) => {
+scenario("a restore refuses a feature level that is too low, also in a dry run", async (place) => {
   const url = copyOf(place, withGap().store);
   const restoreAt = (level: string, ...more: string[]) =>
     run(restore, url, "--dry-run", "--max-feature-level", level, ...more);
@@ -139,7 +139,7 @@ scenario("a restore refuses a feature level that is too low, also in a dry run",
   await expect(restoreAt("10", ...rejoin)).rejects.toThrow("below feature level 11");
 });
 
-scenario("the subcommands show the key's id, and the key file can be a variable", 20, async (place) => {
+scenario("the subcommands show the key's id, and the key file can be a variable", async (place) => {
   const lines = `${"01".repeat(32)}\n`;
   const { store } = archivingNode(parseKeyRing(lines, "keys"));
   const url = copyOf(place, store);
@@ -158,30 +158,26 @@ const withShortShard = lazily(() => {
   return { store: bank.store, ids: bank.shards.map(({ leader }) => leader!.process!.node.clusterId!) };
 });
 
-scenario(
-  "a restore of several shards says what it leaves out, and vlot log lists that",
-  20,
-  async (place) => {
-    const { store, ids } = withShortShard();
-    const url = copyOf(place, store);
-    const { text } = await run(restore, url, "--dry-run");
-    const since = /Left out: .* The first, at (\S+), belongs to cross-shard transaction/.exec(text)![1]!;
-    expect((await run(log, url, "--from-shard", ids[0]!, "--since", since)).text).toMatch(
-      /^\d+ .* raft\.commit/im,
-    );
-    expect((await run(log, url, "--command", "decrby")).text).toStartWith(`${ids[0]!.slice(0, 8)} `);
+scenario("a restore of several shards says what it leaves out, and vlot log lists that", async (place) => {
+  const { store, ids } = withShortShard();
+  const url = copyOf(place, store);
+  const { text } = await run(restore, url, "--dry-run");
+  const since = /Left out: .* The first, at (\S+), belongs to cross-shard transaction/.exec(text)![1]!;
+  expect((await run(log, url, "--from-shard", ids[0]!, "--since", since)).text).toMatch(
+    /^\d+ .* raft\.commit/im,
+  );
+  expect((await run(log, url, "--command", "decrby")).text).toStartWith(`${ids[0]!.slice(0, 8)} `);
 
-    const firstEnd = /The shards end at different times, the first at (\S+)\. /.exec(text)![1]!;
-    expect((await run(restore, url, "--dry-run", "--at", firstEnd)).text).not.toMatch(
-      /Left out|different times/,
-    );
-    const partial = await run(restore, url, "--dry-run", "--allow-partial");
-    expect(partial).toEqual(outcome(0, `lacks its part on shard ${ids[2]}`));
-    expect(partial.text).not.toContain("Left out");
-  },
-);
+  const firstEnd = /The shards end at different times, the first at (\S+)\. /.exec(text)![1]!;
+  expect((await run(restore, url, "--dry-run", "--at", firstEnd)).text).not.toMatch(
+    /Left out|different times/,
+  );
+  const partial = await run(restore, url, "--dry-run", "--allow-partial");
+  expect(partial).toEqual(outcome(0, `lacks its part on shard ${ids[2]}`));
+  expect(partial.text).not.toContain("Left out");
+});
 
-scenario("--to-index needs --from-shard, which restores that shard's keys alone", 20, async (place) => {
+scenario("--to-index needs --from-shard, which restores that shard's keys alone", async (place) => {
   const { store, ids } = withShortShard();
   const url = copyOf(place, store);
   const alone = await run(restore, url, "--dry-run", "--from-shard", ids[2]!);
@@ -191,13 +187,13 @@ scenario("--to-index needs --from-shard, which restores that shard's keys alone"
   await expect(run(restore, url, ...toIndex)).rejects.toThrow("each shard has its own log indexes");
 });
 
-scenario("a deep verification finds a shard without an archive", 20, async (place) => {
+scenario("a deep verification finds a shard without an archive", async (place) => {
   const { store, ids } = withShortShard();
   const url = copyOf(place, store, (key) => !key.includes(`/${ids[1]}/`));
   expect(await run(archive, "verify", url, "--deep")).toEqual(outcome(4, `shard ${ids[1]} owns slots`));
 });
 
-scenario("the directory of a stopped --processes stands for the nodes in it", 20, async ({ folder }) => {
+scenario("the directory of a stopped --processes stands for the nodes in it", async ({ folder }) => {
   const nodes = ["shard-1", "shard-2"].map((name) => join(folder, name));
   for (const node of [...nodes, join(folder, "other")]) mkdirSync(join(node, nodeName), { recursive: true });
   expect(nodeDirectoriesIn(folder).toSorted()).toEqual(nodes);

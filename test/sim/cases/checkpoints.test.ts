@@ -80,7 +80,7 @@ test("a power cut at any operation of overwrites, a compaction and a checkpoint 
     expect(found).toEqual(expected);
   }
   expect(count).toBeGreaterThan(100);
-}, 120_000);
+});
 
 test("a start deletes the files that no checkpoint names", () => {
   const world = checkpointWorld(1);

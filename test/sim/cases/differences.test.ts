@@ -135,5 +135,4 @@ test.each(["2kb", "0"])(
     }
     expect(count).toBeGreaterThan(15);
   },
-  120_000,
 );

@@ -34,5 +34,5 @@ for (const seed of seeds) {
   test(`nothing is lost or done twice when leaders die (seed ${seed})`, () => {
     const { counts } = bury(seed);
     expect(counts.acknowledged).toBeGreaterThan(100);
-  }, 60_000);
+  });
 }

@@ -150,7 +150,7 @@ test("a damaged node elects nobody who lacks what it had acknowledged, while the
     for (let number = 1; number <= 30; number++)
       world.expectCall(world.leader?.name ?? "", ["GET", `k${number}`], /^v$/);
   }
-}, 20_000);
+});
 
 test("with two of three damaged all wait: nobody leads, nothing is invented, and the third keeps what it has", () => {
   const world = new VirtualWorld({ seed: 5, machines: 3 });
@@ -227,7 +227,6 @@ test.each(sized({ quick: ["power cut"] as const, long: ["power cut", "killed"] a
     }
     expect(struck).toBeGreaterThan(20);
   },
-  60_000,
 );
 
 test("with a full disk, wherever it runs out: the next start with space goes on, under the same id", () => {

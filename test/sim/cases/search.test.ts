@@ -71,7 +71,7 @@ test(`queries equal a scan on every node, also after a failover, and from a rece
   }
   expect(found).toBeGreaterThan(20);
   expect(foundVectors).toBeGreaterThan(5);
-}, 120_000);
+});
 
 test("a query waits for an index that is being built, and every node builds it unasked", () => {
   const world = newWorld();

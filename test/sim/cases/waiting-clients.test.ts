@@ -6,7 +6,6 @@ import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import type { Settings } from "../world/virtual-process.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 
-const limitMs = 30_000;
 /** A log this short is soon replaced by a snapshot. */
 const shortLog: Settings = { "log-segment-size": "4kb", "log-max-file-size": "1kb" };
 
@@ -71,125 +70,97 @@ class Scene {
   }
 }
 
-test(
-  "a client that waits through a follower goes on waiting when the link to the leader breaks",
-  () => {
-    const scene = new Scene(1);
-    const { world, leader, follower } = scene;
-    scene.wait(follower, "BLPOP queue 0");
-    while (world.network.breakOne(new Set([leader, follower])));
-    world.run(500);
-    expect(world.leader?.name).toBe(leader);
-    expect(scene.answers).toEqual([]);
-    scene.push("RPUSH queue a b");
-    scene.untilAnswered();
-    expect(scene.answers).toEqual(["[queue, a]"]);
-    world.settle();
-    expect(textOf(world.call(leader, ["LRANGE", "queue", "0", "-1"]))).toBe("[b]");
-  },
-  limitMs,
-);
+test("a client that waits through a follower goes on waiting when the link to the leader breaks", () => {
+  const scene = new Scene(1);
+  const { world, leader, follower } = scene;
+  scene.wait(follower, "BLPOP queue 0");
+  while (world.network.breakOne(new Set([leader, follower])));
+  world.run(500);
+  expect(world.leader?.name).toBe(leader);
+  expect(scene.answers).toEqual([]);
+  scene.push("RPUSH queue a b");
+  scene.untilAnswered();
+  expect(scene.answers).toEqual(["[queue, a]"]);
+  world.settle();
+  expect(textOf(world.call(leader, ["LRANGE", "queue", "0", "-1"]))).toBe("[b]");
+});
 
-test(
-  "a client waits no longer than it wanted, whoever leads meanwhile",
-  () => {
-    const scene = new Scene(2);
-    const { world, leader, follower } = scene;
-    const startMs = world.time.nowMs;
-    scene.wait(follower, "BLPOP queue 4");
-    world.run(2500);
-    scene.cutOffLeader();
-    world.runUntil("another leader", () => (world.leader?.name ?? leader) !== leader);
-    scene.untilAnswered();
-    expect(scene.answers).toEqual(["(nil)"]);
-    expect(world.time.nowMs - startMs).toBeLessThan(4700);
-  },
-  limitMs,
-);
+test("a client waits no longer than it wanted, whoever leads meanwhile", () => {
+  const scene = new Scene(2);
+  const { world, leader, follower } = scene;
+  const startMs = world.time.nowMs;
+  scene.wait(follower, "BLPOP queue 4");
+  world.run(2500);
+  scene.cutOffLeader();
+  world.runUntil("another leader", () => (world.leader?.name ?? leader) !== leader);
+  scene.untilAnswered();
+  expect(scene.answers).toEqual(["(nil)"]);
+  expect(world.time.nowMs - startMs).toBeLessThan(4700);
+});
 
-test(
-  "a client of a leader that was cut off waits with the next one, when a snapshot takes the place of the log",
-  () => {
-    const scene = new Scene(3, { ...shortLog, "leader-wait-timeout": "60000" });
-    scene.wait(scene.leader, "BLPOP queue 0");
-    scene.cutOffLeader();
-    scene.fillLog();
-    scene.reunite();
-    scene.push("RPUSH queue a");
-    scene.untilAnswered();
-    expect(scene.answers).toEqual(["[queue, a]"]);
-  },
-  limitMs,
-);
+test("a client of a leader that was cut off waits with the next one, when a snapshot takes the place of the log", () => {
+  const scene = new Scene(3, { ...shortLog, "leader-wait-timeout": "60000" });
+  scene.wait(scene.leader, "BLPOP queue 0");
+  scene.cutOffLeader();
+  scene.fillLog();
+  scene.reunite();
+  scene.push("RPUSH queue a");
+  scene.untilAnswered();
+  expect(scene.answers).toEqual(["[queue, a]"]);
+});
 
-test(
-  "a read that waits is asked again when a snapshot takes the place of the log",
-  () => {
-    const scene = new Scene(4, { ...shortLog, "leader-wait-timeout": "60000" });
-    scene.wait(scene.leader, "XREAD BLOCK 0 STREAMS stream 0");
-    scene.cutOffLeader();
-    scene.fillLog();
-    scene.reunite();
-    scene.push("XADD stream 1-1 field value");
-    scene.untilAnswered();
-    expect(scene.answers).toEqual(["[[stream, [[1-1, [field, value]]]]]"]);
-  },
-  limitMs,
-);
+test("a read that waits is asked again when a snapshot takes the place of the log", () => {
+  const scene = new Scene(4, { ...shortLog, "leader-wait-timeout": "60000" });
+  scene.wait(scene.leader, "XREAD BLOCK 0 STREAMS stream 0");
+  scene.cutOffLeader();
+  scene.fillLog();
+  scene.reunite();
+  scene.push("XADD stream 1-1 field value");
+  scene.untilAnswered();
+  expect(scene.answers).toEqual(["[[stream, [[1-1, [field, value]]]]]"]);
+});
 
-test(
-  "a client that goes while the disks are full gets nothing of what comes later",
-  () => {
-    const scene = new Scene(5, {}, 1);
-    const { world, leader } = scene;
-    const { disk } = world.machine(leader);
-    const client = scene.wait(leader, "BLPOP queue 0");
-    disk.freeBytes = 0;
-    const write = (): string => textOf(world.call(leader, ["SET", "filler", "x".repeat(100_000)]));
-    while (write() === "OK");
-    client.close();
-    world.run(500);
-    disk.freeBytes = 1e9;
-    world.runUntil("there is room again", () => write() === "OK");
-    world.run(500);
-    scene.push("RPUSH queue a");
-    expect(textOf(world.call(leader, ["LRANGE", "queue", "0", "-1"]))).toBe("[a]");
-  },
-  limitMs,
-);
+test("a client that goes while the disks are full gets nothing of what comes later", () => {
+  const scene = new Scene(5, {}, 1);
+  const { world, leader } = scene;
+  const { disk } = world.machine(leader);
+  const client = scene.wait(leader, "BLPOP queue 0");
+  disk.freeBytes = 0;
+  const write = (): string => textOf(world.call(leader, ["SET", "filler", "x".repeat(100_000)]));
+  while (write() === "OK");
+  client.close();
+  world.run(500);
+  disk.freeBytes = 1e9;
+  world.runUntil("there is room again", () => write() === "OK");
+  world.run(500);
+  scene.push("RPUSH queue a");
+  expect(textOf(world.call(leader, ["LRANGE", "queue", "0", "-1"]))).toBe("[a]");
+});
 
 for (const way of ["leader", "follower"] as const) {
-  test(
-    `a client that hangs up at a ${way} gets nothing of what comes later`,
-    () => {
-      const scene = new Scene(6);
-      const { world, leader } = scene;
-      const client = scene.wait(scene[way], "BLPOP queue 0");
-      client.close();
-      world.run(100);
-      scene.push("RPUSH queue a");
-      expect(textOf(world.call(leader, ["LRANGE", "queue", "0", "-1"]))).toBe("[a]");
-    },
-    limitMs,
-  );
+  test(`a client that hangs up at a ${way} gets nothing of what comes later`, () => {
+    const scene = new Scene(6);
+    const { world, leader } = scene;
+    const client = scene.wait(scene[way], "BLPOP queue 0");
+    client.close();
+    world.run(100);
+    scene.push("RPUSH queue a");
+    expect(textOf(world.call(leader, ["LRANGE", "queue", "0", "-1"]))).toBe("[a]");
+  });
 }
 
-test(
-  "what comes while the leader has not heard of the end of a follower's client goes back",
-  () => {
-    const scene = new Scene(7);
-    const { world, leader, follower } = scene;
-    const client = scene.wait(follower, "BLMPOP 0 1 queue RIGHT COUNT 2");
-    const { server } = world.machine(follower).process ?? {};
-    const countBefore = server?.clientCount ?? 0;
-    // What the follower says of it takes its time.
-    world.network.cut(follower, leader);
-    client.close();
-    world.runUntil("the follower has noticed", () => (server?.clientCount ?? 0) < countBefore);
-    scene.push("RPUSH queue a b c");
-    world.network.heal();
-    world.settle();
-    expect(textOf(world.call(leader, ["LRANGE", "queue", "0", "-1"]))).toBe("[a, b, c]");
-  },
-  limitMs,
-);
+test("what comes while the leader has not heard of the end of a follower's client goes back", () => {
+  const scene = new Scene(7);
+  const { world, leader, follower } = scene;
+  const client = scene.wait(follower, "BLMPOP 0 1 queue RIGHT COUNT 2");
+  const { server } = world.machine(follower).process ?? {};
+  const countBefore = server?.clientCount ?? 0;
+  // What the follower says of it takes its time.
+  world.network.cut(follower, leader);
+  client.close();
+  world.runUntil("the follower has noticed", () => (server?.clientCount ?? 0) < countBefore);
+  scene.push("RPUSH queue a b c");
+  world.network.heal();
+  world.settle();
+  expect(textOf(world.call(leader, ["LRANGE", "queue", "0", "-1"]))).toBe("[a, b, c]");
+});

@@ -4,4 +4,4 @@ import { runShardedSeed } from "./sharded-history.ts";
 
 test("CLUSTER MEET says OK when the new shard gets slots before the last step of the meeting", () => {
   expect(runShardedSeed(51_026, { traceLinesMax: 0, kinds: faultKinds }).failure).toBeNull();
-}, 60_000);
+});

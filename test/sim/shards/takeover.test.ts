@@ -11,25 +11,21 @@ const gateSeeds = [6, 8];
 const sweep = count > 0 ? Array.from({ length: count }, (_, at) => at + 1) : gateSeeds;
 const seeds = only === undefined ? sweep : [Number(only)];
 
-test(
-  "after a takeover every slot has one owner, and the old shard serves nothing",
-  async () => {
-    const seen = new Set<string>();
-    for (const seed of seeds) {
-      const counts = await runTakeoverSeed(seed).catch((error: unknown) => {
-        throw new Error(`seed ${seed}: ${messageOf(error)}`, { cause: error });
-      });
-      for (const name of Object.keys(counts)) seen.add(name);
-    }
-    if (only === undefined)
-      expect([...seen].sort()).toEqual([
-        "cut off",
-        "fence lifted",
-        "interrupted",
-        "killed",
-        "passed on",
-        "two lost",
-      ]);
-  },
-  30_000 + 2000 * seeds.length,
-);
+test("after a takeover every slot has one owner, and the old shard serves nothing", async () => {
+  const seen = new Set<string>();
+  for (const seed of seeds) {
+    const counts = await runTakeoverSeed(seed).catch((error: unknown) => {
+      throw new Error(`seed ${seed}: ${messageOf(error)}`, { cause: error });
+    });
+    for (const name of Object.keys(counts)) seen.add(name);
+  }
+  if (only === undefined)
+    expect([...seen].sort()).toEqual([
+      "cut off",
+      "fence lifted",
+      "interrupted",
+      "killed",
+      "passed on",
+      "two lost",
+    ]);
+});

@@ -219,6 +219,8 @@ export const ruleLevels = {
   readsOldSeries: 17,
   /** A round gets stubs for the values that it may not need, lists names in an order of their own, and tells its guesses apart. */
   sendsStubs: 17,
+  /** A returnable write that takes the data over maxmemory ends its sequence, so that the later commands follow the eviction. */
+  endsSequenceAtMemoryLimit: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

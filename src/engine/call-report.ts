@@ -8,7 +8,8 @@ import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { DeniedAttempt } from "./permissions/denial-log.ts";
 import type { Denial } from "./permissions/permission.ts";
 import type { DataCommand } from "./command.ts";
-import { hasHiddenKeys } from "./keys-of.ts";
+import { hasHiddenKeys, keysOf } from "./keys-of.ts";
+import type { SlottedCall } from "./slots/ownership.ts";
 import type { FoundCommand } from "./table.ts";
 
 /** The same denial, `count` times in a row. */
@@ -54,6 +55,12 @@ export class CallReport {
 
   constructor(wantsReads: boolean) {
     this.wantsReads = wantsReads;
+  }
+
+  /** As in Redis, a script counts by the commands that it calls, and not by the keys that it is given. */
+  recordKeysOf(keyspace: Keyspace, { args, command, dbIndex }: SlottedCall): void {
+    if (command.runsOthers === true || !command.flags.includes("readonly")) return;
+    for (const at of keysOf(command, args)) this.recordRead(keyspace, dbIndex, args[at] ?? "");
   }
 
   /** The call is about to read `key`. */

@@ -38,7 +38,6 @@ import { EffectRecorder } from "./effects/recorder.ts";
 import { type ExecutionEvents, noEvents, type ScriptStops } from "./execution-events.ts";
 import { FeedWriter } from "./feeds/writer.ts";
 import { unheardCalls } from "./inner-calls.ts";
-import { keysOf } from "./keys-of.ts";
 import { MemoryGuard, needsMemory, shortageError } from "./limits/memory-guard.ts";
 import { CallPermissions } from "./permissions/call-permissions.ts";
 import { defaultUserName } from "./permissions/user.ts";
@@ -109,7 +108,7 @@ export class Execution implements DataContext {
   #call: Call | null = null;
   /** It is one of a pipeline's part. */
   #isSeparate = false;
-  /** A command of the newest sequence of returnable ones was not executed; also before the first sequence of an entry. */
+  /** The rest of the newest sequence of returnable commands is not executed; also before the first sequence of an entry. */
   isSequenceStopped = true;
 
   constructor(keyspace: Keyspace, commands: CommandTable, events: ExecutionEvents = noEvents) {
@@ -230,7 +229,7 @@ export class Execution implements DataContext {
     this.keyspace.openCollections.beginCommand(true);
     try {
       const refusal = this.#denialOf(call, user) ?? slotRefusalOf(this, call) ?? refusalOfValues(this, call);
-      if (refusal === null && this.#readsReport !== null) this.#trackKeys(call.command, call.args);
+      if (refusal === null) this.#readsReport?.recordKeysOf(this.keyspace, call);
       if (refusal === null) this.#callHandler(call.command, call.views ?? call.args);
       else reply.error(refusal);
     } catch (error) {
@@ -323,7 +322,7 @@ export class Execution implements DataContext {
     this.keyspace.observer?.commandBegins(command, null);
     this.#events.progressed();
     this.innerCalls.began(command, args, dbIndex, outerIsScript);
-    if (this.#readsReport !== null) this.#trackKeys(command, stringsOf(args));
+    this.#readsReport?.recordKeysOf(this.keyspace, { command, args: stringsOf(args), dbIndex });
     this.#depth++;
     this.#budgets.next();
     this.#isScript = command.group === "scripting";
@@ -442,12 +441,6 @@ export class Execution implements DataContext {
     return denied.denial.text;
   }
 
-  /** As in Redis, a script counts by the commands that it calls, and not by the keys that it is given. */
-  #trackKeys(command: DataCommand, args: readonly string[]): void {
-    if (command.runsOthers === true || !command.flags.includes("readonly")) return;
-    for (const at of keysOf(command, args)) this.tracked(args[at] ?? "");
-  }
-
   #endReport(): void {
     this.#readsReport?.endReads(this.keyspace);
     this.#readsReport = null;
@@ -467,6 +460,7 @@ export class Execution implements DataContext {
     this.#perform(command, call.views ?? call.args);
     this.#isLimited = false;
     this.#memory.end(call);
+    if (isReturnable(call)) this.isSequenceStopped ||= this.#memory.endsSequence;
     if (this.feedWriter.isOn) this.feedWriter.write(null);
   }
 

@@ -17,6 +17,11 @@ export function excessBytes(keyspace: Keyspace, { memoryBytes }: Limits): number
   return memoryBytes === 0 ? 0 : Math.max(0, usedMemory(keyspace) - memoryBytes);
 }
 
+/** Whether there is a limit, with a policy that evicts. */
+export function mayEvict({ evicts, memoryBytes }: Limits): boolean {
+  return memoryBytes > 0 && evicts !== "none";
+}
+
 /** Whether the policy allows evicting any of the stored keys. During a live import nothing is evicted. */
 export function hasEvictableKeys({ databases, feeds, following }: Keyspace, { evicts }: Limits): boolean {
   if (evicts === "none" || following !== null) return false;

@@ -308,6 +308,11 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return this.#member?.sharding.pushUsers(names, done) === true;
   }
 
+  afterEviction(done: () => void): boolean {
+    const member = this.#member;
+    return member !== null && member.limits.eviction.wait(member.replica.stateMachine.appliedIndex, done);
+  }
+
   afterRelay(shardId: string, index: number | null, done: () => void): boolean {
     if (index === null && this.keyspace?.rules.countsRemoteSubscribers !== true) return false;
     this.crossShard?.messages.afterRelay(

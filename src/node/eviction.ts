@@ -7,13 +7,14 @@
 // Only one removal is in flight, and the next is chosen after it has been applied, so no key is chosen twice.
 //
 // The clients whose writes have caused a removal see it: their next write is behind it in the log, and their next read is held until
-// it is applied. Other clients' reads do not wait.
+// it is applied. Other clients' reads at the leader do not wait. A follower does not say for whom it reads, so all its reads do.
 
 import { evictCommand, evictionOf } from "../commands/server/eviction.ts";
 import { AccessFrequency } from "../keyspace/access-frequency.ts";
 import { chooseVictims, type EvictionPolicy, type Victims } from "../keyspace/eviction.ts";
 import type { Limits } from "../keyspace/limits.ts";
-import { excessBytes, hasEvictableKeys } from "../keyspace/memory-limit.ts";
+import { excessBytes, hasEvictableKeys, mayEvict } from "../keyspace/memory-limit.ts";
+import type { LogIndex } from "../raft/types.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { OwnCall } from "./requests/own-call.ts";
@@ -42,6 +43,10 @@ export class Eviction {
   #unappliedBatch = 0;
   #causingBatch = 0;
   #isAwaited = false;
+  /** The last whole entry that was applied when the open removal was chosen, and the same for the last removal that has ended. */
+  #choiceIndex: LogIndex = 0;
+  #evictedIndex: LogIndex = 0;
+  #waits: { readonly index: LogIndex; readonly done: () => void }[] = [];
 
   constructor(options: EvictionOptions) {
     const { config } = options;
@@ -53,14 +58,19 @@ export class Eviction {
 
   /** Evicts keys if the data exceed the limit. To be called when entries have been applied, and periodically. */
   poll(limits: Limits): void {
-    if (this.#openCount > 0) return;
-    const { groupCommit, pendingProposals, stateMachine } = this.#options.member.replica;
-    this.#causingBatch = this.#unappliedBatch;
-    this.#unappliedBatch = groupCommit.batchNumber - pendingProposals - Number(stateMachine.isWithinEntry);
-    this.#evict(limits);
-    if (!this.#isAwaited) return;
-    this.#isAwaited = false;
-    this.#options.offerHeld();
+    if (this.#openCount === 0) this.#check(limits);
+    if (this.#waits.length > 0) this.#endWaits();
+  }
+
+  /** Calls `done` when the removal that the entries up to `index` make due is applied. False, without a call, if none can be due. */
+  wait(index: LogIndex, done: () => void): boolean {
+    const { disposition, replica } = this.#options.member;
+    const { appliedIndex, isWithinEntry, keyspace } = replica.stateMachine;
+    if (disposition !== "serve" || !mayEvict(keyspace.limits) || index <= this.#evictedIndex) return false;
+    const isApplied = index <= appliedIndex - Number(isWithinEntry);
+    if (isApplied && excessBytes(keyspace, keyspace.limits) === 0) return false;
+    this.#waits.push({ index, done });
+    return true;
   }
 
   /** Whether a leader must hold the request: a read whose requester has written since the data were last checked. */
@@ -72,6 +82,26 @@ export class Eviction {
       requester.batchNumber >= this.#causingBatch;
     this.#isAwaited ||= this.isHolding;
     return this.isHolding;
+  }
+
+  #check(limits: Limits): void {
+    const { groupCommit, pendingProposals, stateMachine } = this.#options.member.replica;
+    this.#causingBatch = this.#unappliedBatch;
+    this.#unappliedBatch = groupCommit.batchNumber - pendingProposals - Number(stateMachine.isWithinEntry);
+    this.#evictedIndex = this.#choiceIndex;
+    this.#choiceIndex = stateMachine.appliedIndex - Number(stateMachine.isWithinEntry);
+    this.#evict(limits);
+    if (this.#openCount === 0) this.#evictedIndex = this.#choiceIndex;
+    if (!this.#isAwaited) return;
+    this.#isAwaited = false;
+    this.#options.offerHeld();
+  }
+
+  #endWaits(): void {
+    const { clock, member } = this.#options;
+    const endIndex = member.disposition === "serve" ? this.#evictedIndex : Infinity;
+    for (const { index, done } of this.#waits) if (index <= endIndex) clock.endOfTurn(done);
+    this.#waits = this.#waits.filter(({ index }) => index > endIndex);
   }
 
   #evict(limits: Limits): void {

@@ -222,6 +222,10 @@ export class FakeCluster implements ClusterPort, StatusSource {
     return false;
   }
 
+  afterEviction(): boolean {
+    return false;
+  }
+
   catchUp(): boolean {
     return false;
   }

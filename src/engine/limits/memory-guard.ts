@@ -55,6 +55,14 @@ export class MemoryGuard {
     return keyspace.dataBytes - this.#startBytes >= allowanceBytes && excessBytes(keyspace, limits) > 0;
   }
 
+  /** Whether the commands behind the running one have to follow an eviction: it has taken the data over the limit. */
+  get endsSequence(): boolean {
+    const keyspace = this.#keyspace;
+    const { dataBytes, limits, rules } = keyspace;
+    const excess = rules.endsSequenceAtMemoryLimit ? excessBytes(keyspace, limits) : 0;
+    return excess > 0 && excess <= dataBytes - this.#startBytes && hasEvictableKeys(keyspace, limits);
+  }
+
   /** Once the allowance is used: calls `run` unless `command` would add more. False when it was refused. */
   runUnlessGrowing(command: DataCommand, run: () => void): boolean {
     if (needsMemory({ command }) || this.#growing.has(command)) return false;

@@ -61,6 +61,8 @@ export interface ClusterPort {
    * the one that this node has applied last. The result is as for `catchUp`.
    */
   afterRelay(shardId: string, index: number | null, done: () => void): boolean;
+  /** On a leader: waits for the eviction that the applied writes have made due. The result is as for `catchUp`. */
+  afterEviction(done: () => void): boolean;
   /** Whether cluster-wide options are replicated: this node is a member, and all members support that. See settings.ts. */
   readonly sharesSettings: boolean;
   /** Null while the cluster is the only shard, or below the feature level of cross-shard commands. */

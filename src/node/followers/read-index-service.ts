@@ -20,7 +20,9 @@ interface OpenQuestion {
 }
 
 /** The member that may lead. */
-export type AskedMember = Pick<FollowingMember, "raft" | "replica" | "transport">;
+export type AskedMember = Pick<FollowingMember, "raft" | "replica" | "transport"> & {
+  readonly limits: { readonly eviction: { wait(index: LogIndex, done: () => void): boolean } };
+};
 
 export class ReadIndexService {
   readonly #member: AskedMember;
@@ -77,7 +79,15 @@ export class ReadIndexService {
     }
   }
 
-  #answer({ session, number, index, term }: OpenQuestion): void {
+  /** A client of the follower may have exceeded maxmemory, and its next read has to see the eviction. */
+  #answer(question: OpenQuestion): void {
+    const { limits, raft } = this.#member;
+    const evicted = (): void =>
+      this.#send({ ...question, index: raft.commitIndex, term: raft.termAt(raft.commitIndex) });
+    if (!limits.eviction.wait(question.index, evicted)) this.#send(question);
+  }
+
+  #send({ session, number, index, term }: OpenQuestion): void {
     const wallMs = Math.floor(this.#clock.wallMs());
     this.#member.transport.sendReadIndexAnswer(session, { number, index, term, wallMs });
   }

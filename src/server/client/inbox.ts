@@ -2,7 +2,7 @@
 // for MONITOR. It also knows which commands such a client may still send.
 
 import { stringsOf } from "../../base/argument-views.ts";
-import type { CallReport } from "../../engine/call-report.ts";
+import { CallReport, readsIndirectly } from "../../engine/call-report.ts";
 import type { InboxPort, TrackingOptions } from "../../engine/ports/client-port.ts";
 import { keysTouched } from "../../engine/slots/ownership.ts";
 import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
@@ -18,6 +18,7 @@ import { Subscriber } from "../messaging/subscriber.ts";
 import type { TrackingClient } from "../messaging/tracking.ts";
 import { shardsFor } from "../../commands/server/other-shards.ts";
 
+import { mayEvict } from "../../keyspace/memory-limit.ts";
 /** The kinds of subscriptions. */
 const subscriptionKinds = ["channel", "pattern", "shard"] as const;
 
@@ -151,7 +152,15 @@ export class Inbox implements InboxPort, TrackingClient {
   /** A request of the client is about to be handed on. */
   prepare(request: Request): void {
     this.#messaging.reports.flush();
-    this.tracking?.prepare(request);
+    if (this.tracking === null) return;
+    // The report also tells the leader that the client tracks keys: see returnable-writes.ts.
+    if (readsIndirectly(request.command) || (request.isWrite && this.#mayEvict))
+      request.report = new CallReport(true);
+  }
+
+  get #mayEvict(): boolean {
+    const { keyspace } = this.#client.context.cluster;
+    return keyspace !== null && mayEvict(keyspace.limits);
   }
 
   /** A request of the client is on its way. */
@@ -163,8 +172,13 @@ export class Inbox implements InboxPort, TrackingClient {
   answered(request: Request, isFromHere: boolean): void {
     this.#messaging.send();
     if (this.tracking !== null) this.tracking.answered(request, isFromHere);
-    if (this.tracking !== null && request.isWrite && !isFromHere) this.#invalidateOwnWrite(request);
+    if (this.tracking !== null && request.isWrite) this.#awaitInvalidations(request, isFromHere);
     if (request.report !== null) this.#takeReport(request.report);
+  }
+
+  #awaitInvalidations(write: Request, isFromHere: boolean): void {
+    if (!isFromHere) this.#invalidateOwnWrite(write);
+    this.#awaitOthers((done) => this.#client.context.cluster.afterEviction(done));
   }
 
   /** As in Redis, the invalidations for a client's own write come before its next reply, although this node has yet to apply the write. */

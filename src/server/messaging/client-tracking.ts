@@ -6,7 +6,7 @@
 // changes this node does not receive. Scripts, transactions and SORT_RO report the keys that they have read; without a report the
 // client must flush its cache.
 
-import { CallReport, readsIndirectly, type ReportedReads } from "../../engine/call-report.ts";
+import { readsIndirectly, type ReportedReads } from "../../engine/call-report.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import { keysOf } from "../../engine/keys-of.ts";
 import type { TrackingPort, TrackingOptions } from "../../engine/ports/client-port.ts";
@@ -48,11 +48,6 @@ export class ClientTracking implements TrackingPort {
     // The empty prefix matches every key.
     const added = options.prefixes.length > 0 || this.prefixes.length > 0 ? options.prefixes : [""];
     this.prefixes = [...this.prefixes, ...added].sort();
-  }
-
-  /** The client's request is about to be handed on: asks for a report if its arguments do not tell what it reads. */
-  prepare(request: Request): void {
-    if (readsIndirectly(request.command)) request.report = new CallReport(true);
   }
 
   /** The client's request is on its way, perhaps to another node. */

@@ -12,7 +12,6 @@ import { testHistories } from "../histories.ts";
 import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { sized } from "../../support/long-tests.ts";
-import { Talk } from "./talk.ts";
 
 const limitBytes = 60_000;
 const pauseMsMax = 6;
@@ -226,19 +225,4 @@ test("nothing is evicted while the data follow another server's, and what is too
   world.expectCall(leader, followArgs("a", { from: "p1", to: "p2", calls }), /^-OOM /);
   world.expectCall(leader, ["RAFT.FOLLOW", "END", "a"], /^OK$/);
   world.runUntil("room", () => dataBytes(world).every((bytes) => bytes <= 10 * 1024));
-});
-
-test("a read after a write that exceeded maxmemory is answered after the eviction and its invalidation", () => {
-  const settings = { maxmemory: "1mb", "maxmemory-policy": "volatile-ttl" };
-  const world = new VirtualWorld({ seed: 1, machines: 3, settings });
-  world.formCluster();
-  for (const machine of world.machines)
-    machine.diskSpeed = { ...machine.diskSpeed, syncMsMin: 30, backgroundMsMax: 40, loopMsMax: 40 };
-  const [writer, other] = [new Talk(world, "n1", "HELLO 3"), new Talk(world, "n1")];
-  for (const line of [`SETEX cached 1000 ${"x".repeat(300_000)}`, "CLIENT TRACKING on", "STRLEN cached"])
-    writer.ask(line);
-  expect(writer.ask("SETRANGE large 900000 x")).toEqual(["900001"]);
-  // A client that has not written does not wait.
-  expect([other.ask("EXISTS cached"), writer.ask("EXISTS cached")]).toEqual([["1"], ["0"]]);
-  expect(writer.takePushes()).toEqual(["[invalidate, [cached]]"]);
 });

@@ -5,6 +5,8 @@ import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
 
 export class Talk {
+  /** Push messages are returned among the replies, each before the next reply. */
+  showsPushes = false;
   readonly #world: VirtualWorld;
   readonly #client: VirtualClient;
   readonly #answers: string[] = [];
@@ -31,6 +33,7 @@ export class Talk {
   send(...lines: readonly string[]): void {
     for (const line of lines)
       this.#client.send(splitArguments(line) ?? [], (reply) => {
+        if (this.showsPushes) this.#answers.push(...this.takePushes());
         this.#answers.push(reply === null ? "lost" : textOf(reply));
       });
   }

@@ -2,6 +2,9 @@
 // that would take a reserved element. The leader logs such a write as returnable (`Call.returnable`), and its client's node sends it again.
 // Nothing that the connection has sent later may be executed before that. So later commands either join the write in its entry, and are
 // returned with it, or wait for its outcome.
+//
+// Where keys may be evicted, the writes of a client with CLIENT TRACKING are returnable too. If one takes the data over maxmemory, the
+// commands behind it are returned, so that their replies follow the invalidations of the evicted keys.
 
 import { mayReachOtherKeys } from "../../../engine/slots/attempts.ts";
 import { foundCalls, isTransaction } from "../../../engine/slots/footprint.ts";
@@ -14,6 +17,7 @@ import type { Replica } from "../../../node/replica/replica.ts";
 import type { Request } from "../../../node/requests/request.ts";
 import { reserveName } from "../../entries/cross-shard/messages.ts";
 
+import { mayEvict } from "../../../keyspace/memory-limit.ts";
 /** Sets `request.returnable`. False if the request has to wait for an earlier one of its requester. */
 export function placeInSequence(replica: Replica, commands: CommandTable, request: Request): boolean {
   const { keyspace } = replica.stateMachine;
@@ -25,6 +29,8 @@ export function placeInSequence(replica: Replica, commands: CommandTable, reques
 
 function mayBeReturned(keyspace: Keyspace, commands: CommandTable, request: Request): boolean {
   const { rules, shard, waiters } = keyspace;
+  const isTracked = request.report?.wantsReads === true;
+  if (isTracked && rules.endsSequenceAtMemoryLimit && mayEvict(keyspace.limits)) return true;
   if (shard === null || !rules.rollsBackScripts) return false;
   const isAttempt = request.caller.seesOneServer === true && hasOtherShards(keyspace);
   if (isAttempt && hasCallBeyondKeys(commands, request)) return true;

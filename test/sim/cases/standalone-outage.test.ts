@@ -108,6 +108,21 @@ test("a read gets LOADING from a shard whose last node has no leader, and a bloc
   expect(worker.takeReplies()).toEqual(["(nil)"]);
 });
 
+test("a pop on several shards that arrives during an outage waits until its own timeout", () => {
+  const { world, shards } = new ThreeShards({ standalone: "yes" });
+  const [here] = shards[1].machines;
+  for (const machine of shards[0].machines) machine.kill();
+  const [short, endless] = [6, 0].map((seconds) => sent(world, here, `BRPOP {a}queue {b}queue ${seconds}`));
+  world.run(5500);
+  expect(short.takeReplies()).toEqual([]);
+  world.run(2500);
+  expect([short.takeReplies(), endless.takeReplies()]).toEqual([[loading], []]);
+  for (const machine of shards[0].machines) machine.start();
+  world.run(2000);
+  new Talk(world, here.name).ask("LPUSH {b}queue x");
+  expect(endless.ask()).toEqual(["[{b}queue, x]"]);
+});
+
 test("a pop times out although the cluster's time stands still", () => {
   const { world, leader, followers } = threeNodes();
   const worker = sent(world, leader, "BRPOP queue 20");

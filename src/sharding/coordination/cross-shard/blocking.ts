@@ -64,13 +64,16 @@ function* takeOrWait(
   blocking: Blocking,
 ): Task<string> {
   const { clock, requester } = session;
-  const timeout = nilArrayReply(requester.reply.protocol);
+  const nil = nilArrayReply(requester.reply.protocol);
+  // A command that has never found its keys empty ends with its error.
+  let timeout = "";
   for (let isFirst = true; ; isFirst = false) {
     const reply = yield* taker.attempt(places);
     const { deadlineMs } = taker;
-    // A blocked command stays blocked during a failover.
-    const isPassing = !isFirst && reply.startsWith("-TRYAGAIN ");
+    // A blocked command stays blocked during a failover. Under `standalone yes`, one that arrives meanwhile waits too.
+    const isPassing = (!isFirst || session.config.get("standalone")) && reply.startsWith("-TRYAGAIN ");
     if (deadlineMs === null || (!isNilReply(reply) && !isPassing)) return reply;
+    timeout = isPassing && timeout !== nil ? reply : nil;
     if (requester.isClosed) return timeout;
     if (isFirst) blocking.began();
     const leftMs = deadlineMs - clock.monotonicMs();

@@ -71,7 +71,7 @@ The certificates of the named hosts are replaced; the client certificate only if
   --days   validity period of the certificates`;
 
 const dayMs = 86_400_000;
-/** Clocks differ, and a certificate that is not good yet is refused. */
+/** Certificates are backdated by this much, because a machine whose clock is behind would refuse them as not yet valid. */
 const clockSkewMs = dayMs / 24;
 const authorityDays = 3650;
 const daysDefault = "730";
@@ -81,7 +81,7 @@ const forClients = "client";
 /** The names by which a client on a node's own machine reaches it. */
 const ownMachine = ["localhost", "127.0.0.1", "::1"];
 
-/** Makes them; the exit status is one of the table in docs/operations.md. */
+/** Runs `vlot certs`, and returns an exit status of the table in docs/operations.md. */
 export function certs(args: readonly string[]): Promise<number> {
   const { words, flags } = subcommandFlags("certs", args, ["dir", "days", "help"], hostsMax);
   if (flags.has("help")) return printUsage(usage);

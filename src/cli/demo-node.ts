@@ -118,12 +118,12 @@ function tlsFlags(port: number, directory: string, { authority }: Certificates):
 
 type Fields = ReadonlyMap<string, string>;
 
-/** It has its place in its shard. */
+/** Whether the node is a voting member of its shard. */
 export function isVoting(fields: Fields): boolean {
   return fields.get("raft_is_voting") === "yes";
 }
 
-/** It can send clients on. */
+/** Whether the node votes and knows its leader, so that it can redirect or forward clients. */
 export function knowsLeader(fields: Fields): boolean {
   return isVoting(fields) && Number(fields.get("raft_leader_id")) > 0;
 }

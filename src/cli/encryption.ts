@@ -54,7 +54,7 @@ export function encryptConnections(
   const serverName = flags.get("sni");
   const named = { upgrade, ...(serverName === undefined ? {} : { serverName }) };
   if (isSourceEncrypted) toSource = named;
-  // There is one name, and several nodes.
+  // `--sni` gives only one host name, so with an encrypted source it applies to the source, and not to the nodes.
   if (flags.has("tls")) toNodes = isSourceEncrypted ? { upgrade } : named;
 }
 

@@ -24,7 +24,7 @@ export interface PolledCluster {
   /** The node that was named. */
   readonly address: Address;
   readonly login: Credentials | null;
-  /** Text by name. */
+  /** The values of the flags, by name. */
   readonly flags: ReadonlyMap<string, string>;
 }
 
@@ -47,7 +47,7 @@ export function polledCluster(
   return { watch: clusterPoller(address, login, readsSettings), address, login, flags };
 }
 
-/** Looks from the node at `start` on, as `login`. */
+/** A poller that discovers the cluster from the node at `start`, and logs in with `login`. */
 export function clusterPoller(
   start: Address,
   login: Credentials | null,

@@ -11,7 +11,7 @@ import { polledCluster } from "./polled-cluster.ts";
 import { shardLines } from "./status.ts";
 import { cellOf, printable, tableOf } from "./terminal.ts";
 
-/** Home, and nothing below: without clearing first the screen does not flicker. */
+/** Moves the cursor to the top left. Overwriting the screen without clearing it first avoids flicker. */
 const toTop = "\u001b[H";
 const clearLine = "\u001b[K";
 const clearBelow = "\u001b[J";
@@ -47,7 +47,7 @@ export async function top(args: readonly string[], env: Environment): Promise<nu
   return 0;
 }
 
-/** What fits: lines are cut, not wrapped. */
+/** The lines that fit on the terminal. Long lines are truncated, not wrapped. */
 function onTerminal(lines: readonly string[], { columns, rows }: { columns: number; rows: number }): string {
   return lines
     .slice(0, Math.max(1, rows - 1))
@@ -55,7 +55,7 @@ function onTerminal(lines: readonly string[], { columns, rows }: { columns: numb
     .join("");
 }
 
-/** The picture, line by line. */
+/** The lines of one screen. */
 export function screenOf(view: WholeView, now: Date): string[] {
   const { nodes, findings } = view.cluster;
   const isSeveral = view.shards.length > 1;

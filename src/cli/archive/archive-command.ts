@@ -162,7 +162,7 @@ function verifyAll(
   };
   return withScratchFolder(async (scratch) => {
     for (const { id, shards } of clusters) {
-      // The shard that was written to last knows best which shards there are.
+      // Oldest first, because the most recently written shard has the newest list of shards.
       let owners: readonly string[] = [];
       for (const history of shards.toSorted((one, other) => newestMsOf(one) - newestMsOf(other))) {
         const { snapshots, logs } = history.catalog;

@@ -250,7 +250,10 @@ function uncheckedUntilMsOf({ state }: Replay): number {
   return (state.keyspace.shard?.transactions.preparedCount ?? 0) > 0 ? state.point.stampMs : -Infinity;
 }
 
-/** A snapshot can reach the archive shortly before the log that it covers. If the plan's is such a one: the snapshots of the chain before, the newest first. */
+/**
+ * A snapshot can be uploaded shortly before the log that it covers. If that is the case for the plan's best snapshot, returns the snapshots
+ * of the chain that ends with the archived log, newest first. Otherwise returns none.
+ */
 function startsBeforeUpload(
   catalog: Catalog,
   { starts: [best], end }: RestorePlan,

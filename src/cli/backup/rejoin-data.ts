@@ -68,7 +68,10 @@ export function addRepinnedKeys(
   progress.clear();
 }
 
-/** The position of the lost shard's newest state; 0 if there is none. An archive may also give its predecessors, and then its states before a release. */
+/**
+ * The index in `sources` of the lost shard's newest state; 0 if there is none. An archive may also supply the shard's predecessors, and its
+ * states before a release of slots.
+ */
 export function newestOwnSource({
   lost,
   replaced,

@@ -172,7 +172,7 @@ export async function takeOver(
   const { shardedClusterId, lost, replaced, survivors } = takeover;
   for (const [other, one] of lost)
     await tellAll(ask, takeover, declareLostArgs(shardedClusterId, other, one));
-  // Only now can no slot reach or leave a lost shard any more.
+  // All survivors have barred the lost shards, so no slot can migrate to or from those any more. Survey again to verify the plan.
   const answers = await tellAll(ask, takeover, [takeoverCommand.name, "survey", shardedClusterId]);
   const surveys = answers.map((answer) => surveyFrom(answer));
   const fates = planTakeover({ ...takeover, surveys });

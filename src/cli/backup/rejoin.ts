@@ -92,7 +92,7 @@ export async function rejoin(
     const { pins } = keyspace;
     for (const words of await currentDefinitions(ask, takeover)) adoptDefinitions(keyspace, words);
     addRepinnedKeys(keyspace, files, takeover, new Progress(flags.has("quiet")));
-    // Again with the other shards' definitions, before anything changes.
+    // Check the feature level again, now with the other shards' definitions, before anything is changed.
     holdAtLevel(keyspace, level);
     const node = {
       id: identity.nodeId,

@@ -13,7 +13,7 @@ export interface SearchDefinition {
   readonly title: string;
   /** Its stored name, by which a command in database 0 can name it. */
   readonly name: string;
-  /** They create it. */
+  /** The commands that create the index or alias. */
   readonly commands: readonly (readonly string[])[];
 }
 

@@ -104,14 +104,14 @@ function dataOfSnapshot(path: string, progress: Progress): RestoredData {
   return { keyspace, point: head.point };
 }
 
-/** Says so if that leaves slots without their keys. */
+/** Turns the data of one shard into those of an unsharded cluster. Prints a warning if the keys of other shards' slots are missing. */
 function makeStandalone(keyspace: Keyspace): void {
   const missing = keyspace.shard === null ? null : slotSources([keyspace.shard]);
   if (typeof missing === "string") console.log(oneShardText(missing));
   leaveOthers(keyspace);
 }
 
-/** Null when it is not a backup of vlot's but one of Redis', with more in it than vlot has a place for. */
+/** Reads an RDB file. Returns null, after an error message, if the file has data that vlot does not support. */
 function dataOfRdb(path: string, progress: Progress): RestoredData | null {
   const { findings, leftOut, keyspace, point } = importFile(path, { progress, skipsCorruption: false });
   for (const finding of findings) console.log(finding);

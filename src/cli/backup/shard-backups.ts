@@ -123,7 +123,7 @@ async function copyAll(
       files[at]!,
     ),
   );
-  // None may be writing any more when one has failed.
+  // Wait for all copies, so that none is still writing when a failure is reported.
   const outcomes = await Promise.allSettled(copies);
   const failure = outcomes.find((outcome) => outcome.status === "rejected");
   if (failure !== undefined) throw failure.reason;

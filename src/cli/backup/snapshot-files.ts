@@ -20,7 +20,7 @@ export function shardOfFile(path: string): Shard {
   return readFile(path, shardIn) ?? Shard.first(path);
 }
 
-/** A snapshot has them behind its keys, whose slots depend on them. Throws StorageError. */
+/** Reads the pins in advance: a snapshot stores them after its keys, but the keys' slots depend on them. Throws StorageError. */
 export function pinsOfFile(path: string): Pins {
   return readFile(path, pinsIn);
 }

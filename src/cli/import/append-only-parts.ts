@@ -13,7 +13,7 @@ import type { Disk } from "../../storage/disk/disk.ts";
 
 const manifestEnd = ".manifest";
 const partName = /\.\d+\.(base|incr)\.(rdb|aof)$/;
-/** What else a directory may have that can be named. */
+/** The names of the files and folders in a directory that could be given as the source instead. */
 const sourceName = /^appendonlydir$|\.(rdb|aof|manifest)$/;
 
 /** Whether the file is one part of several, by its name. */

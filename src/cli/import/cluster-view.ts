@@ -12,7 +12,7 @@ import { sourceNetwork } from "../encryption.ts";
 import { RedisSourceError, refusal, strangeAnswer } from "./import-errors.ts";
 
 export interface ClusterMaster {
-  /** As the cluster calls it. */
+  /** The node's id in the Redis Cluster, or its address if the reply has no id. */
   readonly id: string;
   readonly address: Address;
 }
@@ -22,9 +22,9 @@ export interface ClusterView {
   readonly replicas: readonly Address[];
   /** The master of each slot; undefined where there is none. */
   readonly owners: readonly (ClusterMaster | undefined)[];
-  /** Count of slots without one. */
+  /** The number of slots without a master. */
   readonly unserved: number;
-  /** The same in two views that agree. */
+  /** The assignment of slots to masters as one string. Two views agree if their strings are equal. */
   readonly text: string;
 }
 

@@ -27,7 +27,7 @@ export class CommandHistory {
   readonly #commands = new CommandTable(allCommands);
   readonly #execution: Execution;
   readonly #nowMs: number;
-  /** The one selected, which vlot may not have. */
+  /** The selected database, which may be beyond those that vlot has. */
   #dbIndex = 0;
   /** The commands after a MULTI whose EXEC has not arrived yet. */
   #queue: LoggedCommand[] | null = null;

@@ -20,7 +20,7 @@ const answerMsMax = 10_000;
 const pauseMs = 100;
 /** An election takes less. */
 const silentOutageMs = 3000;
-/** Writes at once: the leader puts many into one entry, and its nodes do other things between them. */
+/** The limit on writes in flight. The leader batches many into one entry, and the nodes do other work between entries. */
 const underWayMax = 256;
 const underWayBytesMax = 4 * 1024 * 1024;
 
@@ -51,14 +51,14 @@ export class FedCluster {
   #outage: { readonly retries: Retries; isTold: boolean } | null = null;
   readonly #login: Credentials | null;
   readonly #importer = randomHex(systemRandom(), 16);
-  /** Members, the one first that answers. */
+  /** The members' addresses. The first is the one in use. */
   #addresses: readonly Address[];
   #connection: NodeConnection;
-  /** Behind all that was run, done or not. */
+  /** The position after the last write that was queued, whether or not it has completed. */
   #position = "";
   readonly #underWay: Run[] = [];
   #underWayBytes = 0;
-  /** The cluster has answered: whatever is wrong now may pass. */
+  /** The cluster has answered at least once, so a later failure may be temporary. */
   #hasAnswered = false;
 
   constructor(address: Address, login: Credentials | null, policy = endless) {
@@ -68,12 +68,12 @@ export class FedCluster {
     this.#connection = this.#connect();
   }
 
-  /** Where the next import finds it. */
+  /** The address of the member in use, at which another import can reach this shard. */
   get address(): Address {
     return this.#addresses[0]!;
   }
 
-  /** All that was run is done. */
+  /** Whether all queued writes have completed. */
   get isIdle(): boolean {
     return this.#underWay.length === 0;
   }

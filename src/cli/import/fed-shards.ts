@@ -29,7 +29,7 @@ export class FedShards {
   /** The cluster of the node. Throws FollowError. */
   static async of({ address, login }: NodeTarget, policy: OutagePolicy): Promise<FedShards> {
     const reply = await askNode(address, login, ["CLUSTER", "SHARDS"]);
-    // Why a node gives no list is told by the first command that is sent to it.
+    // If the node returns no list of shards, assume one shard. The first command that is sent to the node reports any error.
     const listed = reply.kind === "array" ? reply.items.filter((shard) => boundsOf(shard).length > 0) : [];
     const owners = new Array<number>(slotCount).fill(listed.length === 0 ? 0 : -1);
     for (const [index, shard] of listed.entries()) {

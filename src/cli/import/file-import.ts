@@ -57,7 +57,7 @@ function refuseLonelyPart(path: string, { running, history, losses }: DataImport
 interface PartImportOptions extends FileImportOptions {
   readonly data: DataImport;
   readonly file: DiskFile;
-  /** Nothing was written after it. */
+  /** Whether this is the last part of the append-only file. */
   readonly isLast: boolean;
 }
 
@@ -71,7 +71,7 @@ class PartImport {
   /** Returns false if the file ends in corruption, so that the later parts cannot be applied. */
   run(): boolean {
     const { data, file } = this.#options;
-    // So an increment begins.
+    // A new incremental part is an empty file.
     if (file.sizeBytes === 0 && isPartName(file.path)) return true;
     let from: ResumePoint | null = null;
     do {

@@ -142,7 +142,7 @@ function misused(text: string): ConfigError {
   return usageError(`vlot import --follow: ${text}`);
 }
 
-/** Data and position belong together at any moment, so there is nothing to put in order. A pause of the source ends by itself. */
+/** Exits at once. No cleanup is needed: each write stores its position atomically, and a pause of the source ends by itself. */
 function stop(progress: Progress, isPromoting: boolean): void {
   progress.clear();
   console.log("Stopped. Run the same command to resume; the cluster refuses writes until --promote.");

@@ -16,10 +16,10 @@ import { shownAddress } from "./redis-address.ts";
 import { layoutPollMs, type SourceLayout } from "./source-layout.ts";
 import { StreamFeed } from "./stream-feed.ts";
 
-/** How long nothing may come until it is looked whether the cluster still counts on this import. */
+/** After this time without data from the source, the import checks that no other import has replaced it. */
 const waitMsMax = 1000;
 
-/** The masters or slots of the source are others now, or may be. */
+/** The masters or the slots of the source have changed, or may have. */
 class LayoutChange extends Error {}
 
 /** One import that follows, from where an earlier one has stopped. */
@@ -180,7 +180,7 @@ export class Follower {
     return new Loader(this.#target, this.#layout, this.#settings);
   }
 
-  /** Until something comes from a server; false when a second has passed before. */
+  /** Waits until a server of the source sends something. Returns false if `waitMsMax` passes first. */
   async #wait(): Promise<boolean> {
     let hasChanged = true;
     const timer = systemClock.after(waitMsMax, () => {

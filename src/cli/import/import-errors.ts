@@ -17,7 +17,7 @@ export type RedisSourceErrorCode =
   /** A cluster whose slots are moving. */
   | "UNSETTLED";
 
-/** There is no way to the data, or none any more. */
+/** The source cannot be reached or read, or the connection to it was lost. */
 export class RedisSourceError extends Error {
   override readonly name = "RedisSourceError";
   readonly code: RedisSourceErrorCode;

@@ -7,15 +7,15 @@
 
 import type { StreamPlace } from "./replica-conversation.ts";
 
-/** The data are those that the server had there. */
+/** A position in a server's replication stream. The imported data equal that server's data at this position. */
 export interface ImportPlace extends StreamPlace {
-  /** The database that its commands were about. */
+  /** The database that is selected at this position of the stream. */
   readonly dbIndex: number;
 }
 
 export const scannedPosition = "scanned";
 
-/** As the state has it. `layoutName` is "" for a server that is no cluster. */
+/** The position as the replicated state stores it. `layoutName` is "" for a server that is not a cluster. */
 export function positionText(layoutName: string, places: readonly ImportPlace[]): string {
   const texts = places.map(({ id, offset, dbIndex }) => `${id} ${offset} ${dbIndex}`);
   return (layoutName === "" ? texts : [layoutName, ...texts]).join("|");

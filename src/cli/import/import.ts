@@ -41,7 +41,7 @@ ${sourcePasswordUsage}
 For a source with TLS, use rediss:// and these flags:
 ${encryptionUsage}`;
 
-/** What can be done about a file, beside having a better one. */
+/** For each kind of error in a file, how to import it nevertheless. */
 const advice: Partial<Record<RdbErrorCode, string>> = {
   DAMAGED: "--skip-damaged imports the rest",
   INCOMPLETE: "--skip-damaged imports this part alone",

@@ -104,7 +104,7 @@ export class ImportedFile {
 /** The command that creates a key with its value and deadline. */
 function creationOf({ key, value, expireAtMs }: KeyEntry): readonly string[] {
   const expiry = String(BigInt(Math.min(expireAtMs, int64DoubleMax)));
-  // 1 µs on each node for 100 bytes, with RESTORE 7.
+  // For a string of 100 bytes, SET takes 1 µs on each node, and RESTORE 7 µs.
   if (isString(value)) return ["SET", key, stringOf(value), ...(expireAtMs === 0 ? [] : ["PXAT", expiry])];
   const payload = dumpOf(value);
   if (payload === null) throw new FollowError(`a value is too large: ${JSON.stringify(key)}`);
@@ -134,13 +134,13 @@ export class ImportedCommands {
   readonly #skipsUnsupported: boolean;
   readonly #startOffset: number;
   readonly #rewrite: Rewrite;
-  /** For commands whose other words depend on no data. */
+  /** An empty database, for translating commands whose translation does not depend on data. */
   readonly #noData = new Keyspace(1).db(0);
   #calls: InnerCall[] = [];
   /** The commands after a MULTI whose EXEC has not arrived yet. */
   #queue: InnerCall[] | null = null;
   #dbIndex: number;
-  /** Behind the last command that stood in no transaction, or ended one. */
+  /** The stream offset after the last complete transaction, or the last command outside a transaction. */
   #offset: number;
   #offsetDbIndex: number;
   #isAsked = false;

@@ -24,7 +24,7 @@ export interface Transfer {
   readonly startOffset: number;
   /** The database that is selected there. */
   readonly dbIndex: number;
-  /** All data up to there, an RDB file; null when they were there. */
+  /** The RDB file with all data up to `startOffset`; null if the stream was continued without a full sync. */
   readonly file: Spool | null;
   readonly commands: Spool;
 }
@@ -34,19 +34,19 @@ export interface SourceListener {
   changed(): void;
   /** The RDB file comes: bytes so far, and of how many if that is known. */
   progress(receivedBytes: number, totalBytes: number | null): void;
-  /** The connection has ended, and is opened again; or is there again, with null. */
+  /** Called with the reason when the connection is lost and is being reopened, and with null when it is open again. */
   interrupted(reason: string | null): void;
 }
 
 export class LiveSource {
-  /** What came last; null before anything has. When the server could not continue, another takes its place and its spools are closed. */
+  /** The current transfer; null before the first. After a new full sync it is replaced, and the old transfer's spools are closed. */
   transfer: Transfer | null = null;
   /** The error that has ended the import from this source. */
   error: unknown = null;
   readonly #source: RedisAddress;
   readonly #from: ImportPlace | null;
   readonly #listener: SourceListener;
-  /** When what was received, while it is not all used. */
+  /** The arrival times of stream offsets that have not been used yet, oldest first. */
   #marks: { readonly offset: number; readonly atMs: number }[] = [];
   #link: SourceLink | null = null;
   /** An RDB file of which not all has arrived. */
@@ -68,7 +68,7 @@ export class LiveSource {
     return this.transfer === null ? 0 : this.transfer.startOffset + this.transfer.commands.appendedBytes;
   }
 
-  /** How old the oldest is that was received and not used; 0 when there is nothing. */
+  /** The age of the oldest data that were received but not used yet; 0 if there are none. */
   get behindMs(): number {
     const first = this.#marks.findIndex(({ offset }) => offset > this.#usedOffset);
     this.#marks = first < 0 ? [] : this.#marks.slice(first);
@@ -76,7 +76,7 @@ export class LiveSource {
     return oldest === undefined ? 0 : systemClock.monotonicMs() - oldest.atMs;
   }
 
-  /** All before `offset` is where it belongs: the server hears of it within a second, or at once. */
+  /** Records that the stream is applied up to `offset`. The server is told at once if it has asked, and otherwise within a second. */
   used(offset: number, isAsked: boolean): void {
     this.#usedOffset = offset;
     if (isAsked) this.#tell();
@@ -93,7 +93,7 @@ export class LiveSource {
   #connect(): void {
     const { transfer } = this;
     const from = transfer === null ? this.#from : { id: transfer.id, offset: this.receivedOffset };
-    /** A full synchronization, of use when its file is whole. */
+    /** The full sync in progress. It becomes the current transfer when its file is complete. */
     let coming: { readonly start: StreamStart; readonly file: Spool } | null = null;
     const download = {
       network: sourceNetwork,
@@ -150,7 +150,7 @@ export class LiveSource {
     this.#listener.changed();
   }
 
-  /** Once at least in a while, or the server takes its replica for dead; some send nothing before the first time. */
+  /** Acknowledges the offset now and then periodically, or the server drops its replica. Some servers send nothing before the first one. */
   #tell(): void {
     this.#telling?.cancel();
     this.#link?.acknowledge(this.#usedOffset);

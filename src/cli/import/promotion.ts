@@ -26,7 +26,7 @@ const pollMs = 20;
 const stallMsMax = 3000;
 /** For the last `nearBytes`, while the source may be paused. */
 const catchUpMsMax = 20_000;
-/** A difference has to show so often: a node that answers INFO may be behind, and a key may be expiring. */
+/** A difference counts only if this many comparisons find one: a node that answers INFO may be behind, and a key may be expiring. */
 const comparisonsMax = 3;
 const comparisonPauseMs = 100;
 
@@ -77,7 +77,7 @@ class Promotion {
     this.#target = target;
   }
 
-  /** All that can be refused or undone. */
+  /** Runs the steps of the promotion that can still be refused or undone. */
   async prepare(): Promise<void> {
     const { layout, pausesSource, say } = this.#options;
     await this.#checkSource();

@@ -16,7 +16,7 @@ import { YoungGarbage } from "./young-garbage.ts";
 
 export interface Imported {
   readonly keyspace: Keyspace;
-  /** Where a log begins that has nothing before these data. */
+  /** The log position of the imported state, after which the new cluster's log begins. */
   readonly point: ChainPoint;
   /** Lines for the report: the source of the data, their amount, and warnings. */
   readonly findings: readonly string[];
@@ -38,11 +38,11 @@ export class DataImport {
   readonly losses: string[] = [];
   readonly #garbage = new YoungGarbage();
   readonly #nowMs = Math.floor(systemClock.wallMs());
-  /** Of libraries in the report: all before this one were looked at. */
+  /** How many of the report's function libraries have been processed. */
   #librariesSeen = 0;
   readonly #refusedLibraries: string[] = [];
 
-  /** With `database` all others are passed over. */
+  /** If `database` is given, only that database is imported. */
   constructor(database: number | null = null) {
     this.history = new CommandHistory(this.keyspace, this.#nowMs);
     this.running = new KeyspaceImport(this.keyspace, {
@@ -63,7 +63,7 @@ export class DataImport {
     this.#garbage.passed(chunk.length + reader.unpackedBytes - before);
   }
 
-  /** Ends what has expired, and sums up. `source` is what the user named, without a password. */
+  /** Removes the expired keys, and returns the data with a report. `source` is what the user named, without a password. */
   finish(source: string): Imported {
     this.#defineLibraries();
     const { keyspace, running, history, losses } = this;

@@ -63,7 +63,7 @@ export class ReplicaConversation {
     this.#commands = [
       ...(login === null ? [] : [authCommand(login)]),
       ["PING"],
-      // We listen on no port. The file may be made on the way.
+      // This replica listens on no port, and accepts an RDB file that is streamed without a known length.
       ["REPLCONF", "listening-port", "0"],
       ["REPLCONF", "capa", "eof", "capa", "psync2"],
       ...(reader === null ? [["REPLCONF", "rdb-only", "1"]] : []),

@@ -68,7 +68,7 @@ async function libraries(client: SourceClient, warn: (line: string) => void): Pr
   });
 }
 
-/** Those that have keys; without INFO, all of vlot's that can be selected. */
+/** The databases that have keys. If INFO is refused: all of vlot's databases that the source lets us select. */
 async function databases(client: SourceClient, warn: (line: string) => void): Promise<readonly number[]> {
   const [info] = await client.attempt([["INFO", "keyspace"]]);
   if (info?.kind === "bulk") return [...keyCountsIn(infoFields(info)).keys()];

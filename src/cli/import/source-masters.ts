@@ -49,7 +49,7 @@ export async function masterOf(source: RedisAddress): Promise<SourceMaster> {
   return { client, problem: null, isCutOff: false };
 }
 
-/** How far a server has come. Throws FollowError or RedisSourceError. */
+/** The server's replication id and offset. Throws FollowError or RedisSourceError. */
 export async function placeOf(server: SourceClient): Promise<StreamPlace> {
   const info = await server.info("replication");
   const id = info.get("master_replid");

@@ -1,4 +1,4 @@
-// What load balancers and orchestrators ask: does the process answer, can this node do its part, does it lead.
+// The health checks for load balancers and orchestrators: whether the process answers, the node is ready, and the node leads.
 
 import type { ClusterPort } from "../engine/ports/cluster-port.ts";
 import type { OptionValue } from "../config/options.ts";
@@ -16,8 +16,8 @@ export interface Verdict {
 export const shuttingDown: Verdict = { isWell: false, text: "not ready: this node is shutting down" };
 
 /**
- * Whether clients may be sent here. The leader can do all. A follower can do what `followerMode` says: it points to a leader or passes
- * commands on, for which there has to be one. It must have caught up with that leader, because it answers reads itself.
+ * Whether clients may be sent here. The leader serves all commands. A follower redirects or forwards them, as `followerMode` says,
+ * so it needs a leader. It must have caught up with that leader, because it answers reads itself.
  */
 export function readiness(node: JudgedNode, followerMode: OptionValue<"follower-mode">): Verdict {
   const error = node.stateError() ?? node.leaderError();

@@ -1,5 +1,5 @@
-// By which names this port may be called. A page from elsewhere can have a name of its own lead to this machine, and then counts as coming
-// from here; it cannot do that with an address.
+// The host names under which this port may be reached. This prevents DNS rebinding: another site can point its own name at this machine,
+// and its pages then count as same-origin. It cannot do that with an IP address.
 
 import { isIpAddress } from "../base/ip-address.ts";
 

@@ -27,11 +27,11 @@ export interface HttpListenerOptions {
 
 /** Listens from its construction until `stop`. */
 export class HttpListener {
-  /** Where it listens, also when the system picked one. */
+  /** The actual port, also if the system has chosen it. */
   readonly port: number;
   readonly #options: HttpListenerOptions;
   #servers: readonly HttpServer[];
-  /** Earlier ones that still have requests. */
+  /** Servers that were replaced after a change of the TLS settings, and still have open requests. */
   readonly #replaced = new Set<HttpServer>();
 
   /** Throws ListenError. */

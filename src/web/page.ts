@@ -1,4 +1,4 @@
-// What a request gets.
+// The responses of the operators' HTTP port.
 
 import type { Verdict } from "./health.ts";
 
@@ -12,7 +12,7 @@ export interface Page {
 
 export const plain = "text/plain; charset=utf-8";
 
-/** The page of a yes or no, as a status for machines and a line for people. */
+/** The response to a health check: status 200 or 503, and one line of explanation. */
 export function verdictPage({ isWell, text }: Verdict): Page {
   return { status: isWell ? 200 : 503, type: plain, text: `${text}\n` };
 }

@@ -12,7 +12,7 @@ const countMax = 64;
 /** Of a session; see console/sessions.ts. */
 export const tokenHeader = "x-vlot-session";
 
-/** A request that has passed. */
+/** A POST request that has passed all checks. */
 export interface Post {
   readonly body: Readonly<Record<string, unknown>>;
   /** "" without one. */
@@ -34,7 +34,7 @@ export interface PostsOptions {
 
 export class Posts {
   readonly #options: PostsOptions;
-  /** Whose bodies are awaited. */
+  /** The number of requests whose bodies are being received. */
   #count = 0;
 
   constructor(options: PostsOptions) {

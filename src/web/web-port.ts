@@ -28,7 +28,7 @@ export interface WebPortOptions {
   readonly fileAt: (path: string) => Response | null;
 }
 
-/** What there is to see, by its path. */
+/** The pages that GET serves, by path. */
 export type Pages = Readonly<Record<string, () => Page>>;
 
 /** Listens from its construction until `stop`. */
@@ -50,7 +50,7 @@ export class WebPort {
     });
   }
 
-  /** Where it listens, also when the system picked one. */
+  /** The actual port, also if the system has chosen it. */
   get port(): number {
     return this.listener.port;
   }
@@ -70,7 +70,7 @@ export class WebPort {
       });
     const { path } = targetOf(request.url);
     if (request.method === "POST" && posts.has(path)) {
-      // What is asked for may take a while, and what asks for it may not.
+      // The idle timeout applies while the request arrives, but not while its action runs, which may take long.
       const begun = (): void => server.timeout(request, 0);
       return posts
         .answer(request, path, { from: { host: address, port }, begun })

@@ -17,7 +17,7 @@ export type Refusals = readonly (string | null)[];
 /** What a reply is written as. Clients decode every string from base64, except the reply `OK`. */
 type ReplyForm = "result" | "ok" | "error" | "not-utf8";
 
-/** In `#refusals` and `#forms`. */
+/** The memory that each command takes in `#refusals` and `#forms`. */
 const bytesPerCommand = 16;
 
 const quote = 0x22;
@@ -70,7 +70,7 @@ export class ReplyJson implements BodyFormat {
     return this.#writtenCount === this.#commandCount;
   }
 
-  /** Not before all commands have run, if that is possible: the status says that they have. */
+  /** If possible, the response begins only when all commands have run, because status 200 says that they have. */
   canBegin(isBufferFull: boolean): boolean {
     return (
       this.#forms.length >= this.#replyCount || this.#endError !== null || (isBufferFull && this.#isArray)

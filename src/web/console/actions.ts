@@ -6,7 +6,7 @@ import { formatAddress, parseAddress } from "../../config/parse-value.ts";
 import type { ClusterView } from "../../health/cluster-poller.ts";
 import { type NodeCalls, typedText, type Unreachable } from "./node-calls.ts";
 
-/** A change of members is on the disks of a majority by then, or there is none. */
+/** The timeout of a membership change. One that takes longer has no majority. */
 const changeMsMax = 30_000;
 /** A new node gets all data before it votes, but belongs to the cluster before that. */
 const joinMsMax = 120_000;
@@ -17,7 +17,7 @@ export interface ActionCall {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** Does it; answers why it could not be done, or null. */
+/** Performs the action. Returns the reason if it has failed, and otherwise null. */
 export async function act({ calls, nodes, body }: ActionCall): Promise<string | null> {
   const leader = nodes.find(({ role }) => role === "leader");
   const address = leader === undefined ? null : parseAddress(leader.address, null);
@@ -25,7 +25,7 @@ export async function act({ calls, nodes, body }: ActionCall): Promise<string | 
     return "There is no leader now, so nothing can be changed. Try again when there is one.";
   const { action, id } = body;
   const isMember = nodes.some((node) => node.id === id);
-  // One that is away tells no id; the others know it.
+  // A node that is down reports no id, so REMOVE also accepts an id that is not among `nodes`.
   const wanted = typeof id === "number" && Number.isSafeInteger(id) && id > 0 ? String(id) : null;
   switch (action) {
     case "remove":

@@ -10,11 +10,11 @@ import type { Outcome } from "./console-view.ts";
 import type { NodeCalls } from "./node-calls.ts";
 
 export const backupFolder = "/backup/";
-/** Many data take a while to be written. */
+/** Writing the snapshot of a large data set takes a long time. */
 const createMsMax = 3_600_000;
 const readMsMax = 10_000;
 const pieceBytes = 256 * 1024;
-/** From the answer to the download. */
+/** How long an exported backup waits for the browser to begin the download. */
 const fetchMsMax = 60_000;
 const waitingMax = 8;
 
@@ -37,7 +37,7 @@ export class Backups {
     this.#makeToken = makeToken;
   }
 
-  /** Has the leader make one. */
+  /** Has the leader export a snapshot, and returns the path at which it can be downloaded. */
   async make(calls: NodeCalls, leader: Address): Promise<Outcome> {
     const reply = await calls.ask(leader, ["RAFT.SNAPSHOT", "CREATE"], { timeoutMs: createMsMax });
     const exported = exportedIn(reply);
@@ -82,7 +82,7 @@ function contentOf(backup: Backup): ReadableStream<Uint8Array> {
       const args = ["RAFT.SNAPSHOT", "READ", id, String(offset), String(pieceBytes)];
       const reply = await calls.ask(leader, args, { timeoutMs: readMsMax });
       if (reply.kind !== "bulk" || reply.text === "") {
-        // Shorter than announced, the browser takes the file for broken.
+        // The browser reports a failed download, because the body is shorter than announced.
         return controller.error(new Error(`${formatAddress(leader)} stopped exporting the snapshot`));
       }
       controller.enqueue(bytesOf(reply.text));

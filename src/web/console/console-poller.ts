@@ -16,7 +16,7 @@ import type { ConsoleView, Rights, SlowCommand } from "./console-view.ts";
 import type { NodeCalls, Unreachable } from "./node-calls.ts";
 import { tierLines } from "../../health/tier-view.ts";
 
-/** Looks that come sooner get the last one. */
+/** A request within this time of the last poll gets that poll's result. */
 const freshMs = 900;
 /** The interval between two polls of options and slow commands. */
 const slowlyMs = 10_000;
@@ -142,7 +142,7 @@ export class ConsolePoller {
       start: calls.here,
       clock,
       ask: (address, args) => (args === question ? calls.ask(address, args) : this.#askSlowly(address, args)),
-      // Links between nodes go to the port for everybody.
+      // The console connects as a node does, to each node's own address and not to its TLS port for clients.
       isEncrypted: false,
       readsSettings: true,
     });
@@ -198,7 +198,9 @@ function slowCommandIn(item: ReplyValue, node: string): SlowCommand[] {
   ];
 }
 
-/** On a machine that is busy these are slow as well, and so are links between nodes: they would hide why. */
+/**
+ * Whether the command is a poll of the console, or a login. On a busy machine these are slow too, and would hide the cause in the slow log.
+ */
 function isOwnPoll(words: readonly string[]): boolean {
   const [command = ""] = words;
   return ["AUTH", "RAFT.PEER"].includes(command) || ownQuestions.has(words.join(" "));

@@ -18,12 +18,12 @@ export interface ConsoleView {
   readonly archive: string;
   /** One line for each shown node that has a tier. */
   readonly tiers: readonly string[];
-  /** The number of the shard that is shown, and of the one that this node belongs to; 0 where there is one alone. */
+  /** The numbers of the shard that is shown, and of this node's shard; 0 if there is only one shard. */
   readonly shardNumber: number;
   readonly ownShardNumber: number;
   /** Those of the shard that is shown, the leader first. */
   readonly nodes: readonly NodeView[];
-  /** All of the cluster; none where there is one alone. */
+  /** All shards of the cluster; empty if there is only one. */
   readonly shards: readonly ShardSummary[];
   /** The worst first. */
   readonly findings: readonly Finding[];

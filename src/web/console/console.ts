@@ -21,7 +21,7 @@ import { LoginPace, Sessions } from "./sessions.ts";
 export interface ConsoleOptions {
   readonly clock: Clock;
   readonly access: Pick<AccessControl, "allows" | "identify" | "passwordRequired" | "randomDigits">;
-  /** Leads to the other nodes. */
+  /** The network for connections to the other nodes. */
   readonly network: Network;
   /** A network that connects to this node on behalf of a client at that address. */
   readonly within: (from: Address) => Network;
@@ -32,7 +32,7 @@ export interface ConsoleOptions {
   readonly needsCertificate: () => boolean;
 }
 
-/** What a session is good for. */
+/** What a session holds: the user's login, and the calls and the poller that use it. */
 interface Visitor {
   readonly credentials: Credentials;
   readonly calls: NodeCalls;

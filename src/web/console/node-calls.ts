@@ -20,9 +20,9 @@ export interface Unreachable {
 
 export interface NodeCallsOptions {
   readonly clock: Clock;
-  /** Leads to the other nodes. */
+  /** The network for connections to the other nodes. */
   readonly network: Network;
-  /** Leads to this one, wherever it is said to lead. */
+  /** A network that connects to this node, whatever address it is given. */
   readonly within: Network;
   /** Where the others reach this node. */
   readonly here: () => Address;
@@ -48,7 +48,7 @@ export class NodeCalls {
     return this.#options.here();
   }
 
-  /** One command to one node. With other `credentials` it is no member yet, and knows no users. */
+  /** Sends one command to one node. Other `credentials` are for a node that is not a member yet, and so lacks the cluster's users. */
   ask(
     address: Address,
     args: readonly string[],

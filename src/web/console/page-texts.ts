@@ -11,7 +11,7 @@ export type PageFile = (typeof pageFiles)[number];
 const folder = join(import.meta.dir, "page");
 const texts = new Map<PageFile, string>();
 
-/** What a browser gets of it: a script comes with all that it imports. Throws when that cannot be made. */
+/** The contents of a file as the browser gets it. A script is bundled with its imports. Throws if the bundle cannot be built. */
 export function pageText(name: PageFile): string {
   const known = texts.get(name);
   if (known !== undefined) return known;

@@ -1,5 +1,5 @@
 // The sessions of logged-in users. A session is known by a random token that the page keeps and sends in a header of its own: another site can neither
-// read it nor have a browser send it. There are only so many, and none outlives its use for long.
+// read it nor have a browser send it. Their number is limited, and unused sessions expire.
 
 import type { Clock } from "../../base/clock.ts";
 
@@ -30,7 +30,7 @@ export class Sessions<Content> {
     return this.#sessions.size;
   }
 
-  /** Returns the token. When there are too many, the one goes that was not used for longest. */
+  /** Opens a session, and returns its token. At the limit, the least recently used session is ended. */
   open(content: Content): string {
     const [oldest] = this.#sessions.keys();
     if (this.#sessions.size >= countMax && oldest !== undefined) this.end(oldest);
@@ -41,7 +41,7 @@ export class Sessions<Content> {
     return token;
   }
 
-  /** What belongs to the token, which is in use by that; null when it is not valid, or not any more. */
+  /** The content of the token's session, which counts as used now; null if the token is unknown or has expired. */
   use(token: string): Content | null {
     const session = this.#sessions.get(token);
     if (session === undefined) return null;
@@ -77,20 +77,20 @@ function isOver({ openedMs, usedMs }: Session<unknown>, nowMs: number): boolean 
 // Slows down password guessing: after a failed attempt, its address has to wait.
 
 export const waitMs = 2000;
-/** Addresses that are remembered. With more of them at a time all others wait, too. */
+/** The most addresses that are remembered. While the table is full, all other addresses have to wait too. */
 const addressesMax = 1000;
 
 /** When each address may next try to log in. */
 export class LoginPace {
   readonly #clock: Clock;
-  /** Since when, the oldest first. */
+  /** The time of each address's last login attempt, oldest first. */
   readonly #attempts = new Map<string, number>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** False when it is too early for another attempt from there; else this is one. */
+  /** Records a login attempt from `address`. Returns false, and records nothing, if that address still has to wait. */
   begin(address: string): boolean {
     const nowMs = this.#clock.monotonicMs();
     for (const [known, sinceMs] of this.#attempts) {
@@ -102,7 +102,7 @@ export class LoginPace {
     return true;
   }
 
-  /** The attempt was right. */
+  /** The login has succeeded, so the address need not wait. */
   succeeded(address: string): void {
     this.#attempts.delete(address);
   }

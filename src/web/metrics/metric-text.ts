@@ -17,7 +17,7 @@ export type FieldMetric = readonly [name: string, help: string, field?: string, 
 export class MetricText {
   #text = "";
 
-  /** What all text so far says; each line with its end. */
+  /** The text written so far. Each line ends with a line break. */
   get text(): string {
     return this.#text;
   }

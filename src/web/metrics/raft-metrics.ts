@@ -58,7 +58,7 @@ const rows: readonly Row[] = [
 
 const prefix = "vlot_raft_";
 
-/** Adds them all; `nowSeconds` is the time of day. */
+/** Adds all Raft metrics. `nowSeconds` is the wall clock's time. */
 export function addRaftMetrics(text: MetricText, status: RaftStatus, nowSeconds: number): void {
   for (const [name, help, valueOf] of rows) text.single(prefix + name, help, valueOf(status));
   const { madeAtSeconds } = status.snapshot;

@@ -117,7 +117,7 @@ const rows: readonly FieldMetric[] = [
   ["cluster_enabled", "1 when clients see a node of Redis Cluster."],
 ];
 
-/** Adds them all; `info` is INFO everything. */
+/** Adds all metrics that Redis also has. `info` is the reply to INFO everything. */
 export function addRedisMetrics(text: MetricText, info: InfoSections): void {
   text.single("redis_up", "1: the node answers.", 1);
   text.fields("redis_", rows, (field) => numberOf(info.get(field)));

@@ -10,7 +10,7 @@ const spansInMinutes = [2, 10, 30, 60];
 const spanMsMax = 60 * 60_000;
 const width = 240;
 const height = 48;
-/** Above this two moments are not joined: nothing is known of the time between. */
+/** Two points that are further apart are not joined by a line, because nothing is known about the time between them. */
 export const gapMs = 25_000;
 
 /** Of all nodes together; the disk is that of the leader, which every write waits for. */
@@ -25,7 +25,7 @@ export function momentOf({ atMs, nodes }: ConsoleView): Moment {
   };
 }
 
-/** Those that are still to be seen. */
+/** The moments that are recent enough to be shown in the charts. */
 export function recent(moments: readonly Moment[], nowMs: number): readonly Moment[] {
   return moments.filter(({ atMs }) => atMs > nowMs - spanMsMax && atMs <= nowMs);
 }
@@ -43,7 +43,7 @@ const charts: readonly Chart[] = [
   ["Disk sync", "on the leader; each write waits for a sync", ({ syncMs }) => syncMs, msText],
 ];
 
-/** All three, up to the last of these moments. */
+/** The three charts, ending at the last of `moments`. */
 export function chartsView(moments: readonly Moment[]): Piece {
   const knownMs = (moments.at(-1)?.atMs ?? 0) - (moments[0]?.atMs ?? 0);
   const minutes = spansInMinutes.find((span) => span * 60_000 >= knownMs) ?? 60;

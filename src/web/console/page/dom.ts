@@ -34,7 +34,7 @@ function isList(content: Child | readonly Content[]): content is readonly Conten
   return Array.isArray(content);
 }
 
-/** What a person reads there, without the form. */
+/** The text of a piece of the page, without its markup. */
 export function textOf(child: Child): string {
   return typeof child === "string" ? child : child.children.map(textOf).join(" ");
 }

@@ -1,4 +1,4 @@
-// What is slow, what is large, who has led.
+// The console's lists of slow commands, largest keys and past leaders.
 
 import type { ConsoleView, LargestKeys } from "../console-view.ts";
 import { h, type Piece } from "./dom.ts";
@@ -25,7 +25,7 @@ export function slowCommandsView({ slowCommands, atMs }: ConsoleView): Piece | n
   ]);
 }
 
-/** With how far the search has come. */
+/** The list of the largest keys, with the progress of the scan. */
 export function largestKeysView({ keys, seen }: LargestKeys): Piece {
   const progress = seen < 1 ? `Scanned ${Math.floor(seen * 100)} % of the keys so far.` : "";
   return section("Largest keys", keys.length === 0 && seen === 1 ? "There are no keys." : progress, [

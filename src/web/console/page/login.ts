@@ -1,4 +1,4 @@
-// The question who it is.
+// The console's login form.
 
 import { h, type Piece } from "./dom.ts";
 import { fieldsOf } from "./questions.ts";
@@ -10,7 +10,7 @@ export interface LoginOptions {
   readonly logIn: (login: { readonly user: string; readonly password: string }) => void;
 }
 
-/** For users of ACL. */
+/** Asks for the name and the password of an ACL user. */
 export function loginView({ problem, isBusy, logIn }: LoginOptions): Piece {
   return h(
     "form",

@@ -13,7 +13,7 @@ import { type Question, questionView } from "./questions.ts";
 import { shardTable } from "./shard-table.ts";
 
 const pollIntervalMs = 2000;
-/** While the largest keys are looked for, and once all have been looked at. */
+/** The intervals between polls for the largest keys: during the scan, and after it has completed. */
 const searchMs = 500;
 const searchedMs = 10_000;
 
@@ -37,7 +37,7 @@ class ConsolePage {
     void this.#keepPolling(searchMs, () => this.#search());
   }
 
-  /** Again and again, but not while nobody can see it. */
+  /** Calls `poll` repeatedly, but only while the page is visible. */
   async #keepPolling(pauseMs: number, poll: () => Promise<void>): Promise<void> {
     for (;;) {
       if (document.visibilityState === "visible") await poll();
@@ -51,7 +51,7 @@ class ConsolePage {
       if (!this.#server.hasSession) await this.#enter(null);
       if (this.#login !== null) return this.#show();
       const { shard } = this.#server;
-      // A hidden tab does not look, so its charts have a gap to fill.
+      // A hidden tab does not poll, so the gap in its charts is filled from the nodes' history.
       const hasGap = this.#moments.length === 0 || Date.now() - this.#seenAtMs > gapMs;
       const view = await this.#server.poll();
       const moments = hasGap ? await this.#server.history() : this.#moments;
@@ -69,7 +69,7 @@ class ConsolePage {
     this.#show();
   }
 
-  /** Without a login first; where that does not do, there is a form. */
+  /** Opens a session, at first with a null `login`. If the node refuses that, the login form is shown. */
   async #enter(login: { readonly user: string; readonly password: string } | null): Promise<void> {
     const { token, problem } = await this.#server.logIn(login);
     this.#login = token === "" ? { problem, isBusy: false } : null;
@@ -117,7 +117,7 @@ class ConsolePage {
 
   #ask(question: Question | null): void {
     this.#question = question;
-    // What was typed was for another question.
+    // Discard what the user has typed into the previous dialog.
     this.#dialog.replaceChildren();
     this.#work = { isBusy: false, problem: "" };
     this.#show();

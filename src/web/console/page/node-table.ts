@@ -70,7 +70,7 @@ export function nodeTable({ view, change }: NodeTableOptions): Piece {
   );
 }
 
-/** Without one nothing can be changed. */
+/** Whether the cluster has a leader. Without one, no action is possible. */
 export function hasLeader({ nodes }: ConsoleView): boolean {
   return nodes.some(({ role }) => role === "leader");
 }

@@ -1,4 +1,4 @@
-// What can be done, and the question before each, which says what will happen.
+// The console's actions, and the confirmation dialog of each, which says what will happen.
 
 import type { NodeView } from "../../../health/node-view.ts";
 import type { ConsoleView } from "../console-view.ts";
@@ -13,7 +13,7 @@ export type Question =
 export interface QuestionOptions {
   readonly question: Question;
   readonly view: ConsoleView;
-  /** What was confirmed is being done. */
+  /** The user has confirmed the action, and it is running. */
   readonly isBusy: boolean;
   /** Why it could not be done; "" before that. */
   readonly problem: string;

@@ -14,7 +14,7 @@ const columns: readonly (readonly [title: string, of: (shard: ShardSummary) => s
   ["Keys", ({ keys }) => (keys === null ? "" : countText(keys))],
   ["Memory", ({ memoryBytes }) => (memoryBytes === null ? "" : sizeText(memoryBytes))],
 ];
-/** Columns before this one have words. */
+/** The index of the first numeric column. */
 const firstNumber = 2;
 
 /** All of them, with a word for this node's. A click on a row calls `open` with the number of its shard. */

@@ -78,7 +78,7 @@ export interface InapplicableGroup {
   readonly kind: InapplicableKind;
   /** Completes the sentence "<names> has no effect: …". */
   readonly why: string;
-  /** The value by name; with others that are usual elsewhere behind it. */
+  /** Each setting's value in vlot, by name. In a list, that value comes first, followed by values that are usual on other servers. */
   readonly settings: Readonly<Record<string, string | readonly [string, ...string[]]>>;
 }
 

@@ -5,7 +5,7 @@ import { isAbsolute, join } from "node:path";
 import { messageOf } from "../base/message-of.ts";
 import type { ConfigurationFiles } from "./configuration-file.ts";
 
-/** Where something was said, as errors begin. */
+/** The location of a directive, in the form with which error messages begin. */
 type Place = string;
 
 export interface DeclaredUser {
@@ -18,15 +18,15 @@ export interface DeclaredUser {
 export interface RenamedCommand {
   readonly place: Place;
   readonly name: string;
-  /** "" for a command that is to be gone. */
+  /** The new name; "" if the command is disabled. */
   readonly to: string;
 }
 
-/** All of it, in order. */
+/** All that a configuration declares about users, in the order of its directives. */
 export interface DeclaredAccess {
   readonly users: readonly DeclaredUser[];
   readonly renamed: readonly RenamedCommand[];
-  /** Where `acl-pubsub-default allchannels` counts, which is what rules begin with. */
+  /** Whether `acl-pubsub-default allchannels` is set, so that each user starts with access to all channels. */
   readonly allChannels: boolean;
   /** The password of `default`, unless its own rules set one; "" for none. */
   readonly nodePassword: string;
@@ -49,10 +49,10 @@ export interface UserProblems {
 
 export const noUsers: FirstUsers = { definitions: [], notes: [], guardsDefault: false };
 
-/** The directives that this is about. */
+/** The configuration directives that concern users. */
 export type UserDirective = "user" | "aclfile" | "rename-command";
 
-/** Whether this one is among them. */
+/** Whether `name` is a directive that concerns users. */
 export function isUserDirective(name: string): name is UserDirective {
   return name === "user" || name === "aclfile" || name === "rename-command";
 }

@@ -24,7 +24,7 @@ export interface ClusterPollerOptions {
   readonly clock: Clock;
   /** Nodes are reached at their ports for TLS. */
   readonly isEncrypted: boolean;
-  /** Their options are looked at as well, which takes another question to each. */
+  /** Whether to read each node's options too, which costs one more command for each node. */
   readonly readsSettings: boolean;
 }
 
@@ -175,7 +175,10 @@ function ofMember(answer: NodeAnswer, members: readonly NamedMember[], lister: N
   return { ...answer, problem, isRefusal: false, info: new InfoSections(""), settings: null };
 }
 
-/** Who has given this INFO, unless it is one of the members `ids` of that cluster, or a node that does not run under an id at present. */
+/**
+ * Describes the node that has returned this INFO, if it is not the expected one. Returns null for one of the members `ids` of that cluster,
+ * and for a member that does not run under an id at present.
+ */
 export function strangerIn(
   field: (name: string) => string,
   clusterId: string,

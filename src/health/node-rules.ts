@@ -108,7 +108,7 @@ function spaceToFree({ number }: Subject): string {
   return bytes === 0 ? "disk space" : `at least ${bytesText(bytes)}`;
 }
 
-/** Below this share of it the disk is nearly full. */
+/** A disk with less than this share of free space is reported as nearly full. */
 const freeShareMin = 0.1;
 
 function diskNearlyFull({ node }: Subject): Finding | null {
@@ -123,7 +123,7 @@ function diskNearlyFull({ node }: Subject): Finding | null {
   };
 }
 
-/** An SSD takes less than 5 ms, a disk that turns 10. */
+/** A sync takes less than 5 ms on an SSD, and about 10 ms on a hard disk. */
 const syncMsMax = 20;
 /** A single sync is worth a finding when it takes this long. */
 const stalledSyncMs = 1000;
@@ -242,7 +242,7 @@ function certificateRefused({ node, text }: Subject): Finding | null {
   };
 }
 
-/** More of them within an hour are no accident. */
+/** More changes of leader within an hour indicate a fault. */
 const leadersAnHourMax = 5;
 
 function wanderingLeader({ node, text, number, option }: Subject): Finding | null {

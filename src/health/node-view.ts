@@ -89,7 +89,7 @@ export interface NodeView {
   readonly memoryMaxBytes: number | null;
   /** Null without one. */
   readonly tier: TierView | null;
-  /** Its time of day less ours, as far as the way there leaves it certain: 0 when both may be the same. */
+  /** The node's wall clock minus ours, reduced by the uncertainty of the round trip; 0 if the clocks may be equal. */
   readonly clockOffMs: number | null;
   readonly uptimeSeconds: number | null;
   /** The port of the web console; null without one, or when the node's options are not known. */

@@ -28,7 +28,7 @@ const nodeDigits = 8;
 
 const ends: ReadonlySet<string> = new Set(["success", "cancelled", "failed"]);
 
-/** It has neither arrived nor been given up. */
+/** Whether the migration has not ended yet, successfully or otherwise. */
 export function isUnderWay({ state }: KnownMigration): boolean {
   return !ends.has(state);
 }

@@ -59,7 +59,7 @@ export interface WholeView {
 
 export class ShardsPoller {
   readonly #options: ClusterPollerOptions;
-  /** The one from which it all begins. */
+  /** The poller of the first node's shard, from which the other shards are discovered. */
   readonly #alone: ClusterPoller;
   readonly #watches = new Map<string, ClusterPoller>();
   /** Nodes that have been seen, in case the first one does not answer. */

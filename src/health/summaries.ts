@@ -45,7 +45,7 @@ export interface Headline {
   /** The severity of the worst finding, not counting hints. */
   readonly state: "well" | Exclude<Severity, "hint">;
   readonly text: string;
-  /** A sentence below it. */
+  /** A sentence that is shown below `text`: which node leads, and how many nodes answer. */
   readonly detail: string;
 }
 

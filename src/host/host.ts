@@ -36,7 +36,7 @@ export class Host {
   #isReady = false;
   #told = "";
   #toldRunning = "";
-  /** The node for which all were ended, as it could not begin. */
+  /** The node whose failure to start has made the host stop all nodes. */
   #failure: HostedNode | null = null;
   #timer: Timer | null = null;
 

@@ -40,7 +40,7 @@ export class HostedNode {
   endStatus: number | null = null;
   /** The status of its last exit, even if it was restarted since. */
   lastStatus = 0;
-  /** It has its ports. */
+  /** Whether the node listens on its ports. */
   isListening = false;
   /** It has served once. */
   isReady = false;

@@ -14,10 +14,10 @@ import { replacementNotePath } from "../storage/notes/replacement-note.ts";
 import { hostedWords } from "./host-link.ts";
 
 export interface PlannedNode {
-  /** By which people know it. */
+  /** The port by which the log and messages identify the node. */
   readonly port: number;
   readonly directory: string;
-  /** Of its process. */
+  /** The command line arguments of the node's process. */
   readonly args: readonly string[];
 }
 
@@ -113,7 +113,7 @@ function refuseSharedPorts(config: Config, count: number): void {
 
 interface NodeDirectory {
   readonly path: string;
-  /** It is a folder in the directory of another node, and meant so. */
+  /** The node's folder is deliberately inside another node's directory, so it gets `new-beside-data yes`. */
   readonly isBesideData: boolean;
 }
 

@@ -21,9 +21,9 @@ import { withMemberMarks } from "./member-marks.ts";
 import { type PlannedNode, planNodes } from "./plan.ts";
 
 export interface SeveralOptions extends Pick<HostOptions, "command" | "listening" | "supervisor"> {
-  /** As the program got it. */
+  /** The command line as the program received it. */
   readonly argv: readonly string[];
-  /** What follows from it. */
+  /** The configuration that results from the command line. */
   readonly config: Config;
 }
 

@@ -7,9 +7,9 @@ import type { LinkEnvironment } from "./transport-options.ts";
 /** A link is dropped after this many response timeouts of silence, and checked twice as often as one passes. */
 const silenceFactor = 2;
 const checksPerTimeout = 2;
-/** A sign of life goes out when so much of a response timeout has passed since the last one; at the next check it would be late. */
+/** A keepalive is sent when this share of a response timeout has passed since the last one; at the next check it would be late. */
 const signPart = 0.9;
-/** A check may come sooner by this part of the pause, with a message: the process is awake then, and so is the receiver. */
+/** A message may trigger the check early by this share of the interval: both processes are awake then, which saves a wake-up. */
 const earlyPart = 0.35;
 
 /** One for each transport. */

@@ -6,12 +6,15 @@
 import { ByteWriter } from "./byte-writer.ts";
 import type { StackBounds } from "./metering.ts";
 
-/** Whole numbers from 2 to this one, but for some below 1024, are written here. */
+/** This module formats the whole numbers from 2 up to this limit, except for some below 1024. */
 const numberEnd = 2 ** 28;
 /** Below 1024 `sprintf` goes another way, which takes other steps for numbers of four digits. */
 const exceptions = { from: 1000, count: 24 } as const;
 
-/** `steps` for each text, `perDigit` for each digit, one for each zero at its end, and what is taken or spared from some numbers on. */
+/**
+ * The steps that `sprintf` takes: `steps` for each number, `perDigit` for each digit, one for each trailing zero, and the `changes` that
+ * apply to numbers of at least `from`.
+ */
 const costs = {
   steps: 58,
   perDigit: 3,
@@ -22,14 +25,14 @@ const costs = {
   ],
 } as const;
 
-/** `sprintf` shall be the one to trap when it would come to the end of one of these. */
+/** With fewer steps, call levels or stack bytes left, the real `sprintf` is called, so that a script hits its limit at the same place. */
 const needs = { steps: 1000, levels: 100, stackBytes: 16 * 1024 } as const;
 
 /** Parameters of `sprintf`: where the text goes, and where the number is. The one between them is always "%.14g". */
 const text = 0;
 const format = 1;
 const number = 2;
-/** What its parameter is used for once it is known not to be needed. */
+/** The format parameter of `sprintf`, reused as a local variable once it is certain that `sprintf` will not be called. */
 const rest = 1;
 
 /** Where the engine has what is needed here. */
@@ -141,7 +144,7 @@ function digitCount(): readonly number[] {
   return instructions;
 }
 
-/** But for the zeros at the end. */
+/** Instructions that compute the steps for the number, not counting its trailing zeros. */
 function cost(): readonly number[] {
   const instructions = [
     op.localGet,
@@ -170,7 +173,7 @@ function zerosCharged(stepsGlobal: number): readonly number[] {
   ];
 }
 
-/** From the last one to the first. */
+/** Instructions that write the digits, from the last to the first. */
 function digitsWritten(): readonly number[] {
   return [
     ...[op.loop, nothing, op.localGet, text, ...constant(1), op.i32Sub, op.localTee, text],

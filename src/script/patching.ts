@@ -52,7 +52,7 @@ export interface Cursor {
 export interface Rewriting {
   /** These take no steps. */
   readonly added: Readonly<Record<string, AddedFunction>>;
-  /** The one of them that the host may call. */
+  /** The name of the added function that is exported to the host. */
   readonly exported: string;
   readonly memoryPages: number;
   /** Gives the new body for an old one. `names` are those of the added functions. */
@@ -117,7 +117,7 @@ function cursorIn(sections: Parts["sections"], id: number): Cursor {
   return { bytes: sections.get(id) ?? new Uint8Array(1), at: 0 };
 }
 
-/** Reads a count, and so many items. */
+/** Reads a count, and then that many items. */
 function itemsOf<Item>(cursor: Cursor, read: (cursor: Cursor) => Item): Item[] {
   return Array.from({ length: readUnsigned(cursor) }, () => read(cursor));
 }

@@ -41,7 +41,7 @@ const op = {
   memoryFill: 11,
 } as const;
 
-/** Each function gets these locals more, with their types: for a stored value, and for its address. */
+/** The locals that are added to each function, with their types: one for each type of stored value, and one for the address. */
 const addedLocals = { i32: 0x7f, i64: 0x7e, f32: 0x7d, f64: 0x7c, address: 0x7f } as const;
 const localNames = Object.keys(addedLocals);
 /** In the order of their opcodes. */

@@ -59,7 +59,7 @@ export class IndexContents {
   /** By document; 0 for a key without a TTL. */
   readonly expiryTimesMs = new FloatColumn();
   generations = new Generations();
-  /** They have only the JSON documents that Redis indexes. */
+  /** `strict-redis-modules`: only the JSON documents that Redis would index are indexed. */
   isStrict: boolean;
   /** By document: the version of the key that was indexed. */
   readonly #versions = new FloatColumn();

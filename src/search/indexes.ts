@@ -26,7 +26,7 @@ export class Indexes implements ChangeSubscriber {
   all: readonly SearchIndex[] = [];
   /** Includes all indexes that have keys to index or pending changes of a graph. The code that does that work removes them. */
   readonly working = new Set<SearchIndex>();
-  /** Of `bytes`, as the node has last checked it. */
+  /** The limit on `bytes`, as of the node's last check. */
   limitBytes = Infinity;
   readonly #keyspace: Keyspace;
   readonly #byName = new Map<string, SearchIndex>();

@@ -29,7 +29,7 @@ export const dropDeletedKeysMax = 250_000;
 
 /** Of the values that one index takes from one document. A larger document is an indexing failure. */
 export const indexedBytesMax = 16 * 1024 * 1024;
-/** The last bounds the check of a polygon, which has no pauses, to about 10 ms. */
+/** `checkStepsMax` limits the validation of a polygon, which cannot pause, to about 10 ms. */
 export const shapeLimits = {
   pointsMax: 10_000,
   ringsMax: 100,

@@ -210,7 +210,7 @@ function takeOption(args: Arguments, options: IndexOptions): void {
       throw new SearchError("SEARCH_ADD_ARGS Invalid argument for `INDEXALL`, use ENABLE/DISABLE");
   } else if (args.take("SKIPINITIALSCAN")) options.flags.add("SKIPINITIALSCAN");
   else if (args.take("TEMPORARY")) options.idleSecondsMax = args.count(keyword);
-  // Every index is as these two ask: built in the background, and without an order by score.
+  // These two options have no effect: every index is built in the background, and has no order by score.
   else if (!args.take("ASYNC") && !args.take("NOSCOREIDX")) throw args.unknown();
 }
 

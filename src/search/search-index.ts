@@ -75,7 +75,7 @@ export class SearchIndex {
   readonly #changed = new Set<string>();
   /** One iterator for many keys: a new one would pass the places of all deleted entries again. */
   #oldestChanged: Iterator<string, undefined> | null = null;
-  /** The documents from 1 up to this one may have lost their keys. */
+  /** The documents from 1 up to this one have yet to be checked for keys that no longer exist. */
   #uncheckedDocument = 0;
   /** Null when the scan has ended. */
   #cursor: number | null = 0;

@@ -29,7 +29,7 @@ export class ClusterClock implements Clock {
   /** Called, within `wallMs`, when the machine's clock has left the tolerance: the other clocks may have been set too. */
   skewNoticed: () => void = () => undefined;
   #isSkewed = false;
-  /** The majority's time is the machine's, but within these offsets to the monotonic clock. */
+  /** The majority's time is the machine's time, clamped to the monotonic clock plus `[#lowMs, #highMs]`. */
   #lowMs = -Infinity;
   #highMs = Infinity;
   /** While no other voter has reported, the time does not pass the log's. */

@@ -116,7 +116,7 @@ export class HistoryCheck {
   /** As `ReportListener.admitsLeader`. O(1). */
   admitsLeader(id: NodeId, term: Term): boolean {
     if (id === this.#leaderId && term === this.#leaderTerm) return true;
-    // The core only tells it the current term.
+    // A message from an earlier term is harmless: the Raft core only answers it with the current term.
     if (term < this.#options.member.raft.currentTerm) return true;
     const other = this.#others.get(id);
     // A leader's log only grows within its term.
@@ -210,7 +210,10 @@ export class HistoryCheck {
     return other;
   }
 
-  /** Waiting for the entries of an overtaken member would prevent every election. */
+  /**
+   * Records whether this node has entries of a later term where member `id` has committed ones. This node then stops waiting for that
+   * member's committed entries, because that would prevent every election.
+   */
   #checkOvertaken(id: NodeId, { index, term }: ReportQuestion): void {
     const { log } = this.#options.files;
     const other = this.#of(id);

@@ -14,7 +14,7 @@ export interface MemberReportsOptions extends HistoryCheckOptions {
 }
 
 interface Reading {
-  /** The member's wall clock less this process's monotonic clock, or less than that. */
+  /** A lower bound on the member's wall clock minus this process's monotonic clock. */
   readonly offsetMs: number;
   readonly atMs: number;
 }
@@ -128,7 +128,7 @@ export class MemberReports implements ReportListener {
   #read(from: NodeId, { askedMs, wallMs }: Report): void {
     const atMs = this.#options.clock.monotonicMs();
     const known = this.#readings.get(from)?.offsetMs ?? -Infinity;
-    // A slow answer says less than a quick one before it, unless the two contradict each other.
+    // A slow answer gives a looser bound than an earlier quick one. So keep the earlier offset, unless this answer contradicts it.
     const isPossible = known >= wallMs - atMs && known <= wallMs - askedMs;
     this.#readings.set(from, { offsetMs: isPossible ? known : wallMs - atMs, atMs });
     this.setClock();

@@ -15,7 +15,7 @@ export class TermHistory {
   readonly #log: Terms;
   readonly #file: Pick<TermsFile, "read" | "write">;
   #starts: readonly TermStart[];
-  /** Of a leader that may send a snapshot, which would leave a gap here. */
+  /** The terms of a leader that may send a snapshot. They fill the gap that the snapshot would leave in this history. */
   #offered: readonly TermStart[] = [];
 
   constructor(log: Terms, file: Pick<TermsFile, "read" | "write">) {

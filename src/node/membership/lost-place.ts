@@ -13,7 +13,7 @@ import type { Done } from "../requests/request.ts";
 import { callWaitMs, type ForeignCall, ForeignCalls } from "./foreign-calls.ts";
 import type { JoinFailure } from "./join.ts";
 
-/** The life of the node. */
+/** The node's state and lifecycle operations, as this module needs them. */
 export interface PlaceTaker {
   /** `alone` is the only member that its cluster has ever had, in the only shard; `unused` also has no keys. */
   standing(): "empty" | "unused" | "alone" | "other";
@@ -76,7 +76,7 @@ export class LostPlace {
       this.#warn(
         `WARNING: there are two clusters. ${callText(call)}, but this node has bootstrapped a cluster of its own, which has keys. See vlot doctor`,
       );
-    // Not within the caller's command. The keys are counted in the same turn in which the member stops.
+    // Deferred, so that it does not run within the caller's command. The keys are counted in the same turn in which the member stops.
     clock.endOfTurn(() => {
       if (node.standing() === "unused") this.#giveUp(call, () => undefined);
     });

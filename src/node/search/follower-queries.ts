@@ -31,7 +31,7 @@ export class FollowerQueries {
   readonly #options: FollowerQueriesOptions;
   readonly #pool = new ConnectionPool();
   #isClosingSoon = false;
-  /** It is asked first. */
+  /** The follower that has answered the last query. It is asked first. */
   #lastHelperId: NodeId = noNode;
 
   constructor(options: FollowerQueriesOptions) {

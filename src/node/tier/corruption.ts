@@ -1,4 +1,4 @@
-// Finds out which keys are corrupt, once any reader has found a page of the tier that cannot be read back. Damage seldom comes alone, so the
+// Finds out which keys are corrupt, once any reader has found a page of the tier that cannot be read back. Its neighbours may be corrupt too, so the
 // whole segment is checked at once. repair/value-repair.ts acts on the result.
 
 import type { Clock, Timer } from "../../base/clock.ts";

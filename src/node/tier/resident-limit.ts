@@ -14,7 +14,7 @@ export interface ResidentLimitOptions {
 const megabyte = 1024 * 1024;
 /** What a node needs beside its data. */
 const processBytes = 128 * megabyte;
-/** Of the rest. The other part is for the values that can leave, for garbage, and for writes that are under way. */
+/** Of the memory beyond `processBytes`. The remainder is for the values that can leave, for garbage, and for writes that are under way. */
 const residentShare = 0.75;
 const limitBytesMin = 16 * megabyte;
 

@@ -106,7 +106,7 @@ export class Tiering {
     return pages;
   }
 
-  /** The snapshot or checkpoint in force is durably so: the files of any other are not needed. */
+  /** To be called when a new snapshot or checkpoint is durable. Releases the files that only earlier checkpoints need. */
   snapshotReplaced(): void {
     this.directory.keepOnly(this.#options.files.snapshots.newest?.manifest);
   }
@@ -174,7 +174,7 @@ export class Tiering {
   }
 }
 
-/** A node's tiers have these for their store. */
+/** The files of a tier. On a node, a tier's store is always a TierFiles. */
 export function filesOf({ store }: Tier): TierFiles {
   return store as TierFiles;
 }

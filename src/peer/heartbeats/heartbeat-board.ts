@@ -68,8 +68,8 @@ export class HeartbeatBoard {
   }
 
   /**
-   * Finds a place for a link that writes to `socket`, a file descriptor, or the number of a link that the other thread has for itself; -1
-   * when there is none. It is taken at first.
+   * Allocates a place for a link, or returns -1 if none is free. `socket` is a file descriptor, or the number of one of the heartbeat
+   * thread's own links. The link starts as after `take`, so the heartbeat thread does not write to it before `free` is called.
    */
   add(socket: number): number {
     for (let link = headWords; link < this.#words.length; link += linkWords) {

@@ -31,7 +31,7 @@ export class TextIndex implements FieldIndex {
   readonly #forms = new Postings();
   /** By word: a bit for each language beside the default in which it has been stemmed. */
   readonly #stemmedLanguages = new IntColumn();
-  /** These bits of all words. */
+  /** The union of the language bits of all words. */
   #otherLanguages = 0;
   readonly #schema: Schema;
 
@@ -98,7 +98,7 @@ export class TextIndex implements FieldIndex {
     return this.postings.set(document, new IdList(budget), budget);
   }
 
-  /** Not the stem itself. They have it in documents of that language, and at least `bytesMin` bytes. */
+  /** The words, other than the stem itself, that have this stem in documents of that language, and have at least `bytesMin` bytes. */
   wordsWithStem(stem: string, language: Language, bytesMin: number): Set<number> {
     const words = this.#wordsWith(markOf(language) + stem);
     for (const word of words) if (this.#isShort(word, language, bytesMin)) words.delete(word);

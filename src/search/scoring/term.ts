@@ -54,7 +54,7 @@ export class Term {
     this.#isSearchedEverywhere = sources.every(({ isSearched }) => isSearched);
   }
 
-  /** That have the term. */
+  /** The number of documents that have the term. */
   get documentCount(): number {
     return (this.#documentCount ??= this.#countDocuments());
   }
@@ -80,7 +80,7 @@ export class Term {
     return texts.size === 1 ? [...texts][0]! : null;
   }
 
-  /** Of its words or tags in the document, which has one, the first by their bytes. */
+  /** The first in byte order of the term's words or tags that the document has. It must have at least one. */
   firstTextIn(document: number): string {
     let first: string | null = null;
     for (const { postings, terms } of this.sources) {

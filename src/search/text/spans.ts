@@ -37,7 +37,7 @@ export function* spansOf(text: string, stopWords: ReadonlySet<string>, language:
   }
 }
 
-/** Together they are `bytes`. */
+/** Divides `bytes` into words and the text between them. Concatenated, the pieces equal `bytes`. */
 function* piecesOf(bytes: string): Generator<readonly [piece: string, isWord: boolean]> {
   const text = textOf(bytes);
   let end = 0;

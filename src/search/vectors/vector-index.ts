@@ -185,7 +185,7 @@ export class VectorIndex {
 
   *#exact({ among, budget, count }: NearestOptions): Sliced<Neighbour[]> {
     const best = new SlotHeap();
-    /** Dropped from `best` with the distance that its top still has. */
+    /** Documents that were dropped from `best`, but are exactly as near as the farthest one in it. */
     let found: Neighbour[] = [];
     yield* this.#scan(among, budget, (document, distance) => {
       if (best.size >= count && distance > best.topKey) return;

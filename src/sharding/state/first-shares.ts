@@ -11,7 +11,7 @@ export interface SlotShare {
 }
 
 export interface ShareLimit {
-  /** What the slots of one newcomer may take. */
+  /** The most data that the slots of one new shard may have. */
   readonly bytesMax: number;
   bytesOf(slot: number): number;
 }

@@ -160,7 +160,7 @@ export class Transactions {
     for (const id of this.ended.keys()) {
       if (left-- === 0) return;
       if (startMsOf(id) > clockMs + transactionAgeMsMax) {
-        // It is from before a reset of the time, and must not hold up the others.
+        // The id is from before a reset of the time. Move it to the end, so that it does not keep the later ids from being forgotten.
         const outcome = this.ended.get(id)!;
         this.ended.delete(id);
         this.ended.set(id, outcome);

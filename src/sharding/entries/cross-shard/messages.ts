@@ -103,7 +103,7 @@ export interface Stub extends KeyExpiry {
 export interface Needs {
   /** The undeclared keys that it has used, in the order of their first use. */
   readonly keys: readonly NamedKey[];
-  /** So many of them were used before the round went on with guesses. */
+  /** How many of `keys` were used before the round's first guess. */
   readonly certainCount: number;
   /** It uses all keys, and needs the names that match `listings`. */
   readonly isWhole: boolean;

@@ -21,7 +21,7 @@ export interface ClusterNodeView {
   readonly voting: boolean;
   /** It is a non-voting replica. */
   readonly staysLearner: boolean;
-  /** How long the link to it has been there, and what waits to be sent on it. */
+  /** How long the link to the node has been open, and how many bytes wait to be sent on it. */
   readonly connectedForMs: number;
   readonly queuedBytes: number;
   /** Last log index that this node knows to be on that node's disk; 0 when it cannot tell. */

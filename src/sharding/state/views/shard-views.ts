@@ -89,7 +89,7 @@ export function clusterFields(cluster: ReportedCluster): readonly (readonly [str
     (sum, { slots }) => slots.reduce((ofShard, { first, last }) => ofShard + last - first + 1, sum),
     0,
   );
-  // Redis' meaning of ok: this node can take queries for every slot, here or by sending the client on.
+  // As in Redis, "ok" means that this node can serve or redirect a command for every slot.
   const isWhole = assigned === slotCount;
   const ok = isWhole && cluster.stateError() === null && members.some((member) => member.leader);
   const known = shards.reduce((sum, { nodes }) => sum + nodes.length, 0);

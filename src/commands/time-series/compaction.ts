@@ -3,7 +3,6 @@
 // replica that has the rule has made the same change already, and the effect then changes nothing.
 
 import { Budget } from "../../base/budget.ts";
-import { formatDouble } from "../../base/numbers/format-double.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { requireLink } from "../../engine/slots/linked-keys.ts";
 import { Neighbours, stepsPerChunk, stepsPerSample, walkSamples } from "../../values/time-series/reading.ts";
@@ -11,6 +10,7 @@ import { noBucket, type Rule } from "../../values/time-series/rule.ts";
 import { type Sample, timeMax } from "../../values/time-series/samples.ts";
 import { chunkSamplesMax, type TimeSeries } from "../../values/time-series/time-series.ts";
 import { enterBucket, leaveBucket, timeWeighted } from "../../values/time-series/time-weighted.ts";
+import { BucketEffect } from "./bucket-effect.ts";
 import { mayUseKeys, seriesIn } from "./definition.ts";
 import { refuse, seriesLimitErrors } from "./errors.ts";
 
@@ -204,7 +204,7 @@ function store(
   if (mustAnnounce(compaction, "ts.add:dest")) db.changed(entry, "ts.add:dest");
   if (!effects.isOn || Math.abs(stored) === Infinity || time < series.retainedFrom) return;
   if (needsDeletion) effects.add(dbIndex, ["TS.DEL", key, String(time), String(time)]);
-  effects.add(dbIndex, ["TS.ADD", key, String(time), formatDouble(stored), "ON_DUPLICATE", "LAST"]);
+  effects.addEffect(new BucketEffect(dbIndex, key, time, stored));
 }
 
 function deleteBuckets(

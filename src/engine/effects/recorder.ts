@@ -54,8 +54,14 @@ export class EffectRecorder implements ChangeSubscriber {
 
   /** Adds an effect of the running command; from a consumer, as {@link addToStep}. `args` must not change afterwards. */
   add(dbIndex: number, args: readonly string[]): void {
-    if (this.#isDelivering) this.addToStep(dbIndex, args);
-    else if (this.isOn) this.#own.push({ dbIndex, args });
+    if (this.isOn) this.addEffect({ dbIndex, args });
+  }
+
+  /** As {@link add}, for an effect that makes its arguments on demand. */
+  addEffect(effect: Effect): void {
+    if (!this.isOn) return;
+    if (this.#isDelivering) this.#append(effect);
+    else this.#own.push(effect);
   }
 
   /** Adds an effect that is no change for clients: it goes to `stepEnded` alone, before the effects of the running command. */

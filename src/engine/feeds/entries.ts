@@ -138,9 +138,10 @@ export function effectFields({ dbIndex, effects }: FeedEntry): readonly string[]
   for (const effect of effects) {
     if (effect.dbIndex !== selected) calls.push(["SELECT", String(effect.dbIndex)]);
     selected = effect.dbIndex;
-    calls.push(effect.args);
+    const { args } = effect;
+    calls.push(args);
     // An empty argument takes memory too.
-    for (const arg of effect.args) sizeBytes += arg.length || 1;
+    for (const arg of args) sizeBytes += arg.length || 1;
   }
   return sizeBytes > effectBytesMax
     ? ["effect-omitted", String(sizeBytes)]
@@ -164,8 +165,7 @@ function sortedEffects(
   const byKey = new Map<string, Effect[]>();
   const rebuilt = new Map<string, number[]>();
   let isUnrepeatable = false;
-  const split = results === null ? effects : effects.flatMap((effect) => results.split(effect, commands));
-  for (const effect of split.toReversed()) {
+  for (const effect of newestFirst(effects, commands, results)) {
     const { args, dbIndex } = effect;
     const found = commands.lookup(args);
     if (found.kind === "error" || found.command.scope !== "data") continue;
@@ -184,4 +184,16 @@ function sortedEffects(
     }
   }
   return { byKey, rebuilt, isUnrepeatable };
+}
+
+/** With each move split, and without a copy of the list, which may have a million effects. */
+function* newestFirst(
+  effects: readonly Effect[],
+  commands: CommandTable,
+  results: KeyResults | null,
+): Generator<Effect, void, void> {
+  for (let at = effects.length - 1; at >= 0; at--) {
+    const parts = results?.split(effects[at]!, commands) ?? [effects[at]!];
+    for (let part = parts.length - 1; part >= 0; part--) yield parts[part]!;
+  }
 }

@@ -29,7 +29,7 @@ function withParts(chunks: Iterable<Uint8Array>, kinds: readonly string[]): Keys
   for (const chunk of chunks) {
     const reader = new ChunkReader(chunk, texts);
     const { kind } = reader;
-    if (kind === "text") texts.add(reader);
+    if (kind === "text") texts.add(reader, null);
     else if (!kinds.includes(kind)) texts = new LongTexts();
     else if (begun.has(kind)) begun.get(kind)!.next(reader);
     else {

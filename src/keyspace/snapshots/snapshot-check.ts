@@ -1,57 +1,37 @@
-// Decodes a snapshot without keeping it: its checksums do not show a value that no version can load. Decoding builds the value, which may be
-// larger than the memory. So the reader of a type gets only the beginning of a large value, and the rest is checked against the type's layout.
+// Decodes all of a snapshot without keeping it: its checksums do not show a value that no version can load. Decoding builds each value, which
+// may be larger than the memory. So the pages of a large value go to a store of their own, and are freed when the value is complete.
+//
+// The reader of a set, hash or sorted set uses its index in random order, and would read and write a page for each element. So the check
+// takes the memory for one more page whenever it has to load a page for the second time.
 
-import type { PartSteps } from "../../values/collections/collection.ts";
-import { RawValue } from "../../values/collections/raw-value.ts";
-import { type Forkable, freeValue } from "../../values/pages/forkable.ts";
-import { collectionReaders } from "../../values/table.ts";
+import { freeValue } from "../../values/pages/forkable.ts";
+import type { Page } from "../../values/pages/page.ts";
+import { PageCache } from "../tier/page-cache.ts";
+import type { TierStore } from "../tier/tier-store.ts";
 import { stateParts } from "./part-table.ts";
-import { ChunkReader, LongTexts } from "./snapshot-chunk.ts";
-import { collectionLayouts, keyLoader } from "./snapshot-loader.ts";
-
-/** About the memory of a decoded number or text, beside the bytes of the text. */
-const itemBytes = 16;
+import { keyLoader } from "./snapshot-loader.ts";
 
 /** For one pass over one snapshot. */
 export class SnapshotCheck {
-  readonly #loader = keyLoader(() => undefined, stateParts);
-  readonly #valueBytesMax: number;
-  #isOver = false;
+  readonly #loader = keyLoader((_, { value }) => freeValue(value), stateParts);
+  readonly #loaded = new WeakSet<Page>();
+  readonly #pages: PageCache;
 
-  /** Decodes up to about `valueBytesMax` of each value. */
-  constructor(valueBytesMax: number) {
-    this.#valueBytesMax = valueBytesMax;
-    this.#loader.longTexts.bytesMax = valueBytesMax;
-    this.#loader.readValue = (form, reader) => this.#check(form, reader);
+  /** Keeps about `budgetBytes` of pages in memory. The caller closes `store` afterwards. */
+  constructor(store: TierStore, budgetBytes: number) {
+    const pages = (this.#pages = new PageCache(store, (page) => this.#missed(page)));
+    pages.limitBytes = budgetBytes;
+    this.#loader.tier = { budgetBytes, pages, makeRoom: () => pages.freeRetired() };
   }
 
-  /** Throws a SnapshotFormatError. */
+  /** Throws a SnapshotFormatError, or CorruptValueError for a page of the store. */
   add(chunk: Uint8Array): void {
-    const { omittedCount, takenOmittedCount } = this.#loader.longTexts;
-    // The state that follows the keys cannot be read without all of its texts.
-    if (omittedCount > takenOmittedCount)
-      this.#isOver ||= !["keys", "text"].includes(new ChunkReader(chunk, new LongTexts()).kind);
-    if (!this.#isOver) this.#loader.load(chunk);
+    this.#loader.load(chunk);
   }
 
-  /** The layout collects the value's items from each chunk, and the reader takes them from there. */
-  *#check(form: number, first: ChunkReader): PartSteps<null> {
-    const { longTexts } = this.#loader;
-    const { takenOmittedCount } = longTexts;
-    const raw = new RawValue(first);
-    const layout = collectionLayouts[form]!(raw);
-    let reading: PartSteps<Forkable> | null = collectionReaders[form]!(raw);
-    let value: Forkable | undefined;
-    let bytes = 0;
-    for (let step = layout.next(); ; step = layout.next(yield undefined)) {
-      const isDone = step.done === true;
-      for (const item of raw.unread) bytes += itemBytes + (typeof item === "string" ? item.length : 0);
-      if (bytes > this.#valueBytesMax || longTexts.takenOmittedCount > takenOmittedCount) reading = null;
-      value = reading?.next(raw).value ?? value;
-      raw.forget();
-      if (value !== undefined && (isDone || reading === null)) freeValue(value);
-      if (isDone) return null;
-      if (reading === null) value = undefined;
-    }
+  #missed(page: Page): true {
+    if (this.#loaded.has(page)) this.#pages.limitBytes += page.length;
+    this.#loaded.add(page);
+    return true;
   }
 }

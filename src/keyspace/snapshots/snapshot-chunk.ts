@@ -16,7 +16,10 @@ import { Packr, Unpackr } from "msgpackr/pack";
 import { assert } from "../../base/assert.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
 import { type PartReader, type PartWriter, skipsPerPause } from "../../values/collections/collection.ts";
-import type { StringBuffer } from "../../values/string/string-buffer.ts";
+import { attachValue, freeValue } from "../../values/pages/forkable.ts";
+import { StringBuffer } from "../../values/string/string-buffer.ts";
+import { stringBytesMax } from "../../values/value.ts";
+import type { Tier } from "../tier/tier.ts";
 
 /** A chunk is full with so many bytes of text, or so many numbers. */
 const chunkBytes = 64 * 1024;
@@ -25,7 +28,9 @@ const shortTextBytesMax = 64 * 1024;
 /** A long text is cut into pieces of this size, which only need copying. */
 const pieceBytes = 256 * 1024;
 /** A chunk is also full with so many bytes of long texts, which are kept until it is taken and may be copies of cold values. */
-const longBytesMax = 1024 * 1024;
+export const longBytesMax = 1024 * 1024;
+/** Of a tier's budget: a longer text is not collected in memory when it is read. */
+const unpagedShare = 1 / 4;
 /** Texts that may be written to a chunk after it was last asked whether it is full. */
 const textsAheadMax = 2;
 
@@ -155,27 +160,27 @@ function* longTextChunks(text: LongText | Buffer): Generator<Uint8Array, void, u
 
 /** Long texts on their way from the chunks that brought them to the one they belong to. */
 export class LongTexts {
-  /** A longer text is not kept, and is taken as "". */
-  bytesMax = Infinity;
-  /** Of the texts that were not kept: how many have arrived, and how many of those were taken. */
-  omittedCount = 0;
-  takenOmittedCount = 0;
-  readonly #complete: (string | null)[] = [];
-  #begun: string | null = "";
+  readonly #complete: (string | StringBuffer)[] = [];
+  #begun: string | StringBuffer = "";
   /** Bytes that the text begun still lacks. */
   #missing = 0;
 
-  /** Takes a chunk of kind `text`. */
-  add(reader: ChunkReader): void {
+  /** Takes a chunk of kind `text`. A text that is large beside the budget of `tier` gets pages at once, which may leave memory. */
+  add(reader: ChunkReader, tier: Pick<Tier, "budgetBytes" | "pages"> | null): void {
     const missing = reader.integer("rest of a text", 0, Number.MAX_SAFE_INTEGER);
     const piece = reader.rest();
-    if (this.#missing !== 0 && this.#missing !== missing + piece.length) throw damaged("a text has a gap");
+    const length = missing + piece.length;
+    if (this.#missing !== 0 && this.#missing !== length) throw damaged("a text has a gap");
+    const isLarge = tier !== null && length > Math.max(longBytesMax, tier.budgetBytes * unpagedShare);
+    if (this.#missing === 0 && isLarge && length <= stringBytesMax) {
+      this.#begun = new StringBuffer("", length);
+      attachValue(this.#begun, tier.pages);
+    }
     this.#missing = missing;
     // A rope: the runtime joins the pieces when the text is first read, and until then it is there once.
-    if (this.#begun !== null)
-      this.#begun = missing + piece.length > this.bytesMax ? null : this.#begun + piece;
+    if (typeof this.#begun === "string") this.#begun += piece;
+    else this.#begun.write(this.#begun.length - length, piece);
     if (missing > 0) return;
-    if (this.#begun === null) this.omittedCount++;
     this.#complete.push(this.#begun);
     this.#begun = "";
   }
@@ -185,11 +190,17 @@ export class LongTexts {
     if (this.#missing !== 0 || this.#complete.length > 0) throw damaged("an unreferenced long text");
   }
 
-  take(): string {
+  /** The caller frees a buffer, or gives it to a key. */
+  take(): string | StringBuffer {
     const text = this.#complete.shift();
     if (text === undefined) throw damaged("a long text is missing");
-    if (text === null) this.takenOmittedCount++;
-    return text ?? "";
+    return text;
+  }
+
+  /** Frees the texts that have not been taken. */
+  free(): void {
+    for (const text of [this.#begun, ...this.#complete.splice(0)]) freeValue(text);
+    this.#begun = "";
   }
 }
 
@@ -235,6 +246,15 @@ export class ChunkReader implements PartReader {
   }
 
   text(): string {
+    const value = this.stringValue();
+    if (typeof value === "string") return value;
+    const { text } = value;
+    freeValue(value);
+    return text;
+  }
+
+  /** A text as the value of a key, so a long one may have pages. */
+  stringValue(): string | StringBuffer {
     const length = this.integer("length of a text", wentAhead, this.#bytes.length - this.#offset);
     if (length === wentAhead) return this.#longTexts.take();
     const from = this.#offset;

@@ -26,10 +26,13 @@ const { MAX_SAFE_INTEGER } = Number;
 /** The bytes of a chunk become strings and buffers on their way into values. */
 const copiesPerChunk = 2;
 
-export const collectionLayouts: SnapshotCodec<Value>["layouts"] = Object.assign(
+const collectionLayouts: SnapshotCodec<Value>["layouts"] = Object.assign(
   {},
   ...typeRecords.map(({ snapshot }) => snapshot.layouts),
 );
+
+/** What loading needs of a tier. */
+type LoadingTier = Pick<Tier, "budgetBytes" | "makeRoom" | "pages">;
 
 /** Receives the keys of one database. */
 export interface KeyReceiver {
@@ -64,17 +67,15 @@ interface Head {
 export class KeyspaceLoader {
   /** Set it before the first chunk, and values that cannot be decoded go there instead of ending the load. That is slower. */
   dropped: DroppedValue[] | null = null;
-  /** Set it before the first chunk, and it reads each collection in place of its type's reader. With null the key is left out. */
-  readValue: ((form: number, reader: ChunkReader) => PartSteps<Collection | null>) | null = null;
   /** Gets the pages of a large value while it is read. Null for that of the keyspace. */
-  tier: Tier | null = null;
+  tier: LoadingTier | null = null;
   /** Set it before the first chunk of a checkpoint or a difference. It gets the keys that have a reference in place of their value. */
   referred: ((loading: LoadingKey, reference: Reference) => void) | null = null;
   /** The keys with lost values, unless `referred` gets them. Only a database keeps them; other receivers do not hear of them. */
   readonly lostKeys: DatabaseKey[] = [];
   /** Only with `referred`: the chunk after the last key has been loaded. */
   hasAllKeys = false;
-  readonly longTexts = new LongTexts();
+  readonly #longTexts = new LongTexts();
   readonly #keyspace: Keyspace;
   readonly #parts: readonly StatePart[];
   readonly #databases: readonly KeyReceiver[];
@@ -102,7 +103,7 @@ export class KeyspaceLoader {
 
   /** Keeps nothing of `chunk`. Throws a {@link SnapshotFormatError}. */
   load(chunk: Uint8Array): void {
-    const reader = new ChunkReader(chunk, this.longTexts);
+    const reader = new ChunkReader(chunk, this.#longTexts);
     if (this.#hasEnded) throw damaged(`"${reader.kind}" after the end`);
     if (this.#head === null) this.#head = this.#readHead(reader);
     else this.#loadContent(reader, this.#head);
@@ -115,6 +116,7 @@ export class KeyspaceLoader {
   /** No further chunk follows: frees the value that was being read. */
   abandon(): void {
     if (this.#partialValue !== null) freeValue(this.#partialValue);
+    this.#longTexts.free();
   }
 
   /** To be called after the last chunk; throws a {@link SnapshotFormatError} when it was not the last. */
@@ -125,7 +127,7 @@ export class KeyspaceLoader {
     if (this.#keyspace.shard !== null) this.#keyspace.shard.pastSinceMs = clockMs;
   }
 
-  #keepWithin(tier: Tier, chunkBytes: number): void {
+  #keepWithin(tier: LoadingTier, chunkBytes: number): void {
     const value = this.#partialValue;
     if (value !== null && value.pagedBytes >= pagedBytesMin) attachValue(value, tier.pages);
     tier.makeRoom();
@@ -146,7 +148,7 @@ export class KeyspaceLoader {
   #loadContent(reader: ChunkReader, head: Head): void {
     switch (reader.kind) {
       case "text":
-        return this.longTexts.add(reader);
+        return this.#longTexts.add(reader, this.tier ?? this.#keyspace.tier);
       case "keys":
         return this.#loadKeys(reader, head);
       case keysEndKind:
@@ -156,7 +158,7 @@ export class KeyspaceLoader {
       case "end":
         reader.integer("count of chunks", this.#chunkCount, this.#chunkCount);
         if (this.#partial !== null || this.#part !== null) throw damaged("a collection has no end");
-        this.longTexts.end();
+        this.#longTexts.end();
         this.#hasEnded = true;
         return;
       default: {
@@ -193,7 +195,7 @@ export class KeyspaceLoader {
       const key = { key: reader.text(), value: 0, expireAtMs, version, sequence, rawEncoded };
       const loading: LoadingKey = { database, key, accessedMs: head.clockMs };
       const type = form & ~(hasDeadline | isRawEncoded);
-      if (type === stringForms.text) restoreKey(loading, reader.text());
+      if (type === stringForms.text) restoreKey(loading, reader.stringValue());
       else if (type === stringForms.integer)
         restoreKey(loading, reader.integer("value", -MAX_SAFE_INTEGER, MAX_SAFE_INTEGER));
       else if (this.referred !== null && isReference(type))
@@ -209,9 +211,7 @@ export class KeyspaceLoader {
   #readCollection(form: number, loading: LoadingKey, reader: ChunkReader): boolean {
     const read = collectionReaders[form];
     if (read === undefined) throw new SnapshotFormatError("newer", `value of form ${form}`);
-    const steps =
-      this.readValue?.(form, reader) ??
-      (this.dropped === null ? read(reader) : readOrDrop(form, loading, reader, this.dropped));
+    const steps = this.dropped === null ? read(reader) : readOrDrop(form, loading, reader, this.dropped);
     const step = namingKey(loading, () => steps.next());
     if (step.done === true) restoreKey(loading, step.value);
     else {

@@ -3,6 +3,7 @@
 import { partName, snapshotName, type SnapshotObject } from "../../archive/object-names.ts";
 import { objectBytesMax } from "../../archive/shard-archive.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
+import { CorruptValueError } from "../../base/corrupt-value.ts";
 import { randomHex } from "../../base/random.ts";
 import { callback, type Task } from "../../base/task.ts";
 import { SnapshotCheck } from "../../keyspace/snapshots/snapshot-check.ts";
@@ -19,11 +20,12 @@ import {
 import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts";
 import { StorageError } from "../../storage/errors.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
+import { TierFiles } from "../../storage/tier/tier-files.ts";
 
 const uploadIdDigits = 12;
-/** So much of one value is decoded before the upload, or this share of the data in memory if that is more. */
-const checkedBytesMin = 8 * 1024 * 1024;
-const checkedShare = 0.25;
+/** So much of a value stays in memory while it is checked, or this share of the data in memory if that is more. The rest goes to disk. */
+const checkBytesMin = 8 * 1024 * 1024;
+const checkShare = 0.25;
 
 /** Uploads a snapshot that covers the entry at `index`. Retries while the store fails. Its name has no time before `earliestMs`. Throws SnapshotUnavailable. */
 export function* uploadSnapshot(
@@ -46,19 +48,24 @@ function* uploadNewest(context: ArchivingContext, earliestMs: number): Task<Snap
   const { snapshots } = files;
   const { kind, path = "" } = snapshots.newest ?? {};
   const { residentBytes } = member.replica.stateMachine.keyspace;
-  const check = new SnapshotCheck(Math.max(checkedBytesMin, residentBytes * checkedShare));
+  const store = new TierFiles(member.tiering.directory);
+  store.setBudget(checkBytesMin);
+  const check = new SnapshotCheck(store, Math.max(checkBytesMin, residentBytes * checkShare));
   const inspect = (chunk: Uint8Array): void => check.add(chunk);
-  const exported = yield* exportNewest({ clock, snapshots, tiering: member.tiering, inspect });
-  if (exported === null) throw new SnapshotUnavailable("the snapshot is still loading");
+  let exported: SnapshotExport | null = null;
   try {
+    exported = yield* exportNewest({ clock, snapshots, tiering: member.tiering, inspect });
+    if (exported === null) throw new SnapshotUnavailable("the snapshot is still loading");
     const problem = kind === "checkpoint" ? null : yield* decodingProblemOf(context, path, check);
+    store.close();
     if (problem === null) return yield* upload(context, exported, { earliestMs, path });
     member.compactor.renew();
     throw new SnapshotUnavailable(
       `the snapshot at index ${exported.point.index} cannot be loaded: ${problem}`,
     );
   } finally {
-    exported.file.close();
+    store.close();
+    exported?.file.close();
   }
 }
 
@@ -102,7 +109,7 @@ function* upload(
 /** Decoding so many bytes takes 1 to 10 ms. */
 const bytesPerTurn = 256 * 1024;
 
-/** Why the snapshot at `path` cannot be loaded; null if it can. Throws DiskError. */
+/** Why the snapshot at `path` cannot be loaded; null if it can. Throws DiskError or SnapshotUnavailable. */
 function* decodingProblemOf(
   { disk }: Pick<ArchiverOptions, "disk">,
   path: string,
@@ -123,6 +130,8 @@ function* decodingProblemOf(
   } catch (error) {
     if (error instanceof SnapshotFormatError) return error.message;
     if (error instanceof StorageError) return error.finding;
+    if (error instanceof CorruptValueError)
+      throw new SnapshotUnavailable(`a temporary file for the check of ${path} is corrupt`);
     throw error;
   } finally {
     reader?.close();

@@ -43,16 +43,6 @@ export class RawValue implements PartReader {
     return this.#next === this.items.length;
   }
 
-  get unread(): readonly (number | string)[] {
-    return this.items.slice(this.#next);
-  }
-
-  /** Forgets the items so far, but for the last, which a layout may still look at. */
-  forget(): void {
-    this.items.splice(0, this.items.length - 1);
-    this.#next = this.items.length;
-  }
-
   integer(what: string, min: number, max: number): number {
     const value = this.double(what);
     if (value >= min && value <= max && Number.isInteger(value)) return value;

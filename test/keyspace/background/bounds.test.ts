@@ -26,8 +26,6 @@ const longSteps: Readonly<Record<string, readonly string[]>> = {
   "hash with one TTL": ["outgoing migration"],
 };
 const copies: Readonly<Record<string, readonly string[]>> = {
-  // A long text is complete in memory before it gets pages.
-  string: ["incoming migration", "merge, changed"],
   // The table has an object for each chunk, which is up to a quarter of the size of the series.
   "tsdb-type": ["archive", "merge, changed"],
   // These have no pages, so a job that decodes them holds a copy.

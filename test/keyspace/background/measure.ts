@@ -85,7 +85,7 @@ function jobsOn({ keyspace }: CommandHarness, tier: Tier): Record<string, () => 
     snapshot: () => pausingChunks(keyspace),
     backup: expanded,
     "RDB backup": () => writeRdb(keyspace, { nowMs: 0, usedMemoryBytes: 0 }),
-    archive: () => checked(expanded()),
+    archive: () => checked(expanded(), tier),
     "outgoing migration": outgoing,
     "incoming migration": () => received(sent(), tier),
     "difference, unchanged": () => differenceChunks(keyspace, keyspace.revision),
@@ -95,8 +95,8 @@ function jobsOn({ keyspace }: CommandHarness, tier: Tier): Record<string, () => 
   };
 }
 
-function* checked(chunks: Iterable<Uint8Array>): Generator<void> {
-  const check = new SnapshotCheck(budgetBytes);
+function* checked(chunks: Iterable<Uint8Array>, { store }: Tier): Generator<void> {
+  const check = new SnapshotCheck(store, budgetBytes);
   for (const chunk of chunks) yield chunk.length > 0 ? check.add(chunk) : undefined;
 }
 

@@ -1,13 +1,20 @@
 // Jobs pause in the parts of a value that have no pages or write nothing, and the pauses change no result.
 
 import { expect, test } from "bun:test";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { expandedChunks } from "../../../src/keyspace/snapshots/checkpoint-expansion.ts";
 import { checkpointChunks } from "../../../src/keyspace/snapshots/checkpoint.ts";
 import { differenceChunks, mergedChunks } from "../../../src/keyspace/snapshots/difference.ts";
 import { SnapshotCheck } from "../../../src/keyspace/snapshots/snapshot-check.ts";
-import { keyspaceChunks, pausingChunks } from "../../../src/keyspace/snapshots/snapshot.ts";
+import {
+  keyspaceChunks,
+  pausingChunks,
+  snapshotLoader,
+  stateDigest,
+} from "../../../src/keyspace/snapshots/snapshot.ts";
 import { ValueEncoder } from "../../../src/keyspace/tier/value-codec.ts";
 import { completed } from "../../../src/base/slices.ts";
+import type { TierFiles } from "../../../src/storage/tier/tier-files.ts";
 import type { Collection } from "../../../src/values/collections/collection.ts";
 import { CommandHarness } from "../../commands/harness.ts";
 import { addMemoryTier } from "../../support/memory-tier.ts";
@@ -46,18 +53,54 @@ test("the search for the fields with a TTL pauses, and changes no checksum", () 
   expect(copiesOf(mergedChunks(difference, keyspace, false))).toEqual(copiesOf(keyspaceChunks(keyspace)));
 });
 
-test("the check of a snapshot decodes the beginning of a large value, and the values after it", () => {
+test("the check of a snapshot decodes all of a value that is larger than its memory", () => {
   const h = new CommandHarness();
-  h.runArgs(["SET", "long", "x".repeat(400_000)]);
-  h.runArgs(["RPUSH", "list", "short", "x".repeat(400_000)]);
+  h.runArgs(["SET", "long", "x".repeat(1_400_000)]);
+  h.runArgs(["RPUSH", "list", "short", "x".repeat(1_400_000)]);
   h.runArgs(["SADD", "large", ...range(5000).map((at) => `m${at}.`.padEnd(100, "x"))]);
   h.runArgs(["HSET", "last", "field-1", "v".repeat(100), "field-2", "v"]);
-  const check = (old: string, changed: string): void => {
-    const running = new SnapshotCheck(200_000);
+  const check = (old: string, changed: string): TierFiles => {
+    const { files } = addMemoryTier(new Keyspace(0), 100_000);
+    const running = new SnapshotCheck(files, 100_000);
     for (const chunk of copiesOf(keyspaceChunks(h.keyspace)))
       running.add(Buffer.from(chunk.latin1Slice().replace(old, changed), "latin1"));
+    return files;
   };
-  expect(() => check("", "")).not.toThrow();
-  expect(() => check("m1002.", "m1001.")).toThrow('key "large"');
+  const files = check("", "");
+  expect(files.segments.end).toBeWithin(3_000_000, 4_000_000);
+  expect(files.count).toBe(0);
+  expect(() => check("m4999.", "m1001.")).toThrow('a member is there twice (key "large"');
   expect(() => check("field-2", "field-1")).toThrow('key "last"');
+});
+
+test("the check of a snapshot does not write a page of the index for each member", () => {
+  const h = new CommandHarness();
+  h.runArgs(["SADD", "k", ...range(40_000).map((at) => `m${at}`)]);
+  const { files } = addMemoryTier(new Keyspace(0), 50_000);
+  const check = new SnapshotCheck(files, 50_000);
+  for (const chunk of keyspaceChunks(h.keyspace)) check.add(chunk);
+  expect(files.segments.end).toBeWithin(100_000, 3_000_000);
+});
+
+test("a long text is loaded into pages of the tier, which an abandoned load frees", () => {
+  const h = new CommandHarness();
+  const text = range(250_000).join(" ");
+  h.runArgs(["SET", "string", text]);
+  h.runArgs(["RPUSH", "list", text]);
+  const chunks = copiesOf(keyspaceChunks(h.keyspace));
+  const load = (count: number) => {
+    const keyspace = new Keyspace(h.keyspace.databases.length);
+    const { tier } = addMemoryTier(keyspace, 100_000);
+    const loader = snapshotLoader(keyspace);
+    for (const chunk of chunks.slice(0, count)) loader.load(chunk);
+    return { keyspace, loader, pages: tier.pages };
+  };
+  const begun = load(5);
+  expect(begun.pages.coldCount).toBeGreaterThan(100);
+  begun.loader.abandon();
+  expect(begun.pages.pageCount).toBe(0);
+  const { keyspace, loader } = load(chunks.length);
+  loader.finish();
+  expect(stateDigest(keyspace)).toBe(stateDigest(h.keyspace));
+  expect(keyspace.dataBytes).toBe(h.keyspace.dataBytes);
 });

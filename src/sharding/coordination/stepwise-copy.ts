@@ -44,6 +44,8 @@ const stalledPeriodsMax = 2;
 const piecesPerPeriod = 25;
 /** The target takes about this many times longer for a byte of a chunk than for a byte of a journal. */
 const chunkCost = 4;
+/** The work before a pause among the chunks counts as so many bytes. */
+const pauseCostBytes = 16 * 1024;
 
 /** Whether the migration is to be stepwise. Reads at most `keysMax` keys. */
 export function isLarge(
@@ -243,6 +245,7 @@ export class StepwiseCopy {
     do {
       const { value } = transfer.chunks.next();
       if (value === undefined) isLast = true;
+      else if (value.length === 0) this.#bytes += pauseCostBytes;
       else chunks.push(byteStringOf(value));
       this.#bytes += chunkCost * (value?.length ?? 0);
     } while (!isLast && this.#bytes < this.#limits.pieceBytes);

@@ -66,7 +66,7 @@ export function pieceWith(keyspace: Keyspace, dbIndex: number, keys: readonly Ke
 
 /** One key as it was at one moment. */
 export interface KeyCopy {
-  /** May be read while the key changes. */
+  /** May be read while the key changes. An empty chunk is a pause, and is not to be sent. */
   readonly chunks: Iterator<Uint8Array, void>;
   /** To be called when no more chunks are wanted. */
   release(): void;
@@ -136,7 +136,7 @@ class PieceMaker {
     const versions = this.#copied.map((keys) => keys.versions).filter((text) => text !== "");
     const chunks = Array.from(chunksOfKeys(this.#keyspace, this.#copied, new ChunkWriter()), (chunk) =>
       byteStringOf(chunk),
-    );
+    ).filter((chunk) => chunk !== "");
     const gone = [String(this.#gone.length / 2), ...this.#gone];
     const texts = [this.#emptied.join(" "), ...gone, versions.join(" "), ...chunks];
     return { texts, count: this.count };

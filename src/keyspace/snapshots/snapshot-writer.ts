@@ -116,23 +116,17 @@ function* plainKeyChunks(databases: readonly KeySource[], writer: ChunkWriter): 
   for (const database of databases) yield* keyChunks(database, writer);
 }
 
-/** Writes a snapshot of only these keys, without any other state. The keys must not change meanwhile. */
-export function* chunksOfKeys(
+/** Writes a snapshot of only these keys, without any other state. The keys must not change meanwhile. It may have pauses. */
+export function chunksOfKeys(
   keyspace: Pick<Keyspace, "clockMs" | "revision">,
   databases: readonly KeySource[],
   writer: ChunkWriter,
-): Generator<Uint8Array, void, undefined> {
-  let count = 1;
-  yield* headChunks(keyspace, databases, writer);
-  for (const database of databases) {
-    for (const chunk of keyChunks(database, writer)) {
-      if (chunk === pause) continue;
-      count += 1;
-      yield chunk;
-    }
+): Chunks {
+  function* contents(): Chunks {
+    yield* headChunks(keyspace, databases, writer);
+    yield* plainKeyChunks(databases, writer);
   }
-  writer.number(count);
-  yield* writer.take("end");
+  return withEnd(contents(), writer);
 }
 
 function headChunks(
@@ -240,14 +234,13 @@ function* collectionChunks(
 ): Generator<Uint8Array, boolean, undefined> {
   let hasEnded = false;
   for (const _ of value.write(writer)) {
-    if (writer.skipCount === skipsPerPause) {
-      writer.skipCount = 0;
-      yield pause;
-      continue;
+    const isPauseDue = writer.skipCount === skipsPerPause;
+    if (isPauseDue) writer.skipCount = 0;
+    if (isPauseDue && writer.isEmpty) yield pause;
+    else if (isPauseDue || writer.isFull) {
+      hasEnded = true;
+      yield* writer.take("keys");
     }
-    if (!writer.isFull) continue;
-    hasEnded = true;
-    yield* writer.take("keys");
   }
   return hasEnded;
 }

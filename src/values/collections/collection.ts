@@ -42,7 +42,10 @@ export interface PartWriter extends TextOutput {
   number(value: number): void;
   /** A byte string of any length. */
   text(text: string): void;
-  /** The value has passed an element without writing anything. If true, it has to pause; that pause changes no byte that is written. */
+  /**
+   * The value has passed an element that is much work, here or for the reader, beside the little that is written of it. If true, it has to
+   * pause; that pause changes no number or text.
+   */
   skip?(): boolean;
 }
 

@@ -262,7 +262,7 @@ export class HashValue implements Packable {
     if (this.#deadlines === null) return;
     for (let at = this.first(); at >= 0; at = this.next(at)) {
       const deadlineMs = this.#deadlines.of(this.fieldAt(at));
-      if (deadlineMs === 0 && writer.skip?.() === true) yield;
+      if (writer.skip?.() === true) yield;
       if (deadlineMs === 0) continue;
       yield;
       writer.text(this.fieldAt(at));

@@ -64,7 +64,7 @@ function jobsOn({ keyspace }: CommandHarness, tier: Tier): Record<string, () => 
   const checkpoint = lazily(() => copiesOf(checkpointChunks(keyspace)));
   const unchanged = lazily(() => copiesOf(differenceChunks(keyspace, keyspace.revision)));
   const changed = lazily(() => copiesOf(differenceChunks(keyspace, 0)));
-  const sent = lazily(() => Array.from(outgoing(), (chunk) => byteStringOf(chunk)));
+  const sent = lazily(() => copiesOf(outgoing()).map((chunk) => byteStringOf(chunk)));
   const expanded = (): Iterable<Uint8Array> & Iterator<unknown> =>
     expandedChunks(sourceOf(checkpoint()), {
       store: tier.store,

@@ -7,7 +7,7 @@ import type { KeysFork } from "../keyspace/snapshots/keys-fork.ts";
 import { freeValue } from "../values/pages/forkable.ts";
 import { dataBytesOf, forkOf } from "../values/value.ts";
 import { opcode } from "../values/rdb/opcodes.ts";
-import { type Chunks, RdbOutput } from "../values/rdb/rdb-output.ts";
+import { type Chunks, noBytes, RdbOutput } from "../values/rdb/rdb-output.ts";
 import { RdbReader } from "./rdb-reader.ts";
 import { recordOf } from "../values/table.ts";
 
@@ -33,7 +33,6 @@ interface ForkedDatabase {
   readonly dueMs: number;
 }
 
-const noBytes = Buffer.alloc(0);
 /** So many keys are passed between two chunks at most, and so many bytes of values. */
 const keysPerPause = 1000;
 const bytesPerPause = 256 * 1024;
@@ -61,6 +60,7 @@ export function* writeRdb(keyspace: Keyspace, origin: RdbOrigin): Chunks {
   const databases = forkedDatabases(keyspace);
   try {
     const output = new RdbOutput();
+    output.isFile = true;
     // Redis 5 and all later ones load version 9, and 7.0 brought functions.
     const version = Math.max(libraries.length > 0 ? 10 : 9, yield* versionFor(databases));
     yield* output.text(`REDIS${String(version).padStart(4, "0")}`);

@@ -43,7 +43,7 @@ export function formatJson(value: Json, layout: Layout = compact, budget: Budget
   return pieces.length === 1 ? pieces[0]! : pieces.join("");
 }
 
-/** The compact text in pieces of about 32 kB, none of them empty. The value must not change meanwhile. */
+/** The compact text in pieces of about 32 kB, none of them empty. Each ends after a value or a bracket, on which snapshots rely. The value must not change meanwhile. */
 export function jsonPieces(value: Json): Generator<string, void, void> {
   return new Formatter(compact, null).pieces(value);
 }

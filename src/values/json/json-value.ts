@@ -14,7 +14,7 @@ import { noParts, type SharedPart } from "../pages/forkable.ts";
 import { decodeCbor, encodeCbor } from "./cbor.ts";
 import { formatJson, jsonPieces } from "./format.ts";
 import { copyOf, type Json, JsonError } from "./json.ts";
-import { parseJson } from "./parse.ts";
+import { parseJson, PieceParser } from "./parse.ts";
 import { Size, valueBytes } from "./sizes.ts";
 
 /** By `sizeOf`: documents up to this size can be packed. */
@@ -51,17 +51,24 @@ export class JsonValue implements Collection, Packable {
     const value = new JsonValue();
     let reader = yield* more(first);
     value.#bytes = reader.integer("size of a JSON document", valueBytes, Number.MAX_SAFE_INTEGER);
-    const pieces: string[] = [];
-    do {
-      reader = yield* more(reader);
-      pieces.push(reader.text());
-    } while (!value.#isSmall && pieces.at(-1) !== "");
-    if (value.#isSmall && pieces[0]!.length <= value.#bytes) {
-      value.#packed = pieces[0]!;
+    reader = yield* more(reader);
+    let piece = reader.text();
+    if (value.#isSmall && piece.length <= value.#bytes) {
+      value.#packed = piece;
       return value;
     }
-    const root = parseStored(pieces.splice(0).join(""), reader);
-    const size = Size.of(root);
+    const parser = new PieceParser();
+    let root: Json;
+    try {
+      for (parser.add(piece); !value.#isSmall && piece !== ""; parser.add(piece)) {
+        reader = yield* more(reader);
+        piece = reader.text();
+      }
+      root = parser.end();
+    } catch (error) {
+      throw error instanceof JsonError ? reader.damage("a JSON document that cannot be parsed") : error;
+    }
+    const { size } = parser;
     if (value.#isSmall && size.bytes <= packedBytesMax) value.#packAsCbor(root);
     else value.store(root, new Size(Math.max(value.#bytes, size.bytes), size.overheadBytes));
     return value;
@@ -218,14 +225,6 @@ export class JsonValue implements Collection, Packable {
   #packAsCbor(root: Json): void {
     this.#packed = cborBuffer.latin1Slice(0, encodeCbor(root, cborBuffer, 0));
     this.#isCbor = true;
-  }
-}
-
-function parseStored(text: string, reader: PartReader): Json {
-  try {
-    return parseJson(text);
-  } catch (error) {
-    throw error instanceof JsonError ? reader.damage("a JSON document that cannot be parsed") : error;
   }
 }
 

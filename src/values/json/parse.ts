@@ -2,7 +2,7 @@
 
 import type { Budget } from "../../base/budget.ts";
 import { byteStringOf, flatCopyOf } from "../../base/byte-strings.ts";
-import { JsonObject } from "./json-object.ts";
+import { JsonObject, listedMembersMax } from "./json-object.ts";
 import {
   depthLimit,
   documentBytesMax,
@@ -13,7 +13,7 @@ import {
   type JsonNumber,
   tooLarge,
 } from "./json.ts";
-import { estimatedSizeOf, Size, stringEnd, valueBytes } from "./sizes.ts";
+import { containerBytes, estimatedSizeOf, Size, stringEnd, valueBytes } from "./sizes.ts";
 import { isUtf8, utf8End } from "./utf8.ts";
 
 const [quote, backslash, comma, colon] = [0x22, 0x5c, 0x2c, 0x3a];
@@ -77,6 +77,68 @@ export function parseJson(text: string): Json {
   return value;
 }
 
+/** A container that has not ended. */
+interface Open {
+  readonly isArray: boolean;
+  /** In its parent, if that is an object. */
+  readonly name: string;
+  /** Of an object: names and values in turn, until there are too many for a list. */
+  children: Json[] | JsonObject;
+  count: number;
+}
+
+/** Reads a text without recursion, in pieces that end where those of `jsonPieces` do. Its methods throw JsonError. */
+export class PieceParser {
+  /** Of what has been read. */
+  readonly size = new Size();
+  /** The innermost last. */
+  readonly #open: Open[] = [];
+  #root: Json | undefined;
+
+  add(piece: string): void {
+    const parser = new Parser(piece);
+    while (this.#root === undefined && !parser.isAtEnd) this.#step(parser);
+    parser.end();
+  }
+
+  /** To be called after the last piece. */
+  end(): Json {
+    if (this.#root === undefined) throw new JsonError("ERR EOF while parsing a value");
+    return this.#root;
+  }
+
+  #step(parser: Parser): void {
+    const open = this.#open.at(-1);
+    if (open !== undefined && !parser.hasChild(open.isArray, open.count++ === 0)) return this.#close();
+    const name = open?.isArray === false ? parser.name() : "";
+    if (open?.isArray === false) this.size.addName(name, open.count);
+    const bracket = parser.openingBracket(this.#open.length);
+    if (bracket === null) {
+      const value = parser.value(this.#open.length);
+      this.size.add(value);
+      return this.#put(name, value);
+    }
+    this.size.bytes += valueBytes + containerBytes;
+    this.#open.push({ isArray: bracket === openArray, name, children: [], count: 0 });
+  }
+
+  #close(): void {
+    const { children, isArray, name } = this.#open.pop()!;
+    if (!Array.isArray(children)) return this.#put(name, children);
+    // A copy has no spare capacity.
+    this.#put(name, isArray ? children.slice() : new JsonObject(children.slice()));
+  }
+
+  #put(name: string, value: Json): void {
+    const open = this.#open.at(-1);
+    if (open === undefined) this.#root = value;
+    else if (!Array.isArray(open.children)) open.children.set(name, value);
+    else if (open.isArray) open.children.push(value);
+    else if (open.children.push(name, value) > 2 * listedMembersMax)
+      open.children = new JsonObject(open.children);
+  }
+}
+
 class Parser {
   readonly #text: string;
   #at = 0;
@@ -86,8 +148,36 @@ class Parser {
     this.#text = text;
   }
 
+  get isAtEnd(): boolean {
+    return Number.isNaN(this.#peek());
+  }
+
   end(): void {
-    if (!Number.isNaN(this.#peek())) throw this.#error("trailing characters");
+    if (!this.isAtEnd) throw this.#error("trailing characters");
+  }
+
+  /** Takes the bracket that begins a container; null if there is none. */
+  openingBracket(depth: number): number | null {
+    const code = this.#peek();
+    if (code !== openArray && code !== openObject) return null;
+    if (depth + 1 >= depthLimit) throw this.#error("recursion limit exceeded");
+    this.#at++;
+    return code;
+  }
+
+  /** Takes the comma before a child, or the bracket that ends the container. */
+  hasChild(isArray: boolean, isFirst: boolean): boolean {
+    if (this.#take(isArray ? closeArray : closeObject)) return false;
+    if (isFirst || this.#take(comma)) return true;
+    throw this.#expected("`,`", "a container");
+  }
+
+  /** Of a member, with its colon. */
+  name(): string {
+    if (this.#peek() !== quote) throw this.#error("key must be a string");
+    const name = shared(this.#string());
+    if (!this.#take(colon)) throw this.#expected("`:`", "an object");
+    return name;
   }
 
   value(depth: number): Json {
@@ -119,12 +209,8 @@ class Parser {
   #object(depth: number): JsonObject {
     if (this.#take(closeObject)) return new JsonObject();
     const members: Json[] = [];
-    do {
-      if (this.#peek() !== quote) throw this.#error("key must be a string");
-      members.push(shared(this.#string()));
-      if (!this.#take(colon)) throw this.#expected("`:`", "an object");
-      members.push(this.value(depth));
-    } while (this.#take(comma));
+    do members.push(this.name(), this.value(depth));
+    while (this.#take(comma));
     if (!this.#take(closeObject)) throw this.#expected("`,` or `}`", "an object");
     return new JsonObject(members.slice());
   }

@@ -5,7 +5,7 @@ import type { Budget } from "../../base/budget.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import { documentsLevel } from "../../base/version.ts";
 import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
-import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
+import { type Chunks, noBytes, type RdbOutput } from "../rdb/rdb-output.ts";
 import { moduleValueFacts } from "../module-value.ts";
 import { readBytesPart, writeStringPart } from "../rdb/module-parts.ts";
 import type { CollectionRecord } from "../value-type.ts";
@@ -21,6 +21,7 @@ const snapshotForm = 32;
 const textVersion = 3;
 const cborVersion = 4;
 const stepsPerByte = 1 / 2;
+const keptBytesMax = 1024 * 1024;
 
 export const jsonType: CollectionRecord<JsonValue> = {
   level: documentsLevel,
@@ -52,10 +53,17 @@ export const jsonType: CollectionRecord<JsonValue> = {
   },
 };
 
-function* writeDocument(output: RdbOutput, document: JsonValue): Chunks {
-  const pieces = [...jsonPieces(document.transientRoot)];
-  const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
-  yield* writeStringPart(output, length, pieces);
+/** The length precedes the text. For a file, a long text is formatted twice rather than kept. */
+function* writeDocument(output: RdbOutput, { transientRoot: root }: JsonValue): Chunks {
+  let pieces: string[] | null = [];
+  let length = 0;
+  for (const piece of jsonPieces(root)) {
+    if (length > 0) yield noBytes;
+    length += piece.length;
+    if (output.isFile && length > keptBytesMax) pieces = null;
+    pieces?.push(piece);
+  }
+  yield* writeStringPart(output, length, pieces ?? jsonPieces(root));
 }
 
 function* readDocument(input: RdbInput, version: number): Steps<JsonValue | null> {

@@ -11,6 +11,9 @@ import { encoding, length32, length64 } from "./strings.ts";
 /** A writer at work; it yields full chunks, which are the receiver's. */
 export type Chunks = Generator<Buffer, void, void>;
 
+/** Among the chunks, it is a pause. */
+export const noBytes = Buffer.alloc(0);
+
 const chunkBytes = 64 * 1024;
 /** Most values fit into one of these. */
 const firstChunkBytes = 1024;
@@ -24,6 +27,8 @@ export class RdbOutput {
   key = "";
   /** False for a payload that a client may restore under any name: the value then names no other keys. */
   keepsLinks = true;
+  /** False for a payload, which is collected in memory. */
+  isFile = false;
   readonly #checksum = new Crc64();
   #chunk = Buffer.allocUnsafeSlow(firstChunkBytes);
   #position = 0;

@@ -5,7 +5,8 @@ import { Budget } from "../../src/base/budget.ts";
 import { SeededRandom } from "../../src/base/random.ts";
 import { elementCommands } from "../../src/engine/effects/rebuilding.ts";
 import { stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
-import { sortNodes } from "../../src/values/t-digest/sorting.ts";
+import { completed } from "../../src/base/slices.ts";
+import { sortingNodes } from "../../src/values/t-digest/sorting.ts";
 import { decayed } from "../../src/values/top-k/decay.ts";
 import { replay } from "../differential/reply-script.ts";
 import { InProcessTarget } from "../differential/targets/in-process-target.ts";
@@ -169,7 +170,7 @@ test.each([
 ])("sorting a t-digest's nodes is not quadratic: %s", (_name, meanAt) => {
   const nodes = Float64Array.from({ length: 40_000 }, (_, at) => meanAt(at >> 1) + (at % 2));
   const expected = nodes.filter((_, at) => at % 2 === 0).sort();
-  expect(sortNodes(nodes, 20_000)).toBeLessThan(4_000_000);
+  expect(completed(sortingNodes(nodes, 20_000))).toBeLessThan(4_000_000);
   expect(nodes.filter((_, at) => at % 2 === 0)).toEqual(expected);
   expect(nodes.every((number, at) => at % 2 === 0 || number === nodes[at - 1] + 1)).toBe(true);
 });

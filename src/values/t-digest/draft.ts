@@ -6,8 +6,9 @@
 
 import { type Budget, BudgetError } from "../../base/budget.ts";
 import { logarithm } from "../../base/numbers/powers.ts";
+import { completed, type Sliced } from "../../base/slices.ts";
 import { type Header, weightLimit } from "./header.ts";
-import { sortNodes } from "./sorting.ts";
+import { nodesPerStep, sortingNodes } from "./sorting.ts";
 
 export const overflowError = "ERR T-Digest: overflow detected";
 const stepsPerLogarithm = 3000;
@@ -47,12 +48,18 @@ export class Draft {
 
   /** Merges all nodes. A single observation stays unmerged, as in RedisBloom. */
   compress(): void {
+    completed(this.compressing());
+  }
+
+  /** As `compress`, with pauses. */
+  *compressing(): Sliced {
     const { header } = this;
     const { nodeCount, weight } = header;
     if (nodeCount === header.mergedCount || weight <= 1) return;
-    this.#budget.spend(sortNodes(this.nodes, nodeCount) + nodeCount * stepsPerNode + stepsPerLogarithm);
+    const sortSteps = yield* sortingNodes(this.nodes, nodeCount);
+    this.#budget.spend(sortSteps + nodeCount * stepsPerNode + stepsPerLogarithm);
     const scale = header.compression / (2 * Math.PI * weight * logarithm(weight));
-    header.nodeCount = header.mergedCount = joinNeighbours(this.nodes, nodeCount, weight, scale);
+    header.nodeCount = header.mergedCount = yield* joinNeighbours(this.nodes, nodeCount, weight, scale);
     header.mergedWeight = weight;
     header.unmergedWeight = 0;
     if (header.compressionCount < Number.MAX_SAFE_INTEGER) header.compressionCount++;
@@ -60,10 +67,16 @@ export class Draft {
 }
 
 /** Joins sorted nodes while their weight stays within the bound at both of their ends. Returns how many are left. */
-function joinNeighbours(nodes: Float64Array, count: number, totalWeight: number, scale: number): number {
+function* joinNeighbours(
+  nodes: Float64Array,
+  count: number,
+  totalWeight: number,
+  scale: number,
+): Sliced<number> {
   let last = 0;
   let weightBefore = 0;
   for (let at = 2; at < 2 * count; at += 2) {
+    if (at % nodesPerStep === 0) yield;
     const mean = nodes[at]!;
     const weight = nodes[at + 1]!;
     const joinedWeight = nodes[last + 1]! + weight;

@@ -5,12 +5,11 @@
 //   integers   capacity, merged nodes, unmerged nodes, compressions
 //   doubles    merged weight, unmerged weight, the means of the merged nodes, their weights
 
-import { Budget } from "../../base/budget.ts";
 import { sketchesLevel } from "../../base/version.ts";
 import { moduleValueFacts } from "../module-value.ts";
 import { readDoublePart, readUnsignedPart, writeDoublePart, writeUnsignedPart } from "../rdb/module-parts.ts";
 import type { RdbInput, Steps } from "../rdb/rdb-input.ts";
-import type { Chunks, RdbOutput } from "../rdb/rdb-output.ts";
+import { type Chunks, noBytes, type RdbOutput } from "../rdb/rdb-output.ts";
 import { sketchCosts } from "../sketches/record-facts.ts";
 import type { CollectionRecord } from "../value-type.ts";
 import { compressionMax, Header, weightLimit } from "./header.ts";
@@ -47,13 +46,16 @@ export const tDigestType: CollectionRecord<TDigest> = {
 
 /** A single observation is written as merged, because the format has no place for an unmerged node. */
 function* writeDigest(output: RdbOutput, digest: TDigest): Chunks {
-  const distribution = digest.distribution(new Budget());
-  const { capacity, compression, compressionCount, max, min, nodeCount, weight } = distribution.header;
+  const steps = digest.compressed();
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) yield noBytes;
+  const { header, nodes } = step.value;
+  const { capacity, compression, compressionCount, max, min, nodeCount, weight } = header;
   for (const number of [compression, min, max]) yield* writeDoublePart(output, number);
   for (const count of [capacity, nodeCount, 0, compressionCount]) yield* writeUnsignedPart(output, count);
   for (const number of [weight, 0]) yield* writeDoublePart(output, number);
-  for (let node = 0; node < nodeCount; node++) yield* writeDoublePart(output, distribution.meanAt(node));
-  for (let node = 0; node < nodeCount; node++) yield* writeDoublePart(output, distribution.weightAt(node));
+  for (let node = 0; node < nodeCount; node++) yield* writeDoublePart(output, nodes[2 * node]!);
+  for (let node = 0; node < nodeCount; node++) yield* writeDoublePart(output, nodes[2 * node + 1]!);
 }
 
 function* readDigest(input: RdbInput): Steps<TDigest | null> {

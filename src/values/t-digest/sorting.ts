@@ -3,21 +3,28 @@
 // The order of nodes with equal means decides which of them are merged. So this is the quicksort that gives RedisBloom's order: the pivot
 // is the middle node, and the smaller nodes are collected from the left. Unlike there, equal means and bad pivots take no quadratic time.
 
+import type { Sliced } from "../../base/slices.ts";
 import { depthOf } from "../../base/step-costs.ts";
 
 /** Enough for any order of the nodes at the default compression. */
 const freeComparisons = 200_000;
 /** Random nodes need 1.4. With more, the worst order at the highest compression would exceed the budget of a command. */
 const comparisonsPerLevelMax = 3;
+/** Between two pauses. */
+export const nodesPerStep = 32 * 1024;
 const stepsPerComparison = 1;
 const stepsPerPivot = 4;
 /** For each node and level of the stable sort. */
 const stepsPerStableComparison = 4;
 
-/** Sorts the first `count` nodes, and returns the steps that this has taken. No mean is NaN. O(n log n). */
-export function sortNodes(nodes: Float64Array, count: number): number {
+/**
+ * Sorts the first `count` nodes, and returns the steps that this has taken. No mean is NaN. O(n log n). The stable sort, which only an order
+ * that was chosen for it needs, has no pauses.
+ */
+export function* sortingNodes(nodes: Float64Array, count: number): Sliced<number> {
   const comparisonsMax = freeComparisons + comparisonsPerLevelMax * count * depthOf(count);
   let comparisons = 0;
+  let passedCount = 0;
   // Ranges to be sorted, each as its first node and its last.
   const ranges = [0, count - 1];
   while (ranges.length > 0 && comparisons <= comparisonsMax) {
@@ -28,7 +35,14 @@ export function sortNodes(nodes: Float64Array, count: number): number {
     swap(nodes, (first + last) >>> 1, last);
     // The node before a range is an earlier pivot, and no mean in the range is below it.
     const isLeast = first > 0 && nodes[2 * first - 2] === nodes[2 * last];
-    const border = isLeast ? first : collectSmaller(nodes, first, last);
+    let border = first;
+    for (let from = first; !isLeast && from < last; from += nodesPerStep) {
+      const to = Math.min(last, from + nodesPerStep);
+      border = collectSmaller(nodes, { from, to, border }, nodes[2 * last]!);
+      passedCount += to - from;
+      if (passedCount >= nodesPerStep) yield void (passedCount = 0);
+    }
+    if (++passedCount >= nodesPerStep) yield void (passedCount = 0);
     if (!isLeast) comparisons += last - first;
     swap(nodes, border, last);
     ranges.push(first, border - 1, border + 1, last);
@@ -39,11 +53,14 @@ export function sortNodes(nodes: Float64Array, count: number): number {
   return steps + count * depthOf(count) * stepsPerStableComparison;
 }
 
-/** Moves the nodes of `[first, pivot)` with a lower mean than the pivot's to the front, and returns their end. */
-function collectSmaller(nodes: Float64Array, first: number, pivot: number): number {
-  const mean = nodes[2 * pivot]!;
-  let end = first;
-  for (let at = first; at < pivot; at++) if (nodes[2 * at]! < mean) swap(nodes, end++, at);
+/** Moves the nodes of `[from, to)` that are below `mean` to `border` and behind it, and returns their end. */
+function collectSmaller(
+  nodes: Float64Array,
+  { border, from, to }: { readonly border: number; readonly from: number; readonly to: number },
+  mean: number,
+): number {
+  let end = border;
+  for (let at = from; at < to; at++) if (nodes[2 * at]! < mean) swap(nodes, end++, at);
   return end;
 }
 

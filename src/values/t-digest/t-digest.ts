@@ -4,6 +4,7 @@
 // RedisBloom also compresses a digest when it is read. Here a read must not change a replica, so it uses a compressed copy.
 
 import { Budget } from "../../base/budget.ts";
+import type { Sliced } from "../../base/slices.ts";
 import {
   type Collection,
   more,
@@ -26,6 +27,7 @@ import { Header, nodeBytes, weightLimit } from "./header.ts";
 /** As `dataBytes` counts them. */
 const objectBytes = 600;
 const stepsPerAppendedNode = 10;
+const copiedBytesPerStep = 256 * 1024;
 
 /** The `dataBytes` of a digest with this header. */
 export function dataBytesFor({ capacity }: Header): number {
@@ -139,6 +141,18 @@ export class TDigest implements Collection {
     }
     budget.spend(this.#cache.steps);
     return this.#cache.distribution;
+  }
+
+  /** A compressed copy, with pauses. The digest must not change meanwhile. */
+  *compressed(): Sliced<Draft> {
+    const draft = new Draft(this.header.copy(), 0, new Budget());
+    const { bytes } = draft;
+    for (let from = 0; from < bytes.length; from += copiedBytesPerStep) {
+      if (from > 0) yield;
+      this.#nodes.copyTo(bytes.subarray(from), from, Math.min(bytes.length, from + copiedBytesPerStep));
+    }
+    yield* draft.compressing();
+    return draft;
   }
 
   prefetch(name: string, _text: string, request: PageRequest): void {

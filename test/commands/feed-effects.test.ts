@@ -82,6 +82,26 @@ test("repeating the effects gives the counts of a Top-K sketch, unless it is too
   expect(effectsOf(h).at(-1)).toBe("(effect-omitted)");
 });
 
+test("each change of a Top-K sketch that outgrows the limit is its result or says that it is omitted", () => {
+  const h = harnessAfter(feed, "TOPK.RESERVE a 100 400 7 0.9");
+  const copy = harnessAfter("DBSIZE");
+  const kinds: string[] = [];
+  for (let round = 0; round < 12; round++) {
+    const items = Array.from({ length: 10 }, (_, at) => `${round}.${at}`.padEnd(100, "x"));
+    const script = ["EVAL", "return redis.call('TOPK.ADD', KEYS[1], unpack(ARGV))", "1"];
+    const { size } = streamAt(h.keyspace, "f")!;
+    h.runArgs([...(round % 2 === 0 ? ["TOPK.ADD"] : script), "a", ...items]);
+    const added = Array.from(streamAt(h.keyspace, "f")!.entries()).slice(size);
+    expect(added).toHaveLength(1);
+    const [kind, text] = added[0]!.fields.slice(-2);
+    if (kinds.at(-1) !== kind) kinds.push(kind!);
+    if (kind !== "effect") continue;
+    for (const args of JSON.parse(text!)) copy.runArgs(args);
+    expect(copy.run("DUMP a")).toBe(h.run("DUMP a"));
+  }
+  expect(kinds).toEqual(["effect", "effect-omitted"]);
+});
+
 test("below feature level 17, TOPK.ADD is its own effect", () => {
   const h = harnessAt(ruleLevels.feedsRandomResults - 1, "TOPK.RESERVE a 5", feed, "TOPK.ADD a x");
   expect(effectsOf(h)).toEqual(["TOPK.ADD a x"]);

@@ -14,24 +14,16 @@ const heldBytesMax = 3_000_000;
 
 const decodingJobs = ["backup", "archive", "incoming migration", "merge, changed"];
 
-/** The known limits: by value, the jobs that exceed a bound. */
-const longSteps: Readonly<Record<string, readonly string[]>> = {
-  // A document is parsed, and formatted for an RDB file, at once.
-  "rejson-rl": [...decodingJobs, "RDB backup"],
-  // Unmerged samples are merged first.
-  "tdis-type": ["RDB backup"],
-  // One chunk has 2,000 TTLs, whatever the size of the hash.
-  "hash with TTLs": ["incoming migration", "merge, changed"],
-  // A piece of a migration ends only with a chunk.
-  "hash with one TTL": ["outgoing migration"],
-};
+/** The known limits: by value, the jobs that hold more memory. */
 const copies: Readonly<Record<string, readonly string[]>> = {
-  // The table has an object for each chunk, which is up to a quarter of the size of the series.
-  "tsdb-type": ["archive", "merge, changed"],
+  // The table has objects of about 400 bytes for each chunk. The expansion of a checkpoint has one, and the check builds another.
+  "tsdb-type": ["archive"],
+  // The nodes are sorted in a copy, which has at most 9.6 MB.
+  "tdis-type": ["RDB backup"],
   // These have no pages, so a job that decodes them holds a copy.
-  "rejson-rl": [...decodingJobs, "RDB backup"],
+  "rejson-rl": decodingJobs,
   trietype0: decodingJobs,
-  "stream with pending entries": [...decodingJobs, "checkpoint", "merge, unchanged"],
+  "stream with pending entries": decodingJobs,
 };
 
 test("every type has a large value", () => {
@@ -47,8 +39,7 @@ test.each(sized({ quick: ["list"], long: Object.keys(largeValues) }))(
     const jobs = Object.entries<Figures>(reportOf(args));
     const exceeding = jobs.filter(
       ([job, { heldBytes, stepWork }]) =>
-        (stepWork > stepWorkMax && longSteps[name]?.includes(job) !== true) ||
-        (heldBytes > heldBytesMax && copies[name]?.includes(job) !== true),
+        stepWork > stepWorkMax || (heldBytes > heldBytesMax && copies[name]?.includes(job) !== true),
     );
     expect(exceeding).toEqual([]);
     expect(jobs.filter(([, { stepWork }]) => stepWork > 0)).toHaveLength(11);

@@ -3,41 +3,39 @@
 import { closeSync, openSync, readSync, writeSync } from "node:fs";
 import type { FetchState, TierStore } from "../../../src/keyspace/tier/tier-store.ts";
 
-interface Place {
-  readonly offset: number;
-  readonly length: number;
-  readonly checksum: number;
-  users: number;
-}
+/** The places are allocated at first, because a table that doubles during a job would count as the job's memory. */
+const countMax = 1_000_000;
 
 /** It frees nothing, as during a checkpoint. */
 export class FileStore implements TierStore {
   readonly canAppend = true;
   readonly isBusy = false;
   readonly corrupt = new Set<number>();
+  count = 0;
   readonly #file: number;
-  readonly #places = new Map<number, Place>();
-  #sizeBytes = 0;
+  /** By the number of a page. It begins where the one before it ends. */
+  readonly #ends = new Float64Array(countMax);
+  readonly #checksums = new Uint32Array(countMax);
+  readonly #users = new Int32Array(countMax);
 
   constructor(path: string) {
     this.#file = openSync(path, "w+");
   }
 
-  get count(): number {
-    return this.#places.size;
-  }
-
   add(bytes: Uint8Array): number {
-    const { length } = bytes;
-    const place = { offset: this.#sizeBytes, length, checksum: Bun.hash.crc32(bytes), users: 1 };
-    this.#sizeBytes += writeSync(this.#file, bytes, 0, length, place.offset);
-    return this.#places.set(this.count + 1, place).size;
+    const offset = this.#ends[this.count]!;
+    const number = ++this.count;
+    if (number === countMax) throw new Error("the store is full");
+    this.#ends[number] = offset + writeSync(this.#file, bytes, 0, bytes.length, offset);
+    this.#checksums[number] = Bun.hash.crc32(bytes);
+    this.#users[number] = 1;
+    return number;
   }
 
   read(number: number): Buffer {
-    const { length, offset } = this.#places.get(number)!;
-    const bytes = Buffer.allocUnsafeSlow(length);
-    readSync(this.#file, bytes, 0, length, offset);
+    const offset = this.#ends[number - 1]!;
+    const bytes = Buffer.allocUnsafeSlow(this.#ends[number]! - offset);
+    readSync(this.#file, bytes, 0, bytes.length, offset);
     return bytes;
   }
 
@@ -46,19 +44,19 @@ export class FileStore implements TierStore {
   }
 
   checksumOf(number: number): number {
-    return this.#places.get(number)!.checksum;
+    return this.#checksums[number]!;
   }
 
   usersOf(number: number): number {
-    return this.#places.get(number)!.users;
+    return this.#users[number]!;
   }
 
   retain(number: number): void {
-    this.#places.get(number)!.users++;
+    this.#users[number]!++;
   }
 
   release(number: number): void {
-    this.#places.get(number)!.users--;
+    this.#users[number]!--;
   }
 
   prefetch(): FetchState {

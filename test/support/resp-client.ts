@@ -50,7 +50,9 @@ export class RespClient {
   // The largest value, and what stands around it.
   readonly #parser = new ReplyParser({ ...defaultReplyLimits, maxReplyBytes: 513 * 1024 * 1024 });
   readonly #waiters: Waiter[] = [];
-  readonly #watchdogs = new Set<Watchdog>();
+  /** How to fail each wait. One watchdog runs for all of them: there may be 100,000. */
+  readonly #waits = new Set<() => NoReply>();
+  #watchdog: Watchdog | null = null;
   #socket: Bun.Socket | null = null;
   #unsent: Buffer = Buffer.alloc(0);
   #end: Error | null = null;
@@ -161,7 +163,7 @@ export class RespClient {
 
   #take(chunk: Buffer): void {
     noteProgress();
-    for (const watchdog of this.#watchdogs) watchdog.reset();
+    this.#watchdog?.reset();
     this.#parser.push(chunk);
     for (let reply = this.#parser.next(); reply !== null; reply = this.#parser.next()) {
       const waiter = this.#waiters.shift();
@@ -186,17 +188,25 @@ export class RespClient {
 
   async #within<T>(what: string, work: Promise<T>): Promise<T> {
     const late = Promise.withResolvers<never>();
-    using watchdog = new Watchdog(`${what} (port ${this.port})`, this.#timeoutMs, () => {
+    if (this.#waits.size === 0)
+      this.#watchdog = new Watchdog(`a reply from port ${this.port}`, this.#timeoutMs, () => this.#giveUp());
+    const fail = (): NoReply => {
       const error = new NoReply(`no reply to ${what} in ${this.#timeoutMs} ms (port ${this.port})`);
       late.reject(error);
-      this.#finish(error);
-      this.#socket?.terminate();
-    });
-    this.#watchdogs.add(watchdog);
+      return error;
+    };
+    this.#waits.add(fail);
     try {
       return await Promise.race([work, late.promise]);
     } finally {
-      this.#watchdogs.delete(watchdog);
+      this.#waits.delete(fail);
+      if (this.#waits.size === 0) this.#watchdog?.stop();
     }
+  }
+
+  #giveUp(): void {
+    const [oldest] = [...this.#waits].map((fail) => fail());
+    if (oldest !== undefined) this.#finish(oldest);
+    this.#socket?.terminate();
   }
 }

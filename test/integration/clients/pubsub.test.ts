@@ -50,7 +50,7 @@ class Publisher {
   }
 
   async #publish(nodes: readonly VlotProcess[], channel: string, name: string): Promise<void> {
-    const clients = await Promise.all(nodes.map((node) => node.connect(5000)));
+    const clients = await Promise.all(nodes.map((node) => node.connect()));
     const pace = new Pace(2);
     while (!this.#stopped) {
       const client = clients[this.sent % clients.length];
@@ -118,7 +118,7 @@ describe("messages", () => {
     await follower.kill();
     follower.launch();
     // In the first moment in which it takes connections.
-    const client = await until("a connection", () => follower.connect(1000));
+    const client = await until("a connection", () => follower.connect());
     await client.ask("SUBSCRIBE", "news");
     await cluster.settled();
     const message = client.next();

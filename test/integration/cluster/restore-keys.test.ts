@@ -1,7 +1,7 @@
 // Restoring single keys from a backup into a running cluster.
 
 import { expect, spyOn } from "bun:test";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type KeyRestore, restoreKeys } from "../../../src/cli/backup/restore-keys.ts";
 import { shardFiles } from "../../../src/cli/backup/shard-backups.ts";
@@ -59,10 +59,17 @@ scenario("matching keys come back with their TTLs, and refusals are explained", 
   await node.ask("SET", "u:ttl", "old", "PXAT", "4000000000000");
   await node.ask("SETRANGE", "large", "1100000", "x");
   const contents = await contentsOf(node.port);
-  await node.ask("SET", "u:short", "v", "PX", "1000");
-  await node.ask("HSETEX", "u:fields", "PX", "1000", "FIELDS", "1", "f", "v");
-  expect((await runVlot(place, ["backup", node.address, "b.vlot"])).status).toBe(0);
   const files = [join(place.folder, "b.vlot")];
+  // Two keys live until the backup is complete, however long that takes.
+  let lifeMs = 500;
+  await until("a backup with two keys that expire soon", async () => {
+    lifeMs *= 2;
+    rmSync(files[0]!, { force: true });
+    await node.ask("SET", "u:short", "v", "PX", String(lifeMs));
+    await node.ask("HSETEX", "u:fields", "PX", String(lifeMs), "FIELDS", "1", "f", "v");
+    const backup = await runVlot(place, ["backup", node.address, "b.vlot"]);
+    return backup.status !== 0 || (await node.ask("EXISTS", "u:short", "u:fields")) === 2 ? backup : null;
+  }).then(({ status }) => expect(status).toBe(0));
   await until("two keys to expire", async () => (await node.ask("EXISTS", "u:short", "u:fields")) === 0);
   await node.ask("FLUSHALL");
   await node.ask("SET", "u:2", "new");

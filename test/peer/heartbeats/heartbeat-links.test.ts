@@ -129,7 +129,7 @@ test("speaks by TLS while the main thread computes, until the link is ended", as
   speaker?.setFrame(frameOf(8));
   compute(300);
   heartbeats.turned(20);
-  await Bun.sleep(20);
+  await until("the frames have arrived", () => node.heard.filter((field) => field === 8).length > 3);
   const heard = node.heard.slice(before);
   expect(heard.filter((field) => field === 7).length).toBeGreaterThan(3);
   expect(heard.lastIndexOf(7)).toBeLessThan(heard.indexOf(8));

@@ -8,11 +8,10 @@ import { until } from "../support/until.ts";
 import { type Application, Pulse, Shift } from "./application.ts";
 import { Pace } from "../support/pace.ts";
 
-/**
- * Short, so that the jobs whose worker missed the reply that gave them to it come back within the test; long enough for any
- * other to be renewed on a busy machine: a job that loses its lock twice has failed.
- */
+/** Short, so that the jobs whose worker missed the reply that gave them to it come back within the test. */
 const lockDurationMs = 8000;
+/** A queue may move to a shard whose clock is a little behind. */
+const clockSlackMs = 100;
 const childrenPerParent = 3;
 const unfinished = ["waiting", "active", "delayed", "prioritized", "waiting-children"] as const;
 
@@ -44,6 +43,9 @@ export class JobQueue implements Application {
   readonly #announced = new Set<string>();
   readonly #letters = new Map<string, Letter>();
   readonly #acknowledged: string[] = [];
+  /** By the server's clock, when each job was last given to a worker. */
+  readonly #lockedAtMs = new Map<string, number>();
+  readonly #earlyStalls: string[] = [];
   #next = 0;
 
   constructor({ name, connection, prefix = "{bull}" }: JobQueueOptions) {
@@ -56,9 +58,16 @@ export class JobQueue implements Application {
       concurrency: 8,
       lockDuration: lockDurationMs,
       stalledInterval: 2000,
+      // A slow worker may lose a lock any number of times. That no lock ends early is checked with the server's times.
+      maxStalledCount: 1_000_000,
     });
     this.#events = new QueueEvents(name, { ...options, lastEventId: "0" });
     this.#events.on("completed", ({ jobId }) => this.#announced.add(jobId));
+    this.#events.on("active", ({ jobId }, id) => this.#lockedAtMs.set(jobId, Number.parseInt(id, 10)));
+    this.#events.on("stalled", ({ jobId }, id) => {
+      const heldMs = Number.parseInt(id, 10) - (this.#lockedAtMs.get(jobId) ?? 0);
+      if (heldMs < lockDurationMs - clockSlackMs) this.#earlyStalls.push(`${jobId} after ${heldMs} ms`);
+    });
     this.#events.on("error", (error) => this.shift.note(error));
     this.#queue.on("error", (error) => this.shift.note(error));
     this.#flows.on("error", (error) => this.shift.note(error));
@@ -74,7 +83,7 @@ export class JobQueue implements Application {
       if (Object.values(counts).some((count) => count > 0)) throw new Error(JSON.stringify(counts));
       return true;
     };
-    await until(`${this.name} has done all jobs`, isDone);
+    await until(`${this.name} has done all jobs`, isDone, { progress: () => this.#announced.size });
     const isAnnounced = (): boolean => {
       const missing = this.#acknowledged.filter((id) => !this.#announced.has(id));
       if (missing.length > 0) throw new Error(`nothing was heard of ${missing.join(", ")}`);
@@ -148,6 +157,7 @@ export class JobQueue implements Application {
   }
 
   async #verify(): Promise<{ again: number }> {
+    expect(this.#earlyStalls).toEqual([]);
     const failed = await this.#queue.getFailed();
     expect(failed.map(({ id, failedReason }) => ({ id, failedReason }))).toEqual([]);
     const completed = new Map((await this.#queue.getCompleted(0, -1)).map((job) => [job.id, job]));

@@ -123,6 +123,21 @@ test("a pop on several shards that arrives during an outage waits until its own 
   expect(endless.ask()).toEqual(["[{b}queue, x]"]);
 });
 
+test.each([
+  ["gets LOADING at its timeout if a key has an element that it cannot take", ["LPUSH {a}queue x"], loading],
+  ["times out if its keys stay empty", [], "(nil)"],
+])("in an outage, a blocked pop on several shards %s", (_, lines, reply) => {
+  const { world, shards } = new ThreeShards({ standalone: "yes" });
+  const [here] = shards[1].machines;
+  const worker = sent(world, here, "BRPOP {a}queue {b}queue 5");
+  world.run(500);
+  for (const machine of shards[0].machines) if (machine !== shards[0].leader) machine.kill();
+  world.run(1500);
+  new Talk(world, here.name).ask(...lines);
+  expect(worker.ask()).toEqual([reply]);
+  expect(new Talk(world, here.name).ask("LLEN {a}queue")).toEqual([String(lines.length)]);
+});
+
 test("a pop times out although the cluster's time stands still", () => {
   const { world, leader, followers } = threeNodes();
   const worker = sent(world, leader, "BRPOP queue 20");

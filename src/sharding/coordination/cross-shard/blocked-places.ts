@@ -34,6 +34,8 @@ interface Place {
 
 /** For one command, until `leave`. */
 export class BlockedPlaces {
+  /** How often a shard has said that it has an element. */
+  readyCount = 0;
   readonly #session: Session;
   readonly #places = new Map<ShardId, Place>();
   /** Set during `wait`. */
@@ -103,6 +105,7 @@ export class BlockedPlaces {
       id === null ? awaitArgs(awaited) : reserveArgs(id, this.#places.get(shardId)?.id ?? "", awaited);
     const cancel = calls.ask({ shardId, args, dbIndex: keys[0]!.dbIndex, untilMs: Infinity }, (reply) => {
       place.signal = reply === integerReply(1) ? "ready" : "failed";
+      if (place.signal === "ready") this.readyCount++;
       if (this.#places.get(shardId) === place) this.#signalled?.(place.signal);
     });
     const place: Place = { id, keys, cancel, signal: null };

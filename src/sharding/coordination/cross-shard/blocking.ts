@@ -65,24 +65,30 @@ function* takeOrWait(
 ): Task<string> {
   const { clock, requester } = session;
   const nil = nilArrayReply(requester.reply.protocol);
-  // A command that has never found its keys empty ends with its error.
-  let timeout = "";
+  // `readyCount` when the keys were last found empty.
+  let checkedCount = -1;
   for (let isFirst = true; ; isFirst = false) {
+    const { readyCount } = places;
     const reply = yield* taker.attempt(places);
     const { deadlineMs } = taker;
     // A blocked command stays blocked during a failover. Under `standalone yes`, one that arrives meanwhile waits too.
     const isPassing = (!isFirst || session.config.get("standalone")) && reply.startsWith("-TRYAGAIN ");
     if (deadlineMs === null || (!isNilReply(reply) && !isPassing)) return reply;
-    timeout = isPassing && timeout !== nil ? reply : nil;
-    if (requester.isClosed) return timeout;
+    if (!isPassing) checkedCount = readyCount;
+    if (requester.isClosed) return nil;
     if (isFirst) blocking.began();
     const leftMs = deadlineMs - clock.monotonicMs();
     const signal = yield* places.wait(taker.awaited(), Math.min(leftMs, taker.pollMs), blocking);
     if (signal === "error") return errorReply(errors.unblocked);
-    if (signal === "timeout" || (signal === "time" && leftMs <= taker.pollMs)) return timeout;
+    if (signal === "timeout") return nil;
     if (signal === "failed") yield* pause(session, afterFailureMs);
-    if (clock.monotonicMs() > deadlineMs && signal === "failed") return timeout;
-    if (requester.hasGone?.() === true) return timeout;
+    const isOver =
+      signal === "time"
+        ? leftMs <= taker.pollMs
+        : (isPassing || signal === "failed") && clock.monotonicMs() > deadlineMs;
+    // Nil would say that the keys are empty.
+    if (isOver) return isPassing && places.readyCount > checkedCount ? reply : nil;
+    if (requester.hasGone?.() === true) return nil;
   }
 }
 

@@ -8,6 +8,7 @@ import { haproxyPath } from "./support/haproxy.ts";
 import { apiServerPaths, helmPath } from "./support/helm.ts";
 import { sized } from "./support/long-tests.ts";
 import { opensslPath } from "./support/openssl.ts";
+import { otherPlatforms } from "./support/platforms.ts";
 import { promtoolPath } from "./support/promtool.ts";
 import { redisCliPath } from "./support/redis-cli.ts";
 import { pythonWithRedis } from "./support/redis-py.ts";
@@ -103,4 +104,15 @@ export function helmLeftOut(): string[] {
   const line =
     "LEFT OUT, there is no kubernetes-server or no etcd: installing and upgrading the chart. Install them from conda-forge, and set KUBE_APISERVER and ETCD to the paths of kube-apiserver and etcd";
   return sized({ quick: [], long: [line] });
+}
+
+/** The same for the builds of other platforms, which only the long run starts. */
+export function platformsLeftOut(): string[] {
+  const lines = otherPlatforms
+    .filter(({ isAvailable }) => !isAvailable)
+    .map(
+      ({ packages, target }) =>
+        `LEFT OUT: the build for ${target}. It needs Linux on x64, and: apt-get install ${packages}`,
+    );
+  return sized({ quick: [], long: lines });
 }

@@ -5,7 +5,14 @@ import { Glob } from "bun";
 import { mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { helmLeftOut, leftOut, otherPrograms, releasesLeftOut, s3LeftOut } from "./comparisons.ts";
+import {
+  helmLeftOut,
+  leftOut,
+  otherPrograms,
+  platformsLeftOut,
+  releasesLeftOut,
+  s3LeftOut,
+} from "./comparisons.ts";
 import { runStages, type Stage } from "./stages.ts";
 import { upgradesLeftOut } from "./support/history.ts";
 import { sized } from "./support/long-tests.ts";
@@ -157,6 +164,7 @@ const isWell = runStages(stages, {
     ...s3LeftOut(),
     ...helmLeftOut(),
     ...upgradesLeftOut(),
+    ...platformsLeftOut(),
   ],
 });
 for (const folder of [reports, nodesFolder]) rmSync(folder, { recursive: true });

@@ -3,7 +3,7 @@
 
 export interface Effect {
   readonly dbIndex: number;
-  /** It may be a getter that makes them anew, so an effect must not be copied by spreading it. */
+  /** It may be a getter that builds the arguments on each call, so an effect must not be copied by spreading it. */
   readonly args: readonly string[];
 }
 

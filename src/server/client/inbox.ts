@@ -17,8 +17,8 @@ import type { PushMessage } from "../messaging/push-message.ts";
 import { Subscriber } from "../messaging/subscriber.ts";
 import type { TrackingClient } from "../messaging/tracking.ts";
 import { shardsFor } from "../../commands/server/other-shards.ts";
-
 import { mayEvict } from "../../keyspace/memory-limit.ts";
+
 /** The kinds of subscriptions. */
 const subscriptionKinds = ["channel", "pattern", "shard"] as const;
 

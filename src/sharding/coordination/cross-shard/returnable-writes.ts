@@ -16,8 +16,8 @@ import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import type { Replica } from "../../../node/replica/replica.ts";
 import type { Request } from "../../../node/requests/request.ts";
 import { reserveName } from "../../entries/cross-shard/messages.ts";
-
 import { mayEvict } from "../../../keyspace/memory-limit.ts";
+
 /** Sets `request.returnable`. False if the request has to wait for an earlier one of its requester. */
 export function placeInSequence(replica: Replica, commands: CommandTable, request: Request): boolean {
   const { keyspace } = replica.stateMachine;

@@ -457,7 +457,7 @@ export class Keyspace {
     if (staging === undefined) return;
     this.stagings.delete(id);
     staging.receive(null);
-    staging.store.openCollections.close();
+    staging.store.openCollections.closeInto(this.openCollections);
     for (const database of staging.store.databases) database.discard();
     this.#timeline.discarded.takeAll(staging.store.#timeline.discarded);
     // A snapshot that still reads the staging discards what it has kept later.

@@ -82,7 +82,7 @@ export class OpenCollections {
   #depth = 0;
   #mayHaveChanged = false;
   readonly #withObjects: CollectionStore[] = [];
-  readonly #dropped: Forkable[] = [];
+  #dropped: Forkable[] = [];
 
   get isInCommand(): boolean {
     return this.#depth > 0;
@@ -108,6 +108,12 @@ export class OpenCollections {
     this.#usedCount = 0;
     while (this.#withObjects.length > 0) this.#withObjects.pop()!.packObjects();
     this.freeDropped();
+  }
+
+  /** Closes for good. `successor` frees the values that are dropped later. */
+  closeInto(successor: OpenCollections): void {
+    this.close();
+    this.#dropped = successor.#dropped;
   }
 
   /** A key no longer has `value`. The running command may still use it, or give it to another key. */

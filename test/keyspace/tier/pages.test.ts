@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { KeyJournal } from "../../../src/engine/slots/key-journal.ts";
 import { keyspaceChunks } from "../../../src/keyspace/snapshots/snapshot.ts";
+import { Staging } from "../../../src/keyspace/staging.ts";
 import { pageGrowth } from "../../../src/values/pages/page.ts";
 import { CommandHarness } from "../../commands/harness.ts";
 import { addMemoryTier } from "../../support/memory-tier.ts";
@@ -98,6 +99,24 @@ describe.each(Object.entries(types))("a large %s", (_, [add, change, walk]) => {
     );
     chunks.return();
   });
+});
+
+test("a large value leaves no pages behind when its migration ends during a snapshot", () => {
+  const { keyspace, run, tier } = filled(types.stream[0]);
+  const staging = new Staging([{ first: 0, last: 0 }]);
+  const { value } = keyspace.db(0).find("k");
+  keyspace.stagings.set("id", staging);
+  staging.putLarge(keyspace.db(0), { key: "k", value, expireAtMs: 0, version: 1 });
+  keyspace.packCollections();
+  const chunks = keyspaceChunks(keyspace);
+  chunks.next();
+  staging.moveTo(keyspace);
+  keyspace.endStaging("id");
+  expect(run("DEL", "k")).toBe("(integer) 1");
+  expect(tier.pages.pageCount).toBeGreaterThan(100);
+  expect(Array.from(chunks).length).toBeGreaterThan(5);
+  while (keyspace.defragment());
+  expect(tier.pages.pageCount).toBe(0);
 });
 
 test("a string that is too long to move whole moves by pages", () => {

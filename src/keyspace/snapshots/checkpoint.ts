@@ -1,17 +1,17 @@
 // Writes and loads the keys of a checkpoint: a snapshot that refers to the cold values and pages in the tier (references.ts). The pages that
 // it refers to must not be freed before its manifest is written.
 
+import { assert } from "../../base/assert.ts";
 import { attachValue, freeValue, pagesOf } from "../../values/pages/forkable.ts";
 import { pagedBytesMin } from "../../values/pages/page-sizes.ts";
 import { recordOf } from "../../values/table.ts";
-import type { WrittenKey } from "../key-entry.ts";
 import type { Keyspace } from "../keyspace.ts";
 import type { ObjectValue } from "../records/key-records.ts";
 import type { Tier } from "../tier/tier.ts";
 import { decodeColdTables, storedPagesIn, ValueEncoder } from "../tier/value-codec.ts";
 import { stateParts } from "./part-table.ts";
 import { DetachedKey, type KeyHead, keyWithTables, type Reference, referringKey } from "./references.ts";
-import { damaged, type LongText } from "./snapshot-chunk.ts";
+import { damaged, longBytesMax, type LongText } from "./snapshot-chunk.ts";
 import { type LoadingKey, restoreKey, restoreLost } from "./snapshot-loader.ts";
 import { type Chunks, chunksOfState, type Keys } from "./snapshot-writer.ts";
 import { isLost } from "../records/cold-records.ts";
@@ -33,17 +33,17 @@ export function* withReferences(keys: Keys, tier: Tier): Keys {
     const object = key?.seenObject ?? null;
     if (cold !== null) yield isLost(cold) ? key : referringKey(key!, { kind: "cold", cold });
     else if (object === null || object.pagedBytes < pagedBytesMin) yield key;
-    else yield yield* storedTables(new DetachedKey(key!, ""), object.fork(), tier, encoder);
+    else yield* storedTables(new DetachedKey(key!, ""), object.fork(), tier, encoder);
   }
 }
 
-/** Stores the pages of `fork`, and frees it. Returns the key with its tables. */
+/** Stores the pages of `fork`, and frees it. Yields the key with its tables. */
 function* storedTables(
   head: KeyHead,
   fork: ObjectValue,
   { pages, store }: Tier,
   encoder: ValueEncoder,
-): Generator<null, WrittenKey, void> {
+): Keys {
   try {
     attachValue(fork, pages);
     let bytes = 0;
@@ -56,31 +56,45 @@ function* storedTables(
       yield null;
     }
     const form = recordOf(fork).snapshot.formOf(fork);
-    const tables = new PiecedText();
-    for (const piece of encoder.tablePieces(fork, (page) => pages.store(page))) {
-      if (tables.length > 0) yield null;
-      tables.add(piece.latin1Slice());
+    const pieces = (): Generator<Buffer, void, void> =>
+      encoder.tablePieces(fork, (page) => pages.store(page));
+    let length = 0;
+    let text = "";
+    for (const piece of pieces()) {
+      if (length > 0) yield null;
+      length += piece.length;
+      text = length < longBytesMax ? text + piece.latin1Slice() : "";
     }
-    return keyWithTables(head, form, tables);
+    // A text of that length fills its chunk, so it is written before the next key is asked for.
+    yield keyWithTables(head, form, length < longBytesMax ? text : new RepeatedText(length, pieces()));
   } finally {
     freeValue(fork);
   }
 }
 
-/** A text whose pieces are never joined, which would be one long step. */
-class PiecedText implements LongText {
-  length = 0;
-  readonly #pieces: { readonly from: number; readonly text: string }[] = [];
+/** A text that is made a second time while it is written, because its length precedes it. It can be read once, from its start on. */
+class RepeatedText implements LongText {
+  readonly length: number;
+  readonly #pieces: Iterator<Buffer, void, void>;
+  #offset = 0;
+  #ahead = "";
 
-  add(text: string): void {
-    this.#pieces.push({ from: this.length, text });
-    this.length += text.length;
+  constructor(length: number, pieces: Iterator<Buffer, void, void>) {
+    this.length = length;
+    this.#pieces = pieces;
   }
 
   slice(from: number, to: number): string {
-    return this.#pieces
-      .map((piece) => piece.text.slice(Math.max(0, from - piece.from), Math.max(0, to - piece.from)))
-      .join("");
+    assert(from === this.#offset, "a text that is read in order");
+    while (this.#ahead.length < to - from) {
+      const piece = this.#pieces.next();
+      assert(piece.done !== true, "the same tables in both passes");
+      this.#ahead += piece.value.latin1Slice();
+    }
+    const text = this.#ahead.slice(0, to - from);
+    this.#ahead = this.#ahead.slice(to - from);
+    this.#offset = to;
+    return text;
   }
 }
 

@@ -28,7 +28,7 @@ const shortTextBytesMax = 64 * 1024;
 /** A long text is cut into pieces of this size, which only need copying. */
 const pieceBytes = 256 * 1024;
 /** A chunk is also full with so many bytes of long texts, which are kept until it is taken and may be copies of cold values. */
-const longBytesMax = 1024 * 1024;
+export const longBytesMax = 1024 * 1024;
 /** Of a tier's budget: a longer text is not collected in memory when it is read. */
 const unpagedShare = 1 / 4;
 /** Texts that may be written to a chunk after it was last asked whether it is full. */

@@ -23,7 +23,7 @@ const copies: Readonly<Record<string, readonly string[]>> = {
   // These have no pages, so a job that decodes them holds a copy.
   "rejson-rl": decodingJobs,
   trietype0: decodingJobs,
-  "stream with pending entries": [...decodingJobs, "checkpoint", "merge, unchanged"],
+  "stream with pending entries": decodingJobs,
 };
 
 test("every type has a large value", () => {

@@ -141,7 +141,7 @@ export const changedResults: readonly ChangedResult[] = [
   {
     from: [14, 16],
     commands: /^ft\.info$/,
-    note: "For an index without `STOPWORDS`, `FT.INFO` has `default_stopwords` at the position of `stopwords_list`, which libraries took for a part of the definition.",
+    note: "For an index without `STOPWORDS`, the field `stopwords_list` of `FT.INFO` is now named `default_stopwords`. Under the old name, libraries such as RedisVL took the default list for a part of the schema.",
     example: information,
     without: (info, call) =>
       definitionOf(call).includes("STOPWORDS") ? info : omitted(info, /^(stopwords_list|default_stopwords)$/),

@@ -46,6 +46,8 @@ export class Comparison {
   readonly #coverage = new Map<string, Coverage>();
   readonly #explained = new Map<string, number>();
   readonly #history: Args[] = [];
+  /** The time of the longest batch: the two sides have run no command further apart. */
+  #lagMs = 0;
 
   constructor(options: ComparisonOptions) {
     this.#options = options;
@@ -84,10 +86,12 @@ export class Comparison {
     const { ours, theirs } = this.#options;
     const database = selectableDatabases[this.#history.length % selectableDatabases.length] ?? "0";
     const commands = [["SELECT", database], ...batch.map((sample) => sample.args)];
+    const sentMs = performance.now();
     const [ourReplies, theirReplies] = await Promise.all([
       ours.exchange(commands),
       theirs.exchange(commands),
     ]);
+    this.#lagMs = Math.max(this.#lagMs, performance.now() - sentMs);
     this.#history.push(["SELECT", database]);
     for (const [at, sample] of batch.entries()) {
       this.#history.push(sample.args);
@@ -102,7 +106,7 @@ export class Comparison {
       else coverage.succeeded++;
     }
     if (ours === theirs) return;
-    const rule = explanationOf(sample.commandName, { ours, theirs }, sample.args);
+    const rule = explanationOf(sample.commandName, { ours, theirs }, sample.args, this.#lagMs);
     if (rule === null) return this.#report(`reply to ${shown(sample.args)}`, ours, theirs);
     this.#explained.set(rule.reason, (this.#explained.get(rule.reason) ?? 0) + 1);
   }
@@ -143,7 +147,7 @@ export class Comparison {
       const right = theirs[at] ?? "";
       if (left === right) continue;
       if (question.commandName === "object|encoding" && this.#options.ignoresEncodings === true) continue;
-      if (explanationOf(question.commandName, { ours: left, theirs: right }, []) === null) {
+      if (explanationOf(question.commandName, { ours: left, theirs: right }, [], this.#lagMs) === null) {
         this.#report(`${where}: ${question.commandName}`, left, right);
       }
     }

@@ -21,12 +21,12 @@ export interface ExpectedDifference {
   readonly reason: string;
   /** Programs may notice it: the reason stands in docs/differences.md. */
   readonly isLasting?: true;
-  /** Whether the difference is the expected one. */
-  accepts(ours: string, theirs: string, args: Args): boolean;
+  /** Whether the difference is the expected one. Times may differ by `toleranceMs`. */
+  accepts(ours: string, theirs: string, args: Args, toleranceMs: bigint): boolean;
 }
 
-/** The two sides run a command at different moments, and a batch may wait for the processor. */
-const toleranceMs = 3000n;
+/** The two sides run a command at different moments. */
+const toleranceMinMs = 3000;
 /** What OBJECT REFCOUNT says of an object that everybody shares. */
 const sharedReferences = 2147483647n;
 
@@ -69,23 +69,23 @@ const expectedDifferences: readonly ExpectedDifference[] = [
   {
     commands: ["ttl", "expiretime"],
     reason: "The two servers run the commands at different milliseconds.",
-    accepts: (ours, theirs) => areClose(ours, theirs, toleranceMs / 1000n),
+    accepts: (ours, theirs, _, toleranceMs) => areClose(ours, theirs, toleranceMs / 1000n),
   },
   {
     commands: ["pttl", "pexpiretime"],
     reason:
       "Same as TTL. Also, expiry times after the year 287396 (2^53 ms) are rounded to the nearest double, which is at most 1024 ms off.",
-    accepts: (ours, theirs) => areClose(ours, theirs, toleranceMs),
+    accepts: (ours, theirs, _, toleranceMs) => areClose(ours, theirs, toleranceMs),
   },
   {
     commands: ["httl", "hexpiretime"],
     reason: "Same as TTL.",
-    accepts: (ours, theirs) => areAllClose(ours, theirs, toleranceMs / 1000n),
+    accepts: (ours, theirs, _, toleranceMs) => areAllClose(ours, theirs, toleranceMs / 1000n),
   },
   {
     commands: ["hpttl", "hpexpiretime"],
     reason: "Same as TTL.",
-    accepts: (ours, theirs) => areAllClose(ours, theirs, toleranceMs),
+    accepts: (ours, theirs, _, toleranceMs) => areAllClose(ours, theirs, toleranceMs),
   },
   {
     commands: ["acl|setuser"],
@@ -238,16 +238,18 @@ const expectedDifferences: readonly ExpectedDifference[] = [
   },
 ];
 
-/** The rule that accepts the difference; null if nothing explains it. */
+/** The rule that accepts the difference; null if nothing explains it. `lagMs` is how far one side may have been behind the other, if measured. */
 export function explanationOf(
   commandName: string,
   replies: { readonly ours: string; readonly theirs: string },
   args: Args,
+  lagMs: number = 0,
 ): ExpectedDifference | null {
   const { ours, theirs } = replies;
+  const toleranceMs = BigInt(Math.max(toleranceMinMs, Math.ceil(lagMs / 1000) * 1000));
   for (const rule of expectedDifferences) {
     if (!rule.commands.includes(commandName)) continue;
-    if (rule.accepts(ours, theirs, args)) return rule;
+    if (rule.accepts(ours, theirs, args, toleranceMs)) return rule;
   }
   return null;
 }
@@ -298,7 +300,7 @@ function pairsOf(reply: string): string[] | null {
   );
 }
 
-function haveSameContent(ours: string, theirs: string): boolean {
+function haveSameContent(ours: string, theirs: string, _: Args, toleranceMs: bigint): boolean {
   const content = contentOfDump(ours);
   const [left, right] = [fieldDeadlinesIn(ours), fieldDeadlinesIn(theirs)];
   const areInTime = [...left].every(([field, ms]) => Math.abs(ms - (right.get(field) ?? 0)) <= toleranceMs);

@@ -15,6 +15,8 @@ import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
 
 const quick = ["--election-timeout", "400"];
+/** A node is paused while its disk is copied, which must not cause an election. */
+const withoutElections = ["--election-timeout", "600000"];
 
 /** A copy of the node's directory as of one moment, for a node at another port. */
 function cloneOf(place: Place, node: VlotProcess, flags: readonly string[] = []): VlotProcess {
@@ -54,7 +56,7 @@ async function expectCopiesExit(place: Place, cluster: Cluster): Promise<VlotPro
 }
 
 scenario("copies of running nodes exit, and their advice makes a separate cluster", async (place) => {
-  const cluster = await Cluster.form(place, 3, { flags: quick });
+  const cluster = await Cluster.form(place, 3, { flags: withoutElections });
   const [copy] = (await expectCopiesExit(place, cluster)) as [VlotProcess];
   const advice = /run: vlot (recover .*?)\. To add/.exec(copy.log)![1]!.split(" ");
   expect((await runVlot(place, [...advice, "--yes"])).status).toBe(0);
@@ -66,7 +68,7 @@ scenario("copies of running nodes exit, and their advice makes a separate cluste
 
 long(scenarioFrom(releasedCommits.level16))("copies of running 0.16 nodes exit", async (place) => {
   const executable = executableOf(releasedCommits.level16);
-  await expectCopiesExit(place, await Cluster.form(place, 3, { flags: quick, executable }));
+  await expectCopiesExit(place, await Cluster.form(place, 3, { flags: withoutElections, executable }));
 });
 
 long(scenario)("the copy of a single node exits, and can be made a cluster of its own", async (place) => {

@@ -26,6 +26,15 @@ async function fillLog(node: VlotProcess, taken: string[]): Promise<string> {
   throw new Error(`${node.name} takes more than its disk holds`);
 }
 
+/** The reply to a read, following `MOVED`. */
+async function askLeader(cluster: Cluster, ...args: string[]): Promise<unknown> {
+  const [reply] = await until("a leader answers", async () => {
+    const answer = await (await cluster.leader()).ask(...args);
+    return /^-(MOVED|CLUSTERDOWN) /.test(String(answer)) ? null : [answer];
+  });
+  return reply;
+}
+
 async function expectAll(node: VlotProcess, keys: readonly string[]): Promise<void> {
   for (const key of keys) expect([key, await node.ask("STRLEN", key)]).toEqual([key, value.length]);
 }
@@ -99,16 +108,14 @@ long(scenario)(
     await last.kill();
     await last.start();
     diskOf(last).fill(last);
-    await expectAll(await cluster.leader(), taken);
+    // Leaders with full disks may still hand over.
+    for (const key of taken)
+      expect([key, await askLeader(cluster, "STRLEN", key)]).toEqual([key, value.length]);
     const isRefused = async (): Promise<boolean> =>
       (await fillLog(await cluster.leader(), taken)).startsWith("-MISCONF ");
     await until("writes are refused again", isRefused);
     // The one that refused may hand over once more: the node that was started has not met its full disk yet.
-    const count = await until("a leader answers", async () => {
-      const answer = await (await cluster.leader()).ask("EXISTS", `key:${taken.length}`);
-      return typeof answer === "number" ? answer : null;
-    });
-    expect(count).toBe(0);
+    expect(await askLeader(cluster, "EXISTS", `key:${taken.length}`)).toBe(0);
 
     for (const node of cluster.nodes) diskOf(node).clear(node);
     const startMs = performance.now();

@@ -45,6 +45,7 @@ import { openWebPort } from "./web/operators.ts";
 import type { WebPort } from "./web/web-port.ts";
 import { ServingNode } from "./serving-node.ts";
 import { nodeName } from "./storage/data-directory.ts";
+import { deletionBehind } from "./storage/disk/deleted-file.ts";
 import { DiskError } from "./storage/disk/disk.ts";
 import { explainedMessage } from "./storage/disk/explanation.ts";
 import { permissionProblemIn } from "./storage/disk/permissions.ts";
@@ -328,17 +329,29 @@ class ServingProcess {
         },
         left: () => this.#exitAfterResponses(),
         ended: () => this.#exitAfterResponses(),
-        failed: (error) => {
-          this.#logger.warning(
-            `Exiting immediately: ${explainedMessage(error, this.#options.rootDirectory)}`,
-          );
-          if (error instanceof CommandFailure) this.#logStacks(error.cause);
-          // Supervisors do not restart a node after the status for corrupt files.
-          const isRepairable = isDamage(error) && this.#serving.node.life.isRepairedByRestart;
-          this.#exit(isRepairable ? diskExitStatus : statusOf(error));
-        },
+        failed: (error) => this.#endFailed(error),
       },
     });
+  }
+
+  #endFailed(error: Error): never {
+    this.#endIfDeleted(error);
+    this.#logger.warning(`Exiting immediately: ${explainedMessage(error, this.#options.rootDirectory)}`);
+    if (error instanceof CommandFailure) this.#logStacks(error.cause);
+    // Supervisors do not restart a node after the status for corrupt files.
+    const isRepairable = isDamage(error) && this.#serving.node.life.isRepairedByRestart;
+    this.#exit(isRepairable ? diskExitStatus : statusOf(error));
+  }
+
+  /** Any disk operation may be the first to meet a deleted data directory, and its own error would not tell the operator what to do. */
+  #endIfDeleted(error: unknown): void {
+    if (!(error instanceof DiskError || error instanceof StorageError)) return;
+    const place = { disk: new SystemDisk(), directory: this.#config.get("dir") };
+    const deletion = deletionBehind(error, place, this.#serving.node.life.requiredPaths);
+    if (deletion === null) return;
+    if (deletion !== error) this.#logger.warning(`A disk operation has failed: ${error.message}`);
+    this.#logger.warning(`Exiting immediately: ${deletion.message}`);
+    this.#exit(diskExitStatus);
   }
 
   #makeHeartbeats(): HeartbeatThread {
@@ -364,6 +377,7 @@ class ServingProcess {
   /** An error that nobody expected. The runtime would tell it to standard error, and wait for whoever reads that. */
   readonly #endBroken = (error: unknown): never => {
     this.#logStacks(error);
+    this.#endIfDeleted(error);
     return this.#exit(brokenExitStatus);
   };
 

@@ -129,6 +129,11 @@ export class NodeLife implements LifePort {
     return this.#directory?.files?.identity.clusterId ?? "";
   }
 
+  /** As in `NodeFiles`; none while the node belongs to no cluster. */
+  get requiredPaths(): readonly string[] {
+    return this.#directory?.files?.requiredPaths ?? [];
+  }
+
   /** Corruption has been recorded, and the next start will have this node replaced. */
   get isRepairedByRestart(): boolean {
     return (this.#directory?.replacement ?? null) !== null;

@@ -49,6 +49,7 @@ import { deletionBehind } from "./storage/disk/deleted-file.ts";
 import { DiskError } from "./storage/disk/disk.ts";
 import { explainedMessage } from "./storage/disk/explanation.ts";
 import { permissionProblemIn } from "./storage/disk/permissions.ts";
+import { removeAbandonedScratchFolders } from "./storage/disk/scratch-folder.ts";
 import { isDamage, isForeign, StorageError } from "./storage/errors.ts";
 import { ApplyMarkerFile } from "./storage/notes/apply-marker.ts";
 import { SystemDisk } from "./storage/disk/system-disk.ts";
@@ -144,6 +145,8 @@ class ServingProcess {
     const addressSpace = addressSpaceWarning();
     if (addressSpace !== null) logger.warning(addressSpace);
     this.#warnOfNoSupervisor();
+    for (const folder of removeAbandonedScratchFolders(this.#options.rootDirectory))
+      logger.notice(`Removed ${folder}, the temporary folder of a vlot command that was killed`);
     handleSignals({
       logger,
       shutdown: this.#serving.shutdown,

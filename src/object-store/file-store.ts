@@ -109,6 +109,7 @@ export class FileStore implements BulkStore {
   remove(key: string): Promise<void> {
     return this.#attempt("delete", key, (path) =>
       queue.run(async () => {
+        await this.#removeLeftovers();
         await unless(["ENOENT"], asyncFs().unlink(path));
         for (let folder = dirname(path); folder !== this.#root; folder = dirname(folder))
           if (!(await succeeds(["ENOENT", "ENOTEMPTY", "EEXIST", "EBUSY"], asyncFs().rmdir(folder)))) break;
@@ -173,7 +174,7 @@ export class FileStore implements BulkStore {
   async #removeLeftovers(): Promise<void> {
     if (systemClock.monotonicMs() - this.#cleanedAtMs < leftoverAgeMs) return;
     this.#cleanedAtMs = systemClock.monotonicMs();
-    for (const name of await asyncFs().readdir(this.#root)) {
+    for (const name of (await unless(["ENOENT"], asyncFs().readdir(this.#root))) ?? []) {
       if (!name.startsWith(temporaryPrefix)) continue;
       const path = join(this.#root, name);
       const facts = await unless(["ENOENT"], asyncFs().lstat(path));

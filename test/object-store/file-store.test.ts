@@ -31,6 +31,9 @@ scenario("temporary files are never listed, and old ones are removed", async ({ 
   expect(await store.list("")).toEqual([]);
   await store.put("k", value);
   expect(readdirSync(folder).sort()).toEqual([".vlot-tmp-recent", "k"]);
+  utimesSync(join(folder, ".vlot-tmp-recent"), 1, 1);
+  await openStore(`file://${folder}`, options).remove("k");
+  expect(readdirSync(folder)).toEqual([]);
 });
 
 scenario("a root that is not a directory is an error", async ({ folder }) => {

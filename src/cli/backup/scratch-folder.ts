@@ -1,8 +1,7 @@
 // A private temporary folder for a copy of the data, which must not outlive the subcommand.
 
-import { mkdtempSync, rmSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
-import { join } from "node:path";
+import { createScratchFolder } from "../../storage/disk/scratch-folder.ts";
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
@@ -11,12 +10,11 @@ export async function withScratchFolder<Result>(
   work: (folder: string) => Promise<Result>,
   parent = tmpdir(),
 ): Promise<Result> {
-  const folder = mkdtempSync(join(parent, "vlot-"));
-  const remove = (): void => rmSync(folder, { recursive: true, force: true });
+  const { path, remove } = createScratchFolder(parent);
   process.on("exit", remove);
   for (const signal of signals) process.on(signal, exitOnSignal);
   try {
-    return await work(folder);
+    return await work(path);
   } finally {
     for (const signal of signals) process.removeListener(signal, exitOnSignal);
     process.removeListener("exit", remove);

@@ -14,6 +14,7 @@ import { slotSizesCommand, slotSizesIn } from "../../commands/raft/slot-sizes.ts
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { NodeCall } from "../../node/requests/node-call.ts";
+import type { RemoteAnswer } from "../../node/requests/resp-client.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { firstShares, type ShareLimit, type SlotShare } from "../state/first-shares.ts";
 import { type Handover, type LedShard, nextHandover } from "../state/leader-places.ts";
@@ -61,8 +62,8 @@ export class SiblingShards {
   /** The shards that were offered slots in that term; they may take a moment to learn of it. */
   readonly #offered = new Set<ShardId>();
   #lastNotice = "";
-  /** The last TLS failure that was logged for each address. */
-  readonly #tlsFailures = new Map<string, string>();
+  /** The last failure to connect that was logged for each address. */
+  readonly #connectFailures = new Map<string, string>();
   /** The leaders at the last poll, and for how many polls they have been unchanged. */
   #leaders = "";
   #stablePolls = 0;
@@ -279,19 +280,17 @@ export class SiblingShards {
     for (const [at, question] of questions.entries())
       this.#options.calls.callNode(question, (answer) => {
         if (answer.kind === "reply") answers[at] = answer.value;
-        else this.#logTlsFailure(question.address, answer.reason);
+        this.#logConnectFailure(question.address, answer);
         if (--open === 0) done(answers);
       });
   }
 
-  /** Other failures to connect are normal while the nodes start. */
-  #logTlsFailure(address: Address, reason: string): void {
+  #logConnectFailure(address: Address, answer: RemoteAnswer): void {
     const place = formatAddress(address);
-    if (!reason.startsWith("no TLS") || this.#tlsFailures.get(place) === reason) return;
-    this.#tlsFailures.set(place, reason);
-    this.#options.logger.warning(
-      `Cannot connect to the shard at ${place}: ${reason}. Its certificate must be valid for that host; --addr sets the host.`,
-    );
+    const failure = lastingFailureIn(answer);
+    if (failure === null || this.#connectFailures.get(place) === failure) return;
+    this.#connectFailures.set(place, failure);
+    this.#options.logger.warning(`Cannot connect to the shard at ${place}: ${failure}`);
   }
 
   /** Logs a repeated failure only once. */
@@ -301,6 +300,21 @@ export class SiblingShards {
     if (notice !== this.#lastNotice) this.#options.logger.warning(notice);
     this.#lastNotice = notice;
   }
+}
+
+/** The reason and the advice for a failure that an operator has to fix. Null otherwise: other failures are normal while the nodes start. */
+function lastingFailureIn(answer: RemoteAnswer): string | null {
+  if (answer.kind !== "reply")
+    return answer.reason.startsWith("no TLS")
+      ? `${answer.reason}. Its certificate must be valid for that host; --addr sets the host.`
+      : null;
+  const error = answer.value.kind === "error" ? answer.value.text : "";
+  if (error.startsWith("DENIED ")) return error;
+  if (!/^(NOAUTH|WRONGPASS|NOPERM) /.test(error)) return null;
+  return (
+    `${error.replace(/\.$/, "")}. Nodes log in to each other with cluster-password, not with requirepass. ` +
+    "Restart vlot with --cluster-password <password>, the same on all machines."
+  );
 }
 
 function isLoading(answer: ReplyValue): boolean {

@@ -89,6 +89,19 @@ scenario("one line runs several shards, and more when it says so", async (place)
   expect(fewer).toMatchObject({ status: 3, errors: expect.stringContaining("shard-3 has data of a shard") });
 });
 
+scenario("shards that cannot log in to each other say which option they need", async (place) => {
+  const port = freePortRow(2);
+  const flags = ["--init", "--processes", "2", "--requirepass", password];
+  const host = new VlotProcess(place, { name: "m1", port, password, flags });
+  await host.start();
+  const warning = `Cannot connect to the shard at 127.0.0.1:${port + 1}: NOAUTH`;
+  await until("the warning", () => host.log.includes(warning));
+  expect(host.log).toContain("Restart vlot with --cluster-password <password>");
+  await host.stop();
+  await host.start(["--cluster-password", "another"]);
+  await until("two halves", async () => (await slotCounts([port, port + 1])) === "8192,8192");
+});
+
 long(scenario)("leaders are spread over the machines", async (place) => {
   const port = freePortRow(2);
   const hosts = ["127.0.0.1", "127.0.0.2"];

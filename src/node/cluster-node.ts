@@ -167,6 +167,11 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return keyspace === null ? null : slotRefusal(keyspace, request, this.#options, link);
   }
 
+  /** As `Sharding.awaitsOwners`. */
+  awaitsOwners(call: SlottedCall): boolean {
+    return this.#member?.sharding.awaitsOwners(call) === true;
+  }
+
   /** True if the command surely concerns no other shard. */
   isForOwnSlot(request: SlottedCall): boolean {
     const { keyspace } = this;

@@ -7,7 +7,6 @@ import type { CommandTable } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
 import type { Network } from "../peer/connection.ts";
 import type { HeartbeatThread } from "../peer/heartbeats/heartbeat-thread.ts";
-import type { SlotRange } from "../sharding/state/slots.ts";
 import type { Disk } from "../storage/disk/disk.ts";
 import type { ClusterMemberOptions, MemberEvents } from "./member-options.ts";
 import type { Advertised } from "./membership/relocation.ts";
@@ -17,6 +16,7 @@ export interface ClusterNodeOptions extends Pick<
   | "applyMarker"
   | "archive"
   | "executedFor"
+  | "firstSlots"
   | "indexFilePace"
   | "indexMarker"
   | "machineBytes"
@@ -36,8 +36,6 @@ export interface ClusterNodeOptions extends Pick<
   readonly commands: CommandTable;
   /** What this build can do (base/version.ts). */
   readonly featureLevel: number;
-  /** Which slots a cluster owns that this node founds by itself; all when left out. */
-  readonly firstSlots?: readonly SlotRange[] | undefined;
   /** Where clients and nodes reach this one. */
   readonly advertised: Advertised;
   readonly events: NodeEvents;

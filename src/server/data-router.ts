@@ -67,6 +67,8 @@ export class DataRouter {
         this.refuse(client, sentArgs(requester, request), crossShardErrors.earlierCommandFailed)
       );
     const isOwn = node.isForOwnSlot(request);
+    if (!isOwn && requester === client && node.awaitsOwners(request) && this.#needsSlots(client, request))
+      return this.#held.hold(client, sentArgs(requester, request), shardErrors.slotNotServed, request);
     const mayUseQueues = (!isOwn || this.#queues.size > 0) && node.remoteShards !== null;
     const isTaken = mayUseQueues ? this.#takeIntoQueues(client, requester, request) : null;
     if (isTaken !== null) return isTaken;
@@ -105,6 +107,8 @@ export class DataRouter {
     if (disposition !== "serve" || isElsewhere) return null;
     // EXEC waits for the end of a slot's handover, and then goes to the new owner.
     const foreign = this.#routing.spansShards(client) ? null : this.#shardRefusal(client, request);
+    if (foreign === shardErrors.slotNotServed && this.#node.awaitsOwners(request))
+      return this.#held.hold(client, request.args, foreign);
     const refusal = foreign ?? (isWrite ? this.#node.limitRefusal(request) : null);
     return refusal === null ? null : isIdle && this.refuse(client, request.args, refusal);
   }
@@ -183,6 +187,12 @@ export class DataRouter {
     return (
       slotOfCall(this.#commands, request, this.#node.pins) === "several" && !this.#routing.spansShards(client)
     );
+  }
+
+  /** Whether the command has keys, or is for all shards. */
+  #needsSlots(client: Client, request: Request): boolean {
+    const hasKeys = slotOfCall(this.#commands, request, this.#node.pins) !== "none";
+    return hasKeys || (request.command.internal !== true && this.#routing.isCoordinated(client, request));
   }
 
   #shardRefusal(client: Client, request: Request): string | null {

@@ -18,6 +18,7 @@ import type { UnheardAnswers } from "../../node/requests/unheard-answers.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Member, NodeId } from "../../raft/types.ts";
+import type { SlotRange } from "../state/slots.ts";
 import type { ShardCalls } from "./shard-calls.ts";
 import type { MigrationLimits } from "./stepwise-copy.ts";
 
@@ -53,6 +54,8 @@ export interface ShardEnvironment {
   readonly commands: CommandTable;
   /** Undefined unless `--processes` has started nodes of other shards on this machine. */
   readonly siblings?: Siblings | undefined;
+  /** Which slots a cluster owns that this node bootstraps by itself; all when left out. None in the later shards of `--processes`. */
+  readonly firstSlots?: readonly SlotRange[] | undefined;
   /** The simulator makes them tiny. */
   readonly migrationLimits?: MigrationLimits | undefined;
   /** Called with requests that were executed here for clients of other nodes. */

@@ -37,6 +37,7 @@ import { ShardGossiper } from "./shard-gossip.ts";
 import { newShardCalls, type ShardCalls } from "./shard-calls.ts";
 import { ForwardedCalls } from "./forwarded-calls.ts";
 import { hasRemoteShards } from "../state/sharded-cluster.ts";
+import type { Shard } from "../state/shard.ts";
 import { isForOwnSlot } from "./slot-admission.ts";
 import { SubscriberGossip } from "./subscriber-gossip.ts";
 
@@ -78,6 +79,8 @@ export class Sharding {
   readonly #siblings: SiblingShards;
   /** Until then, on the monotonic clock, PREPAREs are refused for a backup. */
   #quietUntilMs = 0;
+  /** The revision of the routes at the last poll, if the shard was joining then; otherwise -1. */
+  #joiningRevision = -1;
 
   constructor(options: ShardingOptions) {
     const { events, files, linkOptions, member, random } = options;
@@ -168,6 +171,26 @@ export class Sharding {
     this.#messages.poll();
     this.#subscribers.poll();
     this.#resolver.poll();
+    const revision = this.#joiningShard === null ? -1 : this.proxy.revision;
+    if (revision !== this.#joiningRevision && this.#joiningRevision !== -1)
+      this.#options.clock.endOfTurn(() => this.#options.events.changed());
+    this.#joiningRevision = revision;
+  }
+
+  /** Whether this shard is joining, and has yet to learn who owns a slot of the call; for a call without keys, who owns any slot. */
+  awaitsOwners(call: SlottedCall): boolean {
+    const shard = this.#joiningShard;
+    if (shard === null) return false;
+    const slots = slotsOfCall(this.#options.commands, call, this.proxy.pins);
+    return shard.remoteShards.size === 0 || slots.some((slot) => shard.nodeFor(slot) === undefined);
+  }
+
+  /** This shard, if `--processes` has started it without slots and it has none yet. It learns of the other shards one after the other. */
+  get #joiningShard(): Shard | null {
+    const { firstSlots, member } = this.#options;
+    if (firstSlots?.length !== 0) return null;
+    const { shard } = member.replica.stateMachine.keyspace;
+    return shard === null || shard.table.ownsSlots(shard.id) ? null : shard;
   }
 
   /** A client of this shard has published a message, in the entry that is being applied. */

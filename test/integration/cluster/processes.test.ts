@@ -50,7 +50,7 @@ scenario("one line runs several shards, and more when it says so", async (place)
   const strangers = two.map((port, at) => new VlotProcess(place, { name: `x${at}`, port, password, flags }));
   // While somebody else has the first port, nobody writes to the second shard: it could not join the first one any more.
   await strangers[0]?.start();
-  host.launch(["--processes", "2"]);
+  host.launch(["--processes", "2", "--leader-wait-timeout", "100"]);
   const refusal = "-CLUSTERDOWN Hash slot not served";
   await until("the second shard", async () => (await ask(first + 1, "SET", "key", "x")) === refusal);
   await Promise.all([host.kill(), strangers[0]?.stop()]);
@@ -89,17 +89,28 @@ scenario("one line runs several shards, and more when it says so", async (place)
   expect(fewer).toMatchObject({ status: 3, errors: expect.stringContaining("shard-3 has data of a shard") });
 });
 
-scenario("shards that cannot log in to each other say which option they need", async (place) => {
+scenario("shards that cannot log in to each other say why, and commands wait for them", async (place) => {
+  const calls = ["SET a 1", "MSET b 1 c 1", "KEYS x*"].map((line) => line.split(" "));
   const port = freePortRow(2);
-  const flags = ["--init", "--processes", "2", "--requirepass", password];
+  const flags = ["--init", "--processes", "2", "--requirepass", password, "--standalone", "yes"];
+  flags.push("--leader-wait-timeout", "3600000");
   const host = new VlotProcess(place, { name: "m1", port, password, flags });
   await host.start();
   const warning = `Cannot connect to the shard at 127.0.0.1:${port + 1}: NOAUTH`;
   await until("the warning", () => host.log.includes(warning));
   expect(host.log).toContain("Restart vlot with --cluster-password <password>");
-  await host.stop();
-  await host.start(["--cluster-password", "another"]);
-  await until("two halves", async () => (await slotCounts([port, port + 1])) === "8192,8192");
+  // Commands wait for the shard to join.
+  const clients = await Promise.all(
+    calls.map(async () => {
+      const client = await RespClient.connect(port + 1, { password });
+      place.atEnd(() => client.close());
+      return client;
+    }),
+  );
+  const replies = clients.map(async (client, at) => plain(await client.call(...calls[at]!)));
+  for (const each of [port + 1, port])
+    expect(await ask(each, "RAFT.CONFIG", "SET", "cluster-password", "another")).toBe("OK");
+  expect(await Promise.all(replies)).toEqual(["OK", "OK", []]);
 });
 
 long(scenario)("leaders are spread over the machines", async (place) => {

@@ -57,6 +57,8 @@ export interface ImportedFile {
  * `finish` throw {@link RdbError} for a file that is damaged or cut; what was read before stays in the keyspace.
  */
 export class KeyspaceImport {
+  /** When the last file was written, in whole seconds on its server's clock; null when no file says. */
+  writtenAtMs: number | null = null;
   readonly report: ImportReport = {
     writtenBy: "",
     stored: 0,
@@ -150,6 +152,8 @@ export class KeyspaceImport {
     const { report } = this;
     if (name === "redis-ver" && report.writtenBy === "") report.writtenBy = `Redis ${text}`;
     if (name === "valkey-ver") report.writtenBy = `Valkey ${text}`;
+    if (name === "vlot-ver") report.writtenBy = `vlot ${text}`;
+    if (name === "ctime" && /^\d{1,11}$/.test(text)) this.writtenAtMs = Number(text) * 1000;
     if (name === "aof-base") report.isAppendOnlyBase = text !== "0";
     // The latter until Redis 6.
     if (name === "aof-base" || name === "aof-preamble") this.#keepsExpired = text !== "0";

@@ -1,6 +1,6 @@
 // Writes a keyspace as an RDB file that Redis loads.
 
-import { redisVersion } from "../base/version.ts";
+import { redisVersion, vlotVersion } from "../base/version.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { WrittenKey } from "../keyspace/key-entry.ts";
 import type { KeysFork } from "../keyspace/snapshots/keys-fork.ts";
@@ -45,6 +45,7 @@ export function* writeRdb(keyspace: Keyspace, origin: RdbOrigin): Chunks {
   const stream = keyspace.replicationStream;
   const aux: [string, string | number][] = [
     ["redis-ver", redisVersion],
+    ["vlot-ver", vlotVersion],
     ["redis-bits", 64],
     ["ctime", Math.floor(origin.nowMs / 1000)],
     ["used-mem", origin.usedMemoryBytes],

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { vlotVersion } from "../../src/base/version.ts";
 import { byteStringOf } from "../../src/base/byte-strings.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { KeyspaceImport } from "../../src/rdb/keyspace-import.ts";
@@ -14,14 +15,15 @@ function writtenChunks(keyspace: Keyspace): Buffer[] {
 }
 
 describe("writeRdb()", () => {
-  test("writes byte for byte what Redis would", () => {
+  test("writes byte for byte what Redis would, and vlot's version", () => {
     const keyspace = new Keyspace(16);
     keyspace.beginEntry(nowMs);
     const database = keyspace.db(3);
     database.set("12", 1);
     database.setExpiry(database.set("k", "text"), 2 ** 41 + 3);
     const records = [
-      `\xfa${string("redis-ver")}${string("7.4.0")}\xfa${string("redis-bits")}\xc0\x40`,
+      `\xfa${string("redis-ver")}${string("7.4.0")}\xfa${string("vlot-ver")}${string(vlotVersion)}`,
+      `\xfa${string("redis-bits")}\xc0\x40`,
       `\xfa${string("ctime")}\xc2\x00\xf1\x53\x65\xfa${string("used-mem")}\xc2\x40\x42\x0f\x00\xfa${string("aof-base")}\xc0\x00`,
       `\xfe\x03\xfb\x02\x01\x00\xc0\x0c\xc0\x01\xfc\x03\x00\x00\x00\x00\x02\x00\x00\x00\x01k\x04text`,
     ];

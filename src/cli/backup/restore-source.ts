@@ -22,7 +22,10 @@ import { oneShardText, slotSources } from "./slot-sources.ts";
 import { mergedData } from "./merged-data.ts";
 import { loadedSnapshot } from "./snapshot-files.ts";
 
-export type RestoredData = Omit<FoundingData, "slots">;
+export interface RestoredData extends Omit<FoundingData, "slots"> {
+  /** The time of the data, if that is not the time of `point`; null if the source does not tell. */
+  readonly asOfMs?: number | null;
+}
 
 /** Either method may be called, once. */
 export interface RestoreSource {
@@ -113,9 +116,12 @@ function makeStandalone(keyspace: Keyspace): void {
 
 /** Reads an RDB file. Returns null, after an error message, if the file has data that vlot does not support. */
 function dataOfRdb(path: string, progress: Progress): RestoredData | null {
-  const { findings, leftOut, keyspace, point } = importFile(path, { progress, skipsCorruption: false });
+  const { findings, leftOut, keyspace, point, asOfMs } = importFile(path, {
+    progress,
+    skipsCorruption: false,
+  });
   for (const finding of findings) console.log(finding);
-  if (leftOut === "") return { keyspace, point };
+  if (leftOut === "") return { keyspace, point, asOfMs };
   console.error(`vlot restore: vlot does not support ${leftOut}. Nothing has been changed; see vlot import.`);
   return null;
 }

@@ -112,11 +112,9 @@ export async function restore(args: readonly string[], env: Environment): Promis
       leaveOutLostKeys(data.keyspace);
       // Before the keys of other shards are dropped, so that all runs with --shard agree.
       holdAtLevel(data.keyspace, level);
-      console.log(
-        printable(
-          `${name}: ${counted(sizeOf(data.keyspace), "key", "keys")}, as of ${timeText(data.point.stampMs)}`,
-        ),
-      );
+      const { asOfMs = data.point.stampMs } = data;
+      const asOf = asOfMs === null ? "" : `, as of ${timeText(asOfMs)}`;
+      console.log(printable(`${name}: ${counted(sizeOf(data.keyspace), "key", "keys")}${asOf}`));
       if (directory === null) console.log("This was a dry run: nothing has been changed.");
       else found(directory, config, { ...data, slots });
       return 0;

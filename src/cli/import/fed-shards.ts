@@ -14,6 +14,7 @@ import type { NodeTarget } from "../connection-flags.ts";
 import { callsByShard } from "./call-routing.ts";
 import { FedCluster, type OutagePolicy } from "./fed-cluster.ts";
 import { FollowError } from "./import-errors.ts";
+import { waitUntilLoaded } from "./loading-node.ts";
 
 /** One importer, with a connection to each shard that has slots. */
 export class FedShards {
@@ -28,7 +29,9 @@ export class FedShards {
 
   /** The cluster of the node. Throws FollowError. */
   static async of({ address, login }: NodeTarget, policy: OutagePolicy): Promise<FedShards> {
+    await waitUntilLoaded({ address, login }, policy);
     const reply = await askNode(address, login, ["CLUSTER", "SHARDS"]);
+    if (reply.kind === "unreachable") throw new FollowError(`${formatAddress(address)}: ${reply.reason}`);
     // If the node returns no list of shards, assume one shard. The first command that is sent to the node reports any error.
     const listed = reply.kind === "array" ? reply.items.filter((shard) => boundsOf(shard).length > 0) : [];
     const owners = new Array<number>(slotCount).fill(listed.length === 0 ? 0 : -1);
@@ -42,6 +45,7 @@ export class FedShards {
       );
     const isSharded = reply.kind === "array" && reply.items.length > 1;
     const leaders = isSharded ? listed.map((shard) => leaderOf(shard) ?? unknownLeader(address)) : [address];
+    for (const leader of isSharded ? leaders : []) await waitUntilLoaded({ address: leader, login }, policy);
     const shards = leaders.map((leader) => new FedCluster(leader, login, policy));
     // Every import sends functions to the same shard, whichever node it was given.
     const order = [...new Set(owners)];

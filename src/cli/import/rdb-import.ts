@@ -18,6 +18,8 @@ export interface Imported {
   readonly keyspace: Keyspace;
   /** The log position of the imported state, after which the new cluster's log begins. */
   readonly point: ChainPoint;
+  /** The time of the source's state; null if the source does not tell. */
+  readonly asOfMs: number | null;
   /** Lines for the report: the source of the data, their amount, and warnings. */
   readonly findings: readonly string[];
   /** What has no place in vlot, in words; "" when there is nothing. */
@@ -77,6 +79,7 @@ export class DataImport {
     return {
       keyspace,
       point: { index: 1, term: 1, stampMs: this.#nowMs, crc: 0 },
+      asOfMs: history.count === 0 ? running.writtenAtMs : null,
       findings: [
         `${source}${writer}: ${counted(sizeOf(keyspace), "key", "keys")}${commands}${gone}`,
         ...this.findings,

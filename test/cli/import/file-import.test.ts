@@ -7,6 +7,9 @@ import { SeededRandom } from "../../../src/base/random.ts";
 import { importFile } from "../../../src/cli/import/file-import.ts";
 import { Progress } from "../../../src/cli/progress.ts";
 import type { Imported } from "../../../src/cli/import/rdb-import.ts";
+import { vlotVersion } from "../../../src/base/version.ts";
+import { Keyspace } from "../../../src/keyspace/keyspace.ts";
+import { writeRdb } from "../../../src/rdb/rdb-writer.ts";
 import { RdbError } from "../../../src/values/rdb/rdb-error.ts";
 import { contentOf } from "../../support/value-content.ts";
 import { logged, rdbFile, string } from "../../rdb/rdb-bytes.ts";
@@ -213,4 +216,11 @@ test(`importFile() keeps what is whole, whatever bytes have changed (SEED=${seed
   }
   expect(Math.max(...lost)).toBeLessThan(20);
   expect(lost.toSorted((a, b) => a - b)[Math.floor(lost.length / 2)]).toBeLessThan(2);
+});
+
+test("an RDB file of vlot names its version and the time of its data", () => {
+  const origin = { nowMs: 1_700_000_000_000, usedMemoryBytes: 0 };
+  const { findings, asOfMs } = read(file(Buffer.concat([...writeRdb(new Keyspace(16), origin)])));
+  expect(findings[0]).toContain(`written by vlot ${vlotVersion}: 0 keys`);
+  expect(asOfMs).toBe(origin.nowMs);
 });

@@ -38,6 +38,8 @@ export interface Requester {
    * closes the connection if so. Missing for requesters without a connection.
    */
   hasGone?(): boolean;
+  /** How its blocking command is to end instead of waiting again, because of CLIENT UNBLOCK. */
+  readonly unblocking?: "timeout" | "error" | null;
   /** Reads handed to the node and not answered yet. This and the other counts are kept by pending-work.ts. */
   pendingReads: number;
   /** Writes, and reads queued behind them, handed to the node and not answered yet. */

@@ -78,7 +78,8 @@ function* takeOrWait(
     if (requester.isClosed) return nil;
     if (isFirst) blocking.began();
     const leftMs = deadlineMs - clock.monotonicMs();
-    const signal = yield* places.wait(taker.awaited(), Math.min(leftMs, taker.pollMs), blocking);
+    const signal =
+      requester.unblocking ?? (yield* places.wait(taker.awaited(), Math.min(leftMs, taker.pollMs), blocking));
     if (signal === "error") return errorReply(errors.unblocked);
     if (signal === "timeout") return nil;
     if (signal === "failed") yield* pause(session, afterFailureMs);

@@ -20,7 +20,10 @@ import type { CrossShardCounts } from "./status.ts";
 import type { SliceScheduler } from "../../../base/slice-scheduler.ts";
 
 /** What a session needs to know of the client. */
-export interface SessionClient extends Pick<Requester, "hasGone" | "isClosed" | "keep" | "noTouch" | "user"> {
+export interface SessionClient extends Pick<
+  Requester,
+  "hasGone" | "isClosed" | "keep" | "noTouch" | "unblocking" | "user"
+> {
   readonly reply: { readonly protocol: 2 | 3 };
 }
 

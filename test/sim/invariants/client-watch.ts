@@ -66,6 +66,8 @@ export class ClientWatch implements ClientTap {
   readonly #conversations = new WeakMap<VirtualEnd, Conversation>();
   /** Commands that one machine has passed on to another, by both and the id of the request. */
   readonly #passedOn = new Map<string, Map<number, Asked>>();
+  /** By machine: how many nil replies CLIENT UNBLOCK has asked for and not got. */
+  readonly #unblocks = new Map<string, number>();
   /** Answers that were judged. */
   reads = 0;
   writes = 0;
@@ -82,6 +84,8 @@ export class ClientWatch implements ClientTap {
     for (let args = conversation.requests.next(); args !== null; args = conversation.requests.next()) {
       // From here on replies may be left out.
       if (/^client$/i.test(args[0] ?? "") && /^reply$/i.test(args[1] ?? "")) conversation.isFollowed = false;
+      if (/^client unblock \d+( timeout)?$/i.test(args.length <= 4 ? args.join(" ") : ""))
+        this.#unblocks.set(end.host, (this.#unblocks.get(end.host) ?? 0) + 1);
       if (asksElection(args)) this.#options.electionAsked(end.host);
       if (/^(readonly|readwrite|reset)$/i.test(args[0] ?? ""))
         conversation.takesOldData = /^readonly$/i.test(args[0] ?? "");
@@ -105,8 +109,18 @@ export class ClientWatch implements ClientTap {
         this.#options.nodeOn(end.host);
         this.#options.electionAnswered(end.host);
       }
-      if (isResult(reply)) this.#judge(asked, end.host);
+      if (isResult(reply) && !this.#isUnblocked(asked, reply, end.host)) this.#judge(asked, end.host);
     }
+  }
+
+  /** The nil of a blocking command that CLIENT UNBLOCK has ended does not say that the command has run. */
+  #isUnblocked({ args }: Asked, reply: ReplyValue, host: string): boolean {
+    const count = this.#unblocks.get(host) ?? 0;
+    const found = count > 0 && reply.kind === "nil" ? this.#options.commands.lookup(args) : null;
+    if (found?.kind !== "command" || found.command.scope !== "data") return false;
+    if (found.command.waits?.(args) !== true) return false;
+    this.#unblocks.set(host, count - 1);
+    return true;
   }
 
   /** The process on `host` is gone, and who had asked it anything. */

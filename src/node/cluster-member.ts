@@ -3,6 +3,7 @@
 // member-parts.ts builds the larger parts, and member-reactions.ts passes events on to them.
 
 import { type LevelRules, rulesAt } from "../base/level-rules.ts";
+import type { Unblocking } from "../commands/waiting/unblock.ts";
 import type { ExecutionEvents } from "../engine/execution-events.ts";
 import type { Transport } from "../peer/transport.ts";
 import type { Raft } from "../raft/raft.ts";
@@ -50,7 +51,7 @@ import type { ProxyTarget } from "./followers/proxy-target.ts";
 import { ReadIndexService } from "./followers/read-index-service.ts";
 import { Relocation } from "./membership/relocation.ts";
 import { Replica } from "./replica/replica.ts";
-import type { Request } from "./requests/request.ts";
+import type { Request, Requester } from "./requests/request.ts";
 import type { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
 import { SnapshotLending } from "./snapshots/snapshot-lending.ts";
 import { Sharding } from "../sharding/coordination/sharding.ts";
@@ -381,6 +382,18 @@ export class ClusterMember {
   /** Under `standalone yes`: the outcomes of open writes are still to be shown by a leader, so no time limit applies to them. */
   get awaitsOutcomes(): boolean {
     return this.#options.config.get("standalone") && !this.hasCurrentLeader;
+  }
+
+  /** Ends the waiting of a requester's command; `done` is told whether it has waited. */
+  unblock(requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void): void {
+    const { blocked, proxyOrigin } = this;
+    const isForwarded = requester.pendingProxied > 0;
+    // A node that exits could not requeue an element that the command gets after all.
+    if (this.#options.config.get("standalone") && this.raft.leaderId === noNode && !this.isClosing) {
+      const waiterId = (isForwarded ? proxyOrigin : blocked).waiterIdOf(requester);
+      if (blocked.unblockWithoutLog(waiterId, how)) return done(true);
+    }
+    (isForwarded ? proxyOrigin : this.replica).unblock(requester, how, done);
   }
 
   /** A leader is known, and an entry of its term has been applied here. */

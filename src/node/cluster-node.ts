@@ -130,8 +130,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   unblock(requester: Requester, how: "timeout" | "error", done: (hasWaited: boolean) => void): void {
     const member = this.#member;
     if (member === null || member.copyWaits.unblock(requester)) return done(member !== null);
-    if (requester.pendingProxied > 0) member.proxyOrigin.unblock(requester, how, done);
-    else member.replica.unblock(requester, how, done);
+    member.unblock(requester, how, done);
   }
 
   waitForCopies(who: object, wanted: number, timeoutMs: number, done: (count: number) => void): void {

@@ -85,7 +85,7 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     redirection: (call, isOfOtherShard) => member.sharding.redirectionOf(call, isOfOtherShard),
     isMisrouted: (request) => member.sharding.isMisrouted(request),
     forget: (requester) => member.replica.forget(requester),
-    unblock: (requester, how, done) => member.replica.unblock(requester, how, done),
+    unblock: (requester, how, done) => member.unblock(requester, how, done),
     submitRead: (request) => member.replica.submitRead(request),
     submitWrite: (request) => member.replica.submitWrite(request),
     announceCommit: () => member.raft.announceCommit(),

@@ -55,7 +55,7 @@ export class DataRouter {
   route(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
     const node = this.#node;
     if (node.isClosing) return false;
-    if (request.command.timeoutOf !== undefined) this.#held.deductHold(client, request);
+    if (request.command.timeoutOf !== undefined && this.#held.resumeBlocking(client, request)) return true;
     const { command, isWrite } = request;
     const disposition = this.#routing.dispositionFor(client);
     if (command.runsOthers === true)

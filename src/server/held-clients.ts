@@ -4,16 +4,17 @@
 import type { Clock } from "../base/clock.ts";
 import type { Config } from "../config/config.ts";
 import { pendingCount } from "../node/requests/pending-work.ts";
+import { errors } from "../resp/errors.ts";
 import type { Client } from "./client/client.ts";
-import { argsAfterHold, hasOwnTimeout, verdictOnHeld } from "./client/held-blocking.ts";
+import { argsWithRest, beginBlocking, blockingOf, verdictOnHeld } from "./client/held-blocking.ts";
 import type { Request } from "../node/requests/request.ts";
 import type { ShardQueues } from "./client/shard-queues.ts";
 
 interface Hold {
   /** On the monotonic clock. */
   readonly sinceMs: number;
-  /** Since when the command at hand has been held, if it waits until its own timeout. */
-  blockingSinceMs: number | null;
+  /** The command at hand waits until its own timeout. */
+  isBlocking: boolean;
 }
 
 const checkIntervalMs = 50;
@@ -41,27 +42,39 @@ export class HeldClients {
     request: Request | null = null,
   ): boolean {
     const nowMs = this.#clock.monotonicMs();
-    const hold = this.#holds.get(client) ?? { sinceMs: nowMs, blockingSinceMs: null };
+    const hold = this.#holds.get(client) ?? { sinceMs: nowMs, isBlocking: false };
     this.#holds.set(client, hold);
     this.#checkLater();
     const isOverdue = nowMs - hold.sinceMs >= this.#config.get("leader-wait-timeout");
     let verdict = isOverdue ? "refuse" : "wait";
-    if (request !== null && hasOwnTimeout(client, request)) {
-      hold.blockingSinceMs ??= nowMs;
+    const blocking = request === null ? null : blockingOf(client, request);
+    if (request !== null && blocking !== null) {
+      hold.isBlocking = blocking.isDelayed = true;
       verdict = verdictOnHeld(client, request, isOverdue);
     }
     if (verdict === "wait" || pendingCount(client) > 0 || refusal === null) return false;
-    hold.blockingSinceMs = null;
+    hold.isBlocking = false;
     // The client is not released, so the commands that it has sent meanwhile fail at once, instead of each waiting as long again.
     if (verdict === "refuse") client.refuse(args, refusal);
     else client.timeOut();
     return true;
   }
 
-  /** Leaves a blocking command the rest of its time. */
-  deductHold(client: Client, request: Request): void {
-    const sinceMs = this.#holds.get(client)?.blockingSinceMs ?? null;
-    if (sinceMs !== null) request.args = argsAfterHold(client, request, this.#clock.monotonicMs() - sinceMs);
+  /**
+   * For each dispatch of a command that may block. One that was held or returned gets the rest of its time. True if it has been answered
+   * instead, because of CLIENT UNBLOCK.
+   */
+  resumeBlocking(client: Client, request: Request): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    const blocking = beginBlocking(client, request, nowMs);
+    if (blocking?.isDelayed !== true) return false;
+    request.args = argsWithRest(client, request, nowMs);
+    if (blocking.unblocking === null || pendingCount(client) > 0) return false;
+    blocking.isUnblocked = true;
+    this.release(client);
+    if (blocking.unblocking === "error") client.refuse(request.args, errors.unblocked);
+    else client.timeOut();
+    return true;
   }
 
   /** The client's command was taken, or the client has disconnected. Its next wait gets the full timeout. */
@@ -92,11 +105,11 @@ export class HeldClients {
     const nowMs = this.#clock.monotonicMs();
     const limitMs = this.#config.get("leader-wait-timeout");
     this.#retryStalled();
-    for (const [client, { blockingSinceMs, sinceMs }] of [...this.#holds]) {
+    for (const [client, { isBlocking, sinceMs }] of [...this.#holds]) {
       const isOverdue = nowMs - sinceMs >= limitMs;
       // As for any blocked command, the end of the input means that the client has gone.
-      if (isOverdue && blockingSinceMs !== null && client.hasGone()) continue;
-      if (isOverdue || blockingSinceMs !== null) client.connection.resume();
+      if (isOverdue && isBlocking && client.hasGone()) continue;
+      if (isOverdue || isBlocking) client.connection.resume();
       // No more of its commands wait: the next one gets the full time again.
       if (!client.connection.isStalled) this.#holds.delete(client);
     }

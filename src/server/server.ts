@@ -231,9 +231,14 @@ export class Server implements ServerPort, ClientHost {
 
   unblockClient(client: ClientPort, how: "timeout" | "error", done: (hasWaited: boolean) => void): void {
     const target = this.#clients.get(client.id);
-    if (target === undefined) done(false);
+    if (target === undefined) return done(false);
+    const { clock, unblock } = this.#options;
+    const { wait } = target;
     // Until the command has run nobody can tell whether it waits.
-    else target.wait.whenKnown(() => this.#options.unblock(target, how, done));
+    if (wait.blocking === null) return wait.whenKnown(() => unblock(target, how, done));
+    const attempt = (ended: typeof done): void =>
+      wait.isForKeys ? unblock(target, how, ended) : ended(false);
+    wait.blocking.unblock(how, { clock, attempt, done });
   }
 
   pauseClients(milliseconds: number, which: "write" | "all"): void {

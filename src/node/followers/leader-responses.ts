@@ -76,7 +76,8 @@ export class LeaderResponses {
     const { request } = waiting;
     // Another shard also sends a negative id just before it returns the command, with the remaining timeout in the arguments.
     if (waiting.waiterId === 0 || call.waiterId < 0) request.args = call.args;
-    if (waiting.waiterId !== 0) return;
+    // A write with such an id has not been blocked, so nothing says that its keys are empty.
+    if (waiting.waiterId !== 0 || (call.waiterId < 0 && request.isWrite)) return;
     client.requester.waits?.(request, call.waiterId);
     if (call.waiterId < 0) return;
     waiting.waiterId = call.waiterId;

@@ -193,6 +193,11 @@ export class ProxyOrigin {
     else this.#unblocks.send(client, this.#newRequestId(), how, done);
   }
 
+  /** The number under which the requester's command waits in the state; 0 while none is known to. */
+  waiterIdOf(requester: Requester): number {
+    return this.#clients.byRequester.get(requester)?.outstanding[0]?.waiterId ?? 0;
+  }
+
   /** The client has gone: nobody waits for its answers. */
   forget(requester: Requester): void {
     this.#clients.remove(requester, this.#abandoned.add);

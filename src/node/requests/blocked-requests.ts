@@ -5,12 +5,12 @@ import { timeoutMsOf } from "./call-timeout.ts";
 import type { Clock } from "../../base/clock.ts";
 import { type DeniedCall, reportDenial } from "../../engine/call-report.ts";
 import type { WaitingAnswers } from "../../engine/execution-events.ts";
-import { type Unblocking, unblockCommand } from "../../commands/waiting/unblock.ts";
+import { type Unblocking, unblockCommand, unblockedAnswers } from "../../commands/waiting/unblock.ts";
 import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { KeptReplies } from "./kept-replies.ts";
+import { isOfOtherShard, KeptReplies } from "./kept-replies.ts";
 import { OwnCall } from "./own-call.ts";
 import { Request, type Requester } from "./request.ts";
 import type { UnheardAnswers } from "./unheard-answers.ts";
@@ -86,7 +86,7 @@ export class BlockedRequests implements WaitingAnswers {
     { endRead, submitWrite }: Enders,
     done: (hasWaited: boolean) => void,
   ): void {
-    const waiterId = this.#waiterIds.get(requester) ?? 0;
+    const waiterId = this.waiterIdOf(requester);
     if (waiterId <= 0) return done(waiterId < 0 && endRead(waiterId));
     const call = new OwnCall((answer) => {
       if (how === "drop" && this.#requests.has(waiterId)) this.#gone.push(requester);
@@ -120,10 +120,24 @@ export class BlockedRequests implements WaitingAnswers {
    */
   timeOut(nowMs: number): void {
     for (const [waiterId, request] of [...this.#requests]) {
-      if (request.command.requeue === undefined || isWatcher(request.requester)) continue;
+      if (!mayEndWithoutLog(request)) continue;
       if (nowMs - this.#sinceMs.get(waiterId)! >= (timeoutMsOf(request) ?? Infinity))
         this.#abandon(waiterId, (reply) => reply.nilArray());
     }
+  }
+
+  /** The number under which the requester's command waits; 0 if it does not. */
+  waiterIdOf(requester: Requester): number {
+    return this.#waiterIds.get(requester) ?? 0;
+  }
+
+  /** As `timeOut`, for CLIENT UNBLOCK of one command; false if that is not ended. */
+  unblockWithoutLog(waiterId: number, how: Unblocking): boolean {
+    const request = this.#requests.get(waiterId);
+    const answer = unblockedAnswers[how];
+    if (request === undefined || answer === null || !mayEndWithoutLog(request)) return false;
+    this.#abandon(waiterId, answer);
+    return true;
   }
 
   /** Answers a request that still waits in the state. If it gets an element there after all, that is requeued. */
@@ -221,6 +235,15 @@ export class BlockedRequests implements WaitingAnswers {
     else readEnded(request.requester);
     return request;
   }
+}
+
+/**
+ * Whether this node can answer the request now, and requeue what it gets later. Only one node may do so. A follower does it for its own
+ * clients, and the node of another shard whose link is lost asks for the outcome.
+ */
+function mayEndWithoutLog({ command, origin, requester }: Request): boolean {
+  const isOfFollower = origin !== null && !isOfOtherShard(origin.node);
+  return command.requeue !== undefined && !requester.isClosed && !isOfFollower;
 }
 
 /** The requester that `watch` has made. */

@@ -1,7 +1,9 @@
 // What a client's next command has to wait for: the reply to a command that may take any time. That is a local command that answers later,
 // or a request that may block on a key. Whether a request blocks is known only when it has run.
 
+import type { ByteRange } from "../../base/byte-range.ts";
 import type { Request } from "../../node/requests/request.ts";
+import type { BlockingCall } from "./blocking-call.ts";
 
 /**
  * A client that ends its input later than this after its last command counts as disconnected. One that does so earlier may send all its
@@ -23,6 +25,8 @@ export class ClientWait {
   isEndedByShutdown = false;
   /** Its next command is held by CLIENT PAUSE. */
   isForPause = false;
+  /** Under `standalone yes`: its blocking command, whether that is held or under way. */
+  blocking: BlockingCall | null = null;
   /** The request that may wait for a key, or that changes what the client may do next. */
   #request: Request | null = null;
   #hasGone = false;
@@ -67,21 +71,38 @@ export class ClientWait {
   forKeys(): void {
     this.isForKeys = this.hasBlocked = true;
     this.#tell();
+    this.blocking?.attempt();
   }
 
   /** `request` will be dispatched again. */
   takenBack(request: Request): void {
-    const { hasBlocked } = this;
-    this.ended(request);
-    this.hasBlocked = hasBlocked;
+    if (request !== this.#request) return;
+    if (this.blocking !== null) this.blocking.isDelayed = true;
+    this.#request = null;
+    this.isForKeys = false;
+    this.#tell();
+  }
+
+  /** Another node's reply to `request` is about to be passed on. */
+  replied(request: Request, encoded: Uint8Array | ByteRange, protocol: 2 | 3): void {
+    if (request === this.#request) this.blocking?.replied(encoded, protocol);
   }
 
   /** `request` has been answered; null when the client has disconnected. */
   ended(request: Request | null): void {
     if (request !== null && request !== this.#request) return;
     this.#request = null;
-    this.isForKeys = this.hasBlocked = false;
+    this.isForKeys = false;
+    this.commandEnded();
     this.#tell();
+  }
+
+  /** The command at hand has its reply. */
+  commandEnded(): void {
+    const { blocking } = this;
+    this.hasBlocked = false;
+    this.blocking = null;
+    blocking?.end();
   }
 
   /** Calls `then` once the request under way waits for a key, or has ended; at once when there is none. */

@@ -238,14 +238,14 @@ export class Client implements ClientPort, Requester {
   refuse(args: readonly string[], text: string): void {
     if (beginsHttpLine(args[0] as string)) return repel(this, this.#host.logger);
     this.transaction.refused(namesExec(args));
-    this.wait.hasBlocked = false;
+    this.wait.commandEnded();
     this.#out.reply.error(text);
     this.account.refused(args);
   }
 
   /** Answers a blocking command that was taken back, and whose timeout has passed since. */
   timeOut(): void {
-    this.wait.hasBlocked = false;
+    this.wait.commandEnded();
     this.#out.reply.nilArray();
     this.account.skipEarlierReplies();
   }
@@ -303,6 +303,7 @@ export class Client implements ClientPort, Requester {
   answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void {
     // Only the leader knows how long it took.
     this.connection.pace.answered(0);
+    this.wait.replied(request, encodedReply, this.protocol);
     this.account.ranElsewhere(request, this.#out.appendEncoded(encodedReply));
     this.inbox.answered(request, false);
     this.#finished(request);

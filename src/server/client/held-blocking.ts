@@ -2,6 +2,7 @@
 
 import { timeoutMsOf } from "../../node/requests/call-timeout.ts";
 import type { Request } from "../../node/requests/request.ts";
+import { BlockingCall } from "./blocking-call.ts";
 import type { Client } from "./client.ts";
 
 type HeldCall = Pick<Request, "args" | "command">;
@@ -21,18 +22,24 @@ export function verdictOnHeld(
   return isOverdue ? "refuse" : "wait";
 }
 
-/** Whether the call is held until its own timeout. */
-export function hasOwnTimeout(client: Client, call: HeldCall): boolean {
-  return ownTimeoutMsOf(client, call) !== null;
+/** The record that `beginBlocking` has made for the call; null for any other call. */
+export function blockingOf(client: Client, call: HeldCall): BlockingCall | null {
+  return ownTimeoutMsOf(client, call) === null ? null : client.wait.blocking;
 }
 
-/** The arguments of a call that has been held for `heldMs`: a blocking command waits only for the rest of its time. */
-export function argsAfterHold(client: Client, call: HeldCall, heldMs: number): readonly string[] {
-  const { args, command } = call;
+/** The record of a call that is held until its own timeout, which begins at the first dispatch; null for any other call. */
+export function beginBlocking(client: Client, call: HeldCall, nowMs: number): BlockingCall | null {
   const ownMs = ownTimeoutMsOf(client, call);
-  if (ownMs === null || ownMs === Infinity) return args;
+  return ownMs === null ? null : (client.wait.blocking ??= new BlockingCall(nowMs + ownMs));
+}
+
+/** The arguments of a call that has been held or returned: a blocking command waits only for the rest of its time. */
+export function argsWithRest(client: Client, call: HeldCall, nowMs: number): readonly string[] {
+  const { args, command } = call;
+  const restMs = (blockingOf(client, call)?.deadlineMs ?? Infinity) - nowMs;
+  if (restMs === Infinity) return args;
   const { at, unitMs } = command.timeoutOf!(args);
-  return args.with(at, String(Math.max(1, Math.ceil(ownMs - heldMs)) / unitMs));
+  return args.with(at, String(Math.max(1, Math.ceil(restMs)) / unitMs));
 }
 
 /** As `timeoutMsOf`; null too if `standalone yes` does not apply. */

@@ -34,8 +34,6 @@ export interface Place {
   returnedMs: number;
   /** How often in a row it has come back without an error, as from a node without a leader. */
   returnCount: number;
-  /** When `call` had the rest of its timeout in its arguments; 0 while it is not held. */
-  heldSinceMs: number;
 }
 
 /** For a command that has just been taken. */
@@ -56,6 +54,5 @@ export function placeOf(asker: Asker, request: Request): Place {
     hasMessages: false,
     returnedMs: 0,
     returnCount: 0,
-    heldSinceMs: 0,
   };
 }

@@ -16,8 +16,7 @@
 
 import { isMigratingError, movedTo, textOf } from "./shard-refusals.ts";
 import { nilArrayReply } from "../../engine/slots/encoded-replies.ts";
-import { argsAfterHold, verdictOnHeld } from "./held-blocking.ts";
-import { asBytes, type ByteRange } from "../../base/byte-range.ts";
+import { argsWithRest, blockingOf, verdictOnHeld } from "./held-blocking.ts";
 import { bytesOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
@@ -30,13 +29,13 @@ import { CallReport } from "../../engine/call-report.ts";
 import { slotsOfCall, type SlottedCall } from "../../engine/slots/ownership.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
-import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
 import type { Client } from "./client.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
 import { OrderedSender } from "./ordered-sender.ts";
 import { type Asker, type Place, placeOf } from "./shard-place.ts";
+import { ShardQueue } from "./shard-queue.ts";
 
 export interface ShardQueuesOptions {
   readonly node: AdmittingLeader &
@@ -212,6 +211,8 @@ export class ShardQueues {
 
   /** For the command that could not be sent last; null while it has to wait on. */
   #replyToHeld(place: Place): Uint8Array | null {
+    const unblocked = blockingOf(this.client, place.call)?.unblockedReply(this.client.protocol) ?? null;
+    if (unblocked !== null) return unblocked;
     const verdict = verdictOnHeld(this.client, this.#restOf(place), this.#hasWaitedTooLong(place));
     if (verdict === "wait") return null;
     if (verdict === "time out") return bytesOf(nilArrayReply(this.client.protocol));
@@ -220,10 +221,9 @@ export class ShardQueues {
   }
 
   /** The call of a place, with the rest of its timeout. */
-  #restOf({ call, heldSinceMs }: Place): SlottedCall {
-    if (heldSinceMs === 0 || call.command.timeoutOf === undefined) return call;
-    const args = argsAfterHold(this.client, call, this.#options.clock.monotonicMs() - heldSinceMs);
-    return { ...call, args };
+  #restOf({ call, returnedMs }: Place): SlottedCall {
+    if (returnedMs === 0 || call.command.timeoutOf === undefined) return call;
+    return { ...call, args: argsWithRest(this.client, call, this.#options.clock.monotonicMs()) };
   }
 
   /** The time in which the shard holds a command back for a reason that will pass does not count. */
@@ -430,7 +430,6 @@ export class ShardQueues {
     if (sent !== null) this.#placeOf.delete(sent);
     // A blocking command is resent with its remaining timeout.
     if (sent !== null && call.command.waits?.(sent.args) === true) place.call = { ...call, args: sent.args };
-    if (sent !== null || place.heldSinceMs === 0) place.heldSinceMs = this.#options.clock.monotonicMs();
     place.sent = null;
     place.isReturned = true;
     place.returnedMs ||= this.#options.clock.monotonicMs();
@@ -442,6 +441,7 @@ export class ShardQueues {
     const { node } = this.#options;
     const { remoteShards } = node;
     this.#isHeldHere = false;
+    if (place.returnedMs !== 0 && blockingOf(this.client, place.call)?.unblocking != null) return false;
     const isLeaderless = place.returnCount > returnsMax && this.client.hidesCluster;
     if (isLeaderless && this.#replyToHeld(place) !== null) return false;
     const { command, args } = this.#restOf(place);
@@ -545,56 +545,5 @@ export class ShardQueues {
       this.#deliver();
     });
     return true;
-  }
-}
-
-/** Acts as the client in one shard. */
-class ShardQueue implements Requester {
-  readonly reply = new ReplyBuffer();
-  pendingReads = 0;
-  pendingWrites = 0;
-  batchNumber = 0;
-  pendingProxied = 0;
-  /** A write has been sent through this queue. */
-  hasWritten = false;
-  /** It is this node's own shard. */
-  readonly isHere: boolean;
-  readonly #queues: ShardQueues;
-
-  constructor(queues: ShardQueues, isHere: boolean) {
-    this.#queues = queues;
-    this.isHere = isHere;
-  }
-
-  get user(): string {
-    return this.#queues.client.user;
-  }
-
-  get noTouch(): boolean {
-    return this.#queues.client.noTouch;
-  }
-
-  get isClosed(): boolean {
-    return this.#queues.isClosed;
-  }
-
-  hasGone(): boolean {
-    return this.#queues.client.hasGone();
-  }
-
-  answered(sent: Request): void {
-    this.#queues.answered(sent, this.reply.takeAll());
-  }
-
-  answeredByLeader(sent: Request, encoded: Uint8Array | ByteRange): void {
-    this.#queues.answered(sent, asBytes(encoded));
-  }
-
-  waits(sent: Request): void {
-    this.#queues.waits(sent);
-  }
-
-  takeBack(sent: Request): void {
-    this.#queues.returned(sent);
   }
 }

@@ -1,0 +1,61 @@
+// The requester of one client's commands in one shard. It passes every event on to the client's queues (shard-queues.ts).
+
+import { asBytes, type ByteRange } from "../../base/byte-range.ts";
+import type { Request, Requester } from "../../node/requests/request.ts";
+import { ReplyBuffer } from "../../resp/reply-buffer.ts";
+import type { ShardQueues } from "./shard-queues.ts";
+
+/** Acts as the client in one shard. */
+export class ShardQueue implements Requester {
+  readonly reply = new ReplyBuffer();
+  pendingReads = 0;
+  pendingWrites = 0;
+  batchNumber = 0;
+  pendingProxied = 0;
+  /** A write has been sent through this queue. */
+  hasWritten = false;
+  /** It is this node's own shard. */
+  readonly isHere: boolean;
+  readonly #queues: ShardQueues;
+
+  constructor(queues: ShardQueues, isHere: boolean) {
+    this.#queues = queues;
+    this.isHere = isHere;
+  }
+
+  get user(): string {
+    return this.#queues.client.user;
+  }
+
+  get noTouch(): boolean {
+    return this.#queues.client.noTouch;
+  }
+
+  get isClosed(): boolean {
+    return this.#queues.isClosed;
+  }
+
+  get unblocking(): "timeout" | "error" | null {
+    return this.#queues.client.wait.blocking?.unblocking ?? null;
+  }
+
+  hasGone(): boolean {
+    return this.#queues.client.hasGone();
+  }
+
+  answered(sent: Request): void {
+    this.#queues.answered(sent, this.reply.takeAll());
+  }
+
+  answeredByLeader(sent: Request, encoded: Uint8Array | ByteRange): void {
+    this.#queues.answered(sent, asBytes(encoded));
+  }
+
+  waits(sent: Request): void {
+    this.#queues.waits(sent);
+  }
+
+  takeBack(sent: Request): void {
+    this.#queues.returned(sent);
+  }
+}

@@ -81,8 +81,7 @@ export class DataRouter {
     if (disposition === "proxy" || (disposition === "redirect" && this.#isForAnyNode(client, request)))
       return this.#forward(client, requester, request);
     if (pendingCount(client) > 0) return false;
-    if (disposition === "wait")
-      return this.#held.hold(client, sentArgs(requester, request), node.waitRefusal(), request);
+    if (disposition === "wait") return this.#holdForLeader(client, requester, request);
     if (disposition === "refuse" && command.withoutCluster === "has-none" && node.prospect !== null) {
       client.reply.array(0);
       return this.#answered(client, requester, request);
@@ -173,13 +172,15 @@ export class DataRouter {
     request.assumesOneShard =
       (node.keyspace?.shard?.remoteShards.size ?? 0) === 0 && this.#routing.maySpanShards(client, request);
     if (!node.submitProxied(request))
-      return (
-        client.pendingReads === 0 &&
-        this.#held.hold(client, sentArgs(requester, request), node.waitRefusal(), request)
-      );
+      return client.pendingReads === 0 && this.#holdForLeader(client, requester, request);
     this.#held.release(client);
     requester.began(request);
     return true;
+  }
+
+  #holdForLeader(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
+    client.wait.isDelayed = true;
+    return this.#held.hold(client, sentArgs(requester, request), this.#node.waitRefusal(), request);
   }
 
   /** With several shards: the client may not use the keys of several slots in one command, and does. */

@@ -189,6 +189,27 @@ describe("the end of a connection", () => {
     expect(received).toBe(expected);
   });
 
+  test.each([
+    ["gets its element", "answerAll", ":1\r\n*2\r\n$1\r\nq\r\n$1\r\nx\r\n"],
+    ["is closed if the leader has changed", "takeAllBack", ""],
+    ["is closed if no reply comes for a second", null, ""],
+  ] as const)("a client that ends its side a while after a pop %s", async (_, event, expected) => {
+    const { router, server } = serve();
+    router.holds = true;
+    const socket = createConnection({ host: "127.0.0.1", port: serving!.port, allowHalfOpen: true });
+    let received = "";
+    socket.on("data", (chunk) => (received += chunk));
+    const ended = new Promise((resolve) => socket.on("end", resolve));
+    socket.write("RPUSH q x\r\nBLPOP q 0\r\n");
+    await until(() => router.pending.length === 2);
+    await Bun.sleep(30);
+    socket.end();
+    await Bun.sleep(10);
+    if (event !== null) router[event]();
+    await ended;
+    expect([received, server.clientCount]).toEqual([expected, 0]);
+  });
+
   test.each(["POST / HTTP/1.1\r\nSET a 1\r\n", "GET /\r\nHost: localhost:6379\r\nSET a 1\r\n"])(
     "a web page that makes a browser talk to us is cut off before a command of its runs: %j",
     async (sent) => {

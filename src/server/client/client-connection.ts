@@ -13,11 +13,13 @@
 
 import { argumentsOf, type GivenArguments, releaseArguments } from "../../base/argument-views.ts";
 import { asString } from "../../base/byte-range.ts";
+import type { Timer } from "../../base/clock.ts";
 import { platform } from "../../platform/platform.ts";
 import { RequestParser } from "../../resp/request-parser.ts";
 import { isForGuests } from "./admission.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { ClientOutput } from "./client-output.ts";
+import { outageMsMin } from "./client-wait.ts";
 import { InputHold } from "./input-hold.ts";
 import { Pace } from "./pace.ts";
 import type { ClientSocket } from "./peer-connection.ts";
@@ -65,6 +67,7 @@ export class ClientConnection {
   /** The commands that had arrived before are still dispatched. */
   #isSocketGone = false;
   #closed = false;
+  #outageTimer: Timer | null = null;
   /** Another part of the node gets the connection, or has it. */
   #takeover: Takeover | null = null;
 
@@ -168,6 +171,7 @@ export class ClientConnection {
     this.client.lastActiveAtMs = clock.monotonicMs();
     if (this.#closing || this.#closed) return;
     if (this.#takeover !== null) return this.#takeover.data(chunk);
+    this.client.wait.isDelayed = false;
     this.#parser.push(chunk);
     this.process();
     // Pausing the socket limits the input that waits. This limits one endless command, and the input of a blocked client.
@@ -181,16 +185,26 @@ export class ClientConnection {
    */
   inputEnded(): void {
     this.#inputEnded = true;
-    if (this.isWaiting) {
-      const idleMs = this.#host.clock.monotonicMs() - this.client.lastActiveAtMs;
-      this.client.wait.inputEnded(platform.idleBeforeEnd(this.fileDescriptor) ?? idleMs);
-    }
+    if (this.isWaiting) this.#endedWhileWaiting();
     if (this.#takeover?.isDone === true) this.#socket.end();
     else if (this.client.wait.isForKeys) this.#host.flushLater(this);
     // A deferred reply may take any time, and a client that has disconnected looks the same as one that has only ended its input.
     else if (this.client.wait.isForOthers) this.#socket.end();
     else if (this.client.wait.popsForGoneClient) this.close();
     else this.process();
+  }
+
+  #endedWhileWaiting(): void {
+    const { clock } = this.#host;
+    const { wait, lastActiveAtMs } = this.client;
+    const idleMs = platform.idleBeforeEnd(this.fileDescriptor) ?? clock.monotonicMs() - lastActiveAtMs;
+    wait.inputEnded(idleMs);
+    if (idleMs >= outageMsMin) wait.isDelayed = true;
+    else
+      this.#outageTimer = clock.after(outageMsMin - idleMs, () => {
+        wait.isDelayed = true;
+        if (wait.popsForGoneClient) this.close();
+      });
   }
 
   /** Goes on with the input as far as possible; replies leave at the end of the turn. */
@@ -363,6 +377,7 @@ export class ClientConnection {
     this.#isSocketGone = this.#inputEnded = true;
     this.#out.drop();
     this.client.wait.inputEnded(Infinity);
+    this.client.wait.isDelayed = true;
     this.#host.processLater(this);
   }
 
@@ -373,6 +388,7 @@ export class ClientConnection {
   #release(): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.#outageTimer?.cancel();
     this.#out.drop();
     this.#waiting.length = 0;
     if (this.#takeover?.isDone === true) this.#takeover.closed();

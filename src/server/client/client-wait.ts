@@ -6,10 +6,13 @@ import type { Request } from "../../node/requests/request.ts";
 import type { BlockingCall } from "./blocking-call.ts";
 
 /**
- * A client that ends its input later than this after its last command counts as disconnected. One that does so earlier may send all its
- * commands, end its input, and then read the replies, as `nc` does.
+ * A client that has disconnected looks the same as one that sends its commands, ends its input, and then reads the replies, as `nc` does.
+ * Both get their replies, as from Redis. But a client that waited for longer than this before it ended its input has probably given up, if
+ * its commands were also held up by a pause or an outage. A pop must then take nothing.
  */
 const endOfInputMs = 10;
+/** Commands that have no replies after this long count as held up by an outage. */
+export const outageMsMin = 1000;
 
 /** Owned by one client. */
 export class ClientWait {
@@ -27,9 +30,11 @@ export class ClientWait {
   isForPause = false;
   /** Under `standalone yes`: its blocking command, whether that is held or under way. */
   blocking: BlockingCall | null = null;
+  /** Since its last input, a command has waited for a leader or for the end of a pause, or for `outageMsMin`. */
+  isDelayed = false;
   /** The request that may wait for a key, or that changes what the client may do next. */
   #request: Request | null = null;
-  #hasGone = false;
+  #hasEndedLate = false;
   /** Called after the reply that the client waits for. */
   #afterLater: (() => void) | null = null;
   /** The callbacks of `whenKnown`. */
@@ -52,12 +57,12 @@ export class ClientWait {
 
   /** The client has disconnected, and its request would pop an element, which would then be lost. */
   get popsForGoneClient(): boolean {
-    return this.#hasGone && this.#request?.command.requeue !== undefined;
+    return this.#hasEndedLate && this.isDelayed && this.#request?.command.requeue !== undefined;
   }
 
   /** The client has ended its input, `idleMs` after its last command. */
   inputEnded(idleMs: number): void {
-    this.#hasGone = idleMs > endOfInputMs;
+    this.#hasEndedLate = idleMs > endOfInputMs;
   }
 
   /** The node has taken `request`. */
@@ -77,6 +82,7 @@ export class ClientWait {
   /** `request` will be dispatched again. */
   takenBack(request: Request): void {
     if (request !== this.#request) return;
+    this.isDelayed = true;
     if (this.blocking !== null) this.blocking.isDelayed = true;
     this.#request = null;
     this.isForKeys = false;

@@ -61,7 +61,7 @@ export class Pause {
     const calls = call.command === exec ? client.transaction.queued : [call];
     if (this.#which === "write" && !calls.some((each) => countsAsWrite(each, keyspace))) return false;
     this.#clients.add(client);
-    client.wait.isForPause = true;
+    client.wait.isForPause = client.wait.isDelayed = true;
     return true;
   }
 

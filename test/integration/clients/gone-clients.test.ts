@@ -128,17 +128,13 @@ scenario("who goes before his command could run leaves what is there", async (pl
     await other.ask("CLIENT", "PAUSE", "3600000", "WRITE");
     const gone = await node.connect();
     gone.ask("BLPOP", "queue", "0").catch(() => "gone");
-    // He ends his side together with the command, as those do who only have to be answered.
-    const piping = await node.connect();
-    const answer = piping.ask("BRPOP", "queue", "0");
-    piping.halfClose();
-    // The node has read the commands, and time passes before the other one goes.
+    // The node has read the command, and time passes before the client goes.
     await other.ask("PING");
     await Bun.sleep(50);
     gone.hangUp();
     await other.ask("PING");
     await other.ask("CLIENT", "UNPAUSE");
-    expect(await answer).toEqual(["queue", "b"]);
+    expect(await other.ask("RPOP", "queue")).toBe("b");
     await until("the element back in its place", async () =>
       isDeepStrictEqual(await other.ask("LRANGE", "queue", "0", "-1"), ["a"]),
     );

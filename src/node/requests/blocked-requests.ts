@@ -110,8 +110,9 @@ export class BlockedRequests implements WaitingAnswers {
   tick(nowMs: number, hasLeader: boolean, timeoutMs: number): void {
     if (hasLeader || this.#requests.size === 0) this.#leaderKnownMs = nowMs;
     if (nowMs - this.#leaderKnownMs < timeoutMs) return;
+    // For a requester that is closed, the client's node requeues already.
     for (const [waiterId, { requester }] of [...this.#requests])
-      if (!isWatcher(requester)) this.#abandon(waiterId, (reply) => reply.error(errors.timeoutNotCommitted));
+      if (!requester.isClosed) this.#abandon(waiterId, (reply) => reply.error(errors.timeoutNotCommitted));
   }
 
   /**
@@ -244,9 +245,4 @@ export class BlockedRequests implements WaitingAnswers {
 function mayEndWithoutLog({ command, origin, requester }: Request): boolean {
   const isOfFollower = origin !== null && !isOfOtherShard(origin.node);
   return command.requeue !== undefined && !requester.isClosed && !isOfFollower;
-}
-
-/** The requester that `watch` has made. */
-function isWatcher(requester: Requester): boolean {
-  return requester instanceof AdoptedWait && requester.isClosed;
 }

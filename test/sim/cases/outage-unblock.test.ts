@@ -36,8 +36,8 @@ class Worker {
   }
 }
 
-function threeNodes() {
-  const world = new VirtualWorld({ seed: 1, machines: 3, settings: { standalone: "yes" } });
+function threeNodes(settings: Record<string, string> = { standalone: "yes" }) {
+  const world = new VirtualWorld({ seed: 1, machines: 3, settings });
   world.formCluster();
   const leader = world.leader!;
   return { world, leader, followers: world.machines.filter((machine) => machine !== leader) };
@@ -163,14 +163,17 @@ for (const outcome of ["committed", "overwritten"])
     expect(workers.map((worker) => worker.takeReplies())).toEqual([["(nil)"], ["(nil)"]]);
   });
 
-test("an element is requeued once for a follower's pop that has timed out", () => {
-  const { world, leader, followers } = threeNodes();
+test.each([
+  ["(nil)", { standalone: "yes" }],
+  ["-TIMEOUT not committed yet", { "follower-mode": "standalone" }],
+])("an element is requeued once for a follower's pop that was answered %s", (reply, settings) => {
+  const { world, leader, followers } = threeNodes(settings);
   const worker = new Worker(world, followers[0]!, "BRPOP q 4");
   followers[1]!.kill();
   cutOff(world, world.machines);
   new Talk(world, leader.name).send("LPUSH q job");
   world.run(6000);
-  expect(worker.takeReplies()).toEqual(["(nil)"]);
+  expect(worker.takeReplies()).toEqual([reply]);
   world.network.heal();
   world.run(4000);
   expect(worker.talk.ask("LRANGE q 0 -1")).toEqual(["[job]"]);

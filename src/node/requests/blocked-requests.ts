@@ -240,9 +240,12 @@ export class BlockedRequests implements WaitingAnswers {
 
 /**
  * Whether this node can answer the request now, and requeue what it gets later. Only one node may do so. A follower does it for its own
- * clients, and the node of another shard whose link is lost asks for the outcome.
+ * clients, and the node of another shard whose link is lost asks for the outcome. A moved element cannot always be requeued: others can
+ * take it from its destination first.
  */
 function mayEndWithoutLog({ command, origin, requester }: Request): boolean {
   const isOfFollower = origin !== null && !isOfOtherShard(origin.node);
-  return command.requeue !== undefined && !requester.isClosed && !isOfFollower;
+  return (
+    command.requeue !== undefined && command.movedEnds === undefined && !requester.isClosed && !isOfFollower
+  );
 }

@@ -71,7 +71,7 @@ for (const role of ["leader", "follower"])
     () => {
       const { world, leader, followers } = threeNodes();
       const last = role === "leader" ? leader : followers[0]!;
-      const lines = ["BRPOP q 0", "BRPOP q 60", "BLMOVE q to LEFT LEFT 0", "XREAD BLOCK 0 STREAMS s $"];
+      const lines = ["BRPOP q 0", "BRPOP q 60", "BZPOPMIN z 0", "XREAD BLOCK 0 STREAMS s $"];
       const early = lines.map((line) => new Worker(world, last, line));
       for (const machine of world.machines) if (machine !== last) machine.kill();
       if (role === "leader") new Talk(world, last.name).send("LPUSH q job");
@@ -87,6 +87,17 @@ for (const role of ["leader", "follower"])
       ]);
     },
   );
+
+test("a blocked BLMOVE waits beyond its timeout, and gets the element that it has moved", () => {
+  const { world, leader, followers } = threeNodes();
+  const worker = new Worker(world, leader, "BLMOVE q to LEFT LEFT 3");
+  for (const machine of followers) machine.kill();
+  new Talk(world, leader.name).send("LPUSH q job", "DEL to");
+  world.run(4000);
+  expect(worker.takeReplies()).toEqual([]);
+  followers[0]!.start();
+  expect(worker.talk.ask()).toEqual(["job"]);
+});
 
 test("CLIENT UNBLOCK of a command that may have taken an element waits for the outcome, and tells it", () => {
   const { world, leader, followers } = threeNodes();

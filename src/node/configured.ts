@@ -5,6 +5,8 @@ import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { defaultTransportOptions, type TransportOptions } from "../peer/transport-options.ts";
 import type { RaftTuning } from "../raft/options.ts";
+import type { Limits } from "../keyspace/limits.ts";
+import { mayEvict } from "../keyspace/memory-limit.ts";
 import type { Raft } from "../raft/raft.ts";
 import type { Announced } from "../sharding/state/client-address.ts";
 import { rangesOf, slotCount, type SlotRange, slotsOf } from "../sharding/state/slots.ts";
@@ -137,3 +139,10 @@ const linkOptionNames = [
   "cluster-user",
   "cluster-password",
 ] as const;
+
+/** Whether the next write may cause an eviction. Changed options enter the log just before that write, so `applied` may not have them yet. */
+export function expectsEviction(config: Config, applied: Limits): boolean {
+  return (
+    mayEvict(applied) || (config.get("maxmemory") > 0 && config.get("maxmemory-policy") !== "noeviction")
+  );
+}

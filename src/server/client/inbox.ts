@@ -17,7 +17,7 @@ import type { PushMessage } from "../messaging/push-message.ts";
 import { Subscriber } from "../messaging/subscriber.ts";
 import type { TrackingClient } from "../messaging/tracking.ts";
 import { shardsFor } from "../../commands/server/other-shards.ts";
-import { mayEvict } from "../../keyspace/memory-limit.ts";
+import { expectsEviction } from "../../node/configured.ts";
 
 /** The kinds of subscriptions. */
 const subscriptionKinds = ["channel", "pattern", "shard"] as const;
@@ -159,8 +159,8 @@ export class Inbox implements InboxPort, TrackingClient {
   }
 
   get #mayEvict(): boolean {
-    const { keyspace } = this.#client.context.cluster;
-    return keyspace !== null && mayEvict(keyspace.limits);
+    const { cluster, config } = this.#client.context;
+    return cluster.keyspace !== null && expectsEviction(config, cluster.keyspace.limits);
   }
 
   /** A request of the client is on its way. */

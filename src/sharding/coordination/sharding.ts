@@ -228,7 +228,8 @@ export class Sharding {
   holds(request: Request): boolean {
     const { commands, member } = this.#options;
     if (member.limits.eviction.holds(request)) return true;
-    if (!placeInSequence(member.replica, commands, request) || member.indexing.holds(request)) return true;
+    if (!placeInSequence(member.replica, this.#options, request) || member.indexing.holds(request))
+      return true;
     if (
       request.command === relayedCommand &&
       (this.#messages.holds(request) || this.#subscribers.holds(request))

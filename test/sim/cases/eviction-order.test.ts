@@ -58,6 +58,14 @@ for (const role of ["leader", "follower"]) {
     talk.send("INCR n", exceeding, "EXISTS cached", "INCR n", "EXISTS none", "INCR n", "PING");
     expect(talk.ask()).toEqual(["1", "900001", invalidation, "0", "2", "0", "3", "PONG"]);
   });
+
+  test(`at the ${role}, so it does right after CONFIG SET has turned the limit on`, () => {
+    const talk = trackingClient(role);
+    talk.ask("CONFIG SET maxmemory 0");
+    talk.ask("INCR n");
+    talk.ask("CONFIG SET maxmemory 1mb");
+    expect(talk.ask(exceeding, "EXISTS cached")).toEqual(["900001", invalidation, "0"]);
+  });
 }
 
 /** Each step of a pipeline adds 1 to the client's counter, and its last reply has the new value. */

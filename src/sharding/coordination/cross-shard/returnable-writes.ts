@@ -13,24 +13,27 @@ import { keysTakenByCall } from "../../../engine/slots/reserved-keys.ts";
 import type { CommandTable } from "../../../engine/table.ts";
 import { transactionOf } from "../../../engine/transactions/codec.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
+import { expectsEviction } from "../../../node/configured.ts";
 import type { Replica } from "../../../node/replica/replica.ts";
 import type { Request } from "../../../node/requests/request.ts";
 import { reserveName } from "../../entries/cross-shard/messages.ts";
-import { mayEvict } from "../../../keyspace/memory-limit.ts";
+import type { ShardEnvironment } from "../member.ts";
+
+type Environment = Pick<ShardEnvironment, "commands" | "config">;
 
 /** Sets `request.returnable`. False if the request has to wait for an earlier one of its requester. */
-export function placeInSequence(replica: Replica, commands: CommandTable, request: Request): boolean {
+export function placeInSequence(replica: Replica, environment: Environment, request: Request): boolean {
   const { keyspace } = replica.stateMachine;
   const sequence = replica.sequenceOf(request.requester);
   if (sequence !== "none") request.returnable = "next";
-  else request.returnable = request.isWrite && mayBeReturned(keyspace, commands, request) ? "first" : "no";
+  else request.returnable = request.isWrite && mayBeReturned(keyspace, environment, request) ? "first" : "no";
   return sequence !== "closed";
 }
 
-function mayBeReturned(keyspace: Keyspace, commands: CommandTable, request: Request): boolean {
+function mayBeReturned(keyspace: Keyspace, { commands, config }: Environment, request: Request): boolean {
   const { rules, shard, waiters } = keyspace;
   const isTracked = request.report?.wantsReads === true;
-  if (isTracked && rules.endsSequenceAtMemoryLimit && mayEvict(keyspace.limits)) return true;
+  if (isTracked && rules.endsSequenceAtMemoryLimit && expectsEviction(config, keyspace.limits)) return true;
   if (shard === null || !rules.rollsBackScripts) return false;
   const isAttempt = request.caller.seesOneServer === true && hasOtherShards(keyspace);
   if (isAttempt && hasCallBeyondKeys(commands, request)) return true;

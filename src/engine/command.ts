@@ -406,6 +406,7 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   changesDefinitions: undefined,
   usedKeys: undefined,
   carriesClock: undefined,
+  followsEviction: undefined,
   needsOneShard: undefined,
   keysInDatabases: undefined,
   ignoresSlots: undefined,

@@ -30,6 +30,8 @@ export interface ShardFacts {
   usedKeys?(args: readonly string[]): UsedKeys;
   /** Its first argument is the time of another shard, and its entry must not be stamped earlier. */
   readonly carriesClock?: true;
+  /** For a coordinator's read: the leader holds it until the eviction that is due has been applied. */
+  readonly followsEviction?: true;
   /** Whether the call is refused, or needs the coordinator, when the cluster has several shards. */
   needsOneShard?(args: readonly string[], pins?: Pins): boolean;
   /** For a command whose keys may be in another database than the selected one: all its keys, in the order of the arguments. */

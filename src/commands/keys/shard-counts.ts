@@ -50,6 +50,7 @@ export const keysCommand = dataCommand({
     "Internal: runs DBSIZE, KEYS, RANDOMKEY or a query by label on those of the given slots that the shard serves.",
   arity: -4,
   complexity: "As the command in it.",
+  followsEviction: true,
   runsOthers: true,
   usedKeys: () => ({ keys: [], isWhole: true }),
   ...slicedRead,

@@ -90,6 +90,7 @@ export const scanStepCommand = dataCommand({
   name: "raft.scan",
   summary: "Internal: runs one shard's step of a SCAN over all shards.",
   complexity: "O(COUNT) plus the number of keys in the first and the last slot of the step.",
+  followsEviction: true,
   runsOthers: true,
   usesAllKeys: "shard",
   work: plainWith({ perCall: 5000, before: scanSteps, multiplies: true }),

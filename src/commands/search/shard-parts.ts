@@ -76,6 +76,7 @@ export const searchPartCommand = dataCommand({
   arity: -4,
   complexity: "As the command in it.",
   level: documentsLevel,
+  followsEviction: true,
   runsOthers: true,
   usedKeys: () => ({ keys: [], isWhole: true }),
   // FT.INFO does not wait for an index that is being built.

@@ -36,6 +36,7 @@ const read = dataCommand({
   ...readFacts,
   name: "raft.read",
   summary: "Internal: runs one shard's part of a cross-shard read.",
+  followsEviction: true,
   runsOthers: true,
   usedKeys: usedKeysIn,
   run(context, args) {

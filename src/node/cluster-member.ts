@@ -40,7 +40,6 @@ import {
   newTiering,
   newTransport,
   newUnheardAnswers,
-  offerHeld,
 } from "./member-parts.ts";
 import { allowedLevel } from "./membership/feature-level.ts";
 import { MemberReactions } from "./member-reactions.ts";
@@ -163,7 +162,7 @@ export class ClusterMember {
     const ageMsMax = config.watch("follower-read-max-age");
     const { queries } = this.replica.reads;
     this.staleReads = new StaleReads({ ...options, raft: this.raft, stateMachine, ageMsMax, queries });
-    this.limits = new LeaderLimits({ ...options, member: this, offerHeld: () => offerHeld(this, options) });
+    this.limits = new LeaderLimits({ ...options, member: this, offerHeld: () => this.sharding.offerHeld() });
     this.ownSettings = new OwnSettings({ ...options, member: this });
     this.haltRecovery = new HaltRecovery({ ...options, member: this });
     this.valueRepair = new ValueRepair({ ...options, member: this });

@@ -8,6 +8,7 @@
 //
 // The clients whose writes have caused a removal see it: their next write is behind it in the log, and their next read is held until
 // it is applied. Other clients' reads at the leader do not wait. A follower does not say for whom it reads, so all its reads do.
+// Neither does the coordinator of a command on several shards, which also ends each write with such a read (cross-shard/eviction-waits.ts).
 
 import { evictCommand, evictionOf } from "../commands/server/eviction.ts";
 import { AccessFrequency } from "../keyspace/access-frequency.ts";
@@ -18,7 +19,7 @@ import type { LogIndex } from "../raft/types.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { OwnCall } from "./requests/own-call.ts";
-import { Request } from "./requests/request.ts";
+import { Request, type Requester } from "./requests/request.ts";
 
 export interface EvictionOptions extends Pick<ClusterMemberOptions, "clock" | "config" | "random"> {
   readonly member: Pick<ClusterMember, "disposition" | "level" | "replica" | "rules">;
@@ -34,7 +35,7 @@ const samplesMax = 64;
 const keysPerEntryMax = 10_000;
 
 export class Eviction {
-  /** Whether the last call of `holds` held its command. That wait ends without an error. */
+  /** Whether the last call of `holds` or `holdsCoordinated` held its command. That wait ends without an error. */
   isHolding = false;
   readonly #options: EvictionOptions;
   readonly #policy: () => EvictionPolicy | "noeviction";
@@ -47,6 +48,8 @@ export class Eviction {
   #choiceIndex: LogIndex = 0;
   #evictedIndex: LogIndex = 0;
   #waits: { readonly index: LogIndex; readonly done: () => void }[] = [];
+  /** For each coordinator's read that is held: the applied index at its arrival. */
+  readonly #arrivalIndexes = new WeakMap<Requester, LogIndex>();
 
   constructor(options: EvictionOptions) {
     const { config } = options;
@@ -64,11 +67,7 @@ export class Eviction {
 
   /** Calls `done` when the removal that the entries up to `index` make due is applied. False, without a call, if none can be due. */
   wait(index: LogIndex, done: () => void): boolean {
-    const { disposition, replica } = this.#options.member;
-    const { appliedIndex, isWithinEntry, keyspace } = replica.stateMachine;
-    if (disposition !== "serve" || !mayEvict(keyspace.limits) || index <= this.#evictedIndex) return false;
-    const isApplied = index <= appliedIndex - Number(isWithinEntry);
-    if (isApplied && excessBytes(keyspace, keyspace.limits) === 0) return false;
+    if (!this.#mayBeDue(index)) return false;
     this.#waits.push({ index, done });
     return true;
   }
@@ -82,6 +81,30 @@ export class Eviction {
       requester.batchNumber >= this.#causingBatch;
     this.#isAwaited ||= this.isHolding;
     return this.isHolding;
+  }
+
+  /**
+   * Whether a leader must hold a coordinator's read. It waits only for the removal that the entries before its arrival make due, so continuous
+   * eviction cannot starve it. To be called last: a read that is not held must be submitted.
+   */
+  holdsCoordinated({ command, requester }: Request): boolean {
+    if (command.followsEviction !== true) return false;
+    const index =
+      this.#arrivalIndexes.get(requester) ?? this.#options.member.replica.stateMachine.appliedIndex;
+    this.isHolding = this.#openCount > 0 && this.#mayBeDue(index);
+    this.#isAwaited ||= this.isHolding;
+    if (this.isHolding) this.#arrivalIndexes.set(requester, index);
+    else this.#arrivalIndexes.delete(requester);
+    return this.isHolding;
+  }
+
+  /** Whether the entries up to `index` may need a removal that is not applied yet. */
+  #mayBeDue(index: LogIndex): boolean {
+    const { disposition, replica } = this.#options.member;
+    const { appliedIndex, isWithinEntry, keyspace } = replica.stateMachine;
+    if (disposition !== "serve" || !mayEvict(keyspace.limits) || index <= this.#evictedIndex) return false;
+    const isApplied = index <= appliedIndex - Number(isWithinEntry);
+    return !isApplied || excessBytes(keyspace, keyspace.limits) > 0;
   }
 
   #check(limits: Limits): void {

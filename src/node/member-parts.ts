@@ -162,7 +162,7 @@ export function newIndexing(member: ClusterMember, options: ClusterMemberOptions
 }
 
 /** Offers all commands that are held again: those of this node's clients, and forwarded ones. */
-export function offerHeld(member: ClusterMember, options: ClusterMemberOptions): void {
+function offerHeld(member: ClusterMember, options: ClusterMemberOptions): void {
   member.proxyTarget.standingChanged();
   options.events.changed();
 }

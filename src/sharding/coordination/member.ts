@@ -39,7 +39,9 @@ export interface ShardMember extends LeadingMember {
   readonly proxyTarget: ProxyTarget;
   readonly unheard: UnheardAnswers;
   readonly indexing: { readonly isHolding: boolean; holds(request: Request): boolean };
-  readonly limits: { readonly eviction: ShardMember["indexing"] };
+  readonly limits: {
+    readonly eviction: ShardMember["indexing"] & { holdsCoordinated(request: Request): boolean };
+  };
   tlsPortOf(id: NodeId): number;
   wake(): void;
 }

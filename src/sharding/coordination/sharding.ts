@@ -115,11 +115,7 @@ export class Sharding {
     this.all = new AllShards({ ...shared, levels: () => member.replica.stateMachine.keyspace });
     this.coordinator = new Coordinator(shared);
     this.#resolver = new Resolver(shared);
-    const offerHeld = (): void => {
-      member.proxyTarget.standingChanged();
-      this.#forwarded.retry();
-      events.changed();
-    };
+    const offerHeld = (): void => this.offerHeld();
     this.locks = new LockQueue({
       ...options,
       keyspace: () => member.replica.stateMachine.keyspace,
@@ -242,7 +238,14 @@ export class Sharding {
       return true;
     // A PREPARE is refused instead: the migration may be waiting for the locks that its transaction has on the other shard.
     if (this.#migrations.heldSlotOf(request) !== undefined) return !isPrepare;
-    return this.locks.holds(request);
+    return this.locks.holds(request) || member.limits.eviction.holdsCoordinated(request);
+  }
+
+  /** Offers all commands that are held again, also the calls of this node's coordinator. */
+  offerHeld(): void {
+    this.#options.member.proxyTarget.standingChanged();
+    this.#forwarded.retry();
+    this.#options.events.changed();
   }
 
   /** The error reply to a command that `holds` has held for too long; null if it should keep waiting. */

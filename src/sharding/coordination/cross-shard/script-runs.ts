@@ -9,7 +9,9 @@ import { routingKeysOf } from "../../../engine/slots/named-keys.ts";
 import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
+import { awaitEvictions } from "./eviction-waits.ts";
 import { provideScripts } from "./scripts.ts";
+import { isTransient } from "../shard-calls.ts";
 import { ask, pause, rulesOfAllShards, type Session, timeoutAtOf } from "./session.ts";
 import { onlyReplyIn, runTransaction } from "./transaction.ts";
 
@@ -68,6 +70,9 @@ function* runOnce(
   if (!(yield* provideScripts(session, [{ shardId, args, dbIndex }]))) return null;
   const { protocol } = session.requester.reply;
   const reply = yield* ask(session, { shardId, args, dbIndex, untilMs, protocol });
+  // A script that ends with an error keeps its writes.
+  if (reply !== null && !isTransient(reply) && keysLackedBy(reply) === null)
+    yield* awaitEvictions(session, [call], [{ shardId }]);
   return reply !== null && isSlotMigrating(reply) ? null : reply;
 }
 

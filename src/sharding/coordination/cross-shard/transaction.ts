@@ -34,6 +34,7 @@ import { LockSet } from "../../state/lock-set.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { afterRefusal, type Attempt, type AttemptResult } from "./attempt.ts";
 import type { Queued } from "./conflict-queue.ts";
+import { awaitEvictions } from "./eviction-waits.ts";
 import { awaitSlotOwners } from "./gossip-waits.ts";
 import { Rounds, roundsMax } from "./rounds.ts";
 import { provideScripts } from "./scripts.ts";
@@ -209,6 +210,7 @@ class TransactionRun {
   ): Task<AttemptResult> {
     const { rounds } = this.#findings;
     const reply = yield* ask(session, { shardId, args, untilMs, protocol: session.requester.reply.protocol });
+    if (reply !== null && !isErrorReply(reply)) yield* awaitEvictions(session, this.#checked, [{ shardId }]);
     if (reply !== null && (!isErrorReply(reply) || isUnknownOutcome(reply))) return { reply };
     const keys = reply !== null && this.#given.calls.some(mayReachOtherKeys) ? keysLackedBy(reply) : null;
     if (keys === null) return afterRefusal(reply);

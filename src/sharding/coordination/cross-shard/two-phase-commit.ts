@@ -35,6 +35,7 @@ import { errors } from "../../../resp/errors.ts";
 import type { ShardId } from "../../state/slot-table.ts";
 import { isTransient, isUnknownOutcome, type ShardCall, type ShardReply } from "../shard-calls.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf, stepsOf } from "./attempt.ts";
+import { awaitEvictions, type WrittenShard } from "./eviction-waits.ts";
 import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
 import { idDigits, type Rounds } from "./rounds.ts";
 import { abortOn, ask, askAll, decoded, send, type Session, timeoutAtOf } from "./session.ts";
@@ -354,10 +355,19 @@ export class TwoPhaseCommit {
     // The keys stay locked until their shard has finished, so the client need not wait for that.
     if (known !== null) startTask(this.#finishUnheard(decided, endings));
     const byShard = known ?? (yield* this.#finish(decided, endings));
+    // Pipelines keep their throughput. Those of tracking clients do not come here.
+    if (plan.isPipeline !== true)
+      yield* awaitEvictions(session, this.#attempt.checked, this.#writtenShards(known === null));
     const isLost = steps.some(({ shardId }) => !byShard.has(shardId));
     return {
       reply: isLost ? errorReply(crossShardErrors.replyLost) : verdict.merge(repliesOf(steps, byShard)),
     };
+  }
+
+  *#writtenShards(haveFinished: boolean): Iterable<WrittenShard> {
+    const { home, shares } = this.#attempt.plan;
+    for (const [shardId, { keys }] of shares)
+      yield { shardId, lockedKey: haveFinished || shardId === home ? undefined : keys.values().next().value };
   }
 
   get #stubs(): readonly Stub[] {

@@ -8,7 +8,8 @@ import type { StoredKey } from "../../../keyspace/key-entry.ts";
 import { mayHaveChanged } from "../../../keyspace/key-marks.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { collectionTypeOfGroup } from "../../../values/table.ts";
-import { stringBytesMax, type Value } from "../../../values/value.ts";
+import { freeValue } from "../../../values/pages/forkable.ts";
+import { forkOf, stringBytesMax, type Value } from "../../../values/value.ts";
 import type { TypeRecord } from "../../../values/value-type.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import type { Footprint } from "../../state/lock-set.ts";
@@ -188,7 +189,10 @@ export class Gathering {
       for (const { keys } of this.#gathered)
         for (const { dbIndex, key } of keys) keyspace.db(dbIndex).remove(key);
       for (const { dbIndex, key, value, expireAtMs, rawEncoded } of this.#displaced) {
-        if (isFlushed(keyspace.db(dbIndex))) continue;
+        if (isFlushed(keyspace.db(dbIndex))) {
+          freeValue(value);
+          continue;
+        }
         const entry = keyspace.db(dbIndex).set(key, value);
         if (rawEncoded) entry.rawEncoded = true;
         if (expireAtMs !== 0) keyspace.db(dbIndex).setExpiry(entry, expireAtMs);
@@ -237,7 +241,8 @@ export class Gathering {
     const entry = database.find(key);
     if (entry !== undefined) {
       const { value, expireAtMs, rawEncoded } = entry;
-      this.#displaced.push({ dbIndex, key, value, expireAtMs, rawEncoded });
+      // The value itself loses its last key, so it may be freed before any command of the transaction.
+      this.#displaced.push({ dbIndex, key, value: forkOf(value), expireAtMs, rawEncoded });
     }
     database.remove(key);
   }

@@ -49,6 +49,10 @@ async function blockingPopsOnce({ shards, client, other }) {
   expect(await Promise.race(pops)).toEqual([keys[2], "one"]);
   await pusher.ask("LPUSH", keys[1], "two");
   expect((await Promise.all(pops)).map(([, element]) => element).sort()).toEqual(["one", "two"]);
+  // A client that has ended its input gets the reply of a pop that need not wait.
+  const replies = pusher.askAll([["RPUSH", keys[1], "three"], ["BRPOP", ...keys, "0"], ["PING"]]);
+  pusher.halfClose();
+  expect(await replies).toEqual([1, [keys[1], "three"], "PONG"]);
 }
 
 async function scriptsUseAnyKeys({ shards, client }) {

@@ -217,7 +217,8 @@ export class Coordinator {
     this.counts.commands++;
     this.counts.commandsMs += (timing.blockedMs ?? this.#options.clock.monotonicMs()) - timing.startMs;
     const { unheard } = this.#options.member;
-    const isUnheard = unheard.isUnheard(request);
+    // As on one shard, a client that has only ended its input gets the reply of a command that has not waited.
+    const isUnheard = (timing.blockedMs !== null || requester.isClosed) && unheard.isUnheard(request);
     if (isUnheard) unheard.add(request, bytesOf(reply));
     requester.answeredByLeader(request, bytesOf(isUnheard ? nilArrayReply(requester.reply.protocol) : reply));
   }

@@ -194,9 +194,13 @@ export class ServingNode {
       logger,
       clients: () => this.server.clients,
       openRequests: () => this.node.openRequests,
-      setClosing: (isClosing) => {
-        this.node.setClosing(isClosing);
-        if (!isClosing) for (const { connection } of [...this.server.clients]) connection.resume();
+      preparedCount: () => {
+        const shard = this.node.leading ? this.node.keyspace?.shard : null;
+        return shard == null || shard.remoteShards.size === 0 ? null : shard.transactions.prepared.size;
+      },
+      setClosing: (closing) => {
+        this.node.setClosing(closing);
+        if (closing === "no") for (const { connection } of [...this.server.clients]) connection.resume();
       },
       unblock: (client, done) => router.unblock(client, "error", done),
     });

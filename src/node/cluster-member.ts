@@ -72,6 +72,9 @@ import { ProgressWatch } from "./agreement/progress-watch.ts";
 import { ValueRepair } from "./repair/value-repair.ts";
 import { corruptionRefusalOf } from "./replica/corrupt-entries.ts";
 
+/** Whose new data commands a node holds before it exits: those of its own clients, or also those that other nodes forward. */
+export type Closing = "no" | "clients" | "all";
+
 export class ClusterMember {
   readonly id: NodeId;
   readonly raft: Raft;
@@ -108,8 +111,7 @@ export class ClusterMember {
   readonly reports: MemberReports;
   readonly progress: ProgressWatch;
   disposition: MemberDisposition = "wait";
-  /** As `ClusterNode.isClosing`. */
-  isClosing = false;
+  closing: Closing = "no";
   readonly checkpoint: IdleCheckpoint;
   /** The leader of now, or the last one known. */
   lastLeaderId: NodeId = noNode;
@@ -388,7 +390,7 @@ export class ClusterMember {
     const { blocked, proxyOrigin } = this;
     const isForwarded = requester.pendingProxied > 0;
     // A node that exits could not requeue an element that the command gets after all.
-    if (this.#options.config.get("standalone") && this.raft.leaderId === noNode && !this.isClosing) {
+    if (this.#options.config.get("standalone") && this.raft.leaderId === noNode && this.closing === "no") {
       const waiterId = (isForwarded ? proxyOrigin : blocked).waiterIdOf(requester);
       if (blocked.unblockWithoutLog(waiterId, how)) return done(true);
     }

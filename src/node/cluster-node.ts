@@ -15,7 +15,7 @@ import type { ShardGossip } from "../sharding/state/remote-shard.ts";
 import { Shard } from "../sharding/state/shard.ts";
 import { clusterNodeViews } from "./membership/cluster-view.ts";
 import type { Coordinator } from "../sharding/coordination/cross-shard/coordinator.ts";
-import type { ClusterMember } from "./cluster-member.ts";
+import type { Closing, ClusterMember } from "./cluster-member.ts";
 import type { SlottedCall } from "../engine/slots/ownership.ts";
 import type { MemberDisposition } from "./member-options.ts";
 import type { ClusterNodeOptions } from "./node-options.ts";
@@ -108,14 +108,14 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return this.#member?.openRequests ?? 0;
   }
 
-  /** The node is about to exit, and holds all new data commands, also those that other nodes forward. */
+  /** The node is about to exit, and holds the new data commands of its clients. */
   get isClosing(): boolean {
-    return this.#member?.isClosing === true;
+    return this.#member !== null && this.#member.closing !== "no";
   }
 
-  setClosing(isClosing: boolean): void {
+  setClosing(closing: Closing): void {
     if (this.#member === null) return;
-    this.#member.isClosing = isClosing;
+    this.#member.closing = closing;
     this.#member.proxyTarget.standingChanged();
   }
 

@@ -143,7 +143,7 @@ export function newTransport(
 }
 
 function proxyStandingOf(member: ClusterMember): "serve" | "wait" | "refuse" {
-  if (member.disposition === "serve" && !member.isClosing) return "serve";
+  if (member.disposition === "serve" && member.closing !== "all") return "serve";
   return member.raft.role === "leader" ? "wait" : "refuse";
 }
 

@@ -2,9 +2,11 @@
 
 import { expect } from "bun:test";
 import { Cluster } from "../../support/cluster.ts";
+import { freePortRow } from "../../support/free-ports.ts";
 import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
+import { VlotProcess } from "../../support/vlot-process.ts";
 
 /** Sends commands to `node` until `next` has none, and connects again whenever the connection ends. */
 async function repeat(node, next, answered) {
@@ -49,3 +51,43 @@ long(scenario)("workers that loop on BRPOP at every node lose no job in rolling 
   expect([...acknowledged.difference(new Set(taken))]).toEqual([]);
   expect(taken.length).toBe(new Set(taken).size);
 });
+
+long(scenario)(
+  "workers on several shards lose no job when all shards are restarted at once",
+  async (place) => {
+    const port = freePortRow(3);
+    const flags = ["--init", "--processes", "3", "--standalone", "yes"];
+    const host = new VlotProcess(place, { name: "host", port, flags });
+    const nodes = [0, 1, 2].map((at) => ({ connect: () => place.connect(port + at) }));
+    // Each is on another shard.
+    const queues = ["a", "b", "c"];
+    const [acknowledged, taken] = [new Set(), []];
+    const state = { count: 0, isProducing: true, isWorking: true };
+    const push = () => (state.isProducing ? ["LPUSH", queues[state.count % 3], String(++state.count)] : null);
+    const pop = () => (state.isWorking ? ["BRPOP", ...queues, "1"] : null);
+    await host.start();
+    const producer = repeat(
+      nodes[0],
+      push,
+      (reply, args) => typeof reply === "number" && acknowledged.add(args[2]),
+    );
+    const workers = [...nodes, ...nodes].map((node) =>
+      repeat(node, pop, (reply) => Array.isArray(reply) && taken.push(reply[1])),
+    );
+    for (let left = 6; left > 0; left--) {
+      const wanted = taken.length + 30;
+      await until("more jobs", () => taken.length >= wanted);
+      expect(await host.stop()).toBe(0);
+      await host.start();
+    }
+    state.isProducing = false;
+    await producer;
+    const progress = () => taken.length;
+    await until("empty queues", async () => (await host.ask("EXISTS", ...queues)) === 0, { progress });
+    state.isWorking = false;
+    await Promise.all(workers);
+    expect([...acknowledged.difference(new Set(taken))]).toEqual([]);
+    expect(taken.length).toBe(new Set(taken).size);
+    expect(host.log).not.toContain("with open replies");
+  },
+);

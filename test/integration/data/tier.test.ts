@@ -101,10 +101,15 @@ long(scenario)("an import of 600 MB with a small budget takes less than 400 MB",
   for (const keys of inBatches(120_000)) appendFileSync(file, keys.map(keyAt).join(""), "latin1");
   appendFileSync(file, `\xff${"\x00".repeat(8)}`, "latin1");
   const flags = ["--dir", `${place.folder}/imported`, "--bind", "127.0.0.1", "--tier-memory", "16mb"];
-  const child = place.adopt(Bun.spawn([vlotExecutable(), "import", file, ...flags]));
-  expect(await new Response(child.stdout).text()).toContain("120000 keys");
-  expect(await child.exited).toBe(0);
-  expect(child.resourceUsage().maxRSS).toBeWithin(50e6, 400e6);
+  // Linux counts the peak of the parent towards that of a child, so the parent is a new, small process.
+  const measure = `
+    const child = Bun.spawnSync(${JSON.stringify([vlotExecutable(), "import", file, ...flags])});
+    console.log(JSON.stringify([child.exitCode, String(child.stdout), child.resourceUsage.maxRSS]));`;
+  const parent = place.adopt(Bun.spawn([process.execPath, "-e", measure]));
+  const [status, output, peakBytes] = JSON.parse(await new Response(parent.stdout).text());
+  expect(output).toContain("120000 keys");
+  expect(status).toBe(0);
+  expect(peakBytes).toBeWithin(50e6, 400e6);
 });
 
 long(scenario)(

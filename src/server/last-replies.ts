@@ -2,7 +2,7 @@
 // commands, ends those that are blocked, and waits until every open reply has left. A client whose command was not executed sees only
 // that its connection is closed, as with Redis.
 //
-// A node that still leads one of several shards goes on serving the others for a while. They may be shutting down too, as under
+// The leader of one of several shards keeps serving the other shards for a limited time. They may be shutting down too, as under
 // `--processes`, and need this shard to finish the commands of their clients.
 
 import type { Clock, Timer } from "../base/clock.ts";

@@ -117,7 +117,8 @@ export class Applier {
     const requests = proposer.takeRequestsOf(index, entry.term);
     if (requests !== null) {
       runner.runRequests(requests, untilMs);
-    } else if (entry.kind === "command" || stateMachine.isResetting) runner.runBody(index, untilMs);
+    } else if (entry.kind === "command" || stateMachine.isResetting)
+      runner.runBody(index, untilMs, proposer.takeGivenUp(index, entry.term));
     return true;
   }
 }

@@ -36,6 +36,7 @@ export class EntryRunner {
   #at = 0;
   #index: LogIndex = 0;
   #untilMs = 0;
+  #isGivenUp = false;
 
   constructor(options: EntryRunnerOptions) {
     this.#options = options;
@@ -50,8 +51,9 @@ export class EntryRunner {
     return this.goOn(untilMs);
   }
 
-  /** As `runRequests`, for the entry at `index`, whose commands nobody here waits for. */
-  runBody(index: LogIndex, untilMs: number): boolean {
+  /** As `runRequests`, for the entry at `index`, whose commands nobody here waits for. `isGivenUp`: nor does anybody elsewhere. */
+  runBody(index: LogIndex, untilMs: number, isGivenUp: boolean): boolean {
+    this.#isGivenUp = isGivenUp;
     this.#index = index;
     this.#at = bodyStart;
     return this.goOn(untilMs);
@@ -82,9 +84,14 @@ export class EntryRunner {
     const { log, stateMachine } = this.#options;
     if (stateMachine.isResetting) return stateMachine.continueReset(this.#isLate);
     const body = log.body(this.#index);
-    this.#at = stateMachine.runBody(body, this.#at, this.#isLate);
+    this.#at = stateMachine.runBody(body, this.#at, this.#isLate, this.#isGivenUp ? this.#disown : null);
     return this.#at === body.length;
   }
+
+  readonly #disown = (waiterId: number, { command, dbIndex }: Pick<Request, "command" | "dbIndex">): void => {
+    const { blocked, stateMachine } = this.#options;
+    blocked.disown(waiterId, { command, dbIndex, args: stateMachine.argsOfWaiter(waiterId) });
+  };
 
   readonly #isLate = (): boolean => this.#options.clock.monotonicMs() >= this.#untilMs;
 

@@ -44,6 +44,8 @@ const largeBatchBytes = 16 * 1024 * 1024;
 export class Proposer {
   readonly #options: ProposerOptions;
   readonly #proposals = new ProposalQueue();
+  /** By index: the terms of the entries whose requesters were told, while this node led, that the outcome is unknown. */
+  readonly #givenUp = new Map<LogIndex, Term>();
   /** Since when the proposals cannot commit, because this node was deposed or logs are full, and the commit index at that time. */
   #stalledSinceMs = 0;
   #stalledAtIndex: LogIndex = 0;
@@ -120,6 +122,13 @@ export class Proposer {
     return this.#proposals.takeApplied(index, term)?.requests ?? null;
   }
 
+  /** Whether `giveUpStalled` has answered the requests of the entry that is about to be applied. True only once. */
+  takeGivenUp(index: LogIndex, term: Term): boolean {
+    const isGivenUp = this.#givenUp.get(index) === term;
+    this.#givenUp.delete(index);
+    return isGivenUp;
+  }
+
   /** What `takeRequestsOf` will return. */
   requestsAt(index: LogIndex, term: Term): readonly Request[] | null {
     return this.#proposals.find(index, term)?.requests ?? null;
@@ -154,7 +163,11 @@ export class Proposer {
     }
     if (this.#proposals.isEmpty || stateMachine.isWithinEntry) return;
     if (nowMs - this.#stalledSinceMs < config.get("leader-wait-timeout")) return;
-    this.giveUpAll();
+    for (const proposal of this.#proposals.takeAll()) {
+      // A new term ends all waiters, but in this one the entry may still commit.
+      if (isLeading && proposal.term !== 0) this.#givenUp.set(proposal.index, proposal.term);
+      answerUnknown(proposal);
+    }
     reads.giveUpBeyond(commitIndex);
     events.repliesWritten();
   }

@@ -230,8 +230,14 @@ export class StateMachine {
   /**
    * Runs the commands of the entry begun last, from its body; nobody here waits for the replies. Begins with the one at offset
    * `from`, and pauses when `isLate` says so after a command. Returns where to go on: at the body's length when all have run.
+   * `blocked` is told of each command that begins to wait.
    */
-  runBody(body: Uint8Array, from = bodyStart, isLate: () => boolean = never): number {
+  runBody(
+    body: Uint8Array,
+    from = bodyStart,
+    isLate: () => boolean = never,
+    blocked: ((waiterId: number, call: Call) => void) | null = null,
+  ): number {
     const calls = this.#calls;
     let at = from;
     do {
@@ -240,7 +246,9 @@ export class StateMachine {
         (calls[count] ??= new CallInEntry()).read(body, next, this.#commands);
       prefetch(this.#keyspace, calls, 0, count);
       for (let index = 0; index < count && (index === 0 || !isLate()); index++) {
-        this.#runLogged(calls[index]!);
+        const waiterId = this.#runLogged(calls[index]!);
+        if (blocked !== null && this.#keyspace.waiters.get(waiterId) !== undefined)
+          blocked(waiterId, calls[index]!);
         at = calls[index]!.item.end;
       }
     } while (at < body.length && !isLate());
@@ -379,13 +387,18 @@ export class StateMachine {
     this.#keyspace.replicationStream = null;
   }
 
-  #runLogged(call: CallInEntry): void {
+  /** As `run`. */
+  #runLogged(call: CallInEntry): number {
     const { hasOrigin, originNode, requestId } = call.item;
     const { kept, passed } = this;
-    if (hasOrigin && kept !== null && isOfOtherShard(originNode))
-      kept.end(call.item.origin!, this.run(call, kept.begin(originNode)));
-    else if (hasOrigin && passed !== null && originNode === passed.node)
-      passed.hasRun(requestId, this.run(call, passed.replyTo(requestId)));
-    else this.run(call, noReply);
+    let waiterId: number;
+    if (hasOrigin && kept !== null && isOfOtherShard(originNode)) {
+      waiterId = this.run(call, kept.begin(originNode));
+      kept.end(call.item.origin!, waiterId);
+    } else if (hasOrigin && passed !== null && originNode === passed.node) {
+      waiterId = this.run(call, passed.replyTo(requestId));
+      passed.hasRun(requestId, waiterId);
+    } else waiterId = this.run(call, noReply);
+    return waiterId;
   }
 }

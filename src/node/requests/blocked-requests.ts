@@ -164,6 +164,13 @@ export class BlockedRequests implements WaitingAnswers {
     this.add(waiterId, request);
   }
 
+  /** Ends a waiter whose client had its error before the command ran. What the waiter gets until then is requeued. */
+  disown(waiterId: number, call: Pick<Request, "args" | "command" | "dbIndex">): void {
+    this.kept.waiterEnded(waiterId, call.args);
+    this.watch(waiterId, call);
+    this.#gone.push(this.#requests.get(waiterId)!.requester);
+  }
+
   /**
    * A snapshot has taken the place of entries: what those came to who are not among the waiting any more, nobody here has seen.
    * Adopted ones are left to the leader that they came from, and to the proxy should it be lost, while their clients are there.

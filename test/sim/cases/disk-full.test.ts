@@ -168,6 +168,10 @@ test("a follower that is full hears its leader, is not flooded, and makes a majo
   const client = world.connect(leader.name);
   const open: string[] = [];
   client.send(["RENAME", "k", "pending"], (reply) => open.push(reply === null ? "lost" : textOf(reply)));
+  let popped = "";
+  world
+    .connect(leader.name)
+    .send(["BLPOP", "jobs", "0"], (reply) => (popped = reply === null ? "lost" : textOf(reply)));
   world.run(500);
   // What the same client sends after it waits for its turn, and nobody else waits for that.
   for (const args of [
@@ -191,6 +195,11 @@ test("a follower that is full hears its leader, is not flooded, and makes a majo
   full.disk.freeBytes = plentyBytes;
   expect(recoveryMs(world, () => leaderName(world))).toBeLessThan(1000);
   expect(ask(world, leaderName(world), "GET", "pending")).toBe("v4");
+  // So does a pop whose client has had its error. It takes no later element.
+  expect(popped).toMatch(/^-TIMEOUT /);
+  expect(ask(world, leaderName(world), "RPUSH", "jobs", "one")).toBe("1");
+  world.run(200);
+  expect(ask(world, leaderName(world), "LPOP", "jobs")).toBe("one");
   world.settle();
 });
 

@@ -53,7 +53,7 @@ export const protections: readonly Protection[] = [
     edits: [
       {
         file: "node/replica/applier.ts",
-        find: ' else if (entry.kind === "command" || stateMachine.isResetting) runner.runBody(index, untilMs);\n',
+        find: ' else if (entry.kind === "command" || stateMachine.isResetting)\n      runner.runBody(index, untilMs, proposer.takeGivenUp(index, entry.term));\n',
         replace: "\n",
       },
     ],

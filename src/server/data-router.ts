@@ -261,6 +261,7 @@ export class DataRouter {
       node: this.#node,
       clock: this.#clock,
       timeoutMs: () => this.#config.get("leader-wait-timeout"),
+      electionTimeoutMs: () => this.#config.get("election-timeout"),
       spansShards: () => this.#routing.spansShards(client),
       keepsOrder: () => this.#routing.seesOneServer(client),
       isCoordinated: (call) => this.#routing.isCoordinated(client, call),

@@ -11,8 +11,8 @@ import type { Request } from "../node/requests/request.ts";
 import type { ShardQueues } from "./client/shard-queues.ts";
 
 interface Hold {
-  /** On the monotonic clock. */
-  readonly sinceMs: number;
+  /** Since when its wait counts towards the timeout, on the monotonic clock. */
+  sinceMs: number;
   /** The command at hand waits until its own timeout. */
   isBlocking: boolean;
 }
@@ -32,8 +32,8 @@ export class HeldClients {
   }
 
   /**
-   * False while the command has to wait. After `leader-wait-timeout` it gets `refusal`, unless that is null. With a `request`, it may
-   * wait for its own timeout instead: held-blocking.ts.
+   * False while the command has to wait. After `leader-wait-timeout` it gets `refusal`; the time in which that is null does not count.
+   * With a `request`, it may wait for its own timeout instead: held-blocking.ts.
    */
   hold(
     client: Client,
@@ -45,6 +45,7 @@ export class HeldClients {
     const hold = this.#holds.get(client) ?? { sinceMs: nowMs, isBlocking: false };
     this.#holds.set(client, hold);
     this.#checkLater();
+    if (refusal === null) hold.sinceMs = nowMs;
     const isOverdue = nowMs - hold.sinceMs >= this.#config.get("leader-wait-timeout");
     let verdict = isOverdue ? "refuse" : "wait";
     const blocking = request === null ? null : blockingOf(client, request);

@@ -58,6 +58,7 @@ class World {
       keepsOrder: () => false,
       isCoordinated: () => false,
       timeoutMs: () => 1000,
+      electionTimeoutMs: () => 1000,
       spansShards: () => false,
       hidesRedirects: () => false,
       stalled: () => undefined,

@@ -166,7 +166,7 @@ class ProxiedClient implements Requester {
   readonly #options: ProxyTargetOptions;
   readonly #session: ProxySession;
   #waiting: ProxyRequest[] = [];
-  /** Since when the first of `#waiting` has been the first; Infinity while none waits. */
+  /** Since when the wait of the first of `#waiting` counts towards the timeout; Infinity while none waits. */
   #waitingSinceMs = Infinity;
   /** The first of `#waiting` is held by a lock, a slot migration or an index. */
   #isHeld = false;
@@ -291,9 +291,10 @@ class ProxiedClient implements Requester {
     if (this.#waiting.length === 0) return;
     this.pump();
     const { standing, waitRefusal, monotonicMs } = this.#options;
-    if ((standing() !== "wait" && !this.#isHeld) || monotonicMs() - this.#waitingSinceMs < limitMs) return;
+    if (standing() !== "wait" && !this.#isHeld) return;
     const refusal = waitRefusal();
-    if (refusal === null) return;
+    if (refusal === null) this.#waitingSinceMs = monotonicMs();
+    if (refusal === null || monotonicMs() - this.#waitingSinceMs < limitMs) return;
     while (this.#waiting.length > 0 && this.#answerError(this.#waiting[0] as ProxyRequest, refusal))
       this.#waiting.shift();
   }

@@ -30,8 +30,10 @@ export interface Place {
   hasCaughtUp: boolean;
   /** This node has delivered the messages that were published before the answer was made. */
   hasMessages: boolean;
-  /** When it came back first; 0 for never. */
+  /** When it came back first, plus the time for which leaders have held it back since; 0 for never. */
   returnedMs: number;
+  /** When it was last sent again. */
+  resentMs: number;
   /** How often in a row it has come back without an error, as from a node without a leader. */
   returnCount: number;
 }
@@ -53,6 +55,7 @@ export function placeOf(asker: Asker, request: Request): Place {
     hasCaughtUp: false,
     hasMessages: false,
     returnedMs: 0,
+    resentMs: Infinity,
     returnCount: 0,
   };
 }

@@ -56,6 +56,7 @@ export interface ShardQueuesOptions {
   readonly clock: Pick<Clock, "endOfTurn" | "monotonicMs">;
   /** How long a command may wait for a shard that takes it: leader-wait-timeout. */
   readonly timeoutMs: () => number;
+  readonly electionTimeoutMs: () => number;
   /** The client's commands may use the keys of several shards. */
   readonly spansShards: () => boolean;
   /** The client's commands take effect in their order, also on different shards. */
@@ -361,6 +362,9 @@ export class ShardQueues {
     if (place === undefined) return;
     place.refusal = null;
     place.returnCount++;
+    const { clock, electionTimeoutMs } = this.#options;
+    // A leader has held it back, except for the time that it takes to notice its loss.
+    place.returnedMs += Math.max(0, clock.monotonicMs() - place.resentMs - electionTimeoutMs());
     this.#markForResend(place, false);
   }
 
@@ -462,6 +466,7 @@ export class ShardQueues {
     if (place.request.report?.wantsReads === true) sent.report = new CallReport(true);
     sent.slot = place.call.slot ?? null;
     sent.slotPins = place.call.slotPins ?? sent.slotPins;
+    if (place.returnedMs !== 0) place.resentMs = this.#options.clock.monotonicMs();
     // The answer may be there before this returns.
     place.sent = sent;
     this.#placeOf.set(sent, place);

@@ -24,7 +24,10 @@ export interface ShardRouting {
   holds(request: Request): boolean;
 }
 
-export interface ForwardedCallsOptions extends Pick<ShardEnvironment, "clock" | "commands" | "executedFor"> {
+export interface ForwardedCallsOptions extends Pick<
+  ShardEnvironment,
+  "clock" | "commands" | "config" | "executedFor"
+> {
   readonly member: LeadingMember &
     Pick<ShardMember, "followerReads" | "id" | "proxyOrigin" | "replica" | "wake"> & {
       readonly sharding: ShardRouting;
@@ -58,6 +61,8 @@ export class ForwardedCalls {
       client,
       isClosed: false,
       isHeld: false,
+      triedMs: 0,
+      untilMs: call.untilMs,
       lostReply: null,
       skipped: 0,
       timer: null,
@@ -89,8 +94,11 @@ export class ForwardedCalls {
 
   #send(open: OpenCall): void {
     const { commands, clock, member } = this.#options;
-    const { args, dbIndex = 0, shardId, untilMs } = open.call;
+    const { args, dbIndex = 0, shardId } = open.call;
     if (this.#isStopped) return;
+    const nowMs = clock.monotonicMs();
+    if (this.#isHeldForNow(open)) open.untilMs += nowMs - open.triedMs;
+    open.triedMs = nowMs;
     member.wake();
     const found = commands.lookup(args);
     assert(found.kind === "command" && found.command.scope === "data", "a data command");
@@ -103,9 +111,14 @@ export class ForwardedCalls {
     if (!hasMoved && this.#submit(open, request)) return;
     // In the search for a new leader, the current node may be the dead one.
     if (open.skipped > 0) open.skipped++;
-    const isLate = clock.monotonicMs() >= untilMs && !(open.isHeld && member.sharding.holdRefusal === null);
+    const isLate = nowMs >= open.untilMs && !this.#isHeldForNow(open);
     if (hasMoved || isLate) this.#end(open, open.lostReply);
     else this.#wait(open);
+  }
+
+  /** This node holds the call back for a reason that will pass. */
+  #isHeldForNow({ isHeld }: OpenCall): boolean {
+    return isHeld && this.#options.member.sharding.holdRefusal === null;
   }
 
   #submit(open: OpenCall, request: Request): boolean {
@@ -128,19 +141,22 @@ export class ForwardedCalls {
 
   /** As `CallClient.replied`. */
   #replied(open: OpenCall, executed: Request | null, reply: string | null): void {
-    const { clock, executedFor, member } = this.#options;
+    const { clock, config, executedFor, member } = this.#options;
     if (executed !== null) executedFor?.(member.id, executed);
     if (open.isClosed) return;
     // Another node's result is handled in the turn in which it arrives. This node's own comes while its command is still running.
     if (executed === null && reply?.startsWith("-") === false) return this.#finish(open, reply);
-    const { isRepeatable = false, untilMs } = open.call;
+    const { isRepeatable = false } = open.call;
+    // Another leader has held the call, except for the time that it takes to notice its loss.
+    if (reply === null)
+      open.untilMs += Math.max(0, clock.monotonicMs() - open.triedMs - config.get("election-timeout"));
     const [, slot, address] = /^-MOVED (\d+) (\S+)\r\n/.exec(reply?.slice(0, 400) ?? "") ?? [];
     if (address !== undefined) member.sharding.proxy.redirected(Number(slot), address);
     open.skipped = reply === null ? open.skipped + 1 : 0;
     if (reply !== null && isUnknownOutcome(reply)) open.lostReply = reply;
     const isResent = reply === null || address !== undefined || (isRepeatable && isTransient(reply));
     if (!isResent) this.#end(open, reply);
-    else if (clock.monotonicMs() >= untilMs) this.#end(open, open.lostReply);
+    else if (clock.monotonicMs() >= open.untilMs) this.#end(open, open.lostReply);
     else {
       // Once the other node has returned a request unexecuted, it refuses all further requests of that requester.
       clock.endOfTurn(() => this.#forget(open));
@@ -201,6 +217,10 @@ interface OpenCall {
   isClosed: boolean;
   /** This node leads the shard, and holds the call back. */
   isHeld: boolean;
+  /** When it was last sent or held back, on the monotonic clock. */
+  triedMs: number;
+  /** As `call.untilMs`, plus the time for which leaders have held the call back. */
+  untilMs: number;
   /** The error of an earlier attempt whose outcome is unknown. */
   lostReply: string | null;
   /** How many nodes in a row have returned the call unexecuted. A follower names its leader only for a command with keys. */

@@ -52,6 +52,11 @@ export class LostShardWatch {
     return shard !== null && shard.remoteShards.size > 0 && this.#options.member.rules.takesOverShards;
   }
 
+  /** Whether they wait only for the answers, which ends within one election timeout. */
+  get isAsking(): boolean {
+    return this.#state === "due" && this.isHolding;
+  }
+
   /** To be called after entries have been applied, and periodically. */
   poll(): void {
     const { clock, member } = this.#options;

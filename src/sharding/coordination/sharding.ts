@@ -251,7 +251,7 @@ export class Sharding {
   /** The error reply to a command that `holds` has held for too long; null if it should keep waiting. */
   get holdRefusal(): string | null {
     const { indexing, limits } = this.#options.member;
-    if (indexing.isHolding || limits.eviction.isHolding) return null;
+    if (indexing.isHolding || limits.eviction.isHolding || this.lostShards.isAsking) return null;
     if (this.locks.isAdvancing && !this.#migrations.holdsSlots && !this.lostShards.isHolding) return null;
     return this.locks.hasLocks ? crossShardErrors.keysLocked : shardErrors.slotWaits;
   }

@@ -48,6 +48,11 @@ export class LockRenewal {
     this.#timer = this.#schedule();
   }
 
+  /** Until when all shards of the attempt are known to have been available, on the monotonic clock. */
+  get heardMs(): number {
+    return Math.min(...this.#participants.values().map(({ heardMs }) => heardMs));
+  }
+
   /** That PREPARE is being sent to the shard. */
   add(shardId: ShardId, args: readonly string[]): void {
     this.#participants.set(shardId, {

@@ -22,7 +22,7 @@ const retryMs = 20;
 /** Returns the encoded reply of EVAL, FCALL or one of their variants. */
 export function* runScript(session: Session, call: FoundCall): Task<string> {
   const undeclared = new Map<string, NamedKey>();
-  const untilMs = timeoutAtOf(session);
+  let untilMs = timeoutAtOf(session);
   for (;;) {
     const reply = yield* runOnce(session, call, [...undeclared.values()], untilMs);
     const lacked = reply === null ? [] : keysLackedBy(reply);
@@ -41,8 +41,11 @@ export function* runScript(session: Session, call: FoundCall): Task<string> {
           undeclaredKeys: [...undeclared.values(), ...lacked],
         }),
       );
-    if (isNew) undeclared.set(idOfKey(needed), needed);
-    else if (session.clock.monotonicMs() >= untilMs) return errorReply(crossShardErrors.notExecuted);
+    if (isNew) {
+      undeclared.set(idOfKey(needed), needed);
+      // It may have waited long for locks.
+      untilMs = timeoutAtOf(session);
+    } else if (session.clock.monotonicMs() >= untilMs) return errorReply(crossShardErrors.notExecuted);
     // A slot is migrating, or this node has yet to hear of its new owner.
     else yield* pause(session, retryMs);
   }

@@ -469,6 +469,9 @@ export class TwoPhaseCommit {
     const { clockMs, rounds } = this.#findings;
     this.#renewal.stop();
     const tookMs = session.clock.monotonicMs() - this.#startedMs - this.#longestWaitMs;
+    // The time in a lock queue does not count towards the timeout, also if a stall has ended it.
+    const availableMs = Math.min(this.#renewal.heardMs, session.clock.monotonicMs()) - this.#startedMs;
+    this.#findings.waitedMs += Math.max(0, availableMs - this.#waitedMs);
     if (result !== "next") abortOn(session, this.#asked, this.#id, clockMs);
     else rounds!.keep(this.#id, this.#asked, tookMs, clockMs);
     if (result === "next" && plan.gathering?.values != null)

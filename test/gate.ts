@@ -2,8 +2,7 @@
 // tests counts as one check.
 
 import { Glob } from "bun";
-import { mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   helmLeftOut,
@@ -13,13 +12,10 @@ import {
   releasesLeftOut,
   s3LeftOut,
 } from "./comparisons.ts";
+import { check, nodesFolder, removeFolders, reports, root, tests } from "./stage-commands.ts";
 import { runStages, type Stage } from "./stages.ts";
 import { upgradesLeftOut } from "./support/history.ts";
 import { sized } from "./support/long-tests.ts";
-import { countTests, failuresIn, type TestCount } from "./test-report.ts";
-
-const root = join(import.meta.dir, "..");
-const reports = mkdtempSync(join(tmpdir(), "vlot-gate-"));
 
 /** Tests in which busy nodes must keep their leader have the machine to themselves. */
 const timed = "test/integration/timed/*.test.ts";
@@ -89,9 +85,6 @@ const hardlyCompiling = {
   BUN_JSC_useConcurrentGC: "0",
   BUN_JSC_numberOfGCMarkers: "1",
 };
-
-/** Where tests have their files: in memory if there is room, so that a slow disk does not slow them. */
-const nodesFolder = mkdtempSync(join(roomInMemory() ? "/dev/shm" : tmpdir(), "vlot-nodes-"));
 
 const slowFirst = `--timings=${writeTimings()}`;
 
@@ -167,7 +160,7 @@ const isWell = runStages(stages, {
     ...platformsLeftOut(),
   ],
 });
-for (const folder of [reports, nodesFolder]) rmSync(folder, { recursive: true });
+removeFolders();
 process.exit(isWell ? 0 : 1);
 
 /** Writes the durations by which `bun test` orders files; only their order matters. Returns the path. */
@@ -181,56 +174,7 @@ function writeTimings(): string {
   return path;
 }
 
-function roomInMemory(): boolean {
-  const tmpfs = 0x01021994;
-  const neededBytes = 4 * 2 ** 30;
-  try {
-    const { type, bavail, bsize } = statfsSync("/dev/shm");
-    return type === tmpfs && bavail * bsize >= neededBytes;
-  } catch {
-    return false;
-  }
-}
-
 /** As `bun test` takes it for a path, not for a part of a name. */
 function pathOf(file: string): string {
   return `./${file}`;
-}
-
-function check(args: readonly string[], environment?: Record<string, string>): TestCount {
-  const ok = bun(args, environment) === 0;
-  return { passed: ok ? 1 : 0, failed: ok ? 0 : 1 };
-}
-
-// Skipped tests are not counted, and a run that ends badly has failed even when every test in its report is well: the
-// process may have died before the others, or a file may not have loaded. So has a run that found no tests.
-function tests(name: string, args: readonly string[], environment?: Record<string, string>): TestCount {
-  const report = join(reports, `${name}.xml`);
-  const status = bun(["test", ...args, "--reporter=junit", `--reporter-outfile=${report}`], environment);
-  const text = readOrEmpty(report);
-  const count = { ...countTests(text), failures: failuresIn(text) };
-  const unexplained = (status !== 0 && count.failed === 0) || count.passed + count.failed === 0;
-  return unexplained ? { passed: count.passed, failed: count.failed + 1 } : count;
-}
-
-function bun(args: readonly string[], environment: Record<string, string> = {}): number {
-  const child = Bun.spawnSync([process.execPath, ...args], {
-    cwd: root,
-    env: { ...process.env, ...environment },
-    stdin: "ignore",
-    stdout: "inherit",
-    stderr: "inherit",
-  });
-  // Interrupted: so are we.
-  if (child.signalCode === "SIGINT" || child.exitCode === 130) process.exit(130);
-  return child.exitCode;
-}
-
-function readOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch (error) {
-    console.log(`no test report: ${String(error)}`);
-    return "";
-  }
 }

@@ -1,6 +1,10 @@
-// `npm run test:proofs`: fixed simulator seeds of every kind, and planted bugs. CI runs it after `npm test`. Closes with one line: `N passed, N failed`.
+// `npm run test:proofs`: fixed simulator seeds of every kind, planted bugs, and the long scenarios on the executable. CI runs it after
+// `npm test`. Closes with one line: `N passed, N failed`.
 
+import { Glob } from "bun";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { check, nodesFolder, removeFolders, root, tests } from "./stage-commands.ts";
 import { runStages } from "./stages.ts";
 
 const runs = {
@@ -69,13 +73,18 @@ const plantedBugs = [
 ];
 const seedsPerBugMax = 200;
 
-function simulate(args) {
-  const { success } = Bun.spawnSync([process.execPath, "test/sim/simulate.ts", ...args], {
-    cwd: join(import.meta.dir, ".."),
-    stdout: "inherit",
-    stderr: "inherit",
+const simulate = (args) => check(["test/sim/simulate.ts", ...args]);
+
+/** With the sizes of the quick run, and with the optimizing compiler as users have it. */
+function longScenarios() {
+  const files = [...new Glob("test/integration/**/*.test.ts").scanSync(root)]
+    .filter((file) => !file.includes("/timed/") && /\blong\(/.test(readFileSync(join(root, file), "utf8")))
+    .sort()
+    .map((file) => `./${file}`);
+  return tests("long-scenarios", [...files, "--parallel=3", "--no-isolate"], {
+    LONG_TESTS: "small",
+    TMPDIR: nodesFolder,
   });
-  return { passed: success ? 1 : 0, failed: success ? 0 : 1 };
 }
 
 function hunt() {
@@ -88,6 +97,9 @@ function hunt() {
 const stages = [
   ...Object.entries(runs).map(([name, args]) => ({ name, run: () => simulate(args) })),
   { name: "planted bugs", run: hunt },
+  { name: "build", run: () => check(["build.ts"]) },
+  { name: "scenarios", run: longScenarios },
 ];
 const isWell = runStages(stages, { print: console.log, nowMs: () => Bun.nanoseconds() / 1e6, leftOut: [] });
+removeFolders();
 process.exit(isWell ? 0 : 1);

@@ -1,0 +1,69 @@
+// Runs Bun for a stage of `npm test` or `npm run test:proofs`, and counts what has passed.
+
+import { mkdtempSync, readFileSync, rmSync, statfsSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { countTests, failuresIn, type TestCount } from "./test-report.ts";
+
+export const root = join(import.meta.dir, "..");
+export const reports = mkdtempSync(join(tmpdir(), "vlot-gate-"));
+/** Where tests have their files: in memory if there is room, so that a slow disk does not slow them. */
+export const nodesFolder = mkdtempSync(join(roomInMemory() ? "/dev/shm" : tmpdir(), "vlot-nodes-"));
+
+/** To be called after the last stage. */
+export function removeFolders(): void {
+  for (const folder of [reports, nodesFolder]) rmSync(folder, { recursive: true });
+}
+
+function roomInMemory(): boolean {
+  const tmpfs = 0x01021994;
+  const neededBytes = 4 * 2 ** 30;
+  try {
+    const { type, bavail, bsize } = statfsSync("/dev/shm");
+    return type === tmpfs && bavail * bsize >= neededBytes;
+  } catch {
+    return false;
+  }
+}
+
+export function check(args: readonly string[], environment?: Record<string, string>): TestCount {
+  const ok = bun(args, environment) === 0;
+  return { passed: ok ? 1 : 0, failed: ok ? 0 : 1 };
+}
+
+// Skipped tests are not counted, and a run that ends badly has failed even when every test in its report is well: the
+// process may have died before the others, or a file may not have loaded. So has a run that found no tests.
+export function tests(
+  name: string,
+  args: readonly string[],
+  environment?: Record<string, string>,
+): TestCount {
+  const report = join(reports, `${name}.xml`);
+  const status = bun(["test", ...args, "--reporter=junit", `--reporter-outfile=${report}`], environment);
+  const text = readOrEmpty(report);
+  const count = { ...countTests(text), failures: failuresIn(text) };
+  const unexplained = (status !== 0 && count.failed === 0) || count.passed + count.failed === 0;
+  return unexplained ? { passed: count.passed, failed: count.failed + 1 } : count;
+}
+
+function bun(args: readonly string[], environment: Record<string, string> = {}): number {
+  const child = Bun.spawnSync([process.execPath, ...args], {
+    cwd: root,
+    env: { ...process.env, ...environment },
+    stdin: "ignore",
+    stdout: "inherit",
+    stderr: "inherit",
+  });
+  // Interrupted: so are we.
+  if (child.signalCode === "SIGINT" || child.exitCode === 130) process.exit(130);
+  return child.exitCode;
+}
+
+function readOrEmpty(path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch (error) {
+    console.log(`no test report: ${String(error)}`);
+    return "";
+  }
+}

@@ -42,7 +42,9 @@ export function withMemberMarks(options: MemberMarksOptions): readonly PlannedNo
           `${node.directory} has lost its data. The node on port ${node.port} can join its shard again, but does not bootstrap a new one. ` +
             `If the whole shard is lost, bring it back with vlot restore --rejoin. If it was removed on purpose, delete ${mark} and restart.`,
         );
-      return [...node.args, "--init=no", "--bootstrap-expect=0"];
+      // A flag that is given twice causes a warning.
+      const others = node.args.filter((arg) => !/^--(init|bootstrap-expect)(=|$)/.test(arg));
+      return [...others, "--init=no", "--bootstrap-expect=0"];
     },
   }));
 }

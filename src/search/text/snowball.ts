@@ -7,12 +7,11 @@ import {
   Languages,
   Stemmer,
 } from "../../../node_modules/multilingual-stemmer/dist/browser/index.js";
-import * as file from "../../../node_modules/multilingual-stemmer/dist/browser/index_bg.wasm" with { type: "file" };
+import modulePath from "../../../node_modules/multilingual-stemmer/dist/browser/index_bg.wasm" with { type: "file" };
 
 type Name = keyof typeof Languages;
 
-// The package declares the types of the module's exports, but imported as a file it is its path.
-initSync({ module: readFileSync(Reflect.get(file, "default") as string) });
+initSync({ module: readFileSync(modulePath) });
 
 const stemmers = new Map<string, Stemmer>();
 

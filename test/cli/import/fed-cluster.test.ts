@@ -56,17 +56,17 @@ test("FedCluster ends when another import takes over, or a command fails", async
   await cluster.begin();
   await cluster.run("p1", [{ dbIndex: 0, args: ["LPUSH", "list", "a"] }]);
   await cluster.run("p2", [{ dbIndex: 0, args: ["INCR", "list"] }]);
-  expect(cluster.settle()).rejects.toThrow("INCR failed: WRONGTYPE");
+  await expect(cluster.settle()).rejects.toThrow("INCR failed: WRONGTYPE");
   data.run("RAFT.FOLLOW BEGIN other");
   const late = new FedCluster(cluster.address, null);
   await late.begin();
   data.run("RAFT.FOLLOW BEGIN other");
   await late.run("p3", increments);
-  expect(late.settle()).rejects.toThrow("another vlot import has taken over");
+  await expect(late.settle()).rejects.toThrow("another vlot import has taken over");
 });
 
 test("FedCluster says what is wrong with a cluster that cannot follow", async () => {
   const { data, cluster } = start(() => undefined);
   data.run("SET own 1");
-  expect(cluster.begin()).rejects.toThrow("the cluster has data and is not a target of a live import");
+  await expect(cluster.begin()).rejects.toThrow("the cluster has data and is not a target of a live import");
 });

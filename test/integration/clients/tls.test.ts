@@ -162,7 +162,7 @@ scenario("protocols and ciphers are those that were asked for", async (place) =>
       socket.on("error", reject);
     });
   expect(await protocolWith({})).toStartWith("TLSv1.2 ");
-  expect(protocolWith({ minVersion: "TLSv1.3" })).rejects.toThrow();
+  await expect(protocolWith({ minVersion: "TLSv1.3" })).rejects.toThrow();
   const cipher = "ECDHE-ECDSA-AES256-GCM-SHA384";
   expect(await node.ask("CONFIG", "SET", "tls-ciphers", cipher)).toBe("OK");
   expect(await protocolWith({})).toBe(`TLSv1.2 ${cipher}`);

@@ -58,7 +58,7 @@ scenario(
       () => node.log.match(/from 127\.0\.0\.1:\d+ ended: the remote end does not use TLS/g)?.length === 3,
     );
     const lost = await place.connect(node.port, { tls: authority.client() });
-    expect(lost.ask("PING")).rejects.toThrow("was lost");
+    await expect(lost.ask("PING")).rejects.toThrow("was lost");
     await until("a line about it", () =>
       /127\.0\.0\.1:\d+ ended: the client used TLS on a plaintext port/.test(node.log),
     );

@@ -1,6 +1,5 @@
 // Opens one listening socket for each address of `bind`, all on the same port. The caller supplies the kind of socket.
 
-import { isIpAddress } from "../base/ip-address.ts";
 import type { Logger } from "../base/logger.ts";
 import { messageOf } from "../base/message-of.ts";
 
@@ -19,8 +18,8 @@ export class ListenError extends Error {
 
 /** The error for an address that this machine does not have. */
 const notAvailable = "EADDRNOTAVAIL";
-/** Redis' error for an unsupported address family; the runtime gives that error no code. */
-const notSpoken = "EAFNOSUPPORT";
+/** The errors for an address family that this machine does not support. */
+const notSupported = new Set(["EAFNOSUPPORT", "EPFNOSUPPORT", "EPROTONOSUPPORT", "ESOCKTNOSUPPORT"]);
 /** With port 0 the kernel picks one for the first address; it may be taken on another. */
 const pickAttemptsMax = 10;
 
@@ -73,9 +72,8 @@ function listenOn<Socket extends BoundSocket>(
   try {
     return open(hostname, port);
   } catch (cause) {
-    const isSpoken = codeOf(cause) !== null || !isIpAddress(hostname);
-    const error = new ListenError(tcpPlace(hostname, port), isSpoken ? cause : notSpoken);
-    if (isSpoken && !(optional && error.code === notAvailable)) throw error;
+    const error = new ListenError(tcpPlace(hostname, port), cause);
+    if (!notSupported.has(error.code) && !(optional && error.code === notAvailable)) throw error;
     logger[optional ? "verbose" : "warning"](`Not listening on ${hostname}: ${error.code}`);
     return null;
   }

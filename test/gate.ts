@@ -43,7 +43,7 @@ const slowFiles = [
   "archive/accident",
   "clients/{applications,standalone,cluster-clients,interleaved.oracle}",
   "cluster/{failover,processes,shard-backup,shards,startup,upgrade,rejoin}",
-  "cross-shard/{change-feed,differential,keyless,resharding,search}",
+  "cross-shard/{change-feed,differential,keyless,resharding,search,whole-scripts}",
   "redis-replicas/random-load",
   "faults/{names,nemesis,tls-input}",
   "operators/{console,procedures}",

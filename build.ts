@@ -24,12 +24,12 @@ import { pageFiles, pageText } from "./src/web/console/page-texts.ts";
 /** Programs of threads that the main one starts. */
 const threads = [join(import.meta.dir, "src", "heartbeat-worker.ts")];
 
-/** The platform's name in our file names, and Bun's name for it. */
+/** The platform's name in our file names, and Bun's name for it. Bun's x64 runtime needs no AVX2, so `baseline` is the same. */
 const platforms = {
   "linux-x64": "bun-linux-x64",
   "linux-x64-musl": "bun-linux-x64-musl",
-  "linux-x64-baseline": "bun-linux-x64-baseline",
-  "linux-x64-baseline-musl": "bun-linux-x64-baseline-musl",
+  "linux-x64-baseline": "bun-linux-x64",
+  "linux-x64-baseline-musl": "bun-linux-x64-musl",
   "linux-arm64": "bun-linux-arm64",
   "linux-arm64-musl": "bun-linux-arm64-musl",
   "darwin-arm64": "bun-darwin-arm64",

@@ -44,11 +44,13 @@ export function launcherOf({ launcher, target }, folder) {
   return script;
 }
 
-/** What libstdc++ takes from glibc and musl lacks. vlot uses neither C++ exceptions nor `std::random_device`. */
+/** What libstdc++ takes from glibc and musl lacks. vlot uses neither C++ exceptions, `std::random_device` nor `std::time_put`, and its threads need no destructors. */
 const glibcSymbols = `
 char __libc_single_threaded = 0;
 int _dl_find_object(void) { return -1; }
 unsigned arc4random(void) { __builtin_trap(); }
+unsigned long __strftime_l(void) { __builtin_trap(); }
+int __cxa_thread_atexit_impl(void) { return 0; }
 `;
 
 /** Debian has no libstdc++ for musl, so the parts that the executable uses are linked from the static library. Returns the folder. */

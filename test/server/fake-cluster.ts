@@ -135,6 +135,10 @@ export class FakeCluster implements ClusterPort, StatusSource {
     return this.waiting.length > 0;
   }
 
+  get isRequested(): boolean {
+    return this.isSaving;
+  }
+
   /** Lends "snapshot" or "rdb", under that id. */
   lendSnapshot(
     format: "snapshot" | "rdb",

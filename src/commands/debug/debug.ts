@@ -218,7 +218,8 @@ function answerSample({ reply }: LocalContext, args: readonly string[]): void {
 /** A snapshot is made from the last one and the log, as a node that starts reads them: it shows that they can be read. */
 function reload({ client, cluster, reply }: LocalContext, args: readonly string[]): void {
   if (args.length > 2) return reply.error(errors.reloadOptions);
-  const error = cluster.stateError() ?? (cluster.snapshots.isSaving ? errors.saveInProgress : null);
+  const { isRequested, isSaving } = cluster.snapshots;
+  const error = cluster.stateError() ?? (isSaving && isRequested ? errors.saveInProgress : null);
   if (error !== null) return reply.error(error);
   const later = client.answerLater();
   cluster.snapshots.save((failure) =>

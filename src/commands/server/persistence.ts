@@ -16,7 +16,9 @@ const save = localCommand({
   run({ reply, client, cluster }) {
     const error = cluster.stateError();
     if (error !== null) return reply.error(error);
-    if (cluster.snapshots.isSaving) return reply.error(errors.saveInProgress);
+    // A snapshot that the node has begun by itself only delays this one.
+    if (cluster.snapshots.isSaving && cluster.snapshots.isRequested)
+      return reply.error(errors.saveInProgress);
     const later = client.answerLater();
     cluster.snapshots.save((failure) =>
       later.answer((out) => (failure === null ? out.ok() : out.error(failure))),

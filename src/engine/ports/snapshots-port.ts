@@ -8,6 +8,8 @@ export interface SnapshotsPort {
   save(done: (error: string | null) => void): void;
   /** A snapshot is being made. */
   readonly isSaving: boolean;
+  /** Some caller of `save` is waiting. */
+  readonly isRequested: boolean;
   /** When the last one was made, in seconds since 1970; null when this process has made none. */
   readonly lastSaveSeconds: number | null;
   /** On a leader, exports a snapshot that covers every write acknowledged so far; see RAFT.SNAPSHOT. */

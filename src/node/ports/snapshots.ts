@@ -27,6 +27,10 @@ export class NodeSnapshots implements SnapshotsPort {
     return (this.#source.member?.compactor.making ?? null) !== null;
   }
 
+  get isRequested(): boolean {
+    return this.#source.member?.compactor.isRequested === true;
+  }
+
   get lastSaveSeconds(): number | null {
     return this.#source.member?.compactor.last?.atSeconds ?? null;
   }

@@ -127,6 +127,11 @@ export class Compactor {
     return this.#making;
   }
 
+  /** Some caller of `request` is waiting. */
+  get isRequested(): boolean {
+    return this.#waiting.length > 0;
+  }
+
   /** How many were made since the start. */
   get created(): number {
     return this.#created;

@@ -170,6 +170,19 @@ test("writes wait, and are not refused, while the log is far too long and the sn
   expect(node.raftStatus().snapshot.created).toBeGreaterThan(0);
 });
 
+test("SAVE waits for a snapshot that the node has begun by itself, and is refused during another SAVE", () => {
+  const world = formed(5, 1);
+  const { node } = world.machine("n1").process!;
+  const replies: string[] = [];
+  const burst = ["MSET", ...Array.from({ length: 1300 }, (_, i) => (i % 2 === 0 ? `big${i}` : value))];
+  const clients = [world.connect("n1"), world.connect("n1")];
+  world.connect("n1").send(burst, () => undefined);
+  world.runUntil("a snapshot is being made", () => node.snapshots.isSaving);
+  for (const client of clients) client.send(["SAVE"], (reply) => replies.push(textOf(reply!)));
+  world.runUntil("both replies", () => replies.length === 2);
+  expect(replies).toEqual(["-ERR Background save already in progress", "OK"]);
+});
+
 test("a node that was away for longer than the log reaches back gets a snapshot, and serves on", () => {
   const world = formed(6, 3);
   const follower = world.machines.find(({ name }) => name !== world.leader?.name)!;

@@ -230,7 +230,7 @@ export class StateMachine {
   /**
    * Runs the commands of the entry begun last, from its body; nobody here waits for the replies. Begins with the one at offset
    * `from`, and pauses when `isLate` says so after a command. Returns where to go on: at the body's length when all have run.
-   * `blocked` is told of each command that begins to wait.
+   * `blocked` is called for each command that blocks.
    */
   runBody(
     body: Uint8Array,

@@ -69,3 +69,15 @@ test("a restarted shard refuses no command while it asks a slower one whether it
   world.whole.runUntil("a leader", () => restarted.process.node.disposition === "serve");
   expect(world.connect("an1").ask("INCR {a}count")).toEqual(["1"]);
 });
+
+test("a read waits for one leader-wait-timeout if a shard dies between its two rounds", () => {
+  const world = new StandaloneWorld([1, 1, 1], { settings });
+  const talk = world.connect("cn1");
+  expect(talk.ask("EXISTS {a}key {b}key")).toEqual(["0"]);
+  world.whole.machine("an1").process.standStill(200);
+  talk.send("EXISTS {a}key {b}key");
+  world.whole.run(100);
+  world.whole.machine("bn1").kill();
+  world.whole.run(1.25 * Number(settings["leader-wait-timeout"]));
+  expect(talk.takeReplies()).toEqual([expect.stringContaining("TRYAGAIN")]);
+});

@@ -32,6 +32,7 @@ export function* validatedRead(attempt: Attempt): Task<AttemptResult> {
         abortAtMs,
       })),
     );
+    if (verdicts.includes(null)) return "later";
     if (verdicts.some((verdict) => verdict !== integerReply(1))) return "again";
   }
   session.counts.reads++;

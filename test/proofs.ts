@@ -75,9 +75,10 @@ const seedsPerBugMax = 200;
 
 const simulate = (args) => check(["test/sim/simulate.ts", ...args]);
 
-/** With the sizes of the quick run, and with the optimizing compiler as users have it. */
+/** Also the counts of work and allocations. With the sizes of the quick run, and with the optimizing compiler as users have it. */
 function longScenarios() {
-  const files = [...new Glob("test/integration/**/*.test.ts").scanSync(root)]
+  const files = [...new Glob("test/**/*.test.ts").scanSync(root)]
+    .filter((file) => /^test\/(integration|commands\/growth|server\/allocation)\//.test(file))
     .filter((file) => !file.includes("/timed/") && /\blong\(/.test(readFileSync(join(root, file), "utf8")))
     .sort()
     .map((file) => `./${file}`);

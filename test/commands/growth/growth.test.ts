@@ -4,12 +4,12 @@
 import { describe, expect, test } from "bun:test";
 import { isBetweenNodes } from "../../../src/engine/command.ts";
 import { valueTypeNames } from "../../../src/values/table.ts";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 import { exempt, inherent, refused } from "./exceptions.ts";
 import { commands } from "./probes.ts";
 import { reportOf } from "./reports.ts";
 
-describe("with ten times the arguments and the stored data", () => {
+long(describe)("with ten times the arguments and the stored data", () => {
   let report;
   const measured = () =>
     (report ??= reportOf(["--preload", "./counting.ts", "measure.ts", sized({ quick: "100", long: "1" })]));

@@ -5,6 +5,7 @@ import { describe, expect } from "bun:test";
 import { encodeRequest } from "../../../src/resp/request-encoder.ts";
 import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { plain } from "../../server/test-client.ts";
+import { long } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { SharedCluster } from "../../support/shared-cluster.ts";
 import { until } from "../../support/until.ts";
@@ -70,7 +71,7 @@ const keys = ["a", "b", "c", "d"];
 const proxied = new SharedCluster(3, { flags: ["--follower-proxy", "yes"] });
 
 describe("client caches", () => {
-  scenario("on all nodes hold nothing old while others write and the leader changes", async (place) => {
+  long(scenario)("on all nodes hold nothing old while others write and the leader changes", async (place) => {
     const cluster = await proxied.lend(place);
     const leader = await cluster.leader();
     const caches = await Promise.all(

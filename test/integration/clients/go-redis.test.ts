@@ -4,6 +4,7 @@ import { describe, expect } from "bun:test";
 import { join } from "node:path";
 import { Cluster } from "../../support/cluster.ts";
 import { goLibraries, goWithRedis } from "../../support/go-redis.ts";
+import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 
 const source = join(import.meta.dir, "../../applications/clients/go_redis_client.go");
@@ -14,7 +15,7 @@ async function outputOf(place, line, env = {}) {
 }
 
 describe.skipIf(goWithRedis === null)("go-redis", () => {
-  scenario("loads and runs a script in every follower mode", async (place) => {
+  long(scenario)("loads and runs a script in every follower mode", async (place) => {
     const program = join(place.folder, "client");
     const env = {
       GO111MODULE: "off",

@@ -8,6 +8,7 @@ import { FluentRedisVectorStore, Num, Tag, Text } from "@langchain/redis";
 import { EntityId, Repository, Schema } from "redis-om";
 import { Shift } from "../../applications/application.ts";
 import { Cluster } from "../../support/cluster.ts";
+import { long } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 
@@ -146,7 +147,7 @@ async function repository(url, dataStructure) {
   return { round, close: () => client.quit() };
 }
 
-scenario("LangGraph, LangChain's vector store, and redis-om on JSON and on hashes", async (place) => {
+long(scenario)("LangGraph, LangChain's vector store, and redis-om on JSON and on hashes", async (place) => {
   const cluster = await Cluster.form(place, 3, { flags: ["--follower-mode", "standalone"] });
   const leader = await cluster.leader();
   const url = `redis://${cluster.others(leader)[0].address}`;

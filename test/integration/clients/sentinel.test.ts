@@ -41,10 +41,13 @@ async function follow(place: Place, cluster: Cluster, settings: SentinelSettings
 
 const shared = new SharedCluster(3);
 
-scenario("clients of Sentinel follow a leader that hands over, and one that is killed", async (place) => {
-  const cluster = await shared.lend(place);
-  await follow(place, cluster, { ports: cluster.ports, master: "mymaster" });
-});
+long(scenario)(
+  "clients of Sentinel follow a leader that hands over, and one that is killed",
+  async (place) => {
+    const cluster = await shared.lend(place);
+    await follow(place, cluster, { ports: cluster.ports, master: "mymaster" });
+  },
+);
 
 long(scenario)(
   "the master may have a name and a password; with cluster-enabled no clients use a database of their own, and are told at once to go",

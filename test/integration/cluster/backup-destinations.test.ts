@@ -6,6 +6,7 @@ import { join } from "node:path";
 import type { BackupReport } from "../../../src/cli/backup/check-backup.ts";
 import { Cluster } from "../../support/cluster.ts";
 import { vlotExecutable } from "../../support/executable.ts";
+import { long } from "../../support/long-tests.ts";
 import { type RunResult, runVlot } from "../../support/run-vlot.ts";
 import { minioPath, S3Server } from "../../support/s3-server.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
@@ -101,37 +102,40 @@ scenario("one shard is backed up to a pipe and to URLs, and checked", async (pla
   }
 });
 
-scenario("several shards are backed up as one tar archive, which must have all slots", async (place) => {
-  const clusters = await Promise.all([Cluster.form(place, 1), Cluster.form(place, 1, { prefix: "b" })]);
-  const [one, two] = [clusters[0].nodes[0]!, clusters[1].nodes[0]!];
-  await one.ask("MSET", ...pairs);
-  await one.ask("CLUSTER", "MEET", "127.0.0.1", String(two.port));
-  const target = String(await two.ask("CLUSTER", "MYID"));
-  await one.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "999", "NODE", target);
-  await until("the slots to be handed over", async () =>
-    String(await one.ask("CLUSTER", "NODES")).includes(" 0-999\n"),
-  );
+long(scenario)(
+  "several shards are backed up as one tar archive, which must have all slots",
+  async (place) => {
+    const clusters = await Promise.all([Cluster.form(place, 1), Cluster.form(place, 1, { prefix: "b" })]);
+    const [one, two] = [clusters[0].nodes[0]!, clusters[1].nodes[0]!];
+    await one.ask("MSET", ...pairs);
+    await one.ask("CLUSTER", "MEET", "127.0.0.1", String(two.port));
+    const target = String(await two.ask("CLUSTER", "MYID"));
+    await one.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "999", "NODE", target);
+    await until("the slots to be handed over", async () =>
+      String(await one.ask("CLUSTER", "NODES")).includes(" 0-999\n"),
+    );
 
-  const url = `file://${place.folder}/all.tar`;
-  expect((await runVlot(place, ["backup", one.address, url])).output).toContain("all data of 2 shards");
-  const unpacked = await shell(place, `mkdir all && vlot backup ${two.address} - --quiet | tar -x -C all`);
-  expect([unpacked.status, unpacked.errors]).toEqual([0, ""]);
-  for (const source of ["all.tar", "all", `file://${place.folder}/all`]) {
-    const { status, files } = await report(place, source);
-    expect([status, files.map(({ slots }) => slots).sort()]).toEqual([0, ["0-999", "1000-16383"]]);
-  }
+    const url = `file://${place.folder}/all.tar`;
+    expect((await runVlot(place, ["backup", one.address, url])).output).toContain("all data of 2 shards");
+    const unpacked = await shell(place, `mkdir all && vlot backup ${two.address} - --quiet | tar -x -C all`);
+    expect([unpacked.status, unpacked.errors]).toEqual([0, ""]);
+    for (const source of ["all.tar", "all", `file://${place.folder}/all`]) {
+      const { status, files } = await report(place, source);
+      expect([status, files.map(({ slots }) => slots).sort()]).toEqual([0, ["0-999", "1000-16383"]]);
+    }
 
-  const truncated = await shell(place, "head -c -1024 all.tar | vlot check -");
-  expect([truncated.status, truncated.output]).toEqual([
-    4,
-    expect.stringContaining("the tar archive is truncated"),
-  ]);
-  writeChanged(place, "all.tar", "changed.tar");
-  expect((await report(place, "changed.tar")).findings[0]?.text).toContain("changed.tar/2.vlot");
-  rmSync(join(place.folder, "all", "2.vlot"));
-  const lacking = await runVlot(place, ["check", "all"]);
-  expect([lacking.status, lacking.output]).toEqual([
-    4,
-    expect.stringContaining("the file of a shard is missing"),
-  ]);
-});
+    const truncated = await shell(place, "head -c -1024 all.tar | vlot check -");
+    expect([truncated.status, truncated.output]).toEqual([
+      4,
+      expect.stringContaining("the tar archive is truncated"),
+    ]);
+    writeChanged(place, "all.tar", "changed.tar");
+    expect((await report(place, "changed.tar")).findings[0]?.text).toContain("changed.tar/2.vlot");
+    rmSync(join(place.folder, "all", "2.vlot"));
+    const lacking = await runVlot(place, ["check", "all"]);
+    expect([lacking.status, lacking.output]).toEqual([
+      4,
+      expect.stringContaining("the file of a shard is missing"),
+    ]);
+  },
+);

@@ -4,6 +4,7 @@
 import { expect } from "bun:test";
 import { join } from "node:path";
 import { freePorts } from "../../support/free-ports.ts";
+import { long } from "../../support/long-tests.ts";
 import { productionSite, siteOptions } from "../../support/production-site.ts";
 import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
@@ -135,7 +136,7 @@ async function repair(place, site) {
 for (const row of rows) {
   const choice = Object.fromEntries(siteOptions.map((name, at) => [name, row[at] === "1"]));
   const named = siteOptions.filter((name) => choice[name]).join(", ") || "one password";
-  scenario(`an operator runs a cluster with ${named}`, async (place) => {
+  long(scenario)(`an operator runs a cluster with ${named}`, async (place) => {
     const site = await productionSite(place, choice);
     await start(site);
     await lookAt(site, choice);

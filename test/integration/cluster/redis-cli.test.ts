@@ -12,7 +12,7 @@ const keyCount = 10;
 
 const nameOf = async (node: VlotProcess): Promise<string> => String(await node.ask("CLUSTER", "MYID"));
 
-scenario(
+long(scenario)(
   "redis-cli --cluster creates shards, adds and removes some, and finds nothing wrong",
   async (place) => {
     const { nodes, addresses } = await Cluster.start(place, 6);

@@ -71,7 +71,7 @@ if (redisCliPath !== null)
     expect(await site.ask(fresh, "GET", "b")).toBe("saved");
   });
 
-scenario("under processes, an emptied folder does not become a new shard", async (place) => {
+long(scenario)("under processes, an emptied folder does not become a new shard", async (place) => {
   const port = freePortRow(2);
   const url = `file://${place.folder}/archive`;
   const archiving = ["--archive-url", url, "--archive-interval", "50"];

@@ -48,31 +48,34 @@ for (const [level, commit] of [
   describe.skipIf(!hasCommit(commit))(`against 0.${level} (SEED=${seed})`, () => {
     const changes = changedResults.filter(({ from }) => from.includes(level));
 
-    scenario("each difference is a listed change, and each listed change has an example", async (place) => {
-      const builds = await startBuilds(place, commit);
-      expect(await namesLost(builds)).toEqual([]);
-      for (const change of changes) {
-        const { seen, unexplained } = await compare({ ...builds, changes }, examplesOf([change]), "2");
-        expect([change.note, seen.has(change), unexplained]).toEqual([change.note, true, []]);
-      }
-      await expectListed({ ...builds, changes }, [
-        { title: "options", calls: moduleOptions },
-        ...examplesOf(changedResults.filter((change) => !changes.includes(change))),
-        ...coreEpisodes(seed, counts.core),
-        ...moduleEpisodes(commit),
-      ]);
-      if (level !== 15) return;
-
-      for (const setting of redisSettings)
-        expect(await builds.current.exchange([["CONFIG", "SET", ...setting.split(" ")]])).toEqual([
-          "+OK\r\n",
+    long(scenario)(
+      "each difference is a listed change, and each listed change has an example",
+      async (place) => {
+        const builds = await startBuilds(place, commit);
+        expect(await namesLost(builds)).toEqual([]);
+        for (const change of changes) {
+          const { seen, unexplained } = await compare({ ...builds, changes }, examplesOf([change]), "2");
+          expect([change.note, seen.has(change), unexplained]).toEqual([change.note, true, []]);
+        }
+        await expectListed({ ...builds, changes }, [
+          { title: "options", calls: moduleOptions },
+          ...examplesOf(changedResults.filter((change) => !changes.includes(change))),
+          ...coreEpisodes(seed, counts.core),
+          ...moduleEpisodes(commit),
         ]);
-      const optional = changes.filter(({ setting }) => setting !== undefined);
-      await expectListed({ ...builds, changes: changes.filter((change) => !optional.includes(change)) }, [
-        ...examplesOf(optional),
-        ...moduleEpisodes(commit),
-      ]);
-    });
+        if (level !== 15) return;
+
+        for (const setting of redisSettings)
+          expect(await builds.current.exchange([["CONFIG", "SET", ...setting.split(" ")]])).toEqual([
+            "+OK\r\n",
+          ]);
+        const optional = changes.filter(({ setting }) => setting !== undefined);
+        await expectListed({ ...builds, changes: changes.filter((change) => !optional.includes(change)) }, [
+          ...examplesOf(optional),
+          ...moduleEpisodes(commit),
+        ]);
+      },
+    );
 
     long(scenario)("large documents that the release took are stored and found", async (place) => {
       const builds = await startBuilds(place, commit);

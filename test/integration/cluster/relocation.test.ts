@@ -4,6 +4,7 @@ import { expect } from "bun:test";
 import { rmSync } from "node:fs";
 import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
+import { long } from "../../support/long-tests.ts";
 import { type Place, scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
@@ -33,7 +34,7 @@ async function untilListed(nodes: readonly VlotProcess[]): Promise<void> {
   }
 }
 
-scenario("nodes that come back at other ports, also the leader, are the same nodes", async (place) => {
+long(scenario)("nodes that come back at other ports, also the leader, are the same nodes", async (place) => {
   const cluster = await Cluster.form(place, 3);
   const leader = await cluster.leader();
   const [second, third] = cluster.others(leader) as [VlotProcess, VlotProcess];

@@ -4,6 +4,7 @@ import { expect } from "bun:test";
 import { featureLevel } from "../../../src/base/version.ts";
 import { executableOf, vlotExecutable } from "../../support/executable.ts";
 import { releasedCommits } from "../../support/history.ts";
+import { long } from "../../support/long-tests.ts";
 import { redisCliPath } from "../../support/redis-cli.ts";
 import { securedNodes } from "../../support/secured-nodes.ts";
 import { until } from "../../support/until.ts";
@@ -13,7 +14,7 @@ import type { VlotProcess } from "../../support/vlot-process.ts";
 const scenario = scenarioFrom(releasedCommits.level8);
 
 if (redisCliPath !== null)
-  scenario("a held upgrade is rolled back, repeated and released", async (place) => {
+  long(scenario)("a held upgrade is rolled back, repeated and released", async (place) => {
     const site = await securedNodes(place);
     const old = executableOf(process.env["ROLLBACK_TO"] ?? releasedCommits.level8);
     const [first, second] = [site.node("a"), site.node("b")];

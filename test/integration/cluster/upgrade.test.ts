@@ -145,7 +145,7 @@ async function fillEvenly(cluster: Cluster): Promise<void> {
   }
 }
 
-scenario(
+long(scenario)(
   `both builds agree on all types, and the new one waits for the other (SEED=${seed})`,
   async (place) => {
     const cluster = await Cluster.form(place, 3, { executable: executableOf(releasedCommit) });

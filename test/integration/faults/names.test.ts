@@ -11,7 +11,7 @@ import { expectTimeBelow } from "../../support/time-limits.ts";
 
 const nameOf = (node: string): string => `${node}.nodes.test`;
 
-scenario("a name server that does not answer keeps no node from writing", async (place) => {
+long(scenario)("a name server that does not answer keeps no node from writing", async (place) => {
   const names = await OwnNames.make(place, ["n1", "n2", "n3", "n4", "n5"].map(nameOf));
   const cluster = await Cluster.form(place, 5, {
     executable: names.executable,

@@ -2,12 +2,12 @@
 
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { sized } from "../../support/long-tests.ts";
+import { long, sized } from "../../support/long-tests.ts";
 
 /** Objects of one type for each command. */
 const limit = 0.25;
 
-test("pipelined commands on small values allocate no object each, on three nodes together", () => {
+long(test)("pipelined commands on small values allocate no object each, on three nodes together", () => {
   // Without the optimizing compilers, which remove some allocations and not others.
   const env = { ...process.env, BUN_JSC_useGC: "0", BUN_JSC_useDFGJIT: "0" };
   const { stdout, stderr } = Bun.spawnSync(

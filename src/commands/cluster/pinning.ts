@@ -59,7 +59,8 @@ const list = localCommand({
   since: "0.12.0",
   summary: "Returns the number and the slot of each pinned database.",
   readsReplicated: () => true,
-  run({ cluster: { keyspace }, reply }) {
+  run({ cluster: { isLoading, keyspace }, reply }) {
+    if (isLoading) return reply.error(errors.loading);
     const pinned = keyspace?.databases.filter((database) => database.bySlot().pinnedSlot !== null) ?? [];
     reply.array(pinned.length);
     for (const { index } of pinned) {

@@ -25,7 +25,7 @@ import { type NamedKey, TextReader, TextWriter } from "../../engine/slots/text-l
 import { capturesStreams } from "../../keyspace/feeds/stream-names.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
-import { errorFor } from "../../resp/errors.ts";
+import { errorFor, errors } from "../../resp/errors.ts";
 import { pinErrors } from "../../resp/pin-errors.ts";
 import { type Pieces, readPieces, writePieces } from "../../sharding/entries/cross-shard/messages.ts";
 import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
@@ -87,6 +87,7 @@ const list = localCommand({
   summary: "Returns each pinned prefix with its slot.",
   readsReplicated: () => true,
   run({ cluster, reply }) {
+    if (cluster.isLoading) return reply.error(errors.loading);
     const prefixes = cluster.keyspace?.pins.prefixes ?? [];
     reply.array(prefixes.length);
     for (const { prefix, slot } of prefixes) {

@@ -14,6 +14,7 @@ const slotOfKey = localCommand({
   complexity: "O(N) with N bytes of the key's name",
   syntax: "key:string",
   run({ cluster, reply }, args) {
+    if (cluster.isLoading) return reply.error(errors.loading);
     reply.integer(slotOfName(cluster.keyspace?.pins ?? noPins, args[2] as string));
   },
 });

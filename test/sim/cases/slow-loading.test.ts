@@ -117,3 +117,16 @@ test("while its log is read, a node answers logins and PING, and nothing that ne
   expect(readiness(machine.process.node, "proxy").text).toContain(errors.loading);
   expect(talk.ask("GET k")).toEqual(["v"]);
 });
+
+test("a loading node does not answer from pins that it has yet to load", () => {
+  const world = clusterOf(1);
+  const questions = ["CLUSTER PINNEDPREFIXES", "CLUSTER PINNEDDBS", "CLUSTER KEYSLOT q:1"];
+  expect(new Talk(world, "n1").ask("CLUSTER PINPREFIX q:", "CLUSTER PINDB 3")).toEqual(["OK", "OK"]);
+  const answers = new Talk(world, "n1").ask(...questions);
+  const node = restartSlowly(world);
+  expect(new Talk(world, "n2").ask(...questions)).toEqual(
+    questions.map(() => expect.stringContaining("LOADING")),
+  );
+  world.runUntil("it has its data", () => !node.isLoading);
+  expect(new Talk(world, "n2").ask(...questions)).toEqual(answers);
+});

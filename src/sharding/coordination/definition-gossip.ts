@@ -28,8 +28,8 @@ interface SyncState {
   isBusy: boolean;
   /** At the last attempt, the shard's build did not support shared definitions. */
   isOlder: boolean;
-  /** Since when the shard has been behind, on the monotonic clock. */
-  behindMs: number;
+  /** Since when the shard has been behind, on the monotonic clock; null until an attempt has failed. */
+  behindMs: number | null;
   hasWarned: boolean;
 }
 
@@ -97,8 +97,14 @@ export class DefinitionGossip {
   #syncStateOf(id: ShardId): SyncState {
     let sync = this.#syncs.get(id);
     if (sync === undefined) {
-      const behindMs = this.#options.clock.monotonicMs();
-      sync = { revision: 0, hasOptions: false, isBusy: false, isOlder: false, behindMs, hasWarned: false };
+      sync = {
+        revision: 0,
+        hasOptions: false,
+        isBusy: false,
+        isOlder: false,
+        behindMs: null,
+        hasWarned: false,
+      };
       this.#syncs.set(id, sync);
     }
     return sync;
@@ -148,7 +154,7 @@ export class DefinitionGossip {
     const refused = (text: string): void => void (isOlder ||= text === errors.syntax);
     this.#options.calls.relay({ shardId: id, args, refused }, (answer) => {
       sync.isOlder = isOlder && answer === null;
-      if (answer !== null) Object.assign(sync, { revision, behindMs: clock.monotonicMs(), hasWarned: false });
+      if (answer !== null) Object.assign(sync, { revision, behindMs: null, hasWarned: false });
       else this.#warn(id, sync);
       if (answer !== null || isOlder) this.#options.synced();
       const pauseMs = sync.isOlder ? olderRetryMs : retryMs;
@@ -161,11 +167,12 @@ export class DefinitionGossip {
 
   #warn(id: ShardId, sync: SyncState): void {
     const { clock, logger } = this.#options;
+    sync.behindMs ??= clock.monotonicMs();
     if (sync.hasWarned || clock.monotonicMs() - sync.behindMs < warningMs) return;
     sync.hasWarned = true;
     const reason = sync.isOlder
       ? "it runs an older vlot; upgrade it"
-      : "none of its nodes has accepted the update";
+      : "none of its nodes has accepted the update; check them with vlot doctor";
     logger.warning(`Shard ${id} still has outdated ACL users and functions: ${reason}`);
   }
 }

@@ -89,3 +89,15 @@ for (const level of [11, 13])
         ]);
     }
   });
+
+test("a shard is reported as outdated ten seconds after it has first missed a change", () => {
+  const world = new StandaloneWorld([1, 1], { traceLinesMax: 10_000 });
+  const { whole } = world;
+  const isReported = () => whole.trace.lines.some((line) => line.includes("outdated ACL users"));
+  whole.run(11_000);
+  whole.machine("bn1").kill();
+  world.connect("an1").send("ACL SETUSER reader on");
+  whole.run(9000);
+  expect(isReported()).toBe(false);
+  whole.runUntil("the warning", isReported);
+});

@@ -11,13 +11,13 @@ import { MoveMaker } from "./move-maker.ts";
 const tags = ["a", "b", "c"];
 
 export class StandaloneWorld {
-  whole = new VirtualWorld({ seed: 1, machines: 0 });
   /** Whether a machine is not expected to learn of migrations. */
   isCutOff = () => false;
 
   /** `sizes` has the number of nodes of each shard; `levels` the feature level of those that are to be older. `prepare` runs before they meet. */
-  constructor(sizes, { settings = {}, levels = [], prepare } = {}) {
-    const { whole } = this;
+  constructor(sizes, { settings = {}, levels = [], prepare, traceLinesMax = 0 } = {}) {
+    const whole = new VirtualWorld({ seed: 1, machines: 0, traceLinesMax });
+    this.whole = whole;
     this.shards = sizes.map(
       (machines, at) =>
         new VirtualWorld({

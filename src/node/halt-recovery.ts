@@ -42,6 +42,7 @@ export interface HaltRecoveryOptions {
     | "replica"
     | "snapshots"
     | "tiering"
+    | "valueRepair"
   >;
 }
 
@@ -65,9 +66,10 @@ export class HaltRecovery implements HaltPort {
   }
 
   get state(): ApplyState {
-    const { id, isReplaying, replica, tiering } = this.#options.member;
+    const { id, isReplaying, replica, tiering, valueRepair } = this.#options.member;
     const { halt, lastApplied } = replica.guard;
-    const { appliedIndex } = replica.stateMachine;
+    // A node that has discarded its state has only what it can replay.
+    const appliedIndex = Math.min(replica.stateMachine.appliedIndex, valueRepair.blockedIndex - 1);
     return {
       nodeId: id,
       appliedIndex,
@@ -94,18 +96,35 @@ export class HaltRecovery implements HaltPort {
     else
       for (const other of member.members)
         if (other.voting && other.id !== member.id) this.#handOverIfAhead(other);
+    const { leader } = member;
+    if (halt.corruptKey !== undefined && leader !== undefined && leader.id !== member.id)
+      this.#campaignIfAhead(leader);
   }
 
   #handOverIfAhead(other: Member): void {
     const { logger, member } = this.#options;
     this.#stateOf(other, (state) => {
       const { halt } = member.replica.guard;
-      if (halt === null || state === null || state.appliedIndex < halt.index) return;
+      if (halt === null || state === null) return;
+      const index = Math.min(halt.index, member.valueRepair.blockedIndex);
+      if (state.appliedIndex < index) return;
       if (member.raft.role !== "leader" || member.raft.isTransferring) return;
       logger.notice(
-        `Node ${other.id} is beyond log index ${halt.index}, at which this node has halted: handing leadership to it`,
+        `Node ${other.id} is beyond log index ${index}, at which this node has halted: handing leadership to it`,
       );
       member.administration.transferLeadership(other.id, () => undefined);
+    });
+  }
+
+  /** A halted node refuses a transfer. But only as the leader can it declare the keys lost that its entry needs. */
+  #campaignIfAhead(leader: Member): void {
+    const { logger, member } = this.#options;
+    this.#stateOf(leader, (state) => {
+      const own = this.state;
+      if (state === null || state.haltIndex === 0 || own.haltIndex === 0) return;
+      if (state.appliedIndex >= own.appliedIndex || member.raft.leaderId !== leader.id) return;
+      if (member.administration.timeoutNow() === null)
+        logger.notice("The leader has halted at an earlier log index than this node: starting an election");
     });
   }
 

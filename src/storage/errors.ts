@@ -184,11 +184,17 @@ export function logDiverged(directory: string, index: LogIndex): StorageError {
 }
 
 /** The error for a node that has applied the command at `index` and `position`, and now finds that it was skipped. */
-export function stateDiverged({ index, position }: CommandPosition): StorageError {
+export function stateDiverged({
+  index,
+  position,
+  loss,
+}: CommandPosition & { readonly loss?: object }): StorageError {
   const cause =
-    position === 0
-      ? `this node still has the keys that an operator has dropped at log index ${index - 1}`
-      : `this node has applied the command at log index ${index}, position ${position}, which an operator has skipped`;
+    loss !== undefined
+      ? `this node has applied log index ${index} with values that the cluster has since declared lost`
+      : position === 0
+        ? `this node still has the keys that an operator has dropped at log index ${index - 1}`
+        : `this node has applied the command at log index ${index}, position ${position}, which an operator has skipped`;
   return new StorageError(
     "STATE_DIVERGED",
     "",

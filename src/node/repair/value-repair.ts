@@ -12,7 +12,7 @@ import type { Logger } from "../../base/logger.ts";
 import { callback, type RunningTask, startTask, type Task } from "../../base/task.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { DatabaseKey, Keyspace } from "../../keyspace/keyspace.ts";
-import type { CommandPosition, LogIndex, Member } from "../../raft/types.ts";
+import type { CommandPosition, LogIndex, Member, NodeId } from "../../raft/types.ts";
 import { DiskError, failureOf } from "../../storage/disk/disk.ts";
 import { LogDamagedError, StorageError } from "../../storage/errors.ts";
 import type { ClusterMember } from "../cluster-member.ts";
@@ -64,6 +64,11 @@ export class ValueRepair {
   #haltedMs: number | null = null;
   /** Of the rebuilds during that halt. */
   #failures: FailedCommand[] = [];
+  #blockedIndex = Infinity;
+  /** The members that were healthy when the present attempt began. */
+  #sourceIds: readonly NodeId[] = [];
+  /** Another member has become healthy since, so the attempt must end without a loss. */
+  #hasNewSource = false;
   #needsCheckpoint = false;
   #hadKeys = false;
   /** The last attempt has left the keys corrupt. */
@@ -79,6 +84,14 @@ export class ValueRepair {
   /** Whether corrupt values may yet be repaired. */
   get isExpected(): boolean {
     return this.#isUnnamed || (this.#options.member.members.length > 1 && !this.#hasFailed);
+  }
+
+  /**
+   * The entry that a rebuild cannot pass without a decision; Infinity if there is none. It can precede the entry at which the node has
+   * halted, because a rebuild replays the log from the last checkpoint.
+   */
+  get blockedIndex(): number {
+    return this.#blockedIndex;
   }
 
   /** Something was found, maybe within a command. `needsCheckpoint`: a replay of the log might need corrupt bytes. */
@@ -129,6 +142,7 @@ export class ValueRepair {
     this.#task = null;
     this.#isRunning = false;
     this.#pauseMs = retryMs;
+    this.#blockedIndex = Infinity;
   }
 
   stop(): void {
@@ -187,6 +201,8 @@ export class ValueRepair {
     const healthy = states.filter((each) => each.member.id !== member.id && isHealthy(each));
     if (isMajority(healthy, states) && member.tiering.corruption.lastError !== null) return this.#exit();
     const sources = member.rules.losesKeys ? healthy : [];
+    this.#sourceIds = healthy.map((each) => each.member.id);
+    this.#hasNewSource = false;
     if (this.#isUnnamed && stateMachine.isLoaded) {
       const failure = yield* this.#rebuild(files.snapshots.newest?.path ?? null, null, "its own files");
       if (typeof failure !== "object") return;
@@ -264,6 +280,7 @@ export class ValueRepair {
 
   /** As `BeforeEntry`: has the keys declared lost at which an earlier attempt has failed in this entry. */
   *#decideFailures(keyspace: Keyspace, index: LogIndex): Task<boolean> {
+    if (index > this.#blockedIndex) this.#blockedIndex = Infinity;
     if (!this.#failures.some((failure) => failure.index === index)) return true;
     const plan = planForSkips(this.#options.member.replica.guard.skips, index);
     const failures = this.#failures.filter(
@@ -280,12 +297,13 @@ export class ValueRepair {
       ({ page, position }) => page === last.page && position === last.position,
     ).length;
     if (keys.length === 0 && repeatCount < 3) return true;
+    this.#blockedIndex = index;
     for (
       let isDecided = yield* this.#decide(last, keys);
       !isDecided;
       isDecided = yield* this.#decide(last, keys)
     ) {
-      if (this.#hasWaited || this.#options.member.raft.role !== "leader") return false;
+      if (this.#hasWaited || this.#hasNewSource || this.#options.member.raft.role !== "leader") return false;
       yield* this.#pause(retryMs);
     }
     return true;
@@ -323,6 +341,8 @@ export class ValueRepair {
     const halt = guard.corruption;
     const states = yield* this.#askAll();
     if (states === null || halt?.command.index !== guard.corruption?.command.index) return false;
+    this.#hasNewSource = states.some((each) => isHealthy(each) && !this.#sourceIds.includes(each.member.id));
+    if (this.#hasNewSource) return false;
     const hasWaited = this.#hasWaited && !states.some(isLoading);
     const answered = answeredBeforeLoss(
       { leaderId: member.id, index, lastIndex: raft.lastIndex, hasWaited },

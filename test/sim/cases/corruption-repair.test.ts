@@ -148,3 +148,37 @@ test("a slot with a corrupt key stays, and moves once the key is deleted", () =>
   shards.migrate(slot, slot, 1, 2);
   expect(shards.talk(2).ask("GET {c}s")).toEqual([valueOf(1)]);
 });
+
+test("a leader that waits to declare a key lost copies it from a replica that comes back meanwhile", () => {
+  const world = corruptionWorld(["yes", "no"], [`SET k ${mark}`]);
+  world.machine("n2").kill();
+  flipMarks(world.machine("n1"));
+  // The script has changed the state when it meets the value, so the leader rebuilds its state.
+  ask(world, "n1", `EVAL "redis.call('INCR', 'n') redis.call('APPEND', 'k', 'y')" 0`);
+  world.run(1000);
+  world.machine("n2").start();
+  world.runUntil("the end of the halt", () => memberOf(world, "n1").replica.guard.halt === null, 60_000);
+  expect(ask(world, "n1", "GET k", "GET n")).toEqual([`${mark}y`, "1"]);
+});
+
+test.each([
+  ["n1", "n2"],
+  ["n2", "n1"],
+])("two halted voters recover when %s cannot replay as far as %s", (behind, ahead) => {
+  const world = corruptionWorld(["yes", "yes"], [`SET k ${mark}`, `SET early ${mark}`]);
+  ask(world, "n1", "COPY early copy", "DEL early copy");
+  world.settle();
+  save(world, ahead);
+  for (const machine of world.machines) flipMarks(machine);
+  ask(world, "n1", `EVAL "redis.call('INCR', 'n') redis.call('APPEND', 'k', 'y')" 0`);
+  world.runUntil(
+    "the end of the halts",
+    () => [behind, ahead].every((name) => memberOf(world, name).replica.guard.halt === null),
+    60_000,
+  );
+  world.run(3000);
+  world.settle();
+  for (const name of [behind, ahead])
+    expect(ask(world, name, "GET k", "GET s1")).toEqual([corruptReply("k"), valueOf(1)]);
+  expect(digestOf(world, "n1")).toBe(digestOf(world, "n2"));
+});

@@ -42,6 +42,7 @@ export interface HaltRecoveryOptions {
     | "replica"
     | "snapshots"
     | "tiering"
+    | "transport"
     | "valueRepair"
   >;
 }
@@ -184,7 +185,8 @@ export class HaltRecovery implements HaltPort {
 
   #stateOf(other: Member, done: (state: ApplyState | null) => void): void {
     if (other.id === this.#options.member.id) return done(this.state);
-    callNode(this.#options, { address: other, args: ["RAFT.HALT", "STATE"] }, (answer) => {
+    const address = this.#options.member.transport.addressOf(other.id) ?? other;
+    callNode(this.#options, { address, args: ["RAFT.HALT", "STATE"] }, (answer) => {
       const state = applyStateOf(replyOf(answer));
       // Another node may have its address now.
       done(state.nodeId === other.id ? state : null);

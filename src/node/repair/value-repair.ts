@@ -239,12 +239,13 @@ export class ValueRepair {
   }
 
   *#copyFrom(source: Member): Task<boolean> {
-    const { disk, files, logger } = this.#options;
-    const name = `node ${source.id} at ${formatAddress(source)}`;
+    const { disk, files, logger, member } = this.#options;
+    const address = member.transport.addressOf(source.id) ?? source;
+    const name = `node ${source.id} at ${formatAddress(address)}`;
     const path = files.snapshots.newPath("repair");
     let problem: string | null;
     try {
-      problem = yield* downloadState(this.#options, source, path, this.#createMsMax);
+      problem = yield* downloadState(this.#options, address, path, this.#createMsMax);
       if (problem === noAnswer) this.#createMsMax *= 2;
       if (problem === null) return (yield* this.#rebuild(path, null, `the state of ${name}`)) === true;
     } catch (error) {

@@ -8,6 +8,7 @@ import type { Config } from "../../config/config.ts";
 import { differenceChunks } from "../../keyspace/snapshots/difference.ts";
 import type { Chunks } from "../../keyspace/snapshots/snapshot-writer.ts";
 import type { SnapshotSource } from "../../peer/snapshots/snapshot-file.ts";
+import type { Transport } from "../../peer/transport.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { levelOf, type LogIndex, type NodeId, type Term } from "../../raft/types.ts";
 import { rulesAt } from "../../base/level-rules.ts";
@@ -40,6 +41,7 @@ export interface SnapshotSourcesOptions extends CallingNode {
     readonly raft: Raft;
     readonly replica: Replica;
     readonly tiering: Tiering;
+    readonly transport: Pick<Transport, "addressOf">;
   };
   /** The source for that follower is ready to be taken. */
   readonly prepared: (to: NodeId, term: Term) => void;
@@ -131,8 +133,10 @@ export class SnapshotSources {
 
   /** Waits while the follower loads its own files. 0 if it cannot take a difference. */
   *#revisionOf(to: NodeId): Task<number> {
-    const { membership } = this.#options.member.raft;
-    const address = membership.members.find(({ id }) => id === to);
+    const { raft, transport } = this.#options.member;
+    const { membership } = raft;
+    // The membership has its old address until a majority has stored the new one, and that may need this follower.
+    const address = transport.addressOf(to) ?? membership.members.find(({ id }) => id === to);
     if (address === undefined || !rulesAt(levelOf(membership)).writesCheckpoints) return 0;
     for (; ; yield* this.#pause(loadingPauseMs)) {
       const call = { address, args: ["RAFT.HALT", "STATE"] };

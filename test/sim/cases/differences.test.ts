@@ -136,3 +136,15 @@ test.each(["2kb", "0"])(
     expect(count).toBeGreaterThan(15);
   },
 );
+
+test("a follower whose new address cannot be recorded without it gets its difference at once", () => {
+  const world = checkpointWorld(3);
+  const moved = world.machine("n3");
+  leaveBehind(world, moved, () => overwrite(world, 1, 10));
+  world.machine("n2").kill();
+  world.network.move("n3", "elsewhere");
+  moved.start();
+  world.runUntil("a leader", () => moved.process.node.member?.leader !== undefined);
+  world.run(1000);
+  expect(countsOf(world, "n3")).toEqual({ mergedCount: 1, received: 1 });
+});

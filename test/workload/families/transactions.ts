@@ -37,6 +37,8 @@ export function transactions(
       const keys = someKeys(object);
       switch (random.below(5)) {
         case 4:
+          // Otherwise a key could be created after WATCH, and be deleted after it was read.
+          if (!isWatchExact) return mget(keys);
           return writing(["DEL", keys[0]!], { kind: "delete", key: keys[0]! }, "number");
         case 0:
           return byScript(["EVAL", exchange], keys, value);
@@ -54,7 +56,7 @@ export function transactions(
         return;
       }
       // In between, a missing key can be created, and be deleted again after it was read.
-      const isApart = random.below(2) === 0 && isWatchExact;
+      const isApart = random.below(2) === 0;
       if (isApart) yield [unjudged("WATCH", ...keys)];
       const read = (yield [...(isApart ? [] : [unjudged("WATCH", ...keys)]), stepOf(mget(keys))]).at(-1);
       const seen = read === undefined ? null : answerOf(read);

@@ -43,7 +43,7 @@ const slowFiles = [
   "archive/accident",
   "clients/{applications,standalone,cluster-clients,interleaved.oracle}",
   "cluster/{failover,processes,shard-backup,shards,startup,upgrade,rejoin}",
-  "cross-shard/{change-feed,differential,keyless,resharding,search,whole-scripts}",
+  "cross-shard/{change-feed,differential,keyless,resharding,search}",
   "redis-replicas/random-load",
   "faults/{names,nemesis,tls-input}",
   "operators/{console,procedures}",
@@ -169,6 +169,8 @@ function writeTimings(): string {
   const files: Record<string, number> = {};
   for (const file of new Glob("test/integration/**/*.test.ts").scanSync(root))
     files[file] = slow.some((glob) => glob.match(file)) ? 10_000 : 1000;
+  // At its full size, this file takes a third of the stage's time.
+  files["test/integration/cross-shard/whole-scripts.test.ts"] = sized({ quick: 10_000, long: 100_000 });
   const path = join(reports, "timings.json");
   writeFileSync(path, JSON.stringify({ version: 1, files }));
   return path;

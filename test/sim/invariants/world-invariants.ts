@@ -25,7 +25,7 @@ import { requestsIn, responsesIn } from "../../peer/frame-items.ts";
 import type { Message } from "../../../src/raft/types.ts";
 import type { ProcessEnd, StepObserver } from "../world/step-observer.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
-import type { FrameTap, VirtualNetwork } from "../world/virtual-network.ts";
+import type { VirtualNetwork } from "../world/virtual-network.ts";
 import type { VirtualTime } from "../world/virtual-time.ts";
 import { ClientWatch } from "./client-watch.ts";
 import { ClusterRecord } from "./cluster-record.ts";
@@ -68,7 +68,6 @@ export class WorldInvariants implements StepObserver {
   readonly #nodes = new Map<string, WatchedNode>();
   /** Machines whose nodes were told to hold an election, and have neither entered a term since nor answered. */
   readonly #electionsAsked = new Set<string>();
-  readonly #nextTap: FrameTap | null;
   /** Thrown again after the step, should the code under test have caught it. */
   #failure: unknown = null;
 
@@ -84,11 +83,7 @@ export class WorldInvariants implements StepObserver {
       electionAsked: (host) => this.#electionsAsked.add(host),
       electionAnswered: (host) => this.#electionsAsked.delete(host),
     });
-    this.#nextTap = network.frameTap;
-    network.frameTap = (from, to, frame) => {
-      this.#nextTap?.(from, to, frame);
-      this.#guard(() => this.#frameSent(from, to, frame));
-    };
+    network.frameTap = (from, to, frame) => this.#guard(() => this.#frameSent(from, to, frame));
     network.clientTap = {
       received: (end, bytes) => this.#guard(() => this.#clients.received(end, bytes)),
       answered: (end, bytes) => this.#guard(() => this.#clients.answered(end, bytes)),

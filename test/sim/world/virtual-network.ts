@@ -106,6 +106,8 @@ export class VirtualNetwork {
   character = usualNetwork;
   /** Set before the first connection: those that are open already are not watched. */
   frameTap: FrameTap | null = null;
+  /** The same for the text of a history. Unlike `frameTap`, it must not change what faults can do. */
+  frameTrace: FrameTap | null = null;
   clientTap: ClientTap | null = null;
   linkTap: LinkTap | null = null;
   duplicates = 0;

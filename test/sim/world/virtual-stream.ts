@@ -35,6 +35,8 @@ export class VirtualEnd {
   /** This end has connected to the other. */
   readonly isDialer: boolean;
   readonly #watch: FrameWatch | null;
+  /** False if `#watch` serves only the trace. */
+  readonly #isWatched: boolean;
   #paused = false;
   #endSent = false;
   #endHeard = false;
@@ -55,8 +57,10 @@ export class VirtualEnd {
     this.#network = network;
     this.#station = station;
     this.isDialer = connects;
-    const isWatched = network.watchesFrames && station.isClient !== true;
-    this.#watch = isWatched ? new FrameWatch(connects, (frame) => this.#frameSent(frame)) : null;
+    this.#isWatched = network.watchesFrames && station.isClient !== true;
+    const isTraced = network.frameTrace !== null && station.isClient !== true;
+    this.#watch =
+      this.#isWatched || isTraced ? new FrameWatch(connects, (frame) => this.#frameSent(frame)) : null;
   }
 
   static connect(a: VirtualEnd, b: VirtualEnd): void {
@@ -93,7 +97,7 @@ export class VirtualEnd {
 
   /** The peers on both sides have agreed to speak frames; not known unless frames are watched. */
   get isLink(): boolean {
-    return this.#watch?.speaksFrames === true && this.other.#watch?.speaksFrames === true;
+    return [this, this.other].every((end) => end.#isWatched && end.#watch!.speaksFrames);
   }
 
   /** It is a link that its process takes for open though nothing would come of what it sends. */
@@ -187,7 +191,9 @@ export class VirtualEnd {
   }
 
   #frameSent(frame: Uint8Array): void {
-    if (this.#network.frameSent(this.host, this.other.host, frame)) this.#duplicate = Buffer.from(frame);
+    this.#network.frameTrace?.(this.host, this.other.host, frame);
+    if (this.#isWatched && this.#network.frameSent(this.host, this.other.host, frame))
+      this.#duplicate = Buffer.from(frame);
   }
 
   /** Between two frames, where it looks like one more. */

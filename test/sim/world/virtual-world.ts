@@ -94,7 +94,7 @@ export class VirtualWorld {
     this.trace = new Trace(() => this.time.nowMs, options.traceLinesMax ?? 0);
     this.network = new VirtualNetwork(this.time, new SeededRandom(this.random.uint32()), this.trace);
     if (this.trace.isRead) {
-      this.network.frameTap = (from, to, frame) =>
+      this.network.frameTrace = (from, to, frame) =>
         this.trace.line(from, `→ ${to}: ${describeEncodedFrame(frame)}`);
     }
     this.#invariants = options.isWatched === false ? null : new WorldInvariants(this);

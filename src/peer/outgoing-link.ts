@@ -195,6 +195,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     this.connectOks++;
     this.process = process;
     this.lastFailure = "";
+    this.#whereabouts.isClaimedAnswering = !this.#dialsListed;
     if (this.#dialsListed) this.#whereabouts.answered(clock.monotonicMs());
     this.lastConnectedMs = clock.monotonicMs();
     const { frameBytesMax } = options;
@@ -224,7 +225,10 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
 
   failed(reason: string): void {
     this.#handshake = null;
-    this.#triesClaimed = !this.#triesClaimed;
+    if (!this.#dialsListed) this.#whereabouts.isClaimedAnswering = false;
+    // An attempt elsewhere could last longer than an empty node at the listed address waits for this link's call.
+    const staysAtListed = this.#isCalling(reason) && !this.#whereabouts.isClaimedAnswering;
+    this.#triesClaimed = !this.#triesClaimed && !staysAtListed;
     if (reason === refusals.arguments && this.#namesProcess) return this.#attempt(this.#version, false);
     this.lastFailure = reason;
     if (this.#dialsListed) this.#whereabouts.failed();
@@ -281,6 +285,11 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     this.#owner.lost(this);
   }
 
+  /** Whether, after this failure, the link has to reach a node that starts there within `refusedPauseMsMax`. */
+  #isCalling(failure: string): boolean {
+    return this.channel === "bulk" && failure.includes("ECONNREFUSED");
+  }
+
   get #name(): string {
     return `Link to node ${this.#whereabouts.listed.id} (${addressText(this.#dialled)}, ${this.channel})`;
   }
@@ -320,8 +329,7 @@ export class OutgoingLink implements HandshakeOwner, LinkOwner {
     if (this.#stopped) return;
     const { clock, random, options } = this.#environment;
     const first = options.reconnectIntervalMs;
-    const isRefused = this.channel === "bulk" && this.lastFailure.includes("ECONNREFUSED");
-    const limit = Math.max(first, isRefused ? refusedPauseMsMax : pauseMsMax);
+    const limit = Math.max(first, this.#isCalling(this.lastFailure) ? refusedPauseMsMax : pauseMsMax);
     const longest = Math.min(first * 2 ** Math.min(this.#failures, 20), limit);
     this.#failures++;
     this.#retry = clock.after(first + random.below(longest - first + 1), () => this.#attempt());

@@ -10,6 +10,8 @@ export class Whereabouts {
   listed: Member;
   /** As the node itself says; null when it has not said so. */
   claimed: PeerAddress | null = null;
+  /** A link has been opened to that address, and no attempt has failed there since. */
+  isClaimedAnswering = false;
 
   readonly #environment: LinkEnvironment;
   /** When the member was last heard at the recorded address, on the monotonic clock. */

@@ -79,3 +79,31 @@ test("followers give up uncommitted entries of a term that has had two leaders",
 test.each([1, 4])("the history with seed %d holds", async (seed) => {
   expect((await runMachineSeed(seed)).failure).toBeNull();
 });
+
+test("a wiped node with init is called in time although its members have been given another address for it", () => {
+  for (let seed = 1; seed <= 3; seed++) {
+    const world = new VirtualWorld({ seed, machines: 3, isWatched: false });
+    world.formCluster();
+    const [wiped, ...others] = world.machines;
+    const { clusterId, nodeId } = wiped.process.node;
+    wiped.kill();
+    wiped.wipe();
+    wiped.reconfigure({ init: "yes" });
+    world.run(100);
+    for (const { process } of others)
+      process.run(() => process.node.member.transport.tryAt(nodeId, { host: "silent", port: 6379 }));
+    world.run(8000);
+    wiped.start();
+    world.runUntil("a cluster", () => wiped.process.node.clusterId !== "");
+    expect(wiped.process.node.clusterId).toBe(clusterId);
+  }
+});
+
+test("a history is the same when its text is kept", async () => {
+  const [plain, traced] = [await runMachineSeed(5), await runMachineSeed(5, { traceLinesMax: 1 })];
+  expect([traced.events, traced.virtualMs, traced.workload]).toEqual([
+    plain.events,
+    plain.virtualMs,
+    plain.workload,
+  ]);
+});

@@ -128,8 +128,10 @@ describe("BunNetwork, of a name", () => {
 
   test("prefers what is found, however late, to what is remembered", async () => {
     const port = listenOn(() => quiet, "127.0.0.2");
-    const moved = Bun.sleep(100).then(() => ["127.0.0.2"]);
-    const network = networkWith(["127.0.0.1"], moved);
+    // The timeout never ends, so that a stall of this process cannot decide the result.
+    const clock = { ...systemClock, after: (ms, due) => systemClock.after(ms < 200 ? ms : 2 ** 30, due) };
+    const answers = [async () => ["127.0.0.1"], () => Bun.sleep(100).then(() => ["127.0.0.2"])];
+    const network = new BunNetwork(clock, new HostNames(() => answers.shift()()));
     const before = listen(() => quiet);
     (await dial("node", before.port, 2000, network)).connection!.close();
     before.stop(true);

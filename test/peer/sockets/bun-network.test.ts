@@ -20,6 +20,9 @@ type Accept = (connection: Connection) => ConnectionHandlers;
 
 const cleanups: (() => void)[] = [];
 
+/** A connection timeout that does not expire during a test, however slow the machine is. */
+const noTimeout = 2 ** 30;
+
 afterEach(() => {
   for (const cleanup of cleanups.splice(0)) cleanup();
 });
@@ -35,7 +38,7 @@ function listenOn(accept: Accept, hostname?: string): number {
 function dial(
   host: string,
   port: number,
-  timeoutMs = 2000,
+  timeoutMs = noTimeout,
   network = new BunNetwork(systemClock),
 ): Promise<{ events: string[]; connection: Connection | null }> {
   return new Promise((done) => {
@@ -99,7 +102,7 @@ describe("BunNetwork", () => {
   });
 
   test("says why it cannot connect", async () => {
-    const unknown = await dial("no-such-host.invalid", 1);
+    const unknown = await dial("no-such-host.invalid", 1, 2000);
     expect(unknown.events.at(-1)).toStartWith("cannot resolve no-such-host.invalid: ");
     expect((await dial("127.0.0.1", 70_000)).connection).toBeNull();
   });
@@ -120,7 +123,7 @@ describe("BunNetwork, of a name", () => {
     const port = listenOn(() => quiet);
     const network = networkWith(["127.0.0.1"], "ENOTFOUND", never);
     for (let time = 0; time < 3; time++) {
-      const { events, connection } = await dial("node", port, 2000, network);
+      const { events, connection } = await dial("node", port, noTimeout, network);
       expect(events).toEqual(["returned", "resolved", "connected"]);
       connection!.close();
     }
@@ -129,11 +132,11 @@ describe("BunNetwork, of a name", () => {
   test("prefers what is found, however late, to what is remembered", async () => {
     const port = listenOn(() => quiet, "127.0.0.2");
     // The timeout never ends, so that a stall of this process cannot decide the result.
-    const clock = { ...systemClock, after: (ms, due) => systemClock.after(ms < 200 ? ms : 2 ** 30, due) };
+    const clock = { ...systemClock, after: (ms, due) => systemClock.after(ms < 200 ? ms : noTimeout, due) };
     const answers = [async () => ["127.0.0.1"], () => Bun.sleep(100).then(() => ["127.0.0.2"])];
     const network = new BunNetwork(clock, new HostNames(() => answers.shift()()));
     const before = listen(() => quiet);
-    (await dial("node", before.port, 2000, network)).connection!.close();
+    (await dial("node", before.port, noTimeout, network)).connection!.close();
     before.stop(true);
     // After 50 ms the old address is tried, and refuses.
     const { events, connection } = await dial("node", port, 200, network);
@@ -144,17 +147,17 @@ describe("BunNetwork, of a name", () => {
 
   test("says that it has no address when it never had one", async () => {
     const network = networkWith("ENOTFOUND", never);
-    expect((await dial("node", 1, 2000, network)).events.at(-1)).toBe("cannot resolve node: ENOTFOUND");
+    expect((await dial("node", 1, noTimeout, network)).events.at(-1)).toBe("cannot resolve node: ENOTFOUND");
     expect((await dial("node", 1, 20, network)).events.at(-1)).toBe("cannot resolve node: no answer in time");
   });
 
   test("tries each address, and tells what became of the last", async () => {
     const port = listenOn(() => quiet, "127.0.0.2");
     const network = networkWith(["127.0.0.1", "127.0.0.2"], ["127.0.0.1", "127.0.0.3"]);
-    const { connection } = await dial("node", port, 2000, network);
+    const { connection } = await dial("node", port, noTimeout, network);
     expect(connection!.remoteAddress).toBe("127.0.0.2");
     connection!.close();
-    expect((await dial("node", port, 2000, network)).events).toEqual([
+    expect((await dial("node", port, noTimeout, network)).events).toEqual([
       "returned",
       "resolved",
       "ECONNREFUSED",
@@ -244,11 +247,13 @@ test("an exception of a handler ends the process, as any other does", async () =
     import { systemClock } from "${import.meta.dir}/../../../src/platform/system-clock.ts";
     const listener = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { open: (s) => void s.write("x"), data() {} } });
     const nothing = () => undefined;
-    new BunNetwork(systemClock).connect("127.0.0.1", listener.port, 1000, {
+    new BunNetwork(systemClock).connect("127.0.0.1", listener.port, ${noTimeout}, {
       resolved: nothing, connected: nothing, failed: nothing, drain: nothing, closed: nothing,
-      data() { throw new Error("broken promise"); },
+      data() {
+        setTimeout(() => process.exit(0), 2000);
+        throw new Error("broken promise");
+      },
     });
-    setTimeout(() => process.exit(0), 2000);
   `;
   const child = Bun.spawn([process.execPath, "-e", script], { stdout: "ignore", stderr: "pipe" });
   const errors = await new Response(child.stderr).text();

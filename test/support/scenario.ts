@@ -11,6 +11,8 @@ import { RespClient, type RespClientOptions } from "./resp-client.ts";
 import { noteProgress, whileProgressing } from "./watchdog.ts";
 
 const logTailLines = 25;
+/** 24 days. With a limit of 0, Bun kills a test's processes when the limit of an earlier hook or test in the file runs out. */
+const noLimitMs = 2 ** 31 - 1;
 
 /** Processes of ours that may still run, of all places. */
 const running = new Set<Bun.Subprocess>();
@@ -115,5 +117,5 @@ export function scenario(title: string, body: (place: Place) => Promise<void>): 
     place.remove();
   };
   // Without Bun's limit, which counts all time and would not end the processes.
-  test(title, run, { timeout: 0 });
+  test(title, run, { timeout: noLimitMs });
 }

@@ -8,7 +8,7 @@ import { foundedNode } from "../../support/founded-node.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { long } from "../../support/long-tests.ts";
 import { runVlot } from "../../support/run-vlot.ts";
-import { scenario } from "../../support/scenario.ts";
+import { type Place, scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
@@ -20,6 +20,26 @@ async function archived(nodes: readonly VlotProcess[]): Promise<void> {
     await until("the archive", async () =>
       /archive_state:archiving\r[^]*archive_lag_entries:0\r/.test(String(await node.ask("INFO", "archive"))),
     );
+}
+
+/**
+ * Pauses `other` at a moment at which `node` has a prepared transaction that it cannot end alone. At some moments there is none, because
+ * all writers can be in the same step of the protocol.
+ */
+async function pauseWithTransactionInDoubt(other: VlotProcess, node: VlotProcess): Promise<void> {
+  const [, electionMs] = (await node.ask("CONFIG", "GET", "election-timeout")) as [string, string];
+  await until("a transaction in doubt", async () => {
+    other.pause();
+    const { preparedCount } = await until("the end of all that the node can end alone", async () => {
+      const info = String(await node.ask("INFO", "crossshard"));
+      const [count, oldestUsec] = [/_prepared:(\d+)/, /_oldest_usec:(\d+)/].map((field) =>
+        Number(field.exec(info)![1]),
+      ) as [number, number];
+      return (count === 0 || oldestUsec / 1000 > 2 * Number(electionMs)) && { preparedCount: count };
+    });
+    if (preparedCount === 0) other.resume();
+    return preparedCount > 0;
+  });
 }
 
 long(scenario)("backups and points in time hold each transaction whole or not at all", async (place) => {
@@ -83,12 +103,18 @@ long(scenario)("backups and points in time hold each transaction whole or not at
   }
 });
 
-long(scenario)("a shard that rejoins ends the transactions that were in doubt", async (place) => {
+async function rejoinsInDoubt(place: Place, role: "home" | "participant"): Promise<void> {
   const url = `file://${place.folder}/archive`;
   const flags = ["--archive-url", url, "--archive-interval", "50"];
   const shards = await StandaloneShards.form(place, [1, 1], { flags });
-  const [survivor, lost] = shards.nodes as [VlotProcess, VlotProcess];
-  const lostId = String(await lost.ask("CLUSTER", "MYSHARDID")).slice(0, 32);
+  const ids = await Promise.all(
+    shards.nodes.map(async (node) => String(await node.ask("CLUSTER", "MYSHARDID"))),
+  );
+  // The shard with the lowest id is the home of a transaction.
+  const homeAt = ids[0]! < ids[1]! ? 0 : 1;
+  const lostAt = role === "home" ? homeAt : 1 - homeAt;
+  const [survivor, lost] = [shards.nodes[1 - lostAt]!, shards.nodes[lostAt]!];
+  const lostId = ids[lostAt]!.slice(0, 32);
   const pairs = Array.from(
     { length: 40 },
     (_, at) => [shards.keyOn(0, `p${at}`), shards.keyOn(1, `p${at}`)] as const,
@@ -104,7 +130,7 @@ long(scenario)("a shard that rejoins ends the transactions that were in doubt", 
   });
   await until("writes", () => state.count > 500);
   // With the survivor stopped, the archive gets all that the other shard has done.
-  survivor.pause();
+  await pauseWithTransactionInDoubt(survivor, lost);
   state.isOver = true;
   await archived([lost]);
   await lost.kill();
@@ -139,7 +165,12 @@ long(scenario)("a shard that rejoins ends the transactions that were in doubt", 
   );
   expect(lefts).toEqual(rights);
   expect(lefts).not.toContain(null);
-});
+}
+
+for (const role of ["home", "participant"] as const)
+  long(scenario)(`a shard that rejoins ends the transactions that were in doubt, as their ${role}`, (place) =>
+    rejoinsInDoubt(place, role),
+  );
 
 long(scenario)(
   "an archive that ends early cuts a restore back, and is reported by a rejoin",

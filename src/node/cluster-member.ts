@@ -390,7 +390,7 @@ export class ClusterMember {
     const { blocked, proxyOrigin } = this;
     const isForwarded = requester.pendingProxied > 0;
     // A node that exits could not requeue an element that the command gets after all.
-    if (this.#options.config.get("standalone") && this.raft.leaderId === noNode && this.closing === "no") {
+    if (this.#options.config.get("standalone") && this.raft.leaderId === noNode && !this.isClosing) {
       const waiterId = (isForwarded ? proxyOrigin : blocked).waiterIdOf(requester);
       if (blocked.unblockWithoutLog(waiterId, how)) return done(true);
     }
@@ -417,6 +417,10 @@ export class ClusterMember {
       this.followerReads.openCount +
       this.sharding.coordinator.openCount
     );
+  }
+
+  get isClosing(): boolean {
+    return this.closing !== "no";
   }
 
   /** Something is wanted of this node: it looks at its clocks as often as it is configured to. Cheap. */

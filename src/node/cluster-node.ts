@@ -110,7 +110,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   /** The node is about to exit, and holds the new data commands of its clients. */
   get isClosing(): boolean {
-    return this.#member !== null && this.#member.closing !== "no";
+    return this.#member?.isClosing === true;
   }
 
   setClosing(closing: Closing): void {

@@ -1,6 +1,6 @@
 // The last step of a shutdown. A reply that is never sent can have the only copy of a popped element. So the node takes no more data
-// commands, ends those that are blocked, and waits until every open reply has left. A client whose command was not executed sees only
-// that its connection is closed, as with Redis.
+// commands, ends those that are blocked, begins no more attempts on several shards, and waits until every open reply has left. A client
+// whose command was not executed sees only that its connection is closed, as with Redis.
 //
 // The leader of one of several shards keeps serving the other shards for a limited time. They may be shutting down too, as under
 // `--processes`, and need this shard to finish the commands of their clients.
@@ -58,6 +58,8 @@ export class LastReplies {
   /** The node takes commands again. */
   cancel(): void {
     this.#timer?.cancel();
+    for (const client of this.#options.clients())
+      client.wait.isEndedByShutdown = this.#unblocking.has(client);
     this.#setClosing("no");
   }
 
@@ -79,7 +81,10 @@ export class LastReplies {
   #poll(deadlines: Deadlines, done: () => void): void {
     if (this.#closing === "clients" && !this.#isNeededByShards(deadlines)) this.#setClosing("all");
     const { clients, clock, logger, openRequests } = this.#options;
-    for (const client of [...clients()]) if (client.wait.isForKeys) this.#unblock(client);
+    for (const client of [...clients()]) {
+      client.wait.isEndedByShutdown = true;
+      if (client.wait.isForKeys) this.#unblock(client);
+    }
     const owedCount = [...clients()].filter(isOwedReplies).length;
     const isOpen = this.#closing !== "all" || owedCount + openRequests() > 0;
     if (isOpen && clock.monotonicMs() < deadlines.endMs) {
@@ -97,7 +102,6 @@ export class LastReplies {
   #unblock(client: Client): void {
     if (this.#unblocking.has(client)) return;
     this.#unblocking.add(client);
-    client.wait.isEndedByShutdown = true;
     this.#options.unblock(client, () => this.#unblocking.delete(client));
   }
 }

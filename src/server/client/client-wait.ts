@@ -24,7 +24,7 @@ export class ClientWait {
   isForKeys = false;
   /** The client's command has been blocked on keys, although it may have been taken back since. */
   hasBlocked = false;
-  /** The node is about to exit, and has asked for the blocked request to end. */
+  /** The node is about to exit, and ends the requests that are blocked, or that have yet to run on several shards. */
   isEndedByShutdown = false;
   /** Its next command is held by CLIENT PAUSE. */
   isForPause = false;

@@ -1,6 +1,7 @@
 // One client's session: what it has selected and set, its transaction, and its requests under way. Commands see it as a `ClientPort`,
 // the node as a `Requester`. Reading and writing its socket is the job of client-connection.ts.
 
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { toolClientName } from "../../base/tool-client-name.ts";
 import { errorOfSingleRedis } from "../../resp/unavailability.ts";
@@ -348,7 +349,8 @@ export class Client implements ClientPort, Requester {
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
   #shownError(text: string): string | null {
-    const isTakenBack = this.wait.isEndedByShutdown && text === errors.unblocked;
+    const isTakenBack =
+      this.wait.isEndedByShutdown && (text === errors.unblocked || text === crossShardErrors.notExecuted);
     const shown = isTakenBack ? null : this.hidesCluster ? errorOfSingleRedis(text) : text;
     if (shown === null) this.closeAfterReplies();
     return shown;

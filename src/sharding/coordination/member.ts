@@ -33,6 +33,8 @@ export interface ShardMember extends LeadingMember {
   /** The current leader, or the last one known. */
   readonly lastLeaderId: NodeId;
   readonly members: readonly Member[];
+  /** The node is about to exit. */
+  readonly isClosing: boolean;
   readonly catchUp: CatchUp;
   readonly followerReads: FollowerReads;
   readonly proxyOrigin: ProxyOrigin;

@@ -72,7 +72,8 @@ function* takeOrWait(
     const reply = yield* taker.attempt(places);
     const { deadlineMs } = taker;
     // A blocked command stays blocked during a failover. Under `standalone yes`, one that arrives meanwhile waits too.
-    const isPassing = (!isFirst || session.config.get("standalone")) && reply.startsWith("-TRYAGAIN ");
+    const outlastsFailover = (!isFirst || session.config.get("standalone")) && !session.isClosing();
+    const isPassing = outlastsFailover && reply.startsWith("-TRYAGAIN ");
     if (deadlineMs === null || (!isNilReply(reply) && !isPassing)) return reply;
     if (!isPassing) checkedCount = readyCount;
     if (requester.isClosed) return nil;

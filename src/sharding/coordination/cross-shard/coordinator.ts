@@ -50,7 +50,7 @@ export interface CoordinatorOptions extends Pick<
   ShardEnvironment,
   "clock" | "commands" | "config" | "random"
 > {
-  readonly member: Pick<ShardMember, "catchUp" | "replica" | "unheard"> & {
+  readonly member: Pick<ShardMember, "catchUp" | "isClosing" | "replica" | "unheard"> & {
     readonly sharding: { readonly proxy: RemoteShardProxy };
   };
   readonly calls: ShardCalls;
@@ -236,6 +236,7 @@ export class Coordinator {
       silentShards: this.#silentShards,
       awaitedShards: this.#awaitedShards,
       keyspace: () => this.#options.member.replica.stateMachine.keyspace,
+      isClosing: () => this.#options.member.isClosing,
       layout: () => this.#layout(),
       shards: () => this.#shards(),
       scripts: this.scripts,

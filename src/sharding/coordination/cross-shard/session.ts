@@ -36,6 +36,8 @@ export interface Session extends Pick<ShardEnvironment, "clock" | "commands" | "
   readonly counts: CrossShardCounts;
   /** As this node has applied it. */
   keyspace(): Keyspace;
+  /** The node is about to exit. It finishes the attempts that are under way and begins no other, which the exit could interrupt. */
+  isClosing(): boolean;
   /** As this node knows it now. */
   layout(): Layout;
   /** All shards that this node knows, its own first, and the slots that have an owner. */

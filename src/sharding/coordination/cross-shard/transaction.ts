@@ -95,11 +95,11 @@ class TransactionRun {
     this.#mayJoinBatch = hasRounds && this.#isWrite;
   }
 
-  /** Returns the encoded reply of EXEC; null if a shard was unavailable. */
+  /** Returns the encoded reply of EXEC; null if a shard was unavailable, or the node is closing. */
   *run(): Task<string | null> {
     const session = this.#session;
     const findings = this.#findings;
-    for (let count = 1; ;) {
+    for (let count = 1; !session.isClosing();) {
       const [startMs, waitedMs] = [session.clock.monotonicMs(), findings.waitedMs];
       const result = yield* this.#attempt(count);
       const isUnheard = typeof result === "string" && this.#isUnheard;
@@ -118,6 +118,8 @@ class TransactionRun {
       else if (this.#isBatch || session.clock.monotonicMs() >= this.#untilMs + findings.waitedMs) return null;
       else yield* pause(session, Math.min(count, pauseMsMax));
     }
+    this.#release();
+    return null;
   }
 
   get #isUnheard(): boolean {
@@ -233,6 +235,7 @@ class TransactionRun {
     this.#queued = queued;
     const ofOther = yield* conflicts.wait(queued);
     if (ofOther !== null) return ofOther;
+    if (session.isClosing()) return "contended";
     findings.waitedMs += clock.monotonicMs() - enteredMs;
     const untilMs = this.#untilMs + findings.waitedMs;
     const shardId = queued.shardIds.find((id) => silentShards.has(id));

@@ -6,7 +6,7 @@ import type { Environment } from "../base/environment.ts";
 
 import { completed } from "../base/slices.ts";
 import { commandExitStatus, startExitStatus, usageError } from "../config/config-error.ts";
-import { leaveOthers } from "../sharding/entries/shard-entries.ts";
+import { leaveOthers } from "../shard-entries/shard-entries.ts";
 import { allCommands } from "../commands/all-commands.ts";
 import { CommandTable } from "../engine/table.ts";
 import { formatAddress } from "../config/parse-value.ts";

@@ -6,7 +6,7 @@ import { type NodeView, roleIn, roleWithPriority } from "../health/node-view.ts"
 import { bytesText } from "../health/phrases.ts";
 import type { MigrationView, WholeView } from "../health/shards-poller.ts";
 import { shardSummaries, type ShardSummary } from "../health/summaries.ts";
-import { countOfSlots, parseSlots } from "../sharding/state/slots.ts";
+import { countOfSlots, parseSlots } from "../shard-state/slots.ts";
 import { type NodeReport, otherAddresses, reportOf } from "./ask-node.ts";
 import { addressArgument } from "./flags.ts";
 import { polledCluster } from "./polled-cluster.ts";

@@ -8,7 +8,7 @@ import type { ShardPlace } from "../health/shard-places.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { redirectionOf } from "../node/membership/join.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
-import { formatSlots, countOfSlots, slotCount } from "../sharding/state/slots.ts";
+import { formatSlots, countOfSlots, slotCount } from "../shard-state/slots.ts";
 import { askNode, type NodeReport, reportOf, type Unanswered } from "./ask-node.ts";
 import { numberFlag } from "./flags.ts";
 import { polledCluster } from "./polled-cluster.ts";

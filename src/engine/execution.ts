@@ -47,7 +47,7 @@ import { BlockedCommands } from "./waiting/blocked-commands.ts";
 import { commandsPerEntryMax } from "./waiting/waiter-ids.ts";
 import type { CommandTable } from "./table.ts";
 import { refusalOfValues } from "./limits/limit.ts";
-import { levelOfAllShards } from "../sharding/state/remote-levels.ts";
+import { levelOfAllShards } from "../shard-state/remote-levels.ts";
 import type { Continuation } from "./ports/continuation.ts";
 import { builtInQueryDefaults, type QueryDefaults } from "./query-defaults.ts";
 import { LostKeys } from "./lost-keys.ts";

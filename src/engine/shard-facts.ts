@@ -4,8 +4,8 @@
 import type { Budget } from "../base/budget.ts";
 import type { Sliced } from "../base/slices.ts";
 import type { LevelRules } from "../base/level-rules.ts";
-import type { Footprint } from "../sharding/state/lock-set.ts";
-import type { Pins } from "../sharding/state/pins.ts";
+import type { Footprint } from "../shard-state/lock-set.ts";
+import type { Pins } from "../shard-state/pins.ts";
 import type { Value } from "../values/value.ts";
 import type { TypeRecord } from "../values/value-type.ts";
 import type { Invocation } from "./call-refusal.ts";

@@ -2,7 +2,7 @@
 
 import type { Address } from "../config/option.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
-import type { SlotRange } from "../sharding/state/slots.ts";
+import type { SlotRange } from "../shard-state/slots.ts";
 import { fieldsOf, integerOf, itemsOf, textOf } from "./reply-values.ts";
 
 export interface ShardPlace {

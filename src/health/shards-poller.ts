@@ -9,7 +9,7 @@ import {
   rangesOf,
   slotCount,
   type SlotRange,
-} from "../sharding/state/slots.ts";
+} from "../shard-state/slots.ts";
 import { differentArchives } from "./archive-rules.ts";
 import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cluster-poller.ts";
 import { type Finding, worstFirst } from "./finding.ts";

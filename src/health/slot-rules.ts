@@ -8,7 +8,7 @@ import {
   slotCount,
   type SlotRange,
   slotsOf,
-} from "../sharding/state/slots.ts";
+} from "../shard-state/slots.ts";
 import type { Finding } from "./finding.ts";
 import type { NodeView } from "./node-view.ts";
 

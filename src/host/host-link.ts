@@ -5,8 +5,8 @@
 //   RUNNING=1,3          by how much higher their ports are
 
 import { usageError } from "../config/config-error.ts";
-import type { Siblings } from "../sharding/coordination/member.ts";
-import type { SlotRange } from "../sharding/state/slots.ts";
+import type { Siblings } from "../node/coordination/member.ts";
+import type { SlotRange } from "../shard-state/slots.ts";
 
 const hostedCommand = "run-node";
 const runningWord = "RUNNING=";

@@ -8,7 +8,7 @@
 // How the keys lie in memory is the affair of `key-store.ts`; test/bench/keyspace.ts measures it.
 
 import { asString, type ByteRange, type ByteString } from "../base/byte-range.ts";
-import type { Pins } from "../sharding/state/pins.ts";
+import type { Pins } from "../shard-state/pins.ts";
 import { HashValue } from "../values/hash/hash-value.ts";
 import type { KeyChange } from "./change-events.ts";
 import { KeysFork } from "./snapshots/keys-fork.ts";

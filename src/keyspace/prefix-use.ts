@@ -1,7 +1,7 @@
 // The prefixes whose keys should be on one shard, by what this node has seen commands do. It is not replicated, and no result depends on it.
 
 import { flatCopyOf } from "../base/byte-strings.ts";
-import { type Pins, prefixOfKeysFrom } from "../sharding/state/pins.ts";
+import { type Pins, prefixOfKeysFrom } from "../shard-state/pins.ts";
 
 /** With one shard, the counts are of sampled scripts, and tell what would happen with several. */
 export interface PrefixCounts {

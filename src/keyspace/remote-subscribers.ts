@@ -1,9 +1,9 @@
 // How many clients of other shards subscribe to which channels and patterns. It is replicated, so that PUBLISH counts them also within a
-// script. The leader of each other shard sends its totals (sharding/coordination/subscriber-gossip.ts).
+// script. The leader of each other shard sends its totals (node/coordination/subscriber-gossip.ts).
 
 import type { Budget } from "../base/budget.ts";
-import type { Shard } from "../sharding/state/shard.ts";
-import type { ShardId } from "../sharding/state/slot-table.ts";
+import type { Shard } from "../shard-state/shard.ts";
+import type { ShardId } from "../shard-state/slot-table.ts";
 import { more, type PartReader, type PartSteps, type PartWriter } from "../values/collections/collection.ts";
 import { SubscriberCounts } from "./subscriber-counts.ts";
 

@@ -1,7 +1,7 @@
 // What a keyspace does for the stagings of incoming slot migrations (staging.ts) by itself.
 
-import { restartedProgress } from "../sharding/state/progress.ts";
-import { slotCount } from "../sharding/state/slots.ts";
+import { restartedProgress } from "../shard-state/progress.ts";
+import { slotCount } from "../shard-state/slots.ts";
 import type { Database } from "./database.ts";
 import type { Keyspace } from "./keyspace.ts";
 import type { Timeline } from "./timeline.ts";

@@ -6,7 +6,7 @@
 //
 // A staging whose migration was not accepted is abandoned. Each log entry then removes some of its keys.
 
-import type { SlotRange } from "../sharding/state/slots.ts";
+import type { SlotRange } from "../shard-state/slots.ts";
 import { databaseCount } from "./database-count.ts";
 import type { Database } from "./database.ts";
 import type { IncomingKey } from "./incoming-key.ts";

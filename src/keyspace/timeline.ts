@@ -1,12 +1,12 @@
 // Where a keyspace stands in its history: one object shared by the keyspace and all its databases.
 
 import { asString, type ByteString } from "../base/byte-range.ts";
-import { noPins, type Pins } from "../sharding/state/pins.ts";
+import { noPins, type Pins } from "../shard-state/pins.ts";
 import type { AccessFrequency } from "./access-frequency.ts";
 import { type ChangeEvent, ChangeEvents, isAutomatic, type KeyChange } from "./change-events.ts";
 import type { LiveImport } from "./live-import.ts";
 import type { KeyspaceObserver } from "./keyspace-observer.ts";
-import type { Shard } from "../sharding/state/shard.ts";
+import type { Shard } from "../shard-state/shard.ts";
 import type { KeyRows } from "./records/key-rows.ts";
 import { OpenCollections } from "./records/open-collections.ts";
 import { DiscardedKeys } from "./table/discarded-keys.ts";

@@ -8,7 +8,7 @@
 
 import { assert } from "../base/assert.ts";
 import { Heap } from "../base/heap.ts";
-import { LockSet } from "../sharding/state/lock-set.ts";
+import { LockSet } from "../shard-state/lock-set.ts";
 import type { ValueType } from "../values/value.ts";
 import type { ChangeEvent, ChangeEvents, ChangeSubscriber } from "./change-events.ts";
 

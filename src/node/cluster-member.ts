@@ -53,7 +53,7 @@ import { Replica } from "./replica/replica.ts";
 import type { Request, Requester } from "./requests/request.ts";
 import type { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
 import { SnapshotLending } from "./snapshots/snapshot-lending.ts";
-import { Sharding } from "../sharding/coordination/sharding.ts";
+import { Sharding } from "./coordination/sharding.ts";
 import { SharedSettings } from "./replica/shared-settings.ts";
 import { DiskSpace } from "./snapshots/disk-space.ts";
 import { EntryGate } from "./space/entry-gate.ts";

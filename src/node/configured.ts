@@ -8,8 +8,8 @@ import type { RaftTuning } from "../raft/options.ts";
 import type { Limits } from "../keyspace/limits.ts";
 import { mayEvict } from "../keyspace/memory-limit.ts";
 import type { Raft } from "../raft/raft.ts";
-import type { Announced } from "../sharding/state/client-address.ts";
-import { rangesOf, slotCount, type SlotRange, slotsOf } from "../sharding/state/slots.ts";
+import type { Announced } from "../shard-state/client-address.ts";
+import { rangesOf, slotCount, type SlotRange, slotsOf } from "../shard-state/slots.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { segmentSizeBytesMin } from "../storage/log/segment.ts";
 

@@ -21,7 +21,7 @@ import { randomHex } from "../base/random.ts";
 import type { Address } from "../config/option.ts";
 import { hasFinalRole, type LogIndex, type NodeId, noNode } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
-import type { SlotRange } from "../sharding/state/slots.ts";
+import type { SlotRange } from "../shard-state/slots.ts";
 import type { DataDirectory, NodeFiles } from "../storage/data-directory.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";

@@ -5,7 +5,7 @@
 
 import { settingsArgs } from "../commands/server/settings.ts";
 import { pauseSettingOf } from "../keyspace/expiry-pause.ts";
-import { announcementPrefix, formatAnnounced } from "../sharding/state/client-address.ts";
+import { announcementPrefix, formatAnnounced } from "../shard-state/client-address.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { announcedOf, announcingOptions } from "./configured.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";

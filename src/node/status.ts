@@ -3,7 +3,7 @@
 
 import type { PrefixCounts } from "../keyspace/prefix-use.ts";
 import type { ArchiveStatus } from "./archiving/archive-progress.ts";
-import type { CrossShardStatus } from "../sharding/coordination/cross-shard/status.ts";
+import type { CrossShardStatus } from "./coordination/cross-shard/status.ts";
 import type { LeaderHistory } from "./leader-history.ts";
 import type { NamedCommand } from "./replica/command-failure.ts";
 import type { LoadingStatus } from "./replica/data-loading.ts";

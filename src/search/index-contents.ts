@@ -3,7 +3,7 @@
 import { type Budget, BudgetError } from "../base/budget.ts";
 import { utf8Of } from "../base/byte-strings.ts";
 import type { Sliced } from "../base/slices.ts";
-import { noPins, type Pins, slotOfName } from "../sharding/state/pins.ts";
+import { noPins, type Pins, slotOfName } from "../shard-state/pins.ts";
 import { type Json, JsonError } from "../values/json/json.ts";
 import { sizeOf } from "../values/json/sizes.ts";
 import type { DocumentSource } from "./document-source.ts";

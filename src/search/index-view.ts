@@ -2,8 +2,8 @@
 
 import type { Budget } from "../base/budget.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import { isPinned, pinnedSlot } from "../sharding/state/pins.ts";
-import { slotCount, type SlotRange } from "../sharding/state/slots.ts";
+import { isPinned, pinnedSlot } from "../shard-state/pins.ts";
+import { slotCount, type SlotRange } from "../shard-state/slots.ts";
 import { shown } from "./arguments.ts";
 import type { Document } from "./document.ts";
 import { NumericIndex } from "./fields/numeric-index.ts";

@@ -22,7 +22,7 @@ import { bytesLeftBehind } from "../keyspace/left-behind.ts";
 import { usedMemory } from "../keyspace/memory-limit.ts";
 import type { Request } from "../node/requests/request.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
-import type { ClientLink } from "../sharding/state/client-address.ts";
+import type { ClientLink } from "../shard-state/client-address.ts";
 import type { RequestLimits } from "../resp/request-parser.ts";
 import { Acceptor } from "./acceptor.ts";
 import { Housekeeping } from "./housekeeping.ts";

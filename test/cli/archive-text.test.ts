@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { commandsIn, escapedBytes, isMatch } from "../../src/cli/archive/logged-commands.ts";
 import { parseMoment } from "../../src/cli/archive/moment.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
-import { openingWriter } from "../../src/sharding/entries/cross-shard/messages.ts";
+import { openingWriter } from "../../src/shard-entries/cross-shard/messages.ts";
 import { nobody } from "../../src/engine/call.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { BatchBuilder } from "../../src/node/requests/batch.ts";

@@ -2,14 +2,14 @@
 
 import { describe, expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
-import { migratingFeeds } from "../../src/sharding/entries/migrating-feeds.ts";
+import { migratingFeeds } from "../../src/shard-entries/migrating-feeds.ts";
 import { streamAt } from "../../src/engine/feeds/streams.ts";
-import { pieceOf } from "../../src/sharding/entries/key-copies.ts";
-import { digestOfSlots } from "../../src/sharding/coordination/outgoing-keys.ts";
-import { stepwise } from "../../src/sharding/state/progress.ts";
-import { Shard } from "../../src/sharding/state/shard.ts";
+import { pieceOf } from "../../src/shard-entries/key-copies.ts";
+import { digestOfSlots } from "../../src/node/coordination/outgoing-keys.ts";
+import { stepwise } from "../../src/shard-state/progress.ts";
+import { Shard } from "../../src/shard-state/shard.ts";
 import { CommandHarness } from "./harness.ts";
-import { encodeAccept } from "../../src/sharding/entries/accept-codec.ts";
+import { encodeAccept } from "../../src/shard-entries/accept-codec.ts";
 
 const slot = String(keySlot("{m}"));
 

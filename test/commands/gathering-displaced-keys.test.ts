@@ -1,7 +1,7 @@
 // The home of a cross-shard transaction has a key of another shard's name, which a slot migration has staged or left there.
 
 import { expect, test } from "bun:test";
-import { Gathering } from "../../src/sharding/entries/cross-shard/gathering.ts";
+import { Gathering } from "../../src/shard-entries/cross-shard/gathering.ts";
 import { addMemoryTier } from "../support/memory-tier.ts";
 import { CommandHarness } from "./harness.ts";
 

@@ -4,9 +4,9 @@ import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { guaranteesLevel } from "../../src/base/version.ts";
 import { foundCalls } from "../../src/engine/slots/named-keys.ts";
-import { Gathering } from "../../src/sharding/entries/cross-shard/gathering.ts";
-import { noPins, pinnedSlot, toggled } from "../../src/sharding/state/pins.ts";
-import { Shard } from "../../src/sharding/state/shard.ts";
+import { Gathering } from "../../src/shard-entries/cross-shard/gathering.ts";
+import { noPins, pinnedSlot, toggled } from "../../src/shard-state/pins.ts";
+import { Shard } from "../../src/shard-state/shard.ts";
 import { table } from "./costs/loops.ts";
 import { entriesOf, harnessAt, runAll } from "./feed-streams.ts";
 

@@ -8,7 +8,7 @@ import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { crossShardErrors } from "../../src/resp/cross-shard-errors.ts";
-import { Shard } from "../../src/sharding/state/shard.ts";
+import { Shard } from "../../src/shard-state/shard.ts";
 import { CommandHarness } from "./harness.ts";
 
 /** Database 3 has the keys a and b. It is pinned, and then the slots of `gone` become another shard's. */

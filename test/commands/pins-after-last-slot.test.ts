@@ -4,8 +4,8 @@ import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { guaranteesLevel } from "../../src/base/version.ts";
 import { crossShardErrors } from "../../src/resp/cross-shard-errors.ts";
-import { formatPins, noPins, withPrefix } from "../../src/sharding/state/pins.ts";
-import { Shard } from "../../src/sharding/state/shard.ts";
+import { formatPins, noPins, withPrefix } from "../../src/shard-state/pins.ts";
+import { Shard } from "../../src/shard-state/shard.ts";
 import { harnessAt, runAll } from "./feed-streams.ts";
 
 const slot = keySlot("count:1");

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { nobody } from "../../src/engine/call.ts";
-import { mayReplyTooMuch, runSeparately } from "../../src/sharding/entries/cross-shard/pipelines.ts";
+import { mayReplyTooMuch, runSeparately } from "../../src/shard-entries/cross-shard/pipelines.ts";
 import { Execution } from "../../src/engine/execution.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";

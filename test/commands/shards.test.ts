@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
 import { crossShardLevel } from "../../src/base/version.ts";
-import { ArrivedKeys, pieceOf } from "../../src/sharding/entries/key-copies.ts";
+import { ArrivedKeys, pieceOf } from "../../src/shard-entries/key-copies.ts";
 import { redis8Level } from "../../src/base/version.ts";
 import { needsOneShard } from "../../src/engine/slots/ownership.ts";
 import type { DataCommand } from "../../src/engine/command.ts";
@@ -11,7 +11,7 @@ import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import { shardErrors } from "../../src/resp/shard-errors.ts";
 import { eventsOf } from "../../src/engine/key-events.ts";
-import { Shard } from "../../src/sharding/state/shard.ts";
+import { Shard } from "../../src/shard-state/shard.ts";
 import { CommandHarness } from "./harness.ts";
 
 const other = { id: 9, address: "127.0.0.1:7000", tlsPort: 7443 };

@@ -2,12 +2,12 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { changesAfter } from "../../src/sharding/entries/definition-entries.ts";
+import { changesAfter } from "../../src/shard-entries/definition-entries.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { sharedKinds } from "../../src/keyspace/definition-versions.ts";
 import { keyspaceChunks, snapshotLoader, stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { Shard } from "../../src/sharding/state/shard.ts";
+import { Shard } from "../../src/shard-state/shard.ts";
 import { CommandHarness } from "./harness.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
-import { ArrivedKeys, pieceWith } from "../../src/sharding/entries/key-copies.ts";
+import { ArrivedKeys, pieceWith } from "../../src/shard-entries/key-copies.ts";
 import { databaseCount } from "../../src/keyspace/database-count.ts";
 import { KeyDigest } from "../../src/keyspace/key-digest.ts";
 import { AccessFrequency } from "../../src/keyspace/access-frequency.ts";

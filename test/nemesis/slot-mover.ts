@@ -3,7 +3,7 @@
 
 import { keySlot } from "../../src/base/key-slot.ts";
 import type { Random } from "../../src/base/random.ts";
-import { slotCount } from "../../src/sharding/state/slots.ts";
+import { slotCount } from "../../src/shard-state/slots.ts";
 import { ConnectionLost, isUnanswered, RespClient } from "../support/resp-client.ts";
 import { until } from "../support/until.ts";
 import { pick, pickSome } from "./fault.ts";

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { keySlot } from "../../src/base/key-slot.ts";
-import { Shard } from "../../src/sharding/state/shard.ts";
+import { Shard } from "../../src/shard-state/shard.ts";
 import { NodeState } from "./node-state.ts";
 
 function shardNode() {

@@ -9,7 +9,7 @@ import { transactionArgs } from "../../src/engine/transactions/codec.ts";
 import { stateDigest } from "../../src/keyspace/snapshots/snapshot.ts";
 import { indexesOf } from "../../src/search/indexes.ts";
 import { OrderedIds } from "../../src/search/storage/ordered-ids.ts";
-import { Shard } from "../../src/sharding/state/shard.ts";
+import { Shard } from "../../src/shard-state/shard.ts";
 import { NodeState } from "./node-state.ts";
 
 function nodeWith(count, valuesOf = (at) => ["t", `word${at} all`, "g", `tag${at}`, "n", String(at)]) {

@@ -6,12 +6,12 @@ import type { ClusterPort } from "../../src/engine/ports/cluster-port.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 import type { KeyspaceStatus, RaftStatus, StatusSource } from "../../src/node/status.ts";
 import type { Reply } from "../../src/resp/reply.ts";
-import { formatSlots, type SlotRange } from "../../src/sharding/state/slots.ts";
+import { formatSlots, type SlotRange } from "../../src/shard-state/slots.ts";
 import type { ReplyValue } from "../../src/resp/reply-parser.ts";
-import { nothingAnnounced } from "../../src/sharding/state/client-address.ts";
+import { nothingAnnounced } from "../../src/shard-state/client-address.ts";
 import type { ExportedSnapshot } from "../../src/engine/ports/snapshots-port.ts";
 import type { SentElsewhere } from "../../src/engine/ports/calls-port.ts";
-import type { ClusterNodeView } from "../../src/sharding/state/views/node-view.ts";
+import type { ClusterNodeView } from "../../src/shard-state/views/node-view.ts";
 
 export class FakeCluster implements ClusterPort, StatusSource {
   readonly life = this;

@@ -7,7 +7,7 @@ import { CommandTable } from "../../src/engine/table.ts";
 import type { ClusterNode } from "../../src/node/cluster-node.ts";
 import { Request } from "../../src/node/requests/request.ts";
 import type { Client } from "../../src/server/client/client.ts";
-import { noPins } from "../../src/sharding/state/pins.ts";
+import { noPins } from "../../src/shard-state/pins.ts";
 import { ShardQueues } from "../../src/server/client/shard-queues.ts";
 
 const get = new CommandTable(allCommands).find("get") as DataCommand;

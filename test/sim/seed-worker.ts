@@ -3,15 +3,15 @@
 
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
 import { messageOf } from "../../src/base/message-of.ts";
-import { runRandomMoves } from "../sharding/state/random-moves.ts";
-import { runRandomMerges } from "../sharding/state/random-merges.ts";
+import { runRandomMoves } from "../shard-state/random-moves.ts";
+import { runRandomMerges } from "../shard-state/random-merges.ts";
 import { resultWithout, runSeed, type SeedResult } from "./history.ts";
 import { runMachineSeed } from "./machines/machine-history.ts";
 import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
 import { runCorruptionSeed } from "./corruption-history.ts";
 
 /**
- * Of a cluster, of several that are shards of one, or of their bare logs: moves between them (test/sharding/state/random-moves.ts), and how they come
+ * Of a cluster, of several that are shards of one, or of their bare logs: moves between them (test/shard-state/random-moves.ts), and how they come
  * together (random-merges.ts there).
  */
 export type HistoryKind =

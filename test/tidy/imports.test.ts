@@ -49,9 +49,9 @@ test.each([
   ["src/node/requests/x.ts", 'import type { Replica } from "../replica/replica.ts";'],
   ["src/node/replica/x.ts", 'import type { ClusterMember } from "../cluster-member.ts";'],
   ["src/engine/x.ts", 'import { exec } from "../commands/transactions/session.ts";'],
-  ["src/sharding/entries/x.ts", 'import { exec } from "../../commands/transactions/session.ts";'],
-  ["src/sharding/coordination/x.ts", 'import type { ClusterMember } from "../../node/cluster-member.ts";'],
-  ["src/node/replica/x.ts", 'import type { Sharding } from "../../sharding/coordination/sharding.ts";'],
+  ["src/shard-entries/x.ts", 'import { exec } from "../../commands/transactions/session.ts";'],
+  ["src/node/coordination/x.ts", 'import type { ClusterMember } from "../../node/cluster-member.ts";'],
+  ["src/node/replica/x.ts", 'import type { Sharding } from "../../node/coordination/sharding.ts";'],
   ["src/storage/disk/x.ts", 'import { Log } from "../log/log.ts";'],
 ])("the table keeps %s from %j", (path, text) => {
   expect(forbiddenImports(madeUp(path, text))).toHaveLength(1);

@@ -7,13 +7,13 @@
 // Whether a shard has the needed entry follows from its state, so the entry may also be in a snapshot.
 
 import type { ArchivedEntry } from "../../archive/log-objects.ts";
-import { readCommit } from "../../sharding/entries/cross-shard/messages.ts";
+import { readCommit } from "../../shard-entries/cross-shard/messages.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
 import { forEachCommand } from "../../node/requests/batch-reader.ts";
-import { finalSuccessorOf } from "../../sharding/state/remote-shard.ts";
-import type { Shard } from "../../sharding/state/shard.ts";
-import type { ShardId } from "../../sharding/state/slot-table.ts";
-import { startMsOf, transactionAgeMsMax } from "../../sharding/state/transactions.ts";
+import { finalSuccessorOf } from "../../shard-state/remote-shard.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import { startMsOf, transactionAgeMsMax } from "../../shard-state/transactions.ts";
 import { bodyOf } from "../../storage/log/record.ts";
 
 interface NeededEntry {

@@ -4,13 +4,13 @@ import { matchesGlob } from "../../base/glob.ts";
 import { settingsCommand } from "../../commands/server/settings.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import { callsIn, type InnerCall, transactionOf } from "../../engine/transactions/codec.ts";
-import { readOpening } from "../../sharding/entries/cross-shard/messages.ts";
+import { readOpening } from "../../shard-entries/cross-shard/messages.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
 import { keysOf } from "../../engine/keys-of.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { forEachCommand } from "../../node/requests/batch-reader.ts";
 import { shownArguments } from "../../server/messaging/shown-arguments.ts";
-import { prepareCommand } from "../../sharding/entries/cross-shard/prepare.ts";
+import { prepareCommand } from "../../shard-entries/cross-shard/prepare.ts";
 
 export interface LoggedCommand {
   /** In its entry, from 1; the commands of a transaction share one. */

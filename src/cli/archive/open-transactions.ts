@@ -1,15 +1,15 @@
 // The cross-shard transactions that are open at a cut (cut.ts). A prepared part is run if its home has the commit, and else dropped.
 
-import { finishArgs } from "../../sharding/entries/cross-shard/messages.ts";
+import { finishArgs } from "../../shard-entries/cross-shard/messages.ts";
 import { nobody } from "../../engine/call.ts";
 import { Execution } from "../../engine/execution.ts";
 import { assert } from "../../base/assert.ts";
 import { StateLoader } from "../../node/replica/state-loader.ts";
 import { levelOf } from "../../raft/types.ts";
 import { noReply } from "../../resp/no-reply.ts";
-import { finalSuccessorOf } from "../../sharding/state/remote-shard.ts";
-import type { Shard } from "../../sharding/state/shard.ts";
-import type { ShardId } from "../../sharding/state/slot-table.ts";
+import { finalSuccessorOf } from "../../shard-state/remote-shard.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import { type ReplayContext, writeFile } from "./replay.ts";
 import type { ShardCut, ShardCuts } from "./shard-cuts.ts";

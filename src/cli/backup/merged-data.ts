@@ -1,6 +1,6 @@
 // The data of a whole cluster out of the snapshots of its shards.
 
-import { adoptPins } from "../../sharding/entries/definition-entries.ts";
+import { adoptPins } from "../../shard-entries/definition-entries.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import { definitionKinds, type Definitions } from "../../keyspace/definitions.ts";
 import { DefinitionVersions } from "../../keyspace/definition-versions.ts";

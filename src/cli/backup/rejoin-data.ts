@@ -1,13 +1,13 @@
 // The data with which the successor of a lost shard begins: of each of its slots, the keys in the newest snapshot that owns the slot.
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { keepSlots } from "../../sharding/entries/shard-entries.ts";
-import { inheritTransactions } from "../../sharding/state/in-doubt.ts";
-import { isPinned, slotOfName } from "../../sharding/state/pins.ts";
-import { finalSuccessorOf } from "../../sharding/state/remote-shard.ts";
-import { Shard } from "../../sharding/state/shard.ts";
-import type { ShardId } from "../../sharding/state/slot-table.ts";
-import { rangesOf } from "../../sharding/state/slots.ts";
+import { keepSlots } from "../../shard-entries/shard-entries.ts";
+import { inheritTransactions } from "../../shard-state/in-doubt.ts";
+import { isPinned, slotOfName } from "../../shard-state/pins.ts";
+import { finalSuccessorOf } from "../../shard-state/remote-shard.ts";
+import { Shard } from "../../shard-state/shard.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import { rangesOf } from "../../shard-state/slots.ts";
 import type { FoundingData } from "../founding.ts";
 import type { Progress } from "../progress.ts";
 import type { Takeover } from "./rejoin-steps.ts";

@@ -1,28 +1,28 @@
-// What `vlot restore --rejoin` says to the running shards (sharding/state/takeover.ts). It knows no sockets and no files, so the simulator runs it too.
+// What `vlot restore --rejoin` says to the running shards (shard-state/takeover.ts). It knows no sockets and no files, so the simulator runs it too.
 
 import { introductionIn } from "../../commands/raft/introduction.ts";
 import { itemsOf, textOf } from "../../health/reply-values.ts";
-import { gossipArgs } from "../../sharding/entries/shard-entries.ts";
-import { declareLostArgs, surveyIn, takeoverCommand } from "../../sharding/entries/takeover-entries.ts";
+import { gossipArgs } from "../../shard-entries/shard-entries.ts";
+import { declareLostArgs, surveyIn, takeoverCommand } from "../../shard-entries/takeover-entries.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { type OpenTransaction, openTransactionsIn } from "../../sharding/state/in-doubt.ts";
+import { type OpenTransaction, openTransactionsIn } from "../../shard-state/in-doubt.ts";
 import {
   finalSuccessorOf,
   type LostShard,
   type ShardGossip,
   type ShardNode,
-} from "../../sharding/state/remote-shard.ts";
-import { Shard } from "../../sharding/state/shard.ts";
-import type { ShardId } from "../../sharding/state/slot-table.ts";
+} from "../../shard-state/remote-shard.ts";
+import { Shard } from "../../shard-state/shard.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
 import {
   planTakeover,
   type SlotFate,
   slotsPlannedFor,
   type Survey,
   type TakeoverFacts,
-} from "../../sharding/state/takeover-plan.ts";
+} from "../../shard-state/takeover-plan.ts";
 
 /** The cluster is not as a takeover needs it. */
 export class RejoinError extends Error {}

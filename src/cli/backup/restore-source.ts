@@ -4,7 +4,7 @@ import { statSync } from "node:fs";
 import { ArchiveError } from "../../archive/archive-error.ts";
 import type { ArchiveSettings } from "../../archive/open-archive.ts";
 import { usageError } from "../../config/config-error.ts";
-import { leaveOthers } from "../../sharding/entries/shard-entries.ts";
+import { leaveOthers } from "../../shard-entries/shard-entries.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { DirectoryHistory, nodeDirectoriesIn } from "../archive/directory-history.ts";
 import { historiesIn, selectionFlags } from "../archive/history-source.ts";

@@ -90,7 +90,7 @@ export async function backupShards({
   }
 }
 
-/** The count of prepared parts of each shard, as in sharding/entries/cross-shard/quiesce.ts; 0 for one that does not tell, such as an older build. */
+/** The count of prepared parts of each shard, as in shard-entries/cross-shard/quiesce.ts; 0 for one that does not tell, such as an older build. */
 async function quiesce(
   nodes: readonly Address[],
   login: Credentials | null,

@@ -1,8 +1,8 @@
 // Which of the shards' snapshots has the keys of each slot. The snapshots begin at nearly the same time. A slot that migrated just then may be
 // in two of them, and then the new owner's is used; or in none, and then the snapshots cannot be restored together.
 
-import type { Shard } from "../../sharding/state/shard.ts";
-import { formatSlots, rangesOf, slotCount } from "../../sharding/state/slots.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import { formatSlots, rangesOf, slotCount } from "../../shard-state/slots.ts";
 
 /** For each slot the index of its snapshot, or -1 if no shard owned it. If some slots are in no snapshot, a text that names them instead. */
 export function slotSources(shards: readonly Shard[]): Int16Array | string {

@@ -8,8 +8,8 @@ import { SnapshotFormatError } from "../../keyspace/snapshots/snapshot-chunk.ts"
 import type { KeyReceiver } from "../../keyspace/snapshots/snapshot-loader.ts";
 import { snapshotLoader } from "../../keyspace/snapshots/snapshot.ts";
 import { StateLoader, storageErrorOf } from "../../node/replica/state-loader.ts";
-import { type Pins, slotOfKey } from "../../sharding/state/pins.ts";
-import { Shard } from "../../sharding/state/shard.ts";
+import { type Pins, slotOfKey } from "../../shard-state/pins.ts";
+import { Shard } from "../../shard-state/shard.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import type { Progress } from "../progress.ts";

@@ -3,8 +3,8 @@
 import type { StoredKey } from "../../keyspace/key-entry.ts";
 import { Keyspace } from "../../keyspace/keyspace.ts";
 import { snapshotLoader } from "../../keyspace/snapshots/snapshot.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
-import { slotCount } from "../../sharding/state/slots.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
+import { slotCount } from "../../shard-state/slots.ts";
 import { ReadOnlyDisk } from "../../storage/disk/read-only-disk.ts";
 import { SnapshotReader } from "../../storage/snapshots/snapshot-file.ts";
 import { YoungGarbage } from "../import/young-garbage.ts";

@@ -6,7 +6,7 @@ import { formatAddress } from "../../config/parse-value.ts";
 import { itemsOf, textOf } from "../../health/reply-values.ts";
 import type { Credentials } from "../../peer/hello.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { slotCount } from "../../sharding/state/slots.ts";
+import { slotCount } from "../../shard-state/slots.ts";
 import { askNode, reportOf } from "../ask-node.ts";
 import { sourceNetwork } from "../encryption.ts";
 import { RedisSourceError, refusal, strangeAnswer } from "./import-errors.ts";

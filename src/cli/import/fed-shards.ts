@@ -7,7 +7,7 @@ import { formatAddress } from "../../config/parse-value.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { fieldsOf, itemsOf } from "../../health/reply-values.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { slotCount } from "../../sharding/state/slots.ts";
+import { slotCount } from "../../shard-state/slots.ts";
 import { askNode } from "../ask-node.ts";
 import { leaderOf } from "../backup/shard-backups.ts";
 import type { NodeTarget } from "../connection-flags.ts";

@@ -7,7 +7,7 @@ import { formatAddress } from "../../config/parse-value.ts";
 import { InfoSections } from "../../health/info-fields.ts";
 import { integerOf, itemsOf } from "../../health/reply-values.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { slotCount, slotsOf } from "../../sharding/state/slots.ts";
+import { slotCount, slotsOf } from "../../shard-state/slots.ts";
 import { megabytes } from "../progress.ts";
 import { counted, printable } from "../terminal.ts";
 import { type LedShard, nameOfShard, ShardError, type ShardSession, unlessFailed } from "./shard-session.ts";

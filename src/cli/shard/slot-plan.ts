@@ -4,7 +4,7 @@
 // A plan gives the shards equal numbers of slots in few ranges, because new keys and traffic spread by slot. It departs from that as far as
 // the sizes require: no shard gets more than fits below its maxmemory, and each keeps some of it free if that is possible.
 
-import { rangesIn, countOfSlots, type SlotRange, slotsOf } from "../../sharding/state/slots.ts";
+import { rangesIn, countOfSlots, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
 
 export interface SlotOwner {
   readonly id: string;

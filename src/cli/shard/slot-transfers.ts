@@ -1,6 +1,6 @@
 // Carries out a plan of slot migrations, and shows the progress.
 
-import { formatSlots, countOfSlots, slotCount, slotsOf } from "../../sharding/state/slots.ts";
+import { formatSlots, countOfSlots, slotCount, slotsOf } from "../../shard-state/slots.ts";
 import { megabytes, Progress } from "../progress.ts";
 import { pause } from "../retries.ts";
 import { counted } from "../terminal.ts";

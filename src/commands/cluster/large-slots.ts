@@ -2,8 +2,8 @@
 
 import type { NamedKey } from "../../engine/slots/text-lists.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { sizeOfKeys } from "../../sharding/entries/cross-shard/travelling-values.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
+import { sizeOfKeys } from "../../shard-entries/cross-shard/travelling-values.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 
 /** The size of some keys in one slot. */
 export interface SlotSize {

@@ -3,16 +3,16 @@
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts, type RemoteShard } from "../../sharding/state/remote-shard.ts";
-import type { Shard } from "../../sharding/state/shard.ts";
-import { isAlone, mayLeave, noShardedCluster } from "../../sharding/state/sharded-cluster.ts";
+import { addressParts, type RemoteShard } from "../../shard-state/remote-shard.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import { isAlone, mayLeave, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { shardedClusterCommand } from "../../sharding/entries/sharded-cluster-entries.ts";
+import { shardedClusterCommand } from "../../shard-entries/sharded-cluster-entries.ts";
 import { memberNamed, steeringFacts } from "./members.ts";
-import { nameIn, nodeName, shardIdOf } from "../../sharding/state/views/node-view.ts";
+import { nameIn, nodeName, shardIdOf } from "../../shard-state/views/node-view.ts";
 
 type Done = (error: string | null) => void;
 

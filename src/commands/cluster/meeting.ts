@@ -12,7 +12,7 @@ import { outcomeLater } from "../outcome-later.ts";
 import { introductionEntry, introductionIn, introductionOf } from "../raft/introduction.ts";
 import { steeringFacts } from "./members.ts";
 import { type Done, mergeClusters } from "./merging.ts";
-import { shardIdOf } from "../../sharding/state/views/node-view.ts";
+import { shardIdOf } from "../../shard-state/views/node-view.ts";
 
 const portMax = 65_535;
 /** The delay and the number of retries after a transient error. */

@@ -2,8 +2,8 @@
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { type ClusterNodeView, nodeName } from "../../sharding/state/views/node-view.ts";
-import { shardsAround, type ShardView } from "../../sharding/state/views/shard-views.ts";
+import { type ClusterNodeView, nodeName } from "../../shard-state/views/node-view.ts";
+import { shardsAround, type ShardView } from "../../shard-state/views/shard-views.ts";
 
 /** What subcommands without arguments and flags of their own have in common. */
 export const clusterFacts = {

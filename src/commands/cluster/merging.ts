@@ -3,17 +3,17 @@
 //
 //   a joiner without keys, which gives up any slots    FOUND at the target, JOIN at the joiner
 //   a single cluster whose slots no other shard owns   PLEDGE at the joiner, GRANT at the bootstrap shard, ENTER at the joiner
-//                                                      (sharding/state/sharded-cluster.ts)
+//                                                      (shard-state/sharded-cluster.ts)
 //
 // Each step is idempotent: the next CLUSTER MEET continues an interrupted merge.
 
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts, type ShardGossip, type ShardNode } from "../../sharding/state/remote-shard.ts";
-import { countOfSlots, slotCount, slotsOf } from "../../sharding/state/slots.ts";
+import { addressParts, type ShardGossip, type ShardNode } from "../../shard-state/remote-shard.ts";
+import { countOfSlots, slotCount, slotsOf } from "../../shard-state/slots.ts";
 import type { Introduction } from "../raft/introduction.ts";
-import { gossipArgs } from "../../sharding/entries/shard-entries.ts";
+import { gossipArgs } from "../../shard-entries/shard-entries.ts";
 
 export type Done = (error: string | null) => void;
 /** `mayBeOld`: the error follows from the introductions alone, each of which is one node's possibly outdated view of its cluster. */

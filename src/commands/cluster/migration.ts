@@ -1,16 +1,16 @@
 // CLUSTER MIGRATION as in Redis 8.4, where the target requests the slots. What Redis calls a task is a job here
-// (sharding/state/views/migration-jobs.ts).
+// (shard-state/views/migration-jobs.ts).
 
 import { errorFor, errors } from "../../resp/errors.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts } from "../../sharding/state/remote-shard.ts";
-import type { Shard } from "../../sharding/state/shard.ts";
-import { formatSlots, type SlotRange, slotsOf } from "../../sharding/state/slots.ts";
+import { addressParts } from "../../shard-state/remote-shard.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import { formatSlots, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { migrationEntryCommand } from "../../sharding/entries/migration-entries.ts";
+import { migrationEntryCommand } from "../../shard-entries/migration-entries.ts";
 import { steeringFacts } from "./members.ts";
 import {
   isOver,
@@ -18,8 +18,8 @@ import {
   type JobPhase,
   jobsOf,
   migrationIdsOf,
-} from "../../sharding/state/views/migration-jobs.ts";
-import { leaderName } from "../../sharding/state/views/shard-views.ts";
+} from "../../shard-state/views/migration-jobs.ts";
+import { leaderName } from "../../shard-state/views/shard-views.ts";
 import { slotsIn } from "./slot-claims.ts";
 import { partsWith } from "./slot-migrations.ts";
 

@@ -5,8 +5,8 @@ import { type CommandFacts, type LocalCommand, localCommand } from "../../engine
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { clusterFacts, memberNamed, membersOf, shardsOf } from "./members.ts";
-import type { ShardView } from "../../sharding/state/views/shard-views.ts";
-import { type ClusterNodeView, nameIn, nodeName } from "../../sharding/state/views/node-view.ts";
+import type { ShardView } from "../../shard-state/views/shard-views.ts";
+import { type ClusterNodeView, nameIn, nodeName } from "../../shard-state/views/node-view.ts";
 import { writeMap } from "../pairs.ts";
 
 const nodes = localCommand({

@@ -7,7 +7,7 @@ import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
-import { isPinned, pinnedSlot, toggled } from "../../sharding/state/pins.ts";
+import { isPinned, pinnedSlot, toggled } from "../../shard-state/pins.ts";
 import {
   type DataCommand,
   dataCommand,
@@ -19,9 +19,9 @@ import type { DataContext } from "../../engine/context.ts";
 import { type Conditional, unlessOneObjects } from "../../engine/slots/conditions.ts";
 import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import type { Layout } from "../../engine/slots/splits.ts";
-import type { Shard } from "../../sharding/state/shard.ts";
+import type { Shard } from "../../shard-state/shard.ts";
 import { clusterFacts } from "./members.ts";
-import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
+import { isOnlyShard } from "../../shard-state/sharded-cluster.ts";
 
 const changeFacts = {
   since: "0.12.0",

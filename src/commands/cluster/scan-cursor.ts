@@ -10,9 +10,9 @@
 import { keySlot } from "../../base/key-slot.ts";
 import { lazily } from "../../base/lazily.ts";
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { type Pins, prefixOfKeysFrom, slotOfName } from "../../sharding/state/pins.ts";
-import type { Shard } from "../../sharding/state/shard.ts";
-import { slotCount, type SlotRange } from "../../sharding/state/slots.ts";
+import { type Pins, prefixOfKeysFrom, slotOfName } from "../../shard-state/pins.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import { slotCount, type SlotRange } from "../../shard-state/slots.ts";
 import { parseCursor } from "../scan-arguments.ts";
 
 export interface ClusterCursor {

@@ -6,8 +6,8 @@ import type { ScanStep } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { valkeyErrorFor, valkeyErrors } from "../../resp/valkey-errors.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
-import { slotCount, type SlotRange } from "../../sharding/state/slots.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
+import { slotCount, type SlotRange } from "../../shard-state/slots.ts";
 import { valueTypeNames } from "../../values/table.ts";
 import { readScanOptions, type ScanOptions } from "../scan-arguments.ts";
 import {

@@ -4,14 +4,14 @@
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts } from "../../sharding/state/remote-shard.ts";
-import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../sharding/state/slots.ts";
-import { bootstrapShardOf, isBootstrapShard, isPledged } from "../../sharding/state/sharded-cluster.ts";
+import { addressParts } from "../../shard-state/remote-shard.ts";
+import { formatSlots, rangesOf, slotCount, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
+import { bootstrapShardOf, isBootstrapShard, isPledged } from "../../shard-state/sharded-cluster.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { gossipArgs } from "../../sharding/entries/shard-entries.ts";
-import { shardedClusterCommand } from "../../sharding/entries/sharded-cluster-entries.ts";
+import { gossipArgs } from "../../shard-entries/shard-entries.ts";
+import { shardedClusterCommand } from "../../shard-entries/sharded-cluster-entries.ts";
 import { steeringFacts } from "./members.ts";
 
 type Done = (error: string | null) => void;

@@ -3,9 +3,9 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { errors } from "../../resp/errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
-import { noPins, slotOfName } from "../../sharding/state/pins.ts";
+import { noPins, slotOfName } from "../../shard-state/pins.ts";
 import { clusterFacts } from "./members.ts";
-import { slotCount } from "../../sharding/state/slots.ts";
+import { slotCount } from "../../shard-state/slots.ts";
 
 const slotOfKey = localCommand({
   ...clusterFacts,

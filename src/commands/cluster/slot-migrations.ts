@@ -1,11 +1,11 @@
 // Slot migration between shards: CLUSTER MIGRATESLOTS and related subcommands as in Valkey 9, and CLUSTER SETSLOT, which migrates one slot
-// completely. Each shard's log decides which slots it owns (sharding/state/shard.ts).
+// completely. Each shard's log decides which slots it owns (shard-state/shard.ts).
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { addressParts } from "../../sharding/state/remote-shard.ts";
-import type { Shard } from "../../sharding/state/shard.ts";
+import { addressParts } from "../../shard-state/remote-shard.ts";
+import type { Shard } from "../../shard-state/shard.ts";
 import {
   formatSlots,
   rangesIn,
@@ -13,15 +13,15 @@ import {
   slotCount,
   type SlotRange,
   slotsOf,
-} from "../../sharding/state/slots.ts";
+} from "../../shard-state/slots.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { migrationEntryCommand } from "../../sharding/entries/migration-entries.ts";
+import { migrationEntryCommand } from "../../shard-entries/migration-entries.ts";
 import { steeringFacts } from "./members.ts";
-import { type JobPhase, jobsOf, migrationIdsOf } from "../../sharding/state/views/migration-jobs.ts";
-import { leaderName, shardWithNode } from "../../sharding/state/views/shard-views.ts";
+import { type JobPhase, jobsOf, migrationIdsOf } from "../../shard-state/views/migration-jobs.ts";
+import { leaderName, shardWithNode } from "../../shard-state/views/shard-views.ts";
 
 /** Slots that are requested for one target. */
 interface Job {

@@ -5,7 +5,7 @@ import { redis8Level } from "../../base/version.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { valkeyErrorFor, valkeyErrors } from "../../resp/valkey-errors.ts";
-import { slotCount, type SlotRange, slotsOf } from "../../sharding/state/slots.ts";
+import { slotCount, type SlotRange, slotsOf } from "../../shard-state/slots.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { parseSlot } from "./scan-cursor.ts";

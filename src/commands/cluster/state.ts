@@ -3,9 +3,9 @@
 import { errors } from "../../resp/errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { clusterFields } from "../../sharding/state/views/shard-views.ts";
+import { clusterFields } from "../../shard-state/views/shard-views.ts";
 import { clusterFacts } from "./members.ts";
-import { nameIn, shardIdOf } from "../../sharding/state/views/node-view.ts";
+import { nameIn, shardIdOf } from "../../shard-state/views/node-view.ts";
 
 const info = localCommand({
   ...clusterFacts,

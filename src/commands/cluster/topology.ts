@@ -5,7 +5,7 @@ import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { clusterFacts, shardsOf } from "./members.ts";
-import { type ClusterNodeView, nameIn } from "../../sharding/state/views/node-view.ts";
+import { type ClusterNodeView, nameIn } from "../../shard-state/views/node-view.ts";
 import { writePairs } from "../pairs.ts";
 
 const slots = localCommand({

@@ -6,7 +6,7 @@ import { encodingOf, referenceCount } from "../../values/value.ts";
 import { dumpOf } from "../../rdb/dump.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { standaloneErrors } from "../../resp/standalone-errors.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import { type Command, localCommand, unlessSpanning } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { helpSummary, writeHelp } from "../help.ts";

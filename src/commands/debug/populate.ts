@@ -10,7 +10,7 @@ import { elementsIn, isErrorReply, textIn } from "../../engine/slots/encoded-rep
 import { transactionArgs } from "../../engine/transactions/codec.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { shardsFor } from "../server/other-shards.ts";
 

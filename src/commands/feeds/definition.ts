@@ -19,7 +19,7 @@ import { type Conditional, unlessOneObjects } from "../../engine/slots/condition
 import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import type { Layout } from "../../engine/slots/splits.ts";
 import { denialOfChange } from "./permissions.ts";
-import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
+import { isOnlyShard } from "../../shard-state/sharded-cluster.ts";
 
 // Every write pays for each feed, on every replica. Changing these needs a feature level.
 const feedCountMax = 16;

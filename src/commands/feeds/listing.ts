@@ -9,11 +9,11 @@ import { definitionText, type Feed, parseDefinition } from "../../keyspace/feeds
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { formatSlots, parseSlots, rangesOf, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
+import { formatSlots, parseSlots, rangesOf, slotCount, type SlotRange } from "../../shard-state/slots.ts";
 import { idText, minStreamId } from "../../values/stream/stream-id.ts";
 import { dataCommand, localCommand } from "../../engine/command.ts";
 import { textsIn } from "../../engine/slots/encoded-replies.ts";
-import { answerTexts, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
+import { answerTexts, readFacts } from "../../shard-entries/cross-shard/parts.ts";
 import { TextReader, TextWriter } from "../../engine/slots/text-lists.ts";
 import { type FeedFilter, listedFeedsOf } from "./permissions.ts";
 import { currentKeyOf, lastSequenceOf, streamAt } from "../../engine/feeds/streams.ts";

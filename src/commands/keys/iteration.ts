@@ -19,7 +19,7 @@ import { parseCursor, readScanOptions } from "../scan-arguments.ts";
 import { drawsKey, matchesKeys, scansKeys } from "../costs/scans.ts";
 import { plain } from "../../engine/limits/work.ts";
 import { drawFromAllShards, matchingNamesInSlots, randomNameInSlots, slotsOfPart } from "./shard-counts.ts";
-import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
+import { answerTexts } from "../../shard-entries/cross-shard/parts.ts";
 
 const keys = dataCommand({
   name: "keys",

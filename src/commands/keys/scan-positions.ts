@@ -9,8 +9,8 @@
 
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
-import { noPins, type Pins, slotOfName } from "../../sharding/state/pins.ts";
-import { slotCount } from "../../sharding/state/slots.ts";
+import { noPins, type Pins, slotOfName } from "../../shard-state/pins.ts";
+import { slotCount } from "../../shard-state/slots.ts";
 
 export const positionsPerSlot = 2 ** 32;
 export const endPosition = slotCount * positionsPerSlot;

@@ -6,8 +6,8 @@ import { rulesAt } from "../../base/level-rules.ts";
 import type { InnerCall } from "../../engine/transactions/codec.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
-import { formatSlots, parseSlots, rangesOf, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
+import { formatSlots, parseSlots, rangesOf, slotCount, type SlotRange } from "../../shard-state/slots.ts";
 import { dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import type { AllShardsView } from "../../engine/slots/all-shards-view.ts";
@@ -17,8 +17,8 @@ import {
   type WantedSlots,
   wantedSlotsArgs,
   wantedSlotsIn,
-} from "../../sharding/entries/cross-shard/wanted-slots.ts";
-import { answerTexts, denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
+} from "../../shard-entries/cross-shard/wanted-slots.ts";
+import { answerTexts, denialOf, readFacts } from "../../shard-entries/cross-shard/parts.ts";
 import { writeTexts } from "../search/queries.ts";
 import { answerInSlices, slicedRead } from "../sliced-read.ts";
 

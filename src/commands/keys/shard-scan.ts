@@ -7,14 +7,14 @@ import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
 import { dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { keyInSlot } from "../../sharding/state/slots.ts";
+import { keyInSlot } from "../../shard-state/slots.ts";
 import { globCost } from "../costs/glob.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
 import { keySteps } from "../costs/scans.ts";
 import { plainWith } from "../../engine/limits/work.ts";
 import { parseCursor, readScanOptions, type ScanOptions } from "../scan-arguments.ts";
 import { arrayReply, bulkReply, isErrorReply, textsIn } from "../../engine/slots/encoded-replies.ts";
-import { answerTexts, denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
+import { answerTexts, denialOf, readFacts } from "../../shard-entries/cross-shard/parts.ts";
 import {
   cursorBaseOf,
   endPosition,

@@ -8,7 +8,7 @@
 //   anything else    nothing: it names no element
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
-import { type Pins, prefixOfKeysFrom, slotOfName } from "../../sharding/state/pins.ts";
+import { type Pins, prefixOfKeysFrom, slotOfName } from "../../shard-state/pins.ts";
 import { HashValue } from "../../values/hash/hash-value.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { stringOf } from "../../values/string/string-value.ts";

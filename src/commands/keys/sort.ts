@@ -2,7 +2,7 @@
 
 import { readsByPattern } from "../../engine/slots/footprint.ts";
 import { hasOtherShards } from "../../engine/slots/ownership.ts";
-import { isPinned, noPins, type Pins } from "../../sharding/state/pins.ts";
+import { isPinned, noPins, type Pins } from "../../shard-state/pins.ts";
 import { ListValue } from "../../values/list/list-value.ts";
 import { SetValue } from "../../values/set/set-value.ts";
 import { SortedSetValue } from "../../values/sorted-set/sorted-set-value.ts";

@@ -8,7 +8,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { localCommand } from "../../engine/command.ts";
 import { raftFacts } from "./facts.ts";
 import { mayBeNode } from "./known-nodes.ts";
-import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
+import { answerTexts } from "../../shard-entries/cross-shard/parts.ts";
 
 /** The longest time that a poll stays unanswered. */
 export const pollWaitMs = 500;

@@ -4,12 +4,12 @@ import type { Command } from "../../engine/command.ts";
 import { awaitCommand, lastIdCommand } from "../waiting/await.ts";
 import { reservationCommands } from "../waiting/reservations.ts";
 import { changesCommand } from "./changes.ts";
-import { decisionCommands } from "../../sharding/entries/cross-shard/decisions.ts";
+import { decisionCommands } from "../../shard-entries/cross-shard/decisions.ts";
 import { keysCommand } from "../keys/shard-counts.ts";
 import { figuresCommand } from "../server/other-shards.ts";
-import { prepareCommand } from "../../sharding/entries/cross-shard/prepare.ts";
-import { quiesceCommand } from "../../sharding/entries/cross-shard/quiesce.ts";
-import { crossShardReadCommands } from "../../sharding/entries/cross-shard/reads.ts";
+import { prepareCommand } from "../../shard-entries/cross-shard/prepare.ts";
+import { quiesceCommand } from "../../shard-entries/cross-shard/quiesce.ts";
+import { crossShardReadCommands } from "../../shard-entries/cross-shard/reads.ts";
 import { scanStepCommand } from "../keys/shard-scan.ts";
 
 export const crossShardCommands: readonly Command[] = [

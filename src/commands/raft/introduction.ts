@@ -1,26 +1,21 @@
 // RAFT.INTRODUCE: two clusters exchange their state before they merge into one sharded cluster.
 
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import {
-  formatNodes,
-  parseNodes,
-  type ShardGossip,
-  type ShardNode,
-} from "../../sharding/state/remote-shard.ts";
+import { formatNodes, parseNodes, type ShardGossip, type ShardNode } from "../../shard-state/remote-shard.ts";
 import {
   bootstrapShardOf,
   isAlone,
   isBootstrapShard,
   noShardedCluster,
-} from "../../sharding/state/sharded-cluster.ts";
+} from "../../shard-state/sharded-cluster.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import { raftFacts } from "./facts.ts";
 import { mayBeNode } from "./known-nodes.ts";
-import { mayJoin, gossipArgs, gossipOf, shardCommand } from "../../sharding/entries/shard-entries.ts";
-import { shardedClusterCommand } from "../../sharding/entries/sharded-cluster-entries.ts";
+import { mayJoin, gossipArgs, gossipOf, shardCommand } from "../../shard-entries/shard-entries.ts";
+import { shardedClusterCommand } from "../../shard-entries/sharded-cluster-entries.ts";
 
 /** The state that a cluster reports to another one. */
 export interface Introduction {

@@ -8,10 +8,10 @@ import type { LocalContext } from "../../engine/context.ts";
 import { meetUntilDone } from "../cluster/meeting.ts";
 import { membersOf } from "../cluster/members.ts";
 import { outcomeLater } from "../outcome-later.ts";
-import { rangesOf, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
+import { rangesOf, slotCount, type SlotRange } from "../../shard-state/slots.ts";
 import { isWord, parseAddress } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
-import { nameIn } from "../../sharding/state/views/node-view.ts";
+import { nameIn } from "../../shard-state/views/node-view.ts";
 
 /** RedisRaft's codes for the state of a slot range. */
 const stable = 1;

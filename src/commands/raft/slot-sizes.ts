@@ -10,8 +10,8 @@ import { emptyKeyspaceBytes } from "../../keyspace/memory-limit.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
-import { slotCount } from "../../sharding/state/slots.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
+import { slotCount } from "../../shard-state/slots.ts";
 import { raftFacts } from "./facts.ts";
 
 const keysPerStep = 256;

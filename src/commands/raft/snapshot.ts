@@ -5,7 +5,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
-import { quiesceCommand } from "../../sharding/entries/cross-shard/quiesce.ts";
+import { quiesceCommand } from "../../shard-entries/cross-shard/quiesce.ts";
 import { raftFacts } from "./facts.ts";
 
 /** Longest piece of a snapshot in one reply, in bytes. */

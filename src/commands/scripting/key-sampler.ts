@@ -8,7 +8,7 @@ import { keysOf } from "../../engine/keys-of.ts";
 import { prefixToPin } from "../../engine/slots/missing-keys.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { Program } from "../../script/script-engine.ts";
-import { isPinned, slotOfKey } from "../../sharding/state/pins.ts";
+import { isPinned, slotOfKey } from "../../shard-state/pins.ts";
 import { declaredKeysOf } from "./script-keys.ts";
 
 /** The first runs of a script are all sampled, and then one in so many. */

@@ -11,7 +11,7 @@ import type { DataContext } from "../../engine/context.ts";
 import type { WorkMeter } from "../../engine/limits/meter.ts";
 import { plainWith } from "../../engine/limits/work.ts";
 import { checkQuery } from "./permissions.ts";
-import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
+import { isOnlyShard } from "../../shard-state/sharded-cluster.ts";
 
 /** The facts that each search command declares for itself. */
 export type SearchCommand = Pick<Declaration<DataCommand>, "name" | "run" | "since" | "summary"> &

@@ -13,8 +13,8 @@ import { errorReply, isErrorReply } from "../../engine/slots/encoded-replies.ts"
 import type { FoundCall } from "../../engine/slots/named-keys.ts";
 import type { Layout } from "../../engine/slots/splits.ts";
 import { answeringErrors, type SearchCommand, searchCommand } from "./access.ts";
-import { isPinned } from "../../sharding/state/pins.ts";
-import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
+import { isPinned } from "../../shard-state/pins.ts";
+import { isOnlyShard } from "../../shard-state/sharded-cluster.ts";
 import { recordSkipped } from "../../search/skipped-keys.ts";
 import { databaseOf } from "../../search/index-names.ts";
 

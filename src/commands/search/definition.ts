@@ -14,14 +14,14 @@ import {
   SearchError,
 } from "../../search/limits.ts";
 import { coversKey, definitionOf, type Schema, schemaOf } from "../../search/schema.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import type { DataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { type Change, definitionCommand } from "./definition-changes.ts";
 import { checkChange } from "./permissions.ts";
 import { checkCount, checkFieldCount } from "./definition-limits.ts";
 import { skippedVersionOf } from "../../search/skipped-keys.ts";
-import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
+import { isOnlyShard } from "../../shard-state/sharded-cluster.ts";
 import { databaseOf, givenName, indexBehind, resolveName, storedName } from "../../search/index-names.ts";
 
 const create = definitionCommand({

@@ -14,17 +14,17 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { encodeRows } from "../../search/aggregation/resources.ts";
 import { decodeCells } from "../../search/aggregation/values.ts";
 import { hasFencedSlots, slotFlagsOf } from "../../search/index-view.ts";
-import { formatSlots, parseSlots, type SlotRange } from "../../sharding/state/slots.ts";
+import { formatSlots, parseSlots, type SlotRange } from "../../shard-state/slots.ts";
 import { dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { builtInQueryDefaults, type QueryDefaults } from "../../engine/query-defaults.ts";
 import { eachTextIn } from "../../engine/slots/encoded-replies.ts";
-import { denialOf, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
+import { denialOf, readFacts } from "../../shard-entries/cross-shard/parts.ts";
 import {
   type WantedSlots,
   wantedSlotsArgs,
   wantedSlotsIn,
-} from "../../sharding/entries/cross-shard/wanted-slots.ts";
+} from "../../shard-entries/cross-shard/wanted-slots.ts";
 import { answeringErrors } from "./access.ts";
 import { type Records, writeTexts } from "./queries.ts";
 import { type PartWriter, shardReadOf } from "./shard-reads.ts";

@@ -18,7 +18,7 @@ import { helpSubcommand } from "../help.ts";
 import { outcomeLater } from "../outcome-later.ts";
 import { majorityOf, writeMaster, writeReplica, writeSentinel } from "./instances.ts";
 import { isDown, isNameOfMaster, masterName, type WatchedMaster, watchedMaster } from "./watched-master.ts";
-import { type ClusterNodeView, nodeName } from "../../sharding/state/views/node-view.ts";
+import { type ClusterNodeView, nodeName } from "../../shard-state/views/node-view.ts";
 
 const facts = {
   group: "sentinel",

@@ -4,7 +4,7 @@
 import { formatAddress } from "../../config/parse-value.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { isDown, type WatchedMaster } from "./watched-master.ts";
-import { type ClusterNodeView, nodeName } from "../../sharding/state/views/node-view.ts";
+import { type ClusterNodeView, nodeName } from "../../shard-state/views/node-view.ts";
 
 type Field = readonly [name: string, value: string | number];
 

@@ -3,8 +3,8 @@
 
 import type { Config } from "../../config/config.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
-import type { ClientLink } from "../../sharding/state/client-address.ts";
-import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
+import type { ClientLink } from "../../shard-state/client-address.ts";
+import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
 
 /** The master name in Redis' example configuration, which most deployments keep. */
 const usualName = "mymaster";

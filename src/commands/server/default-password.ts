@@ -12,7 +12,7 @@ import { localCommand } from "../../engine/command.ts";
 import { raftFacts } from "../raft/facts.ts";
 import { mayBeNode } from "../raft/known-nodes.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
-import { addressParts } from "../../sharding/state/remote-shard.ts";
+import { addressParts } from "../../shard-state/remote-shard.ts";
 
 /** What a node logs in with on the other nodes. */
 interface ClusterLogin {

@@ -10,7 +10,7 @@ import { dataCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { textsIn } from "../../engine/slots/encoded-replies.ts";
 import { countInSlots } from "../../engine/slots/slot-keys.ts";
-import { answerTexts, readFacts } from "../../sharding/entries/cross-shard/parts.ts";
+import { answerTexts, readFacts } from "../../shard-entries/cross-shard/parts.ts";
 
 /** INFO must work while a shard is down. */
 const infoTimeoutMs = 250;

@@ -6,7 +6,7 @@ import { errors } from "../../resp/errors.ts";
 import { type Command, type Declaration, localCommand, type LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { memberOffset } from "../../engine/ports/redis-replicas.ts";
-import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
+import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
 
 const facts = { group: "server" } as const;
 

@@ -2,7 +2,7 @@
 
 import { depthOf, lookup, scannedByte } from "../../base/step-costs.ts";
 import type { DataContext } from "../../engine/context.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import { refuse, seriesErrors } from "./errors.ts";
 
 /** It holds if the series has a label of this name with one of the values, or with `isNegated` if it has none. */

@@ -8,7 +8,7 @@ import type { DataCommand, Declaration } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { hasOtherShards } from "../../engine/slots/ownership.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { isPinned, pinnedSlot } from "../../sharding/state/pins.ts";
+import { isPinned, pinnedSlot } from "../../shard-state/pins.ts";
 import { answerInSlices, slicedRead } from "../sliced-read.ts";
 import { mayUseKeys, seriesCommand } from "./definition.ts";
 import { refuse, seriesErrors, seriesLimitErrors } from "./errors.ts";

@@ -3,8 +3,8 @@
 import { rulesAt } from "../../base/level-rules.ts";
 import { tokenOf } from "../../engine/transactions/watch-tokens.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
-import { levelOfShard } from "../../sharding/state/remote-levels.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
+import { levelOfShard } from "../../shard-state/remote-levels.ts";
 import { type DataCommand, dataCommand, type Declaration } from "../../engine/command.ts";
 import { listingKeys } from "../../engine/slots/splits.ts";
 

@@ -9,10 +9,10 @@ import type { DataContext } from "../../engine/context.ts";
 import { TextReader } from "../../engine/slots/text-lists.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { endPart } from "../../sharding/entries/cross-shard/decisions.ts";
-import { requestWriter, reserveName } from "../../sharding/entries/cross-shard/messages.ts";
-import { entryFacts, openEntry, readFacts, usedKeysIn } from "../../sharding/entries/cross-shard/parts.ts";
-import { isReservation, type PreparedPart } from "../../sharding/state/transactions.ts";
+import { endPart } from "../../shard-entries/cross-shard/decisions.ts";
+import { requestWriter, reserveName } from "../../shard-entries/cross-shard/messages.ts";
+import { entryFacts, openEntry, readFacts, usedKeysIn } from "../../shard-entries/cross-shard/parts.ts";
+import { isReservation, type PreparedPart } from "../../shard-state/transactions.ts";
 import { type Awaited, awaitedWriter, isReady, readAwaited } from "./await.ts";
 import { always } from "./timeout.ts";
 

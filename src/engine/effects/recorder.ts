@@ -7,7 +7,7 @@
 
 import type { ChangeEvent, ChangeSubscriber } from "../../keyspace/change-events.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import type { DataCommand } from "../command.ts";
 import type { DataContext } from "../context.ts";
 import { idOfKey } from "../slots/footprint.ts";

@@ -7,8 +7,8 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import type { Feed } from "../../keyspace/feeds/feed.ts";
 import { streamKeyIn } from "../../keyspace/feeds/stream-names.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import type { Shard } from "../../sharding/state/shard.ts";
-import { slotCount } from "../../sharding/state/slots.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import { slotCount } from "../../shard-state/slots.ts";
 import { compareIds } from "../../values/stream/stream-id.ts";
 import { type StreamEntry, StreamValue } from "../../values/stream/stream-value.ts";
 

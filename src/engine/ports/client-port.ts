@@ -2,7 +2,7 @@
 
 import type { OptionValue } from "../../config/options.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { ClientLink } from "../../sharding/state/client-address.ts";
+import type { ClientLink } from "../../shard-state/client-address.ts";
 import type { LocalCommand } from "../command.ts";
 import type { Transaction } from "../transactions/transaction.ts";
 import type { RedisReplicaPort, ReplicaHandshake, SyncRequest } from "./redis-replicas.ts";

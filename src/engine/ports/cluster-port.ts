@@ -1,8 +1,8 @@
 // The cluster as a local command sees it. The node implements this port.
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import type { ClientLink } from "../../sharding/state/client-address.ts";
-import type { ShardGossip } from "../../sharding/state/remote-shard.ts";
+import type { ClientLink } from "../../shard-state/client-address.ts";
+import type { ShardGossip } from "../../shard-state/remote-shard.ts";
 import type { Problem } from "../../base/problems.ts";
 import type { ClientPort, PeerHello } from "./client-port.ts";
 import type { DiagnosticsPort } from "./diagnosis-ports.ts";
@@ -11,7 +11,7 @@ import type { LifePort, MembershipPort } from "./membership-port.ts";
 import type { ShardsPort } from "./shards-port.ts";
 import type { SnapshotsPort } from "./snapshots-port.ts";
 import type { CallsPort } from "./calls-port.ts";
-import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
+import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
 
 /** The cluster as a command may see and steer it; implemented by the node. Error texts come without a dash. */
 export interface ClusterPort {

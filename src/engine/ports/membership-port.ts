@@ -1,6 +1,6 @@
 // Changes of membership and leadership, as local commands request them.
 
-import type { SlotRange } from "../../sharding/state/slots.ts";
+import type { SlotRange } from "../../shard-state/slots.ts";
 
 /** The id of the member and of its cluster, or the error reply. */
 export type AddResult = { readonly id: number; readonly clusterId: string } | { readonly error: string };

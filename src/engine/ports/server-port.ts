@@ -1,6 +1,6 @@
 // The process as a local command sees it. The server implements this port.
 
-import type { ClientLink } from "../../sharding/state/client-address.ts";
+import type { ClientLink } from "../../shard-state/client-address.ts";
 import type { DenialLog } from "../permissions/denial-log.ts";
 import type { User } from "../permissions/user.ts";
 import type { ChangesPort } from "./changes-port.ts";

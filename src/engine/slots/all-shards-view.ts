@@ -3,7 +3,7 @@
 
 import type { Database } from "../../keyspace/database.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import { idOfKey } from "./footprint.ts";
 import type { NamedKey } from "./text-lists.ts";
 

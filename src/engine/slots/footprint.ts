@@ -1,9 +1,9 @@
 // Which keys a command uses: to find their shards, to lock them, and to check them against the locks of transactions.
 
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import type { Footprint } from "../../sharding/state/lock-set.ts";
-import { pinOfKey, type Pins, slotOfKey } from "../../sharding/state/pins.ts";
-import type { Transactions } from "../../sharding/state/transactions.ts";
+import type { Footprint } from "../../shard-state/lock-set.ts";
+import { pinOfKey, type Pins, slotOfKey } from "../../shard-state/pins.ts";
+import type { Transactions } from "../../shard-state/transactions.ts";
 import type { Invocation } from "../call-refusal.ts";
 import { hasHiddenKeys } from "../keys-of.ts";
 import { transactionOf } from "../transactions/codec.ts";

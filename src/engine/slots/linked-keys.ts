@@ -6,7 +6,7 @@ import { BudgetError } from "../../base/budget.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
 import type { Collection } from "../../values/collections/collection.ts";
 import { collectionTypes } from "../../values/table.ts";
 import type { DataContext } from "../context.ts";

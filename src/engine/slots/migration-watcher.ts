@@ -6,7 +6,7 @@ import type { ChangeEvent, ChangeSubscriber } from "../../keyspace/change-events
 import { KeyDigest } from "../../keyspace/key-digest.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import type { SlotRange } from "../../sharding/state/slots.ts";
+import type { SlotRange } from "../../shard-state/slots.ts";
 import type { DataCommand } from "../command.ts";
 import type { Execution } from "../execution.ts";
 import { keysOf } from "../keys-of.ts";

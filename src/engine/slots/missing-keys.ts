@@ -4,7 +4,7 @@ import { splitArguments } from "../../base/split-arguments.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors, scriptNeedsKeyMark } from "../../resp/cross-shard-errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import { prefixOfKeysFrom } from "../../sharding/state/pins.ts";
+import { prefixOfKeysFrom } from "../../shard-state/pins.ts";
 import type { NamedKey } from "./text-lists.ts";
 
 export interface MissingKey extends NamedKey {

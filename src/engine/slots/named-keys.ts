@@ -1,6 +1,6 @@
 // The keys that commands name, each with its database.
 
-import { isPinned, pinName, pinOfKey, type Pins } from "../../sharding/state/pins.ts";
+import { isPinned, pinName, pinOfKey, type Pins } from "../../shard-state/pins.ts";
 import type { Invocation } from "../call-refusal.ts";
 import { keysOf } from "../keys-of.ts";
 import type { CommandTable } from "../table.ts";

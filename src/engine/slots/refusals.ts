@@ -4,8 +4,8 @@
 import { literalPrefixOf } from "../../base/glob.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
-import { isPinned, type PinnedPrefix, pinnedSlot, prefixOf } from "../../sharding/state/pins.ts";
-import { keyInSlot } from "../../sharding/state/slots.ts";
+import { isPinned, type PinnedPrefix, pinnedSlot, prefixOf } from "../../shard-state/pins.ts";
+import { keyInSlot } from "../../shard-state/slots.ts";
 import type { Invocation } from "../call-refusal.ts";
 import type { Call } from "../call.ts";
 import type { DataContext } from "../context.ts";

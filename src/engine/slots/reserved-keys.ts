@@ -1,6 +1,6 @@
 // Which commands must wait for a reservation (commands/waiting/reservations.ts): those that may remove or replace its element.
 
-import type { Footprint } from "../../sharding/state/lock-set.ts";
+import type { Footprint } from "../../shard-state/lock-set.ts";
 import { goesThroughLog, type RunnableCommand } from "../command.ts";
 import type { CommandTable } from "../table.ts";
 import { transactionOf } from "../transactions/codec.ts";

@@ -7,8 +7,8 @@ import type { Database } from "../../keyspace/database.ts";
 import type { KeyEntry } from "../../keyspace/key-entry.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { KeyHandle } from "../../keyspace/table/slot-index.ts";
-import { slotOfKey } from "../../sharding/state/pins.ts";
-import { hasSlot, rangesOf, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
+import { hasSlot, rangesOf, slotCount, type SlotRange } from "../../shard-state/slots.ts";
 
 /** The position at which a walk continues. */
 export interface WalkPlace {

@@ -1,7 +1,7 @@
 // Commands that split by key: each shard runs its own share, and the replies are merged. No values travel.
 
-import type { Pins } from "../../sharding/state/pins.ts";
-import type { ShardId } from "../../sharding/state/slot-table.ts";
+import type { Pins } from "../../shard-state/pins.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { Invocation } from "../call-refusal.ts";
 import { keysOf } from "../keys-of.ts";
 import type { InnerCall } from "../transactions/codec.ts";

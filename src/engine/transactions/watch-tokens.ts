@@ -6,7 +6,7 @@
 
 import { markOf, mayHaveChanged } from "../../keyspace/key-marks.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { isPinned, slotOfKey } from "../../sharding/state/pins.ts";
+import { isPinned, slotOfKey } from "../../shard-state/pins.ts";
 import type { NamedKey } from "../slots/text-lists.ts";
 
 /** A key as it was when its client began to watch it. */

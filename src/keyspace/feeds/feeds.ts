@@ -4,8 +4,8 @@
 // A change counts on the shard that serves the key's slot. While a slot changes owners, no shard serves it, but its keys can still
 // expire or be evicted on either side. Those events are held, and are appended by the shard that serves the slot next.
 
-import { slotOfKey } from "../../sharding/state/pins.ts";
-import { hasSlot, slotCount } from "../../sharding/state/slots.ts";
+import { slotOfKey } from "../../shard-state/pins.ts";
+import { hasSlot, slotCount } from "../../shard-state/slots.ts";
 import { type ChangeEvent, type ChangeSubscriber, isAutomatic } from "../change-events.ts";
 import type { KeyEntry } from "../key-entry.ts";
 import type { Keyspace } from "../keyspace.ts";

@@ -2,7 +2,7 @@
 // slot: the name with a hash tag, which is the lowest number that hashes to that slot.
 
 import { keySlot } from "../../base/key-slot.ts";
-import { tagOfSlot } from "../../sharding/state/slots.ts";
+import { tagOfSlot } from "../../shard-state/slots.ts";
 
 const numberTag = /\{\d+\}/;
 

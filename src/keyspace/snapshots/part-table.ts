@@ -14,7 +14,7 @@ import {
   sharedDefinitionsLevel,
   sharedSettingsLevel,
 } from "../../base/version.ts";
-import { formatPins, hasPins, parsePins } from "../../sharding/state/pins.ts";
+import { formatPins, hasPins, parsePins } from "../../shard-state/pins.ts";
 import { areSameStreamSettings, defaultStreamSettings } from "../../values/stream/stream-settings.ts";
 import { databaseCount } from "../database-count.ts";
 import { indexKinds, wordListKinds } from "../definitions.ts";

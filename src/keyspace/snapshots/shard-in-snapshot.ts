@@ -1,8 +1,8 @@
 // Reads a snapshot's shard, pins and definitions without loading its keys.
 
-import type { Pins } from "../../sharding/state/pins.ts";
+import type { Pins } from "../../shard-state/pins.ts";
 import type { PartSteps } from "../../values/collections/collection.ts";
-import type { Shard } from "../../sharding/state/shard.ts";
+import type { Shard } from "../../shard-state/shard.ts";
 import { Keyspace } from "../keyspace.ts";
 import { stateParts } from "./part-table.ts";
 import { ChunkReader, LongTexts } from "./snapshot-chunk.ts";

@@ -1,11 +1,11 @@
 // A shard's slot table, remote shards and slot migrations, as numbers and texts for snapshots and digests; see
-// sharding/state/shard.ts.
+// shard-state/shard.ts.
 
-import { ChangeRecord } from "../../sharding/state/change-record.ts";
-import type { IncomingStage, OutgoingStage } from "../../sharding/state/migration.ts";
-import { formatNodes, type ShardNode } from "../../sharding/state/remote-shard.ts";
-import { Shard } from "../../sharding/state/shard.ts";
-import { formatSlots, parseSlots, slotCount, type SlotRange } from "../../sharding/state/slots.ts";
+import { ChangeRecord } from "../../shard-state/change-record.ts";
+import type { IncomingStage, OutgoingStage } from "../../shard-state/migration.ts";
+import { formatNodes, type ShardNode } from "../../shard-state/remote-shard.ts";
+import { Shard } from "../../shard-state/shard.ts";
+import { formatSlots, parseSlots, slotCount, type SlotRange } from "../../shard-state/slots.ts";
 import type { PartReader, PartSteps, PartWriter } from "../../values/collections/collection.ts";
 import { anyInteger, more } from "../../values/collections/collection.ts";
 import type { Keyspace } from "../keyspace.ts";

@@ -5,7 +5,7 @@
 //                           the chunks of its store's own snapshot, ""
 
 import { bufferOf, bytesOf } from "../../base/byte-strings.ts";
-import { formatSlots, parseSlots } from "../../sharding/state/slots.ts";
+import { formatSlots, parseSlots } from "../../shard-state/slots.ts";
 import {
   more,
   type PartReader,

@@ -1,7 +1,7 @@
 // A shard's cross-shard transactions in snapshots and digests. Pauses after every text.
 
-import type { ShardId } from "../../sharding/state/slot-table.ts";
-import type { Transactions } from "../../sharding/state/transactions.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import type { Transactions } from "../../shard-state/transactions.ts";
 import {
   more,
   type PartReader,

@@ -5,7 +5,7 @@
 // all keys the same tag loses nothing by it. So does each pinned prefix.
 
 import type { ByteString } from "../../base/byte-range.ts";
-import { type PinnedPrefix, prefixOf } from "../../sharding/state/pins.ts";
+import { type PinnedPrefix, prefixOf } from "../../shard-state/pins.ts";
 import { hashOf, hashSeed } from "../../values/collections/string-hash.ts";
 import { nameBits, placingHashOf } from "./key-hash.ts";
 import type { KeyRecords } from "../records/key-records.ts";

@@ -1,7 +1,7 @@
 // The keys of a database by slot. The key table uses the slots of the names and their pinned prefixes, which do not count in a pinned database.
 
-import { isPinned, pinnedSlot, type Pins } from "../../sharding/state/pins.ts";
-import { hasSlot, type SlotRange } from "../../sharding/state/slots.ts";
+import { isPinned, pinnedSlot, type Pins } from "../../shard-state/pins.ts";
+import { hasSlot, type SlotRange } from "../../shard-state/slots.ts";
 import type { KeyEntry } from "../key-entry.ts";
 import type { KeyStore } from "./key-store.ts";
 

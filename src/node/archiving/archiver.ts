@@ -5,7 +5,7 @@ import { folderName } from "../../archive/object-names.ts";
 import { ShardArchive } from "../../archive/shard-archive.ts";
 import { type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { LogIndex } from "../../raft/types.ts";
-import { isPledged, noShardedCluster } from "../../sharding/state/sharded-cluster.ts";
+import { isPledged, noShardedCluster } from "../../shard-state/sharded-cluster.ts";
 import { LogDamagedError } from "../../storage/errors.ts";
 import { ArchiveProgress, type ArchiveStatus } from "./archive-progress.ts";
 import { ArchiveUpkeep } from "./archive-upkeep.ts";

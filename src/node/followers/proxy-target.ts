@@ -5,7 +5,7 @@
 
 import { argumentsOf, stringsOf } from "../../base/argument-views.ts";
 import { asBytes, ByteRange, equalsString, startsWith } from "../../base/byte-range.ts";
-import { answerTexts } from "../../sharding/entries/cross-shard/parts.ts";
+import { answerTexts } from "../../shard-entries/cross-shard/parts.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
 import { restrictedUser, type Users } from "../../engine/permissions/users.ts";
 import { CallReport, reportDenial } from "../../engine/call-report.ts";

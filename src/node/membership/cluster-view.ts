@@ -5,11 +5,11 @@ import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Member, NodeId } from "../../raft/types.ts";
-import { announcedIn } from "../../sharding/state/client-address.ts";
+import { announcedIn } from "../../shard-state/client-address.ts";
 import { announcedOf, tlsPortOf } from "../configured.ts";
 import type { Onlooker } from "./majority.ts";
 import type { Advertised } from "./relocation.ts";
-import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
+import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
 
 /** The state of a member from which the view is made. */
 export interface ViewedMember extends Onlooker {

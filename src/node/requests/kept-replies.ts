@@ -1,5 +1,5 @@
 // The replies to the latest writes that nodes of other shards have forwarded to this shard. Every replica keeps them as it applies the log,
-// so that the forwarding node can ask any of them when the leader is lost (sharding/coordination/lost-writes.ts). They are no replicated state:
+// so that the forwarding node can ask any of them when the leader is lost (node/coordination/lost-writes.ts). They are no replicated state:
 // a replica that has not kept them all says so.
 
 import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";

@@ -8,7 +8,7 @@ import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { errorFor } from "../../resp/errors.ts";
-import { type Pins, slotOfKey } from "../../sharding/state/pins.ts";
+import { type Pins, slotOfKey } from "../../shard-state/pins.ts";
 
 /** The error reply. It names the true slot of the first key, because some clients record the new owner for that slot only. */
 export function redirection(

@@ -13,7 +13,7 @@ import type { FetchWait } from "../../keyspace/tier/tier-store.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import type { NodeId } from "../../raft/types.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { noPins, type Pins } from "../../sharding/state/pins.ts";
+import { noPins, type Pins } from "../../shard-state/pins.ts";
 import type { PassedFrom } from "./batch.ts";
 import type { LongWait } from "./long-waits.ts";
 import type { Remainder } from "../../engine/ports/continuation.ts";

@@ -6,7 +6,7 @@ import type { Logger } from "../../base/logger.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { indexesOf } from "../../search/indexes.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
-import { isOnlyShard } from "../../sharding/state/sharded-cluster.ts";
+import { isOnlyShard } from "../../shard-state/sharded-cluster.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import { type LeadingMember, ownClientOf, writeAs } from "../requests/own-call.ts";
 import { escapedBytes } from "../../base/byte-strings.ts";

@@ -2,7 +2,7 @@
 
 import { exec, multi } from "../../commands/transactions/session.ts";
 import type { Request } from "../../node/requests/request.ts";
-import { noPins } from "../../sharding/state/pins.ts";
+import { noPins } from "../../shard-state/pins.ts";
 import type { CountedCall } from "../metrics/statistics.ts";
 import { requestBytesOf } from "../metrics/traffic.ts";
 import type { Client } from "./client.ts";

@@ -1,6 +1,6 @@
 // How a client is connected, which decides the addresses of nodes that it is shown.
 
-import type { ClientLink } from "../../sharding/state/client-address.ts";
+import type { ClientLink } from "../../shard-state/client-address.ts";
 import type { Client } from "./client.ts";
 import { toolClientName } from "../../base/tool-client-name.ts";
 

@@ -8,7 +8,7 @@ import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { isUnavailable } from "../../resp/unavailability.ts";
-import type { ClientLink } from "../../sharding/state/client-address.ts";
+import type { ClientLink } from "../../shard-state/client-address.ts";
 import { OutputLimit } from "./output-limit.ts";
 import type { ClientSocket } from "./peer-connection.ts";
 import type { Statistics } from "../metrics/statistics.ts";

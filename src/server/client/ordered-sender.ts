@@ -5,7 +5,7 @@
 //   SET a  SET b  SET c  SET a     one transaction
 
 import type { Clock } from "../../base/clock.ts";
-import { pipelinedKeysOf } from "../../sharding/entries/cross-shard/pipelines.ts";
+import { pipelinedKeysOf } from "../../shard-entries/cross-shard/pipelines.ts";
 import { publishCommand } from "../../commands/pubsub/publishing.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import {
@@ -13,7 +13,7 @@ import {
   batchCallsMax,
   type BatchResult,
   type PipelinedCall,
-} from "../../sharding/coordination/cross-shard/pipeline-batches.ts";
+} from "../../node/coordination/cross-shard/pipeline-batches.ts";
 import type { Client } from "./client.ts";
 import type { Place } from "./shard-place.ts";
 

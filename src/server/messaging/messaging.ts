@@ -7,7 +7,7 @@ import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { Config } from "../../config/config.ts";
 import type { Database } from "../../keyspace/database.ts";
 import type { KeyspaceObserver } from "../../keyspace/keyspace-observer.ts";
-import { slotOfName } from "../../sharding/state/pins.ts";
+import { slotOfName } from "../../shard-state/pins.ts";
 import { KeyWatch } from "./key-watch.ts";
 import { MessageGaps } from "./message-gaps.ts";
 import { Monitors } from "./monitors.ts";

@@ -16,8 +16,8 @@ import {
 } from "../../commands/sentinel/watched-master.ts";
 import type { Config } from "../../config/config.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { type ClientLink, formatAnnounced } from "../../sharding/state/client-address.ts";
-import { type ClusterNodeView, nodeName, viewFor } from "../../sharding/state/views/node-view.ts";
+import { type ClientLink, formatAnnounced } from "../../shard-state/client-address.ts";
+import { type ClusterNodeView, nodeName, viewFor } from "../../shard-state/views/node-view.ts";
 
 export interface SentinelEventsOptions {
   readonly config: Config;

@@ -4,7 +4,7 @@
 import type { ClientPort } from "../../engine/ports/client-port.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { SubscriptionsPort } from "../../engine/ports/server-port.ts";
-import { slotOfName } from "../../sharding/state/pins.ts";
+import { slotOfName } from "../../shard-state/pins.ts";
 import { type MessageTarget, PushMessage } from "./push-message.ts";
 
 export interface ShardChannelsOptions {

@@ -4,7 +4,7 @@
 import { matchesGlob } from "../../base/glob.ts";
 import type { SubscriptionKind } from "../../engine/ports/client-port.ts";
 import type { SubscriptionsPort } from "../../engine/ports/server-port.ts";
-import type { ClientLink } from "../../sharding/state/client-address.ts";
+import type { ClientLink } from "../../shard-state/client-address.ts";
 import type { Outbox } from "./outbox.ts";
 import { type MessageTarget, PushMessage } from "./push-message.ts";
 

@@ -6,7 +6,7 @@ import type { Address } from "../../config/option.ts";
 import type { ReplicationStream } from "../../keyspace/replication/replication-stream.ts";
 import type { PeerStatus, RaftStatus } from "../../node/status.ts";
 import type { Field } from "./info-section.ts";
-import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
+import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
 
 /** What concerns Redis replicas. */
 export interface StreamFigures {

@@ -20,7 +20,7 @@ import type { MachineFigures } from "./machine.ts";
 import { memoryUsage } from "./memory-usage.ts";
 import type { Messaging } from "../messaging/messaging.ts";
 import type { Statistics } from "./statistics.ts";
-import type { ClusterNodeView } from "../../sharding/state/views/node-view.ts";
+import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
 import { tierSection } from "./info-tier.ts";
 
 /** Asked for at the start: once the file has been replaced, the system says so in its name. */

@@ -7,9 +7,9 @@ import type { SlotTraffic, TrafficPort } from "../../engine/ports/diagnosis-port
 import { slotOfCall } from "../../engine/slots/ownership.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { Config } from "../../config/config.ts";
-import type { Pins } from "../../sharding/state/pins.ts";
+import type { Pins } from "../../shard-state/pins.ts";
 import { type Sender, SlowLog } from "./slow-log.ts";
-import { slotCount } from "../../sharding/state/slots.ts";
+import { slotCount } from "../../shard-state/slots.ts";
 
 const optionNames = [
   "commandlog-request-larger-than",

@@ -4,7 +4,7 @@
 import { type InfoSections, partsOf } from "../../health/info-fields.ts";
 import type { FieldMetric, MetricText } from "./metric-text.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
-import { clusterFields } from "../../sharding/state/views/shard-views.ts";
+import { clusterFields } from "../../shard-state/views/shard-views.ts";
 import type { SlowLogPort } from "../../engine/ports/diagnosis-ports.ts";
 
 /** Fields that are one number, or a word that stands for one. */

@@ -2,7 +2,7 @@
 // throughput those keep that stay.
 
 import { keySlot } from "../../../src/base/key-slot.ts";
-import { slotCount } from "../../../src/sharding/state/slots.ts";
+import { slotCount } from "../../../src/shard-state/slots.ts";
 import { fill, keyName } from "./fill.ts";
 import type { Build } from "./servers.ts";
 import { newPlace, remove } from "./servers.ts";

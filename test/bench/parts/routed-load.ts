@@ -4,7 +4,7 @@
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { type Random, SeededRandom } from "../../../src/base/random.ts";
 import { encodeRequest } from "../../../src/resp/request-encoder.ts";
-import { slotCount } from "../../../src/sharding/state/slots.ts";
+import { slotCount } from "../../../src/shard-state/slots.ts";
 import { RespClient } from "../../support/resp-client.ts";
 
 export interface RoutedLoadOptions {

@@ -1,6 +1,6 @@
 // Clusters of several shards on this machine.
 
-import { slotCount } from "../../../src/sharding/state/slots.ts";
+import { slotCount } from "../../../src/shard-state/slots.ts";
 import { Cluster } from "../../support/cluster.ts";
 import type { Place } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";

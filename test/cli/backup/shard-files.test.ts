@@ -12,8 +12,8 @@ import { DefinitionVersions } from "../../../src/keyspace/definition-versions.ts
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
 import { writeState } from "../../../src/node/snapshots/stored-state.ts";
 import { emptyMembership } from "../../../src/raft/types.ts";
-import { unknownNode } from "../../../src/sharding/state/remote-shard.ts";
-import { Shard } from "../../../src/sharding/state/shard.ts";
+import { unknownNode } from "../../../src/shard-state/remote-shard.ts";
+import { Shard } from "../../../src/shard-state/shard.ts";
 import { SystemDisk } from "../../../src/storage/disk/system-disk.ts";
 import { Place } from "../../support/scenario.ts";
 import { FakeNode } from "../fake-node.ts";

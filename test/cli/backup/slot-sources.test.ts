@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { slotSources } from "../../../src/cli/backup/slot-sources.ts";
-import { Shard } from "../../../src/sharding/state/shard.ts";
+import { Shard } from "../../../src/shard-state/shard.ts";
 
 /** The founder of a sharded cluster, which gave slot 7 away in epoch 2, and who has it now. */
 function handedOver(): readonly [Shard, Shard] {

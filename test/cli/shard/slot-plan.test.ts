@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { bytesIn, isShortage, planDrain, planGrowth } from "../../../src/cli/shard/slot-plan.ts";
-import { rangesOf, countOfSlots, slotCount, slotsOf } from "../../../src/sharding/state/slots.ts";
+import { rangesOf, countOfSlots, slotCount, slotsOf } from "../../../src/shard-state/slots.ts";
 
 /** `owners` has the shard of each slot. */
 const shardsOf = (owners, ids) => ids.map((id) => ({ id, slots: rangesOf((slot) => owners[slot] === id) }));

@@ -1,4 +1,4 @@
-// Who joins whom when two clusters meet, and what is said when they cannot. Whole histories are in test/sharding/state/random-merges.test.ts.
+// Who joins whom when two clusters meet, and what is said when they cannot. Whole histories are in test/shard-state/random-merges.test.ts.
 
 import { expect, test } from "bun:test";
 import { type Party, mergeClusters } from "../../../src/commands/cluster/merging.ts";

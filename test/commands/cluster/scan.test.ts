@@ -3,8 +3,8 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { cursorText } from "../../../src/commands/cluster/scan-cursor.ts";
-import { Shard } from "../../../src/sharding/state/shard.ts";
-import { slotCount } from "../../../src/sharding/state/slots.ts";
+import { Shard } from "../../../src/shard-state/shard.ts";
+import { slotCount } from "../../../src/shard-state/slots.ts";
 import { CommandHarness } from "../harness.ts";
 
 const names = [

@@ -4,7 +4,7 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";
 import { Keyspace } from "../../../src/keyspace/keyspace.ts";
-import { Shard } from "../../../src/sharding/state/shard.ts";
+import { Shard } from "../../../src/shard-state/shard.ts";
 import { viewOf } from "../../server/fake-cluster.ts";
 import { serveTests } from "../serving-each.ts";
 

@@ -8,7 +8,7 @@ import { featureLevel } from "../../../src/base/version.ts";
 import { digestOfValue } from "../../../src/commands/debug/redis-digest.ts";
 import { nobody } from "../../../src/engine/call.ts";
 import { Execution } from "../../../src/engine/execution.ts";
-import { ArrivedKeys, pieceWith } from "../../../src/sharding/entries/key-copies.ts";
+import { ArrivedKeys, pieceWith } from "../../../src/shard-entries/key-copies.ts";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/engine/table.ts";
 import { databaseCount } from "../../../src/keyspace/database-count.ts";

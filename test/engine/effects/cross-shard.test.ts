@@ -7,9 +7,9 @@ import {
   type Ending,
   finishArgs,
   prepareArgs,
-} from "../../../src/sharding/entries/cross-shard/messages.ts";
-import { piecesOf } from "../../../src/sharding/entries/cross-shard/travelling-values.ts";
-import { Shard } from "../../../src/sharding/state/shard.ts";
+} from "../../../src/shard-entries/cross-shard/messages.ts";
+import { piecesOf } from "../../../src/shard-entries/cross-shard/travelling-values.ts";
+import { Shard } from "../../../src/shard-state/shard.ts";
 import { CommandHarness, startMs } from "../../commands/harness.ts";
 import { EffectLog } from "./effect-log.ts";
 

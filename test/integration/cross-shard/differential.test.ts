@@ -5,7 +5,7 @@ import { expect } from "bun:test";
 import { allCommands } from "../../../src/commands/all-commands.ts";
 import { routingKeysOf } from "../../../src/engine/slots/named-keys.ts";
 import { CommandTable } from "../../../src/engine/table.ts";
-import { noPins } from "../../../src/sharding/state/pins.ts";
+import { noPins } from "../../../src/shard-state/pins.ts";
 import { Comparison } from "../../differential/comparison/comparison.ts";
 import { elementsOf } from "../../differential/comparison/reply-text.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";

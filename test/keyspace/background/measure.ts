@@ -13,7 +13,7 @@ import { SnapshotCheck } from "../../../src/keyspace/snapshots/snapshot-check.ts
 import { pausingChunks } from "../../../src/keyspace/snapshots/snapshot.ts";
 import { Tier } from "../../../src/keyspace/tier/tier.ts";
 import { writeRdb } from "../../../src/rdb/rdb-writer.ts";
-import { copyOfKey } from "../../../src/sharding/entries/key-copies.ts";
+import { copyOfKey } from "../../../src/shard-entries/key-copies.ts";
 import { CommandHarness } from "../../commands/harness.ts";
 import { copiesOf, sourceOf } from "./chunks.ts";
 import { FileStore } from "./file-store.ts";

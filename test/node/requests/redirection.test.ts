@@ -4,7 +4,7 @@ import { allCommands } from "../../../src/commands/all-commands.ts";
 import { CommandTable } from "../../../src/engine/table.ts";
 import { Config } from "../../../src/config/config.ts";
 import { redirection } from "../../../src/node/requests/redirection.ts";
-import { noPins } from "../../../src/sharding/state/pins.ts";
+import { noPins } from "../../../src/shard-state/pins.ts";
 
 const commands = new CommandTable(allCommands);
 const leader = { host: "10.0.0.1", port: 6380 };

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { featureLevel } from "../../../src/base/version.ts";
-import { addressFor } from "../../../src/sharding/state/client-address.ts";
+import { addressFor } from "../../../src/shard-state/client-address.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { Talk } from "./talk.ts";
 import { toolClientName } from "../../../src/base/tool-client-name.ts";

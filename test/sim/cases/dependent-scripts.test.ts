@@ -2,7 +2,7 @@
 
 import { expect, spyOn, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
-import { slotCount } from "../../../src/sharding/state/slots.ts";
+import { slotCount } from "../../../src/shard-state/slots.ts";
 import { contentsCall, DependentScripts, replayOf } from "../../integration/cross-shard/dependent-scripts.ts";
 import { long, sized } from "../../support/long-tests.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";

@@ -4,7 +4,7 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { searchErrors } from "../../../src/resp/search-errors.ts";
-import { isLevelSetting } from "../../../src/sharding/state/remote-levels.ts";
+import { isLevelSetting } from "../../../src/shard-state/remote-levels.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
 
 const library = (version) =>

@@ -2,7 +2,7 @@
 // each gets a third of the slots. Once that is so, nothing moves any more.
 
 import { assert } from "../../../src/base/assert.ts";
-import { formatSlots, slotCount, type SlotRange } from "../../../src/sharding/state/slots.ts";
+import { formatSlots, slotCount, type SlotRange } from "../../../src/shard-state/slots.ts";
 import { ChosenFaults } from "../faults/chosen-faults.ts";
 import { testHistories } from "../histories.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";

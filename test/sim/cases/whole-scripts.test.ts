@@ -1,7 +1,7 @@
 // Scripts and transactions that reach further keys of other shards after they have written: they take effect once and whole, or not at all.
 
 import { expect, test } from "bun:test";
-import { levelSettingOf } from "../../../src/sharding/state/remote-levels.ts";
+import { levelSettingOf } from "../../../src/shard-state/remote-levels.ts";
 import { StandaloneWorld } from "../shards/standalone-world.ts";
 
 const newWorld = () => new StandaloneWorld([1, 1, 1]);

@@ -12,7 +12,7 @@ import { slotOfCall } from "../../../src/engine/slots/ownership.ts";
 import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import { ReplyParser, type ReplyValue } from "../../../src/resp/reply-parser.ts";
 import { StringRequestParser } from "../../support/string-parser.ts";
-import { noPins } from "../../../src/sharding/state/pins.ts";
+import { noPins } from "../../../src/shard-state/pins.ts";
 import type { ClientTap } from "../world/virtual-network.ts";
 import type { VirtualEnd } from "../world/virtual-stream.ts";
 import type { ReferenceState } from "./reference-state.ts";

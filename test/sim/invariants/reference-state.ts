@@ -14,7 +14,7 @@ import type { LogIndex, Membership, Term } from "../../../src/raft/types.ts";
 import type { Log } from "../../../src/storage/log/log.ts";
 import { LogDamagedError } from "../../../src/storage/errors.ts";
 import { Violation } from "./violation.ts";
-import { readPrepare } from "../../../src/sharding/entries/cross-shard/messages.ts";
+import { readPrepare } from "../../../src/shard-entries/cross-shard/messages.ts";
 import { foundCalls, isScript } from "../../../src/engine/slots/named-keys.ts";
 import { TextReader } from "../../../src/engine/slots/text-lists.ts";
 

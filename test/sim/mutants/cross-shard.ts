@@ -8,7 +8,7 @@ function mutant(name: string, summary: string, ...edits: Mutant["edits"]): Mutan
 
 export const crossShard: readonly Mutant[] = [
   mutant("lock-times-out", "a participant whose home does not answer drops its part", {
-    file: "sharding/coordination/cross-shard/resolver.ts",
+    file: "node/coordination/cross-shard/resolver.ts",
     find: "const decided = shard.departed.has(home)\n      ? null",
     replace:
       "if (home !== shard.id) return void (yield* this.#ask(shard.id, finishArgs(0, id, null)));\nconst decided = false ? null",
@@ -17,7 +17,7 @@ export const crossShard: readonly Mutant[] = [
     "read-ignores-lock",
     "a read does not wait for the locks on its keys",
     {
-      file: "sharding/coordination/cross-shard/lock-queue.ts",
+      file: "node/coordination/cross-shard/lock-queue.ts",
       find: "if (!isLocked && !this.#givesWay(transactions, request)) return false;",
       replace: "if (!isLocked || !request.isWrite) return false;",
     },
@@ -31,19 +31,19 @@ export const crossShard: readonly Mutant[] = [
     "commit-after-abort",
     "a home that has answered with an abort keeps its part, which a late COMMIT commits",
     {
-      file: "sharding/entries/cross-shard/decisions.ts",
+      file: "shard-entries/cross-shard/decisions.ts",
       find: "if (decision === undefined) endPart(keyspace, id, false);",
       replace:
         "if (decision === undefined && participant === transactions.prepared.get(id)?.home) endPart(keyspace, id, false);",
     },
   ),
   mutant("decision-forgotten-early", "a commit is forgotten before all participants have finished", {
-    file: "sharding/coordination/cross-shard/two-phase-commit.ts",
+    file: "node/coordination/cross-shard/two-phase-commit.ts",
     find: "    session.counts.commits++;\n",
     replace: "    session.counts.commits++;\n    session.finished(plan.home, this.#id, 0);\n",
   }),
   mutant("no-second-read-round", "a read of several shards is answered after its first round", {
-    file: "sharding/coordination/cross-shard/validated-read.ts",
+    file: "node/coordination/cross-shard/validated-read.ts",
     find: "if (openings.length > 1) {",
     replace: "if (openings.length < 0) {",
   }),

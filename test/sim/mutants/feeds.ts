@@ -33,7 +33,7 @@ export const feeds: readonly Mutant[] = [
     histories: "crossShard",
     edits: [
       {
-        file: "sharding/entries/cross-shard/stored-parts.ts",
+        file: "shard-entries/cross-shard/stored-parts.ts",
         find: "keyspace.feeds.add(events);",
         replace: ";",
       },
@@ -46,7 +46,7 @@ export const feeds: readonly Mutant[] = [
     histories: "crossShard",
     edits: [
       {
-        file: "sharding/entries/cross-shard/stored-parts.ts",
+        file: "shard-entries/cross-shard/stored-parts.ts",
         find: "context.feedWriter.keepEntriesOf(part.keys);",
         replace: ";",
       },

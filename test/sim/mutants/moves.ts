@@ -10,7 +10,7 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "sharding/state/next-step.ts",
+        file: "shard-state/next-step.ts",
         find: 'it may have accepted just now.\n      if (told === null) return tell("prepare");',
         replace: 'it may have accepted just now.\n      if (told === null) return log("lift");',
       },
@@ -22,17 +22,17 @@ export const moves: readonly Mutant[] = [
     histories: "logs",
     edits: [
       {
-        file: "sharding/state/shard.ts",
+        file: "shard-state/shard.ts",
         find: 'if (known.stage === "staging") this.#settle(known, "refused");',
         replace: 'if (known.stage === "staging") known.stage = "refused";',
       },
       {
-        file: "sharding/state/shard.ts",
+        file: "shard-state/shard.ts",
         find: 'assert(incoming?.stage === "staging", "a move that is not decided yet");',
         replace: 'assert(incoming !== undefined, "a move");',
       },
       {
-        file: "sharding/entries/migration-entries.ts",
+        file: "shard-entries/migration-entries.ts",
         find: 'if (incoming?.stage !== "staging" || incoming.pieces.length !== pieceCount',
         replace:
           'if (incoming === undefined || incoming.stage === "accepted" || incoming.pieces.length !== pieceCount',
@@ -57,12 +57,12 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "sharding/entries/key-copies.ts",
+        file: "shard-entries/key-copies.ts",
         find: "else if (entry === undefined) piece.addGone(dbIndex, key);",
         replace: "else if (entry === undefined) piece.count++;",
       },
       {
-        file: "sharding/entries/migration-entries.ts",
+        file: "shard-entries/migration-entries.ts",
         find: "if (keys?.digest !== digest ||",
         replace: "if (keys === null ||",
       },
@@ -74,12 +74,12 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "sharding/coordination/outgoing-keys.ts",
+        file: "node/coordination/outgoing-keys.ts",
         find: 'return count === 0 ? "nothing" : "little";',
         replace: 'return "nothing";',
       },
       {
-        file: "sharding/entries/migration-entries.ts",
+        file: "shard-entries/migration-entries.ts",
         find: "if (keys?.digest !== digest ||",
         replace: "if (keys === null ||",
       },
@@ -104,7 +104,7 @@ export const moves: readonly Mutant[] = [
     histories: "logs",
     edits: [
       {
-        file: "sharding/coordination/migration-driver.ts",
+        file: "node/coordination/migration-driver.ts",
         find: "!isLast || pieceCount <= this.#doubtfulCount ||",
         replace: "!isLast ||",
       },
@@ -116,12 +116,12 @@ export const moves: readonly Mutant[] = [
     histories: "logs",
     edits: [
       {
-        file: "sharding/state/shard.ts",
+        file: "shard-state/shard.ts",
         find: " || incoming.pieces.length !== pieceCount) return;",
         replace: ") return;",
       },
       {
-        file: "sharding/entries/migration-entries.ts",
+        file: "shard-entries/migration-entries.ts",
         find: "if (keys?.digest !== digest ||",
         replace: "if (keys === null ||",
       },
@@ -157,7 +157,7 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "sharding/entries/definition-entries.ts",
+        file: "shard-entries/definition-entries.ts",
         find: "  if (!editions.isNewer(kind, name, told)) return;\n",
         replace: "",
       },

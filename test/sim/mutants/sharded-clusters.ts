@@ -9,7 +9,7 @@ export const shardedClusters: readonly Mutant[] = [
     histories: "shardedClusters",
     edits: [
       {
-        file: "sharding/state/sharded-cluster.ts",
+        file: "shard-state/sharded-cluster.ts",
         find: 'if (owner !== "" && owner !== to) return slot;',
         replace: 'if (owner === "?") return slot;',
       },
@@ -21,7 +21,7 @@ export const shardedClusters: readonly Mutant[] = [
     histories: "shardedClusters",
     edits: [
       {
-        file: "sharding/state/shard.ts",
+        file: "shard-state/shard.ts",
         find: "if (!isPledged(this)) this.meet(gossip);",
         replace: "this.meet(gossip);",
       },
@@ -33,7 +33,7 @@ export const shardedClusters: readonly Mutant[] = [
     histories: "shardedClusters",
     edits: [
       {
-        file: "sharding/state/sharded-cluster.ts",
+        file: "shard-state/sharded-cluster.ts",
         find: "if (shard.departed.has(id) || isPledged(shard)) return true;",
         replace: "if (shard.departed.has(id)) return true;",
       },

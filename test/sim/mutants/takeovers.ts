@@ -9,7 +9,7 @@ export const takeovers: readonly Mutant[] = [
     isAboutTakeovers: true,
     edits: [
       {
-        file: "sharding/state/takeover-plan.ts",
+        file: "shard-state/takeover-plan.ts",
         find: "const isOpen = isReplaced(owner) ||",
         replace: 'const isOpen = isReplaced(sources[source]?.id ?? "") || isReplaced(owner) ||',
       },
@@ -21,7 +21,7 @@ export const takeovers: readonly Mutant[] = [
     isAboutTakeovers: true,
     edits: [
       {
-        file: "sharding/state/takeover.ts",
+        file: "shard-state/takeover.ts",
         find: "if (hasSlot(outgoing.slots, slot)) shard.table.set(slot, id, run.epoch);",
         replace: "if (hasSlot(outgoing.slots, slot)) shard.table.set(slot, shard.id, run.epoch);",
       },
@@ -33,7 +33,7 @@ export const takeovers: readonly Mutant[] = [
     isAboutTakeovers: true,
     edits: [
       {
-        file: "sharding/state/takeover.ts",
+        file: "shard-state/takeover.ts",
         find: "decideFence(shard, outgoing, [successor, ...owners]);",
         replace: "void [decideFence, owners];",
       },
@@ -45,7 +45,7 @@ export const takeovers: readonly Mutant[] = [
     isAboutTakeovers: true,
     edits: [
       {
-        file: "sharding/coordination/sharding.ts",
+        file: "node/coordination/sharding.ts",
         find: "if (this.lostShards.isHolding &&",
         replace: "if (false &&",
       },
@@ -57,7 +57,7 @@ export const takeovers: readonly Mutant[] = [
     isAboutTakeovers: true,
     edits: [
       {
-        file: "sharding/coordination/lost-shard-watch.ts",
+        file: "node/coordination/lost-shard-watch.ts",
         find: "if (shard.lost.size > 0) this.#notifyLost",
         replace: "if (shard.lost.size < 0) this.#notifyLost",
       },

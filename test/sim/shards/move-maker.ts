@@ -1,11 +1,11 @@
 // Whoever rebalances shards all the time: moves slots from any of them to any other, and now and then thinks better of it.
 
 import type { SeededRandom } from "../../../src/base/random.ts";
-import { gossipArgs } from "../../../src/sharding/entries/shard-entries.ts";
-import { gossipOfMember } from "../../../src/sharding/coordination/shard-gossip.ts";
+import { gossipArgs } from "../../../src/shard-entries/shard-entries.ts";
+import { gossipOfMember } from "../../../src/node/coordination/shard-gossip.ts";
 import type { ReplyValue } from "../../../src/resp/reply-parser.ts";
-import type { Shard } from "../../../src/sharding/state/shard.ts";
-import { formatSlots, rangesOf, slotCount, type SlotRange } from "../../../src/sharding/state/slots.ts";
+import type { Shard } from "../../../src/shard-state/shard.ts";
+import { formatSlots, rangesOf, slotCount, type SlotRange } from "../../../src/shard-state/slots.ts";
 import { type VirtualProcess, virtualPort } from "../world/virtual-process.ts";
 import { textOf } from "../world/virtual-client.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";

@@ -1,7 +1,7 @@
 // Looks after every step at what the logs of all shards say: no slot may have two shards that would answer for it. Whether each shard
 // answers by its log, and not by something older, the clients' histories show.
 
-import { slotCount } from "../../../src/sharding/state/slots.ts";
+import { slotCount } from "../../../src/shard-state/slots.ts";
 import type { WorldInvariants } from "../invariants/world-invariants.ts";
 import type { StepObserver } from "../world/step-observer.ts";
 

@@ -3,7 +3,7 @@
 
 import { assert } from "../../../src/base/assert.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { formatPins, pinnedSlot } from "../../../src/sharding/state/pins.ts";
+import { formatPins, pinnedSlot } from "../../../src/shard-state/pins.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { TrialClients } from "./trial-clients.ts";
 

@@ -6,7 +6,7 @@ import { isStandaloneSeed } from "../history.ts";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { messageOf } from "../../../src/base/message-of.ts";
 import { type Random, SeededRandom } from "../../../src/base/random.ts";
-import { slotOfKey } from "../../../src/sharding/state/pins.ts";
+import { slotOfKey } from "../../../src/shard-state/pins.ts";
 import type { LoadFamily } from "../../workload/family.ts";
 import { counters } from "../../workload/families/counters.ts";
 import { crossShardFamilies } from "../../workload/families/cross-shard-families.ts";

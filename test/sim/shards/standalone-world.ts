@@ -3,7 +3,7 @@
 
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
-import { levelOfShard } from "../../../src/sharding/state/remote-levels.ts";
+import { levelOfShard } from "../../../src/shard-state/remote-levels.ts";
 import { Talk } from "../cases/talk.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
 import { MoveMaker } from "./move-maker.ts";

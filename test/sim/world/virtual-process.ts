@@ -15,7 +15,7 @@ import { findOption } from "../../../src/config/options.ts";
 import type { ClusterNode } from "../../../src/node/cluster-node.ts";
 import type { Server } from "../../../src/server/server.ts";
 import { CommandFailure } from "../../../src/node/replica/command-failure.ts";
-import type { Siblings } from "../../../src/sharding/coordination/member.ts";
+import type { Siblings } from "../../../src/node/coordination/member.ts";
 import type { ApplyMarkerStore } from "../../../src/storage/notes/apply-marker.ts";
 import { ServingNode } from "../../../src/serving-node.ts";
 import { DiskError } from "../../../src/storage/disk/disk.ts";

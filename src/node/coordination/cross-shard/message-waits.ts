@@ -1,0 +1,49 @@
+// Orders published messages with the other commands of clients that see all shards as one server. A publisher gets its reply when the
+// other shards have its message. A subscriber gets another shard's reply when this node has delivered the messages from before.
+
+import { validateArgs } from "../../../shard-entries/cross-shard/reads.ts";
+import { relayedCommand } from "../../../shard-entries/spreading.ts";
+import type { ShardId } from "../../../shard-state/slot-table.ts";
+import type { CoordinationOptions } from "../member.ts";
+import { timeoutAtOf } from "./session.ts";
+
+export type MessageWaitsOptions = CoordinationOptions<"clock" | "config", "catchUp" | "replica">;
+
+/** Each `done` is called once in a later turn, also if a shard does not answer. */
+export class MessageWaits {
+  readonly #options: MessageWaitsOptions;
+  /** The waits of this turn share one call for each shard. */
+  readonly #publishers = new Map<ShardId, { index: number; readonly waiting: (() => void)[] }>();
+
+  constructor(options: MessageWaitsOptions) {
+    this.#options = options;
+  }
+
+  /** Waits until the messages up to the entry at `index` of that shard are committed on the others. */
+  afterRelay(shardId: ShardId, index: number, done: () => void): void {
+    const known = this.#publishers.get(shardId);
+    const publishers = known ?? { index, waiting: [] };
+    publishers.index = Math.max(publishers.index, index);
+    publishers.waiting.push(done);
+    if (known !== undefined) return;
+    this.#publishers.set(shardId, publishers);
+    this.#options.clock.endOfTurn(() => {
+      this.#publishers.delete(shardId);
+      this.#ask(shardId, [relayedCommand.name, String(publishers.index)], () => {
+        for (const each of publishers.waiting) each();
+      });
+    });
+  }
+
+  /** Waits until this node has applied the messages that its shard has committed, or has prepared as a part of a transaction. */
+  afterDelivery(done: () => void): void {
+    const { catchUp, replica } = this.#options.member;
+    // A read of the whole shard waits for all locks.
+    const args = validateArgs({ keys: [], isWhole: true }, []);
+    this.#ask(replica.stateMachine.keyspace.shard?.id ?? "", args, () => catchUp.wait(done) || done());
+  }
+
+  #ask(shardId: ShardId, args: readonly string[], done: () => void): void {
+    this.#options.calls.ask({ shardId, args, untilMs: timeoutAtOf(this.#options), isRepeatable: true }, done);
+  }
+}

@@ -1,0 +1,166 @@
+// Runs a series of pipelined commands of one connection, which go to several shards, as one transaction. The series of all connections
+// that have the same user and protocol, and need no further shard, share a transaction, one at a time, so they do not wait for each other's locks. Series
+// that only read first try a read without locks. What cannot be done this way is handed back, to be sent shard after shard.
+
+import { callback, startTask, type Task } from "../../../base/task.ts";
+import { unconditional } from "../../../engine/slots/conditions.ts";
+import { type FoundCall, idOfKey } from "../../../engine/slots/footprint.ts";
+import { type Plan, type Share, shareOf, sortedShares } from "../../../shard-entries/cross-shard/plan.ts";
+import type { Step } from "../../../engine/slots/splits.ts";
+import type { NamedKey } from "../../../engine/slots/text-lists.ts";
+import type { ShardId } from "../../../shard-state/slot-table.ts";
+import type { AttemptResult } from "./attempt.ts";
+import type { Session, SessionClient } from "./session.ts";
+import { isUnknownOutcome } from "../shard-calls.ts";
+import { Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
+import { validatedRead } from "./validated-read.ts";
+
+/** One command of a series. */
+export interface PipelinedCall extends FoundCall {
+  readonly keys: readonly NamedKey[];
+  /** The shard of its keys; all shards for PUBLISH, the coordinator's own first. The reply is that of the first. */
+  readonly shardIds: readonly ShardId[];
+}
+
+export interface Series {
+  readonly user: string;
+  readonly protocol: 2 | 3;
+  readonly calls: readonly PipelinedCall[];
+  /** Of all calls. */
+  readonly shardIds: readonly ShardId[];
+  readonly isWrite: boolean;
+  /** Of all arguments. */
+  readonly sizeBytes: number;
+  /** Called in a later turn. */
+  readonly done: (result: BatchResult) => void;
+}
+
+/** Limits of a series and of a transaction: a part runs without a pause. */
+export const batchCallsMax = 2048;
+export const batchBytesMax = 1024 * 1024;
+
+/** While a shard cannot be reached, locks on the others are held for this long at most. */
+const sendingMsMax = 50;
+/** A shard that hangs, or has locked a key, holds up the series of other connections for this share of `election-timeout` at most. */
+const preparingShare = 1 / 4;
+const attemptsMax = 3;
+
+/** The encoded replies. If nothing was executed: "refused" if the cause may be one of the commands, "unavailable" if it is a shard. */
+export type BatchResult = readonly string[] | "refused" | "unavailable";
+
+interface Group {
+  /** The series that the group began with. */
+  readonly first: Series;
+  /** The series that wait for the next transaction. */
+  readonly waiting: Series[];
+}
+
+export class PipelineBatches {
+  readonly #sessionOf: (series: Series) => Session;
+  /** Each has a transaction under way. */
+  readonly #groups = new Set<Group>();
+
+  constructor(sessionOf: (client: SessionClient) => Session) {
+    this.#sessionOf = ({ protocol, user }) =>
+      sessionOf({ user, reply: { protocol }, noTouch: false, isClosed: false });
+  }
+
+  /** Transactions under way. */
+  get openCount(): number {
+    return this.#groups.size;
+  }
+
+  submit(series: Series): void {
+    for (const { first, waiting } of this.#groups)
+      if (mayJoin(series, first)) return void waiting.push(series);
+    const group = { first: series, waiting: [series] };
+    this.#groups.add(group);
+    startTask(this.#drain(group, this.#sessionOf(series)));
+  }
+
+  *#drain(group: Group, { clock }: Session): Task<void> {
+    const { waiting } = group;
+    while (waiting.length > 0) {
+      // Other connections may have series in this turn.
+      yield* callback<null>((done) => clock.endOfTurn(() => done(null)));
+      const batch = takeBatch(waiting);
+      const result = yield* this.#run(batch);
+      if (result !== "refused" || batch.length === 1) answer(batch, result);
+      else for (const series of batch) answer([series], yield* this.#run([series]));
+    }
+    this.#groups.delete(group);
+  }
+
+  *#run(batch: readonly Series[]): Task<BatchResult> {
+    const session = this.#sessionOf(batch[0]!);
+    const calls = batch.flatMap((series) => series.calls);
+    const { plan, replies } = planOf(calls, session.keyspace().shard?.id ?? "");
+    const findings = new Findings();
+    let result: AttemptResult = "again";
+    for (let count = 0; count < attemptsMax && result === "again"; count++) {
+      if (count > 0) session.counts.retries++;
+      const nowMs = session.clock.monotonicMs();
+      const abortAtMs = nowMs + session.config.get("election-timeout") * preparingShare;
+      const attempt = { session, plan, checked: [], untilMs: nowMs + sendingMsMax, abortAtMs };
+      const needsLocks = count > 0 || batch[0]!.isWrite;
+      result = yield* needsLocks ? new TwoPhaseCommit(attempt, findings).run() : validatedRead(attempt);
+    }
+    if (typeof result === "string") return "unavailable";
+    const { reply } = result;
+    return replies() ?? (isUnknownOutcome(reply) ? calls.map(() => reply) : "refused");
+  }
+}
+
+function mayJoin(series: Series, first: Series): boolean {
+  if (series.isWrite !== first.isWrite || series.user !== first.user || series.protocol !== first.protocol)
+    return false;
+  return series.shardIds.every((shardId) => first.shardIds.includes(shardId));
+}
+
+/** Removes the oldest series from `waiting`: at least one, and as many as fit. */
+function takeBatch(waiting: Series[]): readonly Series[] {
+  let [callCount, sizeBytes] = [0, 0];
+  const end = waiting.findIndex((series) => {
+    callCount += series.calls.length;
+    sizeBytes += series.sizeBytes;
+    return callCount > batchCallsMax || sizeBytes > batchBytesMax;
+  });
+  return waiting.splice(0, end < 0 ? waiting.length : Math.max(1, end));
+}
+
+function answer(batch: readonly Series[], result: BatchResult): void {
+  let end = 0;
+  for (const { calls, done } of batch)
+    done(typeof result === "string" ? result : result.slice(end, (end += calls.length)));
+}
+
+/** `replies` gives those of the calls once the plan has run, and null until then. The own shard is the home if it can be, which saves a round trip. */
+function planOf(
+  calls: readonly PipelinedCall[],
+  own: ShardId,
+): { plan: Plan; replies(): readonly string[] | null } {
+  const unsorted = new Map<ShardId, Share>();
+  const steps: Step[] = [];
+  const firstSteps: number[] = [];
+  for (const { args, dbIndex, keys, shardIds } of calls) {
+    firstSteps.push(steps.length);
+    for (const shardId of shardIds) {
+      steps.push({ shardId, dbIndex, args });
+      const share = shareOf(unsorted, shardId);
+      for (const key of keys) share.keys.set(idOfKey(key), key);
+    }
+  }
+  let replies: readonly string[] | null = null;
+  const merge = (all: readonly string[]): string => {
+    replies = firstSteps.map((at) => all[at]!);
+    return "";
+  };
+  const shares = sortedShares(unsorted);
+  const facts = {
+    home: shares.has(own) ? own : shares.keys().next().value!,
+    isClusterWide: false,
+    gathering: null,
+    isPipeline: true,
+  };
+  return { plan: { ...unconditional({ steps, merge }), shares, ...facts }, replies: () => replies };
+}

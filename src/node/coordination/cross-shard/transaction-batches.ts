@@ -1,0 +1,110 @@
+// Transactions that wait for the same keys commit together: the one whose turn has come runs those behind it too, in their order and each
+// with its own reply and its own limit on work. If that fails without having changed anything, each runs alone.
+
+import type { Task } from "../../../base/task.ts";
+import { CallReport, type ReportedCall, reportMessage } from "../../../engine/call-report.ts";
+import { elementsIn, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
+import { isScript } from "../../../engine/slots/named-keys.ts";
+import type { InnerCall } from "../../../engine/transactions/codec.ts";
+import type { CrossShardTransaction, Plan } from "../../../shard-entries/cross-shard/plan.ts";
+import { isUnknownOutcome } from "../shard-calls.ts";
+import type { AttemptResult } from "./attempt.ts";
+import { claim, type Queued } from "./conflict-queue.ts";
+import { batchBytesMax } from "./pipeline-batches.ts";
+import type { Session } from "./session.ts";
+
+/** A transaction that may commit together with others. */
+export interface BatchMember {
+  readonly session: Session;
+  readonly transaction: CrossShardTransaction;
+  readonly checked: readonly InnerCall[];
+  /** Only transactions of the same kind can be in one batch. */
+  readonly kind: string;
+  /** Its share of the most that a batch holds. */
+  readonly load: number;
+}
+
+/** Runs a transaction while its first member has the turn. Returns the encoded reply; null if a shard was unavailable. */
+export type BatchRunner = (
+  member: Pick<BatchMember, "checked" | "session" | "transaction">,
+) => Task<string | null>;
+
+/** A part runs without a pause. */
+const callsMax = 8192;
+const membersMax = 256;
+const scriptsMax = 32;
+
+/** Null unless the transaction splits by key or has scripts. Values that stay where they are for others would travel in a batch. */
+export function batchMemberOf(member: Omit<BatchMember, "kind" | "load">, plan: Plan): BatchMember | null {
+  const { calls, listings, watched } = member.transaction;
+  const { noTouch, reply, user } = member.session.requester;
+  const scriptCount = calls.filter(isScript).length;
+  if (watched.length > 0 || listings !== undefined || plan.isClusterWide || plan.probes.length > 0)
+    return null;
+  if (plan.gathering === null ? [...plan.shares.values()].some(({ isWhole }) => isWhole) : scriptCount === 0)
+    return null;
+  // A feed's entry would show a value that has travelled as it is after all of them.
+  if (plan.gathering !== null && member.session.keyspace().feeds.all.some(({ hasValues }) => hasValues))
+    return null;
+  let bytes = 0;
+  for (const { args } of calls) for (const { length } of args) bytes += length;
+  return {
+    ...member,
+    kind: `${plan.gathering === null} ${noTouch} ${reply.protocol} ${user}`,
+    load: Math.max(1 / membersMax, calls.length / callsMax, scriptCount / scriptsMax, bytes / batchBytesMax),
+  };
+}
+
+/** `first` has its turn. Returns its result; null if no other can join it. */
+export function* runBatch(first: Queued, run: BatchRunner): Task<AttemptResult | null> {
+  const others = first.member === null ? [] : joining(first, first.member);
+  if (others.length === 0) return null;
+  const resumes = others.map(claim);
+  const members = [first, ...others].map(({ member }) => member!);
+  const reported: ReportedCall = {};
+  const reply = yield* run({
+    session: { ...first.member!.session, reported },
+    transaction: joined(members.map(({ transaction }) => transaction)),
+    checked: members.flatMap(({ checked }) => checked),
+  });
+  const results = resultsOf(reply, members.length);
+  if (results[0] !== "alone") passReport(reported.report ?? null, members);
+  for (const [at, resume] of resumes.entries()) resume(results[at + 1]!);
+  return results[0]!;
+}
+
+function joining(first: Queued, { kind, load, session }: BatchMember): readonly Queued[] {
+  const others: Queued[] = [];
+  let room = 1 - load;
+  for (const other of session.conflicts.waitingBehind(first)) {
+    if (other.member?.kind !== kind || other.shardIds.some((id) => session.silentShards.has(id))) continue;
+    if ((room -= other.member.load) < 0) break;
+    others.push(other);
+  }
+  return others;
+}
+
+function joined(transactions: readonly CrossShardTransaction[]): CrossShardTransaction {
+  const isGathered = transactions.some(({ undeclaredKeys }) => undeclaredKeys !== undefined);
+  return {
+    watched: [],
+    calls: transactions.flatMap(({ calls }) => calls),
+    callCounts: transactions.map(({ calls }) => calls.length),
+    ...(isGathered && { undeclaredKeys: transactions.flatMap(({ undeclaredKeys }) => undeclaredKeys ?? []) }),
+  };
+}
+
+function resultsOf(reply: string | null, count: number): readonly AttemptResult[] {
+  if (reply !== null && !isErrorReply(reply)) return elementsIn(reply).map((each) => ({ reply: each }));
+  return Array.from({ length: count }, () =>
+    reply !== null && isUnknownOutcome(reply) ? { reply } : "alone",
+  );
+}
+
+/** Any member may have published the messages. All have the same user, for which a denial is logged once. */
+function passReport(report: CallReport | null, members: readonly BatchMember[]): void {
+  for (const [shardId, index] of report?.published ?? [])
+    for (const { session } of members) reportMessage(session.reported, shardId, index);
+  for (const denial of report?.denials ?? [])
+    (members[0]!.session.reported.report ??= new CallReport(false)).addDenial(denial);
+}

@@ -1,0 +1,41 @@
+// A read of several shards without locks or log entries. Each shard is read, and then asked whether its keys have changed. If none has,
+// all the values existed together at the moment between the two rounds.
+
+import type { Task } from "../../../base/task.ts";
+import { integerReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
+import { readArgs, readResultOf, validateArgs } from "../../../shard-entries/cross-shard/reads.ts";
+import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf } from "./attempt.ts";
+import { askAll, decoded } from "./session.ts";
+
+/** The plan has no probes, no writes and no share that is whole. */
+export function* validatedRead(attempt: Attempt): Task<AttemptResult> {
+  const { session, plan, untilMs, abortAtMs } = attempt;
+  const openings = Array.from(plan.shares.keys(), (shardId) => ({
+    shardId,
+    opening: openingOf(attempt, shardId),
+  }));
+  const replies = yield* askAll(
+    session,
+    openings.map(({ shardId, opening }) => ({ shardId, args: readArgs(opening), untilMs, abortAtMs })),
+  );
+  const results = replies.map((reply) => decoded(reply, readResultOf));
+  if (!results.every((result) => result !== null)) return afterRefusal(replies[results.indexOf(null)]!);
+  if (results.some((result) => result.replies === null))
+    return { reply: nilArrayReply(session.requester.reply.protocol) };
+  if (openings.length > 1) {
+    const verdicts = yield* askAll(
+      session,
+      openings.map(({ shardId, opening }, at) => ({
+        shardId,
+        args: validateArgs(opening, results[at]!.position),
+        untilMs,
+        abortAtMs,
+      })),
+    );
+    if (verdicts.includes(null)) return "later";
+    if (verdicts.some((verdict) => verdict !== integerReply(1))) return "again";
+  }
+  session.counts.reads++;
+  const byShard = new Map(openings.map(({ shardId }, at) => [shardId, results[at]!.replies!]));
+  return { reply: plan.decide([]).merge(repliesOf(plan.steps, byShard)) };
+}

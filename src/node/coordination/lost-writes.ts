@@ -1,0 +1,162 @@
+// Finds out what became of writes that this node has forwarded to another shard, when the link to that shard's leader is lost.
+//
+// Each write carries the term of that leader, which logs it in that term or not at all. Every replica of the shard keeps the replies
+// (node/requests/kept-replies.ts), so any replica can return the reply. A replica that has applied an entry of a later term without having
+// seen the write knows that the write will never be executed. Only then is the write resent.
+
+import { asBytes } from "../../base/byte-range.ts";
+import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
+import type { Clock, Timer } from "../../base/clock.ts";
+import { rulesAt } from "../../base/level-rules.ts";
+import { textsIn } from "../../engine/slots/encoded-replies.ts";
+import type { FrameItems, ProxyResponse } from "../../peer/proxy-codec.ts";
+import type { RemoteShardLinks } from "../../peer/remote-shard-links.ts";
+import type { LogPosition, ProxyOrigin } from "../followers/proxy-origin.ts";
+import { outcomeMarks, outcomesWord, type SentWrite } from "../requests/kept-replies.ts";
+import type { Request } from "../requests/request.ts";
+import { readWaitingCall } from "../requests/waiting-call.ts";
+
+export interface LostWritesOptions {
+  readonly clock: Clock;
+  readonly links: RemoteShardLinks;
+  readonly origin: ProxyOrigin;
+  /** The links to all nodes of the shard that `link` leads to. */
+  readonly linksBeside: (link: number) => readonly number[];
+  /** Of this node's cluster. */
+  readonly level: () => number;
+  /** Writes that had to wait may be sent now, and replies may have been written. */
+  readonly changed: () => void;
+}
+
+interface Question {
+  readonly requestId: number;
+  readonly writes: readonly SentWrite[];
+}
+
+const askEveryMs = 20;
+/** A replica that was restored from a snapshot since a position cannot tell that a write was not executed, so positions are kept recent. */
+const positionAgeMsMax = 1000;
+/** Above the ids of forwarded commands. */
+const firstQuestionId = 2 ** 52;
+const writesPerQuestionMax = 10_000;
+
+/** One for each member. */
+export class LostWrites {
+  readonly #options: LostWritesOptions;
+  /** By link: the last known log position of the remote node. */
+  readonly #positions = new Map<number, LogPosition & { readonly atMs: number }>();
+  /** By link; one at a time. */
+  readonly #questions = new Map<number, Question>();
+  /** By link: when its node last answered a question about writes while it had a leader. */
+  readonly #ledAtMs = new Map<number, number>();
+  #nextId = firstQuestionId;
+  #timer: Timer | null = null;
+
+  constructor(options: LostWritesOptions) {
+    this.#options = options;
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  /** False if the request has to wait until the term of the node behind `link` is known. */
+  mayGo(request: Request, link: number): boolean {
+    const { clock, level, links } = this.#options;
+    if (
+      !isTraced(request) ||
+      !rulesAt(level()).tracesForwardedWrites ||
+      !rulesAt(links.levelOf(link)).tracesForwardedWrites
+    )
+      return true;
+    const position = this.#positions.get(link);
+    if (position === undefined || clock.monotonicMs() - position.atMs > positionAgeMsMax) this.#ask(link, []);
+    return position !== undefined;
+  }
+
+  /** Whether the shard behind `link` has just said all that it will ever know of the lost writes. */
+  hasLeader(link: number): boolean {
+    const { clock, linksBeside } = this.#options;
+    const recentMs = clock.monotonicMs() - positionAgeMsMax;
+    return linksBeside(link).some((other) => (this.#ledAtMs.get(other) ?? -Infinity) > recentMs);
+  }
+
+  /** As `ProxyOriginOptions.positionFor`. */
+  positionFor(request: Request, link: number): LogPosition | undefined {
+    return isTraced(request) ? this.#positions.get(link) : undefined;
+  }
+
+  /** To be called before the origin gets the responses. */
+  receive(link: number, responses: FrameItems<ProxyResponse>): void {
+    responses.forEach((response) => {
+      // The request may have been rejected because of its term.
+      if (response.kind === "notExecuted") this.#positions.delete(link);
+      const question = response.requestId < firstQuestionId ? undefined : this.#questions.get(link);
+      if (question?.requestId !== response.requestId) return;
+      this.#questions.delete(link);
+      if (response.kind === "reply") this.#answered(link, question, byteStringOf(asBytes(response.bytes)));
+    });
+  }
+
+  /** To be called after the origin's `linkLost`. */
+  linkDown(link: number): void {
+    this.#positions.delete(link);
+    this.#questions.delete(link);
+    this.#ledAtMs.delete(link);
+    this.#askLater();
+  }
+
+  #askLater(): void {
+    const { clock, linksBeside, origin } = this.#options;
+    this.#timer ??= clock.after(askEveryMs, () => {
+      this.#timer = null;
+      const lost = origin.outcomes.openWrites();
+      for (const [link, writes] of lost)
+        for (const other of linksBeside(link)) this.#ask(other, writes.slice(0, writesPerQuestionMax));
+      if (lost.size > 0) this.#askLater();
+    });
+  }
+
+  #ask(link: number, writes: readonly SentWrite[]): void {
+    const { links } = this.#options;
+    if (this.#questions.has(link) || !rulesAt(links.levelOf(link)).tracesForwardedWrites) return;
+    const requestId = this.#nextId++;
+    const args = [
+      outcomesWord,
+      ...writes.flatMap((write) => [write.requestId, write.term, write.index].map(String)),
+    ];
+    const head = {
+      kind: "request",
+      clientId: 0,
+      term: 0,
+      dbIndex: 0,
+      protocol: 2,
+      noTouch: false,
+      user: "",
+    } as const;
+    if (links.send(link, { ...head, requestId, args })) this.#questions.set(link, { requestId, writes });
+  }
+
+  #answered(link: number, { writes }: Question, reply: string): void {
+    const { changed, clock, origin } = this.#options;
+    const [term = "0", index = "0", ...outcomes] = reply.startsWith("*") ? textsIn(reply) : [];
+    const wasKnown = this.#positions.has(link);
+    this.#positions.set(link, { term: Number(term), index: Number(index), atMs: clock.monotonicMs() });
+    if (writes.length > 0 && outcomes.length === writes.length) this.#ledAtMs.set(link, clock.monotonicMs());
+    for (const [at, outcome] of outcomes.entries()) {
+      const requestId = writes[at]?.requestId ?? -1;
+      const rest = bytesOf(outcome.slice(1));
+      if (outcome[0] === outcomeMarks.executed) origin.outcomes.wasExecuted(requestId, rest);
+      else if (outcome[0] === outcomeMarks.notExecuted) origin.outcomes.wasNotExecuted(requestId, null);
+      else if (outcome[0] === outcomeMarks.dropped)
+        origin.outcomes.wasNotExecuted(requestId, readWaitingCall(rest)?.args ?? null);
+    }
+    origin.outcomes.applied();
+    if (!wasKnown || writes.length > 0) clock.endOfTurn(changed);
+  }
+}
+
+/** The steps of a cross-shard transaction are repeated instead. For commands with `isAwaitedHere`, the origin would wait for its own log. */
+function isTraced({ command, isWrite }: Request): boolean {
+  return isWrite && command.carriesClock !== true && command.isAwaitedHere !== true;
+}

@@ -1,0 +1,306 @@
+// Forwards commands of this node's clients to the leaders of other shards, and accepts the commands that their nodes forward. It is a
+// follower's proxy (node/followers/proxy-origin.ts, proxy-target.ts) with one difference: this node's log cannot show the outcome of a write
+// whose reply is lost, so it asks the nodes of that shard (lost-writes.ts).
+//
+// The owners of slots come from this node's log, which may be outdated. A MOVED reply is kept as a hint until the log has newer information.
+
+import { slotOfCall, slotsOfCall, type SlottedCall } from "../../engine/slots/ownership.ts";
+import { callWithBody } from "../../commands/scripting/evaluation.ts";
+import type { Unblocking } from "../../commands/waiting/unblock.ts";
+import type { Definitions } from "../../keyspace/definitions.ts";
+import { RemoteShardLinks, type RemoteShardListener } from "../../peer/remote-shard-links.ts";
+import type { LinkEnvironment } from "../../peer/transport-options.ts";
+import { errors } from "../../resp/errors.ts";
+import type { Pins } from "../../shard-state/pins.ts";
+import { addressParts, type ShardNode } from "../../shard-state/remote-shard.ts";
+import type { Shard } from "../../shard-state/shard.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import { ProxyOrigin, type ProxyOriginOptions } from "../followers/proxy-origin.ts";
+import type { Request, Requester } from "../requests/request.ts";
+import type { UnheardAnswers } from "../requests/unheard-answers.ts";
+import { LostWrites } from "./lost-writes.ts";
+import type { ShardEnvironment } from "./member.ts";
+
+export interface RemoteShardProxyOptions extends Pick<ShardEnvironment, "clock" | "commands" | "config"> {
+  readonly links: LinkEnvironment;
+  /** Null while the cluster is the only shard. */
+  readonly shard: () => Shard | null;
+  readonly pins: () => Pins;
+  /** Of this node's cluster. */
+  readonly level: () => number;
+  /** The definitions in the applied state. */
+  readonly definitions: () => Definitions;
+  /** The id of the first request; it differs at each start of the node. */
+  readonly firstId: number;
+  /** Receives the commands that nodes of other shards forward. */
+  readonly target: Pick<RemoteShardListener, "requests" | "sessionClosed">;
+  /** Requeues elements that were popped for disconnected clients, on any shard. */
+  readonly unheard: Pick<UnheardAnswers, "add" | "isUnheard">;
+  /** Commands that could not be sent may be sendable now. */
+  readonly changed: () => void;
+  /** Replies have been written and can be flushed. */
+  readonly repliesWritten: () => void;
+}
+
+const noScriptAnswer = Buffer.from(`-${errors.noScript}\r\n`);
+
+/** The route to another shard, through its presumed leader. */
+export interface ShardRoute {
+  readonly shardId: ShardId;
+  readonly node: ShardNode;
+  /** Number of the link to that node. */
+  readonly link: number;
+}
+
+/** This node has none of another shard's state. */
+const nothingKnown: Pick<ProxyOriginOptions, "state" | "waiting"> = {
+  state: {
+    appliedTerm: 0,
+    argsOfWaiter: () => [],
+    isLocked: () => false,
+    isWaiting: () => false,
+    read: () => 0,
+  },
+  waiting: { add: () => undefined, release: () => undefined, watch: () => undefined },
+};
+
+/** The sending and the receiving side, for one member. */
+export class RemoteShardProxy {
+  readonly links: RemoteShardLinks;
+  readonly #options: RemoteShardProxyOptions;
+  readonly #origin: ProxyOrigin;
+  readonly #lost: LostWrites;
+  readonly #shardOfLink = new Map<number, ShardId>();
+  /** Hints from MOVED replies: for single slots, and for the leaders of whole shards. */
+  readonly #slotHints = new Map<number, ShardRoute>();
+  readonly #leaderHints = new Map<ShardId, ShardNode>();
+  readonly #routes = new WeakMap<ShardNode, ShardRoute>();
+  readonly #writtenTo = new WeakMap<object, Set<ShardId>>();
+  #hintCount = 0;
+  /** The revision of the slot table when the hints arrived. */
+  #hintedRevision = 0;
+
+  constructor(options: RemoteShardProxyOptions) {
+    this.#options = options;
+    this.links = new RemoteShardLinks(options.links, {
+      ...options.target,
+      changed: options.changed,
+      responses: (from, responses) => {
+        this.#lost.receive(from, responses);
+        this.#origin.responses.receive(from, responses);
+        options.repliesWritten();
+      },
+      linkDown: (from) => {
+        this.#origin.outcomes.linkLost(from);
+        this.#lost.linkDown(from);
+        options.repliesWritten();
+      },
+      isQuiet: () => this.#origin.outstandingCount === 0,
+    });
+    this.#origin = new ProxyOrigin({
+      ...nothingKnown,
+      node: options.links.nodeId,
+      firstId: options.firstId,
+      clock: options.clock,
+      term: () => 0,
+      awaitsOutcomes: (to) => options.config.get("standalone") && !this.#lost.hasLeader(to),
+      positionFor: (request, to) => this.#lost.positionFor(request, to),
+      send: (to, request) => this.links.send(to, request),
+      levelOf: (to) => this.links.levelOf(to),
+      closeClient: (to, clientId) => this.links.closeClient(to, clientId),
+      unheard: options.unheard,
+    });
+    this.#lost = new LostWrites({
+      ...options,
+      links: this.links,
+      origin: this.#origin,
+      linksBeside: (link) => {
+        const shardId = this.#shardOfLink.get(link) ?? "";
+        const nodes = options.shard()?.remoteShards.get(shardId)?.nodes ?? [];
+        return nodes.map((node) => this.#routeThrough(shardId, node).link);
+      },
+    });
+  }
+
+  stop(): void {
+    this.#lost.stop();
+    this.links.stop();
+  }
+
+  /** Counts of outstanding and failed requests, for INFO. */
+  get counts(): Pick<ProxyOrigin, "failedRequests" | "failedResponses" | "outstandingCount" | "requests"> {
+    return this.#origin;
+  }
+
+  /** To be called periodically. */
+  poll(): void {
+    const { config } = this.#options;
+    this.#origin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
+  }
+
+  /** Changes whenever the route of a command may have changed. */
+  get revision(): number {
+    const shard = this.#options.shard();
+    return shard === null ? 0 : revisionOf(shard) + this.#hintCount + this.pins.epoch;
+  }
+
+  /** As this node has applied them. */
+  get pins(): Pins {
+    return this.#options.pins();
+  }
+
+  /** The route to the shard that owns the slot of a call's first key; null when that is this shard, or no usable node is known. */
+  routeFor(call: SlottedCall): ShardRoute | null {
+    const shard = this.#options.shard();
+    if (shard === null) return null;
+    const slot = slotOfCall(this.#options.commands, call, this.pins);
+    const first = slot === "several" ? slotsOfCall(this.#options.commands, call, this.pins)[0]! : slot;
+    if (first === "none" || shard.table.isOwn(first)) return null;
+    const route = this.#routeToSlot(shard, first);
+    return route === null || this.links.isTooOld(route.link) ? null : route;
+  }
+
+  /** The owner of a slot by the table and the hints; "" for none. */
+  shardOfSlot(slot: number): ShardId {
+    const shard = this.#options.shard();
+    if (shard === null) return "";
+    this.#dropOldHints(shard);
+    const hint = shard.table.isOwn(slot) ? undefined : this.#slotHints.get(slot);
+    return hint?.shardId ?? shard.table.ownerOf(slot);
+  }
+
+  /** The route to another shard through its presumed leader, or the `skipped`th node after it; null when no usable node is known. */
+  routeToShard(shardId: ShardId, skipped: number): ShardRoute | null {
+    const shard = this.#options.shard();
+    if (shard === null) return null;
+    this.#dropOldHints(shard);
+    const hinted =
+      this.#slotHints.size === 0
+        ? undefined
+        : [...this.#slotHints.values()].findLast((route) => route.shardId === shardId);
+    const nodes = shard.remoteShards.get(shardId)?.nodes ?? [];
+    const leader = this.#leaderHints.get(shardId) ?? hinted?.node ?? nodes[0];
+    const node =
+      skipped === 0
+        ? leader
+        : nodes[(nodes.findIndex(({ id }) => id === leader?.id) + skipped) % nodes.length];
+    const route = node === undefined ? null : this.#routeThrough(shardId, node);
+    return route === null || this.links.isTooOld(route.link) ? null : route;
+  }
+
+  /** Forwards a request; false when it cannot be sent now. */
+  submit(request: Request, { link }: ShardRoute): boolean {
+    return this.#lost.mayGo(request, link) && this.#origin.submit(request, link);
+  }
+
+  /** Records a MOVED reply: the node at `address` serves `slot`. Returns whether that is new information. */
+  redirected(slot: number, address: string): boolean {
+    const shard = this.#options.shard();
+    if (shard === null) return false;
+    this.#dropOldHints(shard);
+    const told = addressParts(address);
+    for (const [shardId, { nodes }] of shard.remoteShards) {
+      const node = nodes.find((each) => {
+        const { host, port } = addressParts(each.address);
+        return port === told.port && host === told.host;
+      });
+      if (node === undefined) continue;
+      if (this.#routeToSlot(shard, slot)?.node === node) return false;
+      // The slot may have come back to the owner that the log knows.
+      this.#slotHints.delete(slot);
+      if (shard.table.ownerOf(slot) === shardId) this.#leaderHints.set(shardId, node);
+      else this.#slotHints.set(slot, this.#routeThrough(shardId, node));
+      this.#hintCount++;
+      return true;
+    }
+    return false;
+  }
+
+  /**
+   * The call to send instead after this reply: another shard may not know a script that was loaded on this one. Null when the reply is
+   * final.
+   */
+  insteadOf({ args, dbIndex }: SlottedCall, encoded: Uint8Array): SlottedCall | null {
+    const definitions = this.#options.definitions();
+    const withBody = isNoScript(encoded) ? callWithBody(definitions, args) : null;
+    const found = withBody === null ? null : this.#options.commands.lookup(withBody);
+    return withBody === null || found?.kind !== "command" || found.command.scope !== "data"
+      ? null
+      : { command: found.command, args: withBody, dbIndex, slot: null };
+  }
+
+  /** `client` writes to another shard. */
+  writesTo(client: object, shardId: ShardId): void {
+    const known = this.#writtenTo.get(client);
+    if (known === undefined) this.#writtenTo.set(client, new Set([shardId]));
+    else known.add(shardId);
+  }
+
+  /**
+   * How many replicas besides the leader certainly have each write that the client made on other shards: the rest of a majority. Infinity
+   * when there is no such write.
+   */
+  certainCopiesOf(client: object): number {
+    const { remoteShards } = this.#options.shard() ?? { remoteShards: null };
+    let copies = Infinity;
+    for (const id of this.#writtenTo.get(client) ?? [])
+      copies = Math.min(copies, Math.floor((remoteShards?.get(id)?.nodes.length ?? 0) / 2));
+    return copies;
+  }
+
+  /** The requester has disconnected. */
+  forget(requester: Requester): void {
+    this.#origin.forget(requester);
+  }
+
+  /** As `ProxyOrigin.unblock`. */
+  unblock(requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void): void {
+    this.#origin.unblock(requester, how, done);
+  }
+
+  /** Requeues what a command has popped, because its reply cannot be delivered. */
+  requeue(request: Request, encoded: Uint8Array): void {
+    this.#options.unheard.add(request, encoded);
+  }
+
+  #routeToSlot(shard: Shard, slot: number): ShardRoute | null {
+    this.#dropOldHints(shard);
+    const hint = this.#slotHints.get(slot);
+    if (hint !== undefined) return this.#routeThrough(hint.shardId, hint.node);
+    const shardId = shard.table.ownerOf(slot);
+    const node = this.#leaderHints.get(shardId) ?? shard.remoteShards.get(shardId)?.nodes[0];
+    return node === undefined ? null : this.#routeThrough(shardId, node);
+  }
+
+  #routeThrough(shardId: ShardId, node: ShardNode): ShardRoute {
+    const known = this.#routes.get(node);
+    if (known !== undefined && this.links.has(known.link)) return known;
+    const link = this.links.numberOf({ clusterId: shardId, id: node.id, ...addressParts(node.address) });
+    const route = { shardId, node, link };
+    this.#routes.set(node, route);
+    for (const old of this.#shardOfLink.keys()) {
+      if (this.links.has(old)) continue;
+      this.#shardOfLink.delete(old);
+      this.#lost.linkDown(old);
+    }
+    this.#shardOfLink.set(link, shardId);
+    return route;
+  }
+
+  #dropOldHints(shard: Shard): void {
+    const revision = revisionOf(shard);
+    if (revision === this.#hintedRevision) return;
+    this.#hintedRevision = revision;
+    this.#slotHints.clear();
+    this.#leaderHints.clear();
+  }
+}
+
+function revisionOf({ revision, table }: Shard): number {
+  return revision + table.revision;
+}
+
+/** Whether an encoded reply is the error NOSCRIPT. */
+export function isNoScript(encoded: Uint8Array): boolean {
+  return encoded.length === noScriptAnswer.length && noScriptAnswer.equals(encoded);
+}

@@ -1,0 +1,93 @@
+// Pipelined commands that go to several shards can run as one cross-shard transaction, which keeps their order in three commits whatever
+// their number. This file says which commands can, and how a shard runs its part: as separate commands, unlike those of MULTI, so that
+// blocked clients are served in between and each has its own limits.
+
+import { byteStringOf } from "../../base/byte-strings.ts";
+import { type InnerCall, transactionOf } from "../../engine/transactions/codec.ts";
+import type { Keyspace } from "../../keyspace/keyspace.ts";
+import type { Caller } from "../../keyspace/waiters.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
+import { errorFor } from "../../resp/errors.ts";
+import { ReplyBuffer } from "../../resp/reply-buffer.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { usesNamedKeysOnly } from "../../engine/slots/ownership.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import {
+  type FoundCall,
+  foundCalls,
+  idOfKey,
+  isTransaction,
+  namedKeysOf,
+} from "../../engine/slots/footprint.ts";
+import type { NamedKey } from "../../engine/slots/text-lists.ts";
+
+/** All replies of a part are in memory at once, on every replica. Changing it needs a feature level. */
+const replyBytesMax = 16 * 1024 * 1024;
+/** Commands such as SETRANGE make values that are far larger than their arguments. Beyond this, the rest of a part is refused. */
+export const actualReplyBytesMax = 4 * replyBytesMax;
+
+/** The keys of a command or MULTI that can be in such a transaction, none for PUBLISH; null if it cannot. */
+export function pipelinedKeysOf(commands: CommandTable, call: FoundCall): readonly NamedKey[] | null {
+  if (call.command.channels !== undefined && call.command.keySpecs.length === 0) return [];
+  const calls = plainCallsOf(commands, call);
+  const keys = calls?.flatMap(namedKeysOf) ?? [];
+  return keys.length === 0 ? null : keys;
+}
+
+/** The command, or those of a MULTI that watches nothing. Null if one may block, publish, or use keys that it does not name. */
+function plainCallsOf(commands: CommandTable, call: FoundCall): readonly FoundCall[] | null {
+  const transaction = isTransaction(call) ? transactionOf(call.args) : null;
+  const calls = transaction?.watched.length === 0 ? foundCalls(commands, transaction.calls) : [call];
+  return calls.every(isPlain) ? calls : null;
+}
+
+function isPlain({ command, args }: FoundCall): boolean {
+  if (command.keySpecs.length === 0 || command.group === "pubsub") return false;
+  return usesNamedKeysOnly(command) && command.waits?.(args) !== true;
+}
+
+/** Whether the replies may be too large, by the values that the calls name and the arguments of earlier writes to them. A fast command returns few elements of a collection. */
+export function mayReplyTooMuch(
+  keyspace: Keyspace,
+  commands: CommandTable,
+  calls: readonly InnerCall[],
+): boolean {
+  let bytes = 0;
+  const writtenBytes = new Map<string, number>();
+  for (const call of foundCalls(commands, calls).flatMap((each) => plainCallsOf(commands, each) ?? [])) {
+    const { flags } = call.command;
+    const addedBytes = flags.includes("write") ? call.args.reduce((sum, { length }) => sum + length, 0) : 0;
+    for (const named of namedKeysOf(call)) {
+      const entry = keyspace.db(named.dbIndex).peek(named.key, true);
+      const earlierBytes = writtenBytes.get(idOfKey(named)) ?? 0;
+      writtenBytes.set(idOfKey(named), earlierBytes + addedBytes);
+      if (addedBytes === 0) bytes += earlierBytes;
+      if (entry !== undefined && (!flags.includes("fast") || entry.type === "string"))
+        bytes += entry.recordBytes;
+    }
+  }
+  return bytes > replyBytesMax;
+}
+
+const buffer = new ReplyBuffer();
+
+/** Runs calls that are permitted already. Returns their encoded replies. */
+export function runSeparately(
+  context: DataContext,
+  calls: readonly InnerCall[],
+  protocol: 2 | 3,
+  caller: Caller = context.caller,
+): string[] {
+  buffer.protocol = protocol;
+  let bytes = 0;
+  return calls.map(({ args, dbIndex }) => {
+    const found = context.commands.lookupAt(context.keyspace.level, args);
+    if (found.kind === "error") buffer.error(found.text);
+    else if (bytes > actualReplyBytesMax) buffer.error(crossShardErrors.repliesTookTooMuch);
+    else if (found.command.scope !== "data" || (found.isWrite && !context.isLogged))
+      buffer.error(errorFor.unknownCommand(args));
+    else context.executeSeparately({ command: found.command, args, dbIndex, caller }, buffer);
+    bytes += buffer.sizeBytes;
+    return byteStringOf(buffer.takeAll());
+  });
+}

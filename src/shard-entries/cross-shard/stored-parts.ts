@@ -1,0 +1,115 @@
+// Runs the part of a transaction that a shard has stored. From feature level 16 on, a part that may reach other keys is an attempt
+// (engine/slots/attempts.ts). The home's runs when the transaction is decided, and can still abort it. Any other is tried before that, under
+// its locks and with the time and the random numbers that it will have.
+
+import { rulesAt } from "../../base/level-rules.ts";
+import type { DataContext } from "../../engine/context.ts";
+import { mayReachOtherKeys, type Obstacle, type PartScope } from "../../engine/slots/attempts.ts";
+import { foundCalls } from "../../engine/slots/footprint.ts";
+import { TextReader } from "../../engine/slots/text-lists.ts";
+import type { Caller } from "../../keyspace/waiters.ts";
+import { type PreparedPart, roundOf } from "../../shard-state/transactions.ts";
+import { hasPatternKeys } from "./gathering.ts";
+import { type Ending, type Needs, type PartCalls, readPartCalls } from "./messages.ts";
+import { runCalls } from "./parts.ts";
+import { runSeparately } from "./pipelines.ts";
+import { removeTravelled, storeExpiry, storePieces } from "./travelling-values.ts";
+
+export interface StoredPart extends PartCalls, PreparedPart {
+  readonly id: string;
+  readonly caller: Caller;
+}
+
+/** What has become of a part. */
+export interface PartResult {
+  readonly replies: readonly string[];
+  /** If it was rolled back: what it has lacked, or the error of the transaction. */
+  readonly failure: Needs | string | null;
+}
+
+/** Decodes what RAFT.PREPARE has stored. */
+export function storedPartOf(id: string, part: PreparedPart, level: number): StoredPart {
+  const reader = new TextReader(part.texts);
+  const caller = {
+    user: reader.text(),
+    noMemory: reader.flag(),
+    mayRunLong: true,
+    seesOneServer: rulesAt(level).logsStandaloneClients,
+  };
+  return { ...part, id, caller, ...readPartCalls(reader) };
+}
+
+/** The scope in which the shard's own keys decide. `salt` tells the random numbers of one shard from those of another. */
+export function scopeOf({ commands }: DataContext, part: StoredPart, atMs: number, salt: string): PartScope {
+  const round = roundOf(part.id);
+  return {
+    atMs,
+    caller: part.caller,
+    refusalOf: null,
+    isOneCommand: false,
+    hasPatternKeys: hasPatternKeys(part, foundCalls(commands, part.calls)),
+    ...(round !== null && { seed: [Number.parseInt(round.series.slice(0, 12), 16), Bun.hash.crc32(salt)] }),
+  };
+}
+
+/** Runs a part as of the transaction's time. If it meets an obstacle, its changes stay only when the transaction `isDecided`. */
+export function runPart(
+  context: DataContext,
+  part: StoredPart,
+  ending: Ending,
+  isDecided: boolean,
+): PartResult {
+  const { caller, calls, isPipeline, protocol } = part;
+  if (isPipeline) return { replies: runSeparately(context, calls, protocol, caller), failure: null };
+  return context.within(scopeOf(context, part, ending.atMs, context.keyspace.shard!.id), () => {
+    storeChanges(context, part, ending);
+    const all = ending.runsPart ? [...calls, ...ending.calls] : ending.calls;
+    if (!isAttempt(context, part)) return { replies: runCalls(context, all, protocol), failure: null };
+    let replies: readonly string[] = [];
+    const obstacle = context.attempts.run(
+      () => void (replies = runCalls(context, all, protocol)),
+      (found) => isDecided || found === null,
+    );
+    return { replies, failure: isDecided ? null : failureOf(obstacle) };
+  });
+}
+
+/** Runs a part and rolls it back. Returns as `PartResult.failure`. */
+export function tryPart(context: DataContext, part: StoredPart, atMs: number): Needs | string | null {
+  return context.within(scopeOf(context, part, atMs, context.keyspace.shard!.id), () =>
+    failureOf(
+      context.attempts.run(
+        () => void runCalls(context, part.calls, part.protocol),
+        () => false,
+      ),
+    ),
+  );
+}
+
+function isAttempt({ commands }: DataContext, { calls, id }: StoredPart): boolean {
+  return roundOf(id) !== null && foundCalls(commands, calls).some(mayReachOtherKeys);
+}
+
+function failureOf(obstacle: Obstacle | null): Needs | string | null {
+  if (obstacle === null || typeof obstacle === "string") return obstacle;
+  const keys = typeof obstacle === "symbol" ? [] : [{ dbIndex: obstacle.dbIndex, key: obstacle.key }];
+  return { keys, certainCount: keys.length, listings: [], isWhole: false };
+}
+
+/** Repeats here what the home has done to this shard's keys. */
+function storeChanges(context: DataContext, part: StoredPart, ending: Ending): void {
+  const { keyspace } = context;
+  runCalls(context, ending.flushes ?? [], 2);
+  if (ending.pieces.length > 0) context.feedWriter.keepEntriesOf(part.keys);
+  for (const events of ending.events ?? []) keyspace.feeds.add(events);
+  const changed = [...ending.removed, ...(ending.expiries ?? [])];
+  // The home has sent the notifications for these keys; clients that cache them here have yet to be told.
+  context.effects.recordResultsOf(() =>
+    keyspace.changes.withOrigin("transaction", () => {
+      for (const key of ending.removed) removeTravelled(keyspace, key);
+      storePieces(keyspace, ending.pieces, (key) => changed.push(key) > 0);
+      for (const expiry of ending.expiries ?? []) storeExpiry(keyspace, expiry);
+    }),
+  );
+  for (const { key } of changed) keyspace.db(0).notice(key, "");
+}

@@ -46,7 +46,7 @@ class World {
         this.#requests.set(name, request);
         return true;
       },
-      insteadOf: () => null,
+      withScriptBody: () => null,
       redirected: () => true,
       forget: () => undefined,
       unblock: () => this.sent.push("unblock"),

@@ -6,6 +6,7 @@
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import type { ClientPort } from "../../engine/ports/client-port.ts";
+import { isTransient, outcomeOfError } from "../../engine/slots/call-outcome.ts";
 import { elementsIn, isErrorReply, textIn } from "../../engine/slots/encoded-replies.ts";
 import { transactionArgs } from "../../engine/transactions/codec.ts";
 import { errors } from "../../resp/errors.ts";
@@ -20,7 +21,6 @@ const batchBytesMax = 256 * 1024;
 /** Redis truncates longer names. */
 const keyBytesMax = 127;
 const retryMs = 20;
-const transientErrors = /^(?:MOVED|TRYAGAIN|CLUSTERDOWN|TIMEOUT|LOADING) /;
 
 interface Population {
   readonly count: number;
@@ -87,7 +87,7 @@ class Populator {
     const { config, server } = this.#context;
     const failures = outcomes.filter((error) => error !== null);
     const mayRetry = this.#retryCount * retryMs < config.get("leader-wait-timeout");
-    const failure = failures.find((error) => !mayRetry || !transientErrors.test(error));
+    const failure = failures.find((error) => !mayRetry || !isTransient(outcomeOfError(error)));
     if (failure !== undefined) return this.#answer(failure.replace(/^EXECABORT [^:]*: /, ""));
     this.#retryCount = failures.length === 0 ? 0 : this.#retryCount + 1;
     if (failures.length === 0) this.#next += keyCount;

@@ -1,8 +1,7 @@
 // A key that a call within a script or transaction names and cannot use here, and the errors that say so.
 
-import { splitArguments } from "../../base/split-arguments.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
-import { crossShardErrors, scriptNeedsKeyMark } from "../../resp/cross-shard-errors.ts";
+import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { prefixOfKeysFrom } from "../../shard-state/pins.ts";
 import type { NamedKey } from "./text-lists.ts";
@@ -41,16 +40,6 @@ export function errorOfUnexecutedScript(
   if (reason === "locked") return crossShardErrors.keysLocked;
   if (key.length > restartKeyBytesMax) return null;
   return crossShardErrors.scriptNeedsKey(key, dbIndex, prefixToPin(keyspace, [key, ...declared]));
-}
-
-/** If an encoded reply says that a script or transaction has lacked keys and has done nothing: those that it names. Else null. */
-export function keysLackedBy(reply: string): readonly NamedKey[] | null {
-  if (!reply.startsWith("-")) return null;
-  if (reply.startsWith(crossShardErrors.keysLocked, 1)) return [];
-  if (!reply.startsWith(scriptNeedsKeyMark, 1)) return null;
-  const [, key, dbIndex] =
-    /^("(?:\\.|[^"\\])*") in database (\d+) /.exec(reply.slice(1 + scriptNeedsKeyMark.length)) ?? [];
-  return key === undefined ? [] : [{ dbIndex: Number(dbIndex), key: splitArguments(key)![0]! }];
 }
 
 /** The prefix that all the keys have, up to its first colon, if it can be pinned; else null. One key alone needs a colon. */

@@ -1,11 +1,12 @@
 // How local commands and subscribed clients on this node reach all shards.
 
 import type { ShardsPort } from "../../engine/ports/shards-port.ts";
+import { type CallOutcome, unsent } from "../../engine/slots/call-outcome.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { addressParts } from "../../shard-state/remote-shard.ts";
 import { type KnownLevels, levelOfShard } from "../../shard-state/remote-levels.ts";
 import { ConnectionPool } from "../requests/connection-pool.ts";
-import type { ShardCalls } from "./shard-calls.ts";
+import { askEach, type ShardCalls } from "./shard-calls.ts";
 import type { ShardEnvironment } from "./member.ts";
 import { replyOf } from "../requests/node-call.ts";
 
@@ -31,21 +32,20 @@ export class AllShards implements ShardsPort {
     const { calls, clock } = this.#options;
     const { shard } = this.#options.levels();
     const ids = shard === null ? [] : [shard.id, ...shard.remoteShards.keys()];
-    const replies = ids.map((): string | null => null);
     const untilMs = clock.monotonicMs() + timeoutMs;
-    let openCount = ids.length;
+    let outcomes: readonly CallOutcome[] = ids.map(() => unsent);
+    // Unlike the calls, the timer ends even if the member stops.
     const end = (): void => {
       timer.cancel();
-      for (const cancel of cancels) cancel();
-      done(replies);
+      cancel();
+      done(outcomes.map(replyIn));
     };
     const timer = clock.after(timeoutMs, end);
-    const cancels = ids.map((shardId, at) =>
-      calls.ask({ shardId, args, untilMs, isRepeatable: true }, (reply) => {
-        replies[at] = reply;
-        if (--openCount === 0) end();
-      }),
-    );
+    const all = ids.map((shardId) => ({ shardId, args, untilMs, isRepeatable: true }));
+    const cancel = askEach(calls, all, (soFar, isLast) => {
+      outcomes = soFar;
+      if (isLast) end();
+    });
   }
 
   ask(
@@ -55,7 +55,8 @@ export class AllShards implements ShardsPort {
     done: (reply: string | null) => void,
   ): void {
     const { calls, clock } = this.#options;
-    calls.ask({ shardId, args, untilMs: clock.monotonicMs() + timeoutMs, isRepeatable: true }, done);
+    const untilMs = clock.monotonicMs() + timeoutMs;
+    calls.ask({ shardId, args, untilMs, isRepeatable: true }, (outcome) => done(replyIn(outcome)));
   }
 
   poll(
@@ -75,4 +76,8 @@ export class AllShards implements ShardsPort {
   closeConnections(): void {
     this.#pool.close();
   }
+}
+
+function replyIn({ kind, reply }: CallOutcome): string | null {
+  return kind === "unsent" ? null : reply;
 }

@@ -3,6 +3,8 @@
 // gets the cluster-wide options, once.
 
 import { inheritArgs } from "../../commands/server/settings.ts";
+import { type CallOutcome } from "../../engine/slots/call-outcome.ts";
+import { errorReply } from "../../engine/slots/encoded-replies.ts";
 import { isSearchKind } from "../../keyspace/definitions.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
@@ -132,10 +134,8 @@ export class DefinitionGossip {
   #sendOptions(id: ShardId, sync: SyncState, args: readonly string[]): void {
     const { calls, clock, synced } = this.#options;
     sync.isBusy = true;
-    // A shard of an older build cannot take them.
-    const refused = (text: string): void => void (sync.hasOptions ||= text === errors.syntax);
-    calls.relay({ shardId: id, args, refused }, (answer) => {
-      sync.hasOptions ||= answer !== null;
+    calls.relay({ shardId: id, args }, (answer, failures) => {
+      sync.hasOptions ||= answer !== null || failures.some(isOfOlderBuild);
       clock.after(sync.hasOptions ? 0 : retryMs, () => {
         sync.isBusy = false;
         this.poll();
@@ -150,9 +150,8 @@ export class DefinitionGossip {
     const { words, revision } = changesAfter(keyspace, sync.revision);
     const args = [defineCommand.name, "hear", ...words];
     sync.isBusy = true;
-    let isOlder = false;
-    const refused = (text: string): void => void (isOlder ||= text === errors.syntax);
-    this.#options.calls.relay({ shardId: id, args, refused }, (answer) => {
+    this.#options.calls.relay({ shardId: id, args }, (answer, failures) => {
+      const isOlder = failures.some(isOfOlderBuild);
       sync.isOlder = isOlder && answer === null;
       if (answer !== null) Object.assign(sync, { revision, behindMs: null, hasWarned: false });
       else this.#warn(id, sync);
@@ -222,4 +221,9 @@ export function pushUsers(
   };
   send(0);
   return true;
+}
+
+/** A node answers so if its build does not know what is relayed to it. */
+function isOfOlderBuild({ reply }: CallOutcome): boolean {
+  return reply === errorReply(errors.syntax);
 }

@@ -1,21 +1,26 @@
 // Sends a data command to the leader of any shard, this node's own included, on the links that forward clients' commands. A command that
 // surely was not executed is sent again until its time is up.
 
-import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import type { Timer } from "../../base/clock.ts";
 import { assert } from "../../base/assert.ts";
 import { CallReport, type ReportedCall, reportMessage } from "../../engine/call-report.ts";
+import {
+  type CallOutcome,
+  isTransient,
+  noReply,
+  outcomeOf,
+  outcomeOfError,
+  unsent,
+} from "../../engine/slots/call-outcome.ts";
 import { slotsOfCall } from "../../engine/slots/ownership.ts";
-import { errors } from "../../resp/errors.ts";
-import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
-import { Request, type Requester } from "../requests/request.ts";
+import { Request } from "../requests/request.ts";
 import { callerOf } from "../requests/write-admission.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import type { RemoteShardProxy } from "./remote-shard-proxy.ts";
-import { isTransient, isUnknownOutcome, type ShardCall, type ShardReply } from "./shard-calls.ts";
-import type { LeadingMember } from "../requests/own-call.ts";
+import type { ShardCall } from "./shard-calls.ts";
+import { type LeadingMember, OwnCall } from "../requests/own-call.ts";
 
 /** The part of `Sharding` that routes and holds requests. */
 export interface ShardRouting {
@@ -34,7 +39,6 @@ export interface ForwardedCallsOptions extends Pick<
     };
 }
 
-const noReply = `-${errors.timeoutNoReply}\r\n`;
 const retryMs = 10;
 const idlePerShardMax = 64;
 
@@ -44,7 +48,7 @@ export class ForwardedCalls {
   /** Calls that could not be sent, oldest first. */
   readonly #waiting = new Set<OpenCall>();
   /** Reusable clients, by shard. A leader keeps state for each client, and would need a message when each one ends. */
-  readonly #idle = new Map<ShardId, CallClient[]>();
+  readonly #idle = new Map<ShardId, OwnCall[]>();
   #timer: Timer | null = null;
   #isStopped = false;
 
@@ -53,8 +57,9 @@ export class ForwardedCalls {
   }
 
   /** As `ShardCalls.ask`. */
-  ask(call: ShardCall, done: (reply: ShardReply) => void): () => void {
-    const client = this.#idle.get(call.shardId)?.pop() ?? new CallClient();
+  ask(call: ShardCall, done: (outcome: CallOutcome) => void): () => void {
+    const { clock, config } = this.#options;
+    const client = this.#idle.get(call.shardId)?.pop() ?? new OwnCall(() => undefined);
     const open: OpenCall = {
       call,
       done,
@@ -62,17 +67,19 @@ export class ForwardedCalls {
       isClosed: false,
       isHeld: false,
       triedMs: 0,
-      untilMs: call.untilMs,
-      lostReply: null,
+      untilMs: call.untilMs ?? clock.monotonicMs() + config.get("leader-wait-timeout"),
+      atTimeout: unsent,
       skipped: 0,
       timer: null,
     };
     client.user = call.user ?? "";
     client.noTouch = call.noTouch ?? false;
-    client.reported = call.reported ?? null;
     client.reply.protocol = call.protocol ?? 2;
-    client.replied = (request, reply) => this.#replied(open, request, reply);
-    const { clock } = this.#options;
+    client.replied = (encoded, request, isFromHere) => {
+      if (encoded === null) return this.#replied(open, null, unsent);
+      takeReport(request, call.reported);
+      this.#replied(open, isFromHere ? request : null, outcomeOf(byteStringOf(encoded)));
+    };
     if (call.abortAtMs !== undefined)
       open.timer = clock.after(Math.max(0, call.abortAtMs - clock.monotonicMs()), () =>
         this.#finish(open, noReply),
@@ -112,7 +119,7 @@ export class ForwardedCalls {
     // In the search for a new leader, the current node may be the dead one.
     if (open.skipped > 0) open.skipped++;
     const isLate = nowMs >= open.untilMs && !this.#isHeldForNow(open);
-    if (hasMoved || isLate) this.#end(open, open.lostReply);
+    if (hasMoved || isLate) this.#end(open, open.atTimeout);
     else this.#wait(open);
   }
 
@@ -133,30 +140,30 @@ export class ForwardedCalls {
     open.isHeld = sharding.holds(request);
     if (open.isHeld) return false;
     const refusal = request.isWrite ? member.writeRefusal(request) : null;
-    if (refusal !== null) this.#replied(open, null, `-${refusal}\r\n`);
+    if (refusal !== null) this.#replied(open, null, outcomeOfError(refusal));
     else if (request.isWrite) return replica.submitWrite(request);
     else replica.submitRead(request);
     return true;
   }
 
-  /** As `CallClient.replied`. */
-  #replied(open: OpenCall, executed: Request | null, reply: string | null): void {
+  /** `executed` is the request if it has run on this node. */
+  #replied(open: OpenCall, executed: Request | null, outcome: CallOutcome): void {
     const { clock, config, executedFor, member } = this.#options;
     if (executed !== null) executedFor?.(member.id, executed);
     if (open.isClosed) return;
     // Another node's result is handled in the turn in which it arrives. This node's own comes while its command is still running.
-    if (executed === null && reply?.startsWith("-") === false) return this.#finish(open, reply);
-    const { isRepeatable = false } = open.call;
+    if (executed === null && outcome.kind === "done") return this.#finish(open, outcome);
+    const isReturned = outcome.kind === "unsent";
     // Another leader has held the call, except for the time that it takes to notice its loss.
-    if (reply === null)
+    if (isReturned)
       open.untilMs += Math.max(0, clock.monotonicMs() - open.triedMs - config.get("election-timeout"));
-    const [, slot, address] = /^-MOVED (\d+) (\S+)\r\n/.exec(reply?.slice(0, 400) ?? "") ?? [];
-    if (address !== undefined) member.sharding.proxy.redirected(Number(slot), address);
-    open.skipped = reply === null ? open.skipped + 1 : 0;
-    if (reply !== null && isUnknownOutcome(reply)) open.lostReply = reply;
-    const isResent = reply === null || address !== undefined || (isRepeatable && isTransient(reply));
-    if (!isResent) this.#end(open, reply);
-    else if (clock.monotonicMs() >= open.untilMs) this.#end(open, open.lostReply);
+    if (outcome.kind === "moved") member.sharding.proxy.redirected(outcome.slot, outcome.address);
+    open.skipped = isReturned ? open.skipped + 1 : 0;
+    if (outcome.kind === "unknown") open.atTimeout = outcome;
+    const isResent =
+      open.call.isRepeatable === true ? isTransient(outcome) : isReturned || outcome.kind === "moved";
+    if (!isResent) this.#end(open, outcome);
+    else if (clock.monotonicMs() >= open.untilMs) this.#end(open, open.atTimeout);
     else {
       // Once the other node has returned a request unexecuted, it refuses all further requests of that requester.
       clock.endOfTurn(() => this.#forget(open));
@@ -172,15 +179,15 @@ export class ForwardedCalls {
     });
   }
 
-  #end(open: OpenCall, reply: ShardReply): void {
-    this.#options.clock.endOfTurn(() => this.#finish(open, reply));
+  #end(open: OpenCall, outcome: CallOutcome): void {
+    this.#options.clock.endOfTurn(() => this.#finish(open, outcome));
   }
 
-  #finish(open: OpenCall, reply: ShardReply): void {
+  #finish(open: OpenCall, outcome: CallOutcome): void {
     open.timer?.cancel();
     if (open.isClosed || this.#isStopped) return;
-    if (reply === null || reply.startsWith("-") || !this.#keepClient(open)) this.#close(open);
-    open.done(reply);
+    if (outcome.kind !== "done" || !this.#keepClient(open)) this.#close(open);
+    open.done(outcome);
   }
 
   /** Closes a call that has its reply, and keeps its client for another; false if enough are kept. */
@@ -212,8 +219,8 @@ export class ForwardedCalls {
 
 interface OpenCall {
   readonly call: ShardCall;
-  readonly done: (reply: ShardReply) => void;
-  readonly client: CallClient;
+  readonly done: (outcome: CallOutcome) => void;
+  readonly client: OwnCall;
   isClosed: boolean;
   /** This node leads the shard, and holds the call back. */
   isHeld: boolean;
@@ -221,46 +228,18 @@ interface OpenCall {
   triedMs: number;
   /** As `call.untilMs`, plus the time for which leaders have held the call back. */
   untilMs: number;
-  /** The error of an earlier attempt whose outcome is unknown. */
-  lostReply: string | null;
+  /** What it ends with when its time is up: `unsent`, unless the outcome of an earlier attempt is unknown. */
+  atTimeout: CallOutcome;
   /** How many nodes in a row have returned the call unexecuted. A follower names its leader only for a command with keys. */
   skipped: number;
   timer: Timer | null;
 }
 
-/** What a leader sees as the client of a call. It makes one call at a time. */
-class CallClient implements Requester {
-  readonly reply = new ReplyBuffer();
-  user = "";
-  noTouch = false;
-  isClosed = false;
-  pendingReads = 0;
-  pendingWrites = 0;
-  batchNumber = 0;
-  pendingProxied = 0;
-  reported: ReportedCall | null = null;
-  /** `executed` is the request if it has run on this node. `reply` is null if the request was returned unexecuted. */
-  replied: (executed: Request | null, reply: string | null) => void = () => undefined;
-
-  answered(request: Request): void {
-    this.#takeReport(request);
-    this.replied(request, byteStringOf(this.reply.takeAll()));
-  }
-
-  answeredByLeader(request: Request, encoded: Uint8Array | ByteRange): void {
-    this.#takeReport(request);
-    this.replied(null, byteStringOf(asBytes(encoded)));
-  }
-
-  takeBack(): void {
-    this.replied(null, null);
-  }
-
-  #takeReport({ report }: Request): void {
-    if (report === null || this.reported === null) return;
-    for (const [shardId, index] of report.published) reportMessage(this.reported, shardId, index);
-    // Every shard reports the same denial, which is counted once.
-    if (this.reported.report?.denials[0] !== undefined) return;
-    for (const denial of report.denials) (this.reported.report ??= new CallReport(false)).addDenial(denial);
-  }
+/** Adds what a shard has reported of a call to the report of the client's command. */
+function takeReport({ report }: Request, reported: ReportedCall | undefined): void {
+  if (report === null || reported === undefined) return;
+  for (const [shardId, index] of report.published) reportMessage(reported, shardId, index);
+  // Every shard reports the same denial, which is counted once.
+  if (reported.report?.denials[0] !== undefined) return;
+  for (const denial of report.denials) (reported.report ??= new CallReport(false)).addDenial(denial);
 }

@@ -10,7 +10,6 @@ import type { Unblocking } from "../../commands/waiting/unblock.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import { RemoteShardLinks, type RemoteShardListener } from "../../peer/remote-shard-links.ts";
 import type { LinkEnvironment } from "../../peer/transport-options.ts";
-import { errors } from "../../resp/errors.ts";
 import type { Pins } from "../../shard-state/pins.ts";
 import { addressParts, type ShardNode } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
@@ -41,8 +40,6 @@ export interface RemoteShardProxyOptions extends Pick<ShardEnvironment, "clock" 
   /** Replies have been written and can be flushed. */
   readonly repliesWritten: () => void;
 }
-
-const noScriptAnswer = Buffer.from(`-${errors.noScript}\r\n`);
 
 /** The route to another shard, through its presumed leader. */
 export interface ShardRoute {
@@ -216,17 +213,13 @@ export class RemoteShardProxy {
     return false;
   }
 
-  /**
-   * The call to send instead after this reply: another shard may not know a script that was loaded on this one. Null when the reply is
-   * final.
-   */
-  insteadOf({ args, dbIndex }: SlottedCall, encoded: Uint8Array): SlottedCall | null {
-    const definitions = this.#options.definitions();
-    const withBody = isNoScript(encoded) ? callWithBody(definitions, args) : null;
+  /** The call to send instead of an EVALSHA whose script another shard does not know; null unless it was loaded on this one. */
+  withScriptBody({ args, dbIndex }: SlottedCall): SlottedCall | null {
+    const withBody = callWithBody(this.#options.definitions(), args);
     const found = withBody === null ? null : this.#options.commands.lookup(withBody);
     return withBody === null || found?.kind !== "command" || found.command.scope !== "data"
       ? null
-      : { command: found.command, args: withBody, dbIndex, slot: null };
+      : { command: found.command, args: withBody, dbIndex };
   }
 
   /** `client` writes to another shard. */
@@ -298,9 +291,4 @@ export class RemoteShardProxy {
 
 function revisionOf({ revision, table }: Shard): number {
   return revision + table.revision;
-}
-
-/** Whether an encoded reply is the error NOSCRIPT. */
-export function isNoScript(encoded: Uint8Array): boolean {
-  return encoded.length === noScriptAnswer.length && noScriptAnswer.equals(encoded);
 }

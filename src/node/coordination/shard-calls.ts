@@ -3,7 +3,9 @@
 //   ask     the links that forward clients' commands (forwarded-calls.ts): cross-shard commands and transactions
 //   relay   RAFT.RELAY on a client connection: migrations, gossip and messages, which also pass between shards that have no such links
 
+import { callback, startTask, type Task } from "../../base/task.ts";
 import type { ReportedCall } from "../../engine/call-report.ts";
+import { type CallOutcome, noReply, outcomeOfError, unsent } from "../../engine/slots/call-outcome.ts";
 import type { ConnectionPool } from "../requests/connection-pool.ts";
 import { type CallingNode, callNode, type NodeCall, replyOf } from "../requests/node-call.ts";
 import type { RemoteAnswer } from "../requests/resp-client.ts";
@@ -16,10 +18,10 @@ export interface ShardCalls {
    * Has the leader of any shard run a data command. `done` is called once, after this has returned, unless the returned function is
    * called before.
    */
-  ask(call: ShardCall, done: (reply: ShardReply) => void): () => void;
+  ask(call: ShardCall, done: (outcome: CallOutcome) => void): () => void;
   /**
    * Has a remote shard append an entry to its log, trying one node after the other. `done` is called once, after this has returned, with
-   * null if all nodes have failed. The entry may then have been written all the same, unless `wasNotExecuted`.
+   * null if all nodes have failed, and then with the outcome at each of them.
    */
   relay(call: RelayCall, done: RelayDone): void;
   /** Sends a command to one particular node, whose shard need not be known. */
@@ -29,8 +31,8 @@ export interface ShardCalls {
 export interface ShardCall {
   readonly shardId: ShardId;
   readonly args: readonly string[];
-  /** On the monotonic clock. */
-  readonly untilMs: number;
+  /** It is sent again until then, on the monotonic clock. Default: for `leader-wait-timeout`. */
+  readonly untilMs?: number;
   /** From then on the reply is not waited for, and is an unknown outcome. */
   readonly abortAtMs?: number | undefined;
   readonly dbIndex?: number;
@@ -44,34 +46,33 @@ export interface ShardCall {
   readonly reported?: ReportedCall;
 }
 
-/** The encoded reply as a byte string. Null if the time is up or the keys are another shard's by now, and nothing was executed. */
-export type ShardReply = string | null;
-
 export interface RelayCall {
   readonly shardId: ShardId;
   readonly args: readonly string[];
   /** In the order in which they are tried. Default: the shard's known nodes, the likely leader first. */
   readonly nodes?: readonly ShardNode[];
-  /** No other node is tried after an unknown outcome. Only such a call can end with `wasNotExecuted`. */
+  /** No other node is tried after an unknown outcome. */
   readonly isAtMostOnce?: boolean;
-  /** Called with every error reply. */
-  readonly refused?: (text: string) => void;
   readonly pool?: ConnectionPool;
 }
 
-type RelayDone = (reply: ReplyValue | null, wasNotExecuted: boolean) => void;
+type RelayDone = (reply: ReplyValue | null, failures: readonly CallOutcome[]) => void;
 
-const unknownOutcome = /^-TIMEOUT /;
-const notExecuted = /^-(MOVED|TRYAGAIN|CLUSTERDOWN|LOADING) /;
-
-/** Whether a reply says that the shard could not execute the command for the moment, or that nobody knows whether it has. */
-export function isTransient(reply: string): boolean {
-  return notExecuted.test(reply) || unknownOutcome.test(reply);
-}
-
-/** Whether a reply says that the command may have been executed. */
-export function isUnknownOutcome(reply: string): boolean {
-  return unknownOutcome.test(reply);
+/** Sends the calls at once. `heard` gets all outcomes so far after each, and whether that was the last. Returns what cancels the rest. */
+export function askEach(
+  calls: Pick<ShardCalls, "ask">,
+  all: readonly ShardCall[],
+  heard: (outcomes: readonly CallOutcome[], isLast: boolean) => void,
+): () => void {
+  const outcomes = all.map(() => unsent);
+  let openCount = all.length;
+  const cancels = all.map((call, at) =>
+    calls.ask(call, (outcome) => {
+      outcomes[at] = outcome;
+      heard(outcomes, --openCount === 0);
+    }),
+  );
+  return () => cancels.forEach((cancel) => cancel());
 }
 
 /** The calls of one member. `nodesOf` lists a remote shard's nodes by the state that the member has applied. */
@@ -82,26 +83,27 @@ export function newShardCalls(
 ): ShardCalls {
   return {
     ask: (call, done) => forwarded.ask(call, done),
-    relay: (call, done) => relay(caller, call, call.nodes ?? nodesOf(call.shardId), done),
+    relay: (call, done) => void startTask(relay(caller, call, call.nodes ?? nodesOf(call.shardId), done)),
     callNode: (call, done) => callNode(caller, call, done),
   };
 }
 
-function relay(
+function* relay(
   caller: CallingNode,
   call: RelayCall,
-  [node, ...others]: readonly ShardNode[],
+  nodes: readonly ShardNode[],
   done: RelayDone,
-): void {
-  const { shardId, isAtMostOnce = false, pool } = call;
-  if (node === undefined) return caller.clock.endOfTurn(() => done(null, isAtMostOnce));
-  const args = ["RAFT.RELAY", shardId, ...call.args];
-  callNode(caller, { address: addressParts(node.address), args, pool }, (answer) => {
+): Task<void> {
+  const args = ["RAFT.RELAY", call.shardId, ...call.args];
+  const failures: CallOutcome[] = [];
+  for (const { address } of nodes) {
+    const nodeCall = { address: addressParts(address), args, pool: call.pool };
+    const answer = yield* callback<RemoteAnswer>((answered) => callNode(caller, nodeCall, answered));
     const reply = replyOf(answer);
-    if (reply !== null && reply.kind !== "error") return done(reply, false);
-    if (reply !== null) call.refused?.(reply.text);
-    const isUnknown = answer.kind === "lost" || reply?.text.startsWith("TIMEOUT ") === true;
-    if (isAtMostOnce && isUnknown) done(null, false);
-    else relay(caller, call, others, done);
-  });
+    if (reply !== null && reply.kind !== "error") return done(reply, failures);
+    const failure = reply === null ? (answer.kind === "lost" ? noReply : unsent) : outcomeOfError(reply.text);
+    failures.push(failure);
+    if (call.isAtMostOnce === true && failure.kind === "unknown") return done(null, failures);
+  }
+  caller.clock.endOfTurn(() => done(null, failures));
 }

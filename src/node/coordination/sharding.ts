@@ -213,7 +213,9 @@ export class Sharding {
     // An element that was moved to a list of another shard stays there.
     if (others.length > 0) return true;
     const call = { shardId: owner, args: [String(dbIndex), ...args], isAtMostOnce: true };
-    this.#calls.relay(call, (_answer, wasNotExecuted) => done(wasNotExecuted));
+    this.#calls.relay(call, (answer, failures) =>
+      done(answer === null && failures.at(-1)?.kind !== "unknown"),
+    );
     return true;
   }
 

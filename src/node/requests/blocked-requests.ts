@@ -1,6 +1,8 @@
 // Requests of this node's clients that wait for a key, by their number in the state (keyspace/waiters.ts). What becomes of them
 // the state machine decides, alike on all nodes; here the answer finds its way to the client.
 
+import { byteStringOf } from "../../base/byte-strings.ts";
+import { integerReply } from "../../engine/slots/encoded-replies.ts";
 import { timeoutMsOf } from "./call-timeout.ts";
 import type { Clock } from "../../base/clock.ts";
 import { type DeniedCall, reportDenial } from "../../engine/call-report.ts";
@@ -90,7 +92,7 @@ export class BlockedRequests implements WaitingAnswers {
     if (waiterId <= 0) return done(waiterId < 0 && endRead(waiterId));
     const call = new OwnCall((answer) => {
       if (how === "drop" && this.#requests.has(waiterId)) this.#gone.push(requester);
-      done(answer?.kind === "integer" && answer.value === 1);
+      done(answer !== null && byteStringOf(answer) === integerReply(1));
     });
     const args = [unblockCommand.name, String(waiterId), how];
     submitWrite(new Request(call, unblockCommand, args, 0, true));

@@ -7,33 +7,35 @@ import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";
 import { type Done, Request, type Requester } from "./request.ts";
 
-/** The requester of a single command. */
+/** `encoded` is valid during the call, and null if the request was returned unexecuted. `isFromHere`: this node has executed it. */
+type Replied = (encoded: Uint8Array | null, request: Request, isFromHere: boolean) => void;
+
+/** The requester of one command at a time. Until `user` is set, that runs with the node's own permissions. */
 export class OwnCall implements Requester {
   readonly reply = new ReplyBuffer();
-  readonly user = "";
-  readonly noTouch = true;
-  readonly isClosed = false;
+  user = "";
+  noTouch = true;
+  isClosed = false;
   pendingReads = 0;
   pendingWrites = 0;
   batchNumber = 0;
   pendingProxied = 0;
-  readonly #done: (answer: ReplyValue | null) => void;
+  replied: Replied;
 
-  /** `done` gets the reply, or null when the command could not be executed. */
-  constructor(done: (answer: ReplyValue | null) => void) {
-    this.#done = done;
+  constructor(replied: Replied) {
+    this.replied = replied;
   }
 
-  answered(): void {
-    this.#done(valueOf(this.reply.takeAll()));
+  answered(request: Request): void {
+    this.replied(this.reply.takeAll(), request, true);
   }
 
-  takeBack(): void {
-    this.#done(null);
+  takeBack(request: Request): void {
+    this.replied(null, request, false);
   }
 
-  answeredByLeader(_request: Request, encodedReply: Uint8Array | ByteRange): void {
-    this.#done(valueOf(asBytes(encodedReply)));
+  answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void {
+    this.replied(asBytes(encodedReply), request, false);
   }
 }
 
@@ -94,7 +96,7 @@ export function askAs(
     // A follower and its leader keep a record of each requester.
     if (disposition !== "serve") node.forget(call);
     if (answer === null) refuse(node.waitRefusal());
-    else done(answer);
+    else done(valueOf(answer));
   });
   const { isWrite } = found;
   const request = new Request(call, found.command, args, dbIndex, isWrite);

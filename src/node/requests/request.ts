@@ -160,13 +160,19 @@ export class Request implements Call {
     this.#releaseViews();
     if (this.#args !== null) return;
     this.requester = undefined as never;
-    this.caller = nobody;
+    this.slot = this.slots = null;
+    this.clearAttempt(nobody);
+    spares.put(this);
+  }
+
+  /** Forgets what admitting and executing it have recorded, so that it can be submitted again. */
+  clearAttempt(caller: Caller): void {
+    this.caller = caller;
     this.returnable = "no";
     this.endsSequence = this.assumesOneShard = false;
-    this.origin = this.slot = this.slots = this.report = this.fetch = this.longWait = null;
+    this.origin = this.report = this.fetch = this.longWait = null;
     this.forwardedId = -1;
     this.tookMs = 0;
-    spares.put(this);
   }
 
   #releaseViews(): void {

@@ -2,6 +2,7 @@
 // that yet. A separate entry puts the element back. Only the node that the client was connected to does this, because only that node knows
 // whether the reply was sent. A reply that was sent is never requeued, whether it arrives or not, so no element is delivered twice.
 
+import { byteStringOf } from "../../base/byte-strings.ts";
 import { formatDouble } from "../../base/numbers/format-double.ts";
 import { popArgsWith } from "../../engine/slots/pops.ts";
 import { requeueArgs, requeueCommand } from "../../commands/waiting/requeue.ts";
@@ -62,9 +63,8 @@ export class UnheardAnswers {
     if (sendToOwner(requeued, (wasNotExecuted) => wasNotExecuted && this.#waiting.push(requeued))) return;
     const call = new OwnCall((reply) => {
       forget(call);
-      const refusal = reply?.kind === "error" ? reply.text : "";
       // After any other error the outcome is unknown, and requeuing twice would be worse than losing the element.
-      if (reply === null || /^(TRYAGAIN|MOVED) /.test(refusal)) this.#waiting.push(requeued);
+      if (reply === null || /^-(TRYAGAIN|MOVED) /.test(byteStringOf(reply))) this.#waiting.push(requeued);
     });
     const { args, dbIndex } = requeued;
     if (submit(new Request(call, requeueCommand, args, dbIndex, true))) return;

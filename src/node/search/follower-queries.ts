@@ -5,13 +5,13 @@ import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
 import type { DelegatedQuery } from "../../engine/ports/calls-port.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { queryArgs } from "../../commands/search/delegation.ts";
+import { OwnCall } from "../requests/own-call.ts";
 import { type NodeId, noNode } from "../../raft/types.ts";
-import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import { ConnectionPool } from "../requests/connection-pool.ts";
 import { type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
 import { readBegan } from "../requests/pending-work.ts";
-import { Request, type Requester } from "../requests/request.ts";
+import { Request } from "../requests/request.ts";
 import { callerOf } from "../requests/write-admission.ts";
 
 export interface FollowerQueriesOptions extends CallingNode {
@@ -75,8 +75,11 @@ export class FollowerQueries {
     const found = commands.lookup(args);
     const command = found.kind === "command" && found.command.scope === "data" ? found.command : null;
     if (command?.queriedIndex === undefined) return done(null);
-    const requester = new DelegatedCall(user, done);
+    const requester = new OwnCall((encoded, _request, isFromHere) =>
+      done(isFromHere ? byteStringOf(encoded!) : null),
+    );
     const request = new Request(requester, command, args, dbIndex, false);
+    requester.user = user;
     requester.reply.protocol = protocol;
     if (command.runsOthers === true) request.caller = callerOf(user, request, false);
     const canAnswer = (): boolean =>
@@ -86,7 +89,7 @@ export class FollowerQueries {
     const caughtUp = (hasCaughtUp: boolean): void => {
       if (!hasCaughtUp || !canAnswer()) return done(null);
       readBegan(requester);
-      if (member.replica.reads.queries.begin(request, clock.wallMs())) requester.answered();
+      if (member.replica.reads.queries.begin(request, clock.wallMs())) requester.answered(request);
     };
     if (!canAnswer() || !member.catchUp.wait(caughtUp)) done(null);
   }
@@ -116,34 +119,5 @@ export class FollowerQueries {
       this.#isClosingSoon = false;
       this.#pool.close();
     });
-  }
-}
-
-class DelegatedCall implements Requester {
-  readonly reply = new ReplyBuffer();
-  readonly user: string;
-  readonly noTouch = true;
-  readonly isClosed = false;
-  pendingReads = 0;
-  pendingWrites = 0;
-  batchNumber = 0;
-  pendingProxied = 0;
-  readonly #done: (encoded: string | null) => void;
-
-  constructor(user: string, done: (encoded: string | null) => void) {
-    this.user = user;
-    this.#done = done;
-  }
-
-  answered(): void {
-    this.#done(byteStringOf(this.reply.takeAll()));
-  }
-
-  takeBack(): void {
-    this.#done(null);
-  }
-
-  answeredByLeader(): void {
-    this.#done(null);
   }
 }

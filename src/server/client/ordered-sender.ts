@@ -74,8 +74,9 @@ export class OrderedSender {
       if (this.usesTransactions) return null;
     }
     for (let place = this.unsent[0]; place !== undefined; place = this.unsent[0]) {
-      const isPublish = place.call.command === publishCommand;
-      const { isWrite } = place.request;
+      const { command, isWrite } = place.sent;
+      const isPublish = command === publishCommand;
+      const mayRunAgain = !isWrite && node.crossShard?.mayRunAgain(place.sent) === true;
       this.#hasOpenRead &&= isBusy();
       // A message reaches the other shards after its commit, and the next command must not overtake it.
       if (isBusy() && ((this.#hasOpenRead && isWrite) || (this.#isPublishing && !isPublish))) return null;
@@ -85,7 +86,7 @@ export class OrderedSender {
         return isBusy() ? null : place;
       }
       this.#isPublishing = isPublish;
-      this.#hasOpenRead ||= !isWrite && node.crossShard?.mayRunAgain(place.call) === true;
+      this.#hasOpenRead ||= mayRunAgain;
     }
     return null;
   }
@@ -123,7 +124,7 @@ export class OrderedSender {
       calls,
       shardIds,
       isWrite,
-      sizeBytes,
+      load: Math.max(calls.length / batchCallsMax, sizeBytes / batchBytesMax),
       done,
     });
     return true;
@@ -138,12 +139,14 @@ export class OrderedSender {
     const { client, node } = this.#options;
     const calls: PipelinedCall[] = [];
     let [roundCount, sizeBytes] = [0, 0];
-    for (const { asker, call, request, sizeBytes: bytes } of this.unsent) {
-      const { command, args, dbIndex } = call;
+    for (const { asker, sent, sizeBytes: bytes } of this.unsent) {
+      const { command, args, dbIndex, report } = sent;
       if (calls.length === this.#callsMax || sizeBytes + bytes > batchBytesMax) break;
       // A report of the keys that were read comes only with a reply of its own.
       const keys =
-        asker === client && request.report === null ? pipelinedKeysOf(client.context.commands, call) : null;
+        asker === client && report === null
+          ? pipelinedKeysOf(client.context.commands, { command, args, dbIndex })
+          : null;
       const shardIds = keys === null ? null : node.crossShard!.shardsOf(keys);
       if (keys === null || shardIds === null) break;
       const last = calls.at(-1);

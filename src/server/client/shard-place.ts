@@ -1,6 +1,7 @@
 // One command of a client that uses several shards, from when it is taken until its reply has its turn.
 
-import type { SlottedCall } from "../../engine/slots/ownership.ts";
+import { argumentsOf, givenIn } from "../../base/argument-views.ts";
+import { CallReport } from "../../engine/call-report.ts";
 import type { Request } from "../../node/requests/request.ts";
 import type { Client } from "./client.ts";
 import type { ForwardedCall } from "./forwarded-call.ts";
@@ -8,54 +9,48 @@ import type { ForwardedCall } from "./forwarded-call.ts";
 /** The client, or the requester of a command that is forwarded for it. */
 export type Asker = Client | ForwardedCall;
 
-export interface Place {
+/** The client's request itself goes to the shard, with a queue as its requester. It is reused as soon as its reply has been delivered. */
+export class Place {
   readonly asker: Asker;
   readonly request: Request;
   /** The size of its arguments. */
-  readonly sizeBytes: number;
-  /** The call for the shard, which may be an equivalent of the client's, such as EVAL for EVALSHA. */
-  call: SlottedCall;
-  /** The request that its shard has; null while it has to be sent or resent. */
-  sent: Request | null;
-  answer: Uint8Array | null;
+  readonly sizeBytes: number = 0;
+  /** `request`, or an equivalent of it, such as EVAL for EVALSHA. */
+  sent: Request;
+  answer: Uint8Array | null = null;
   /** It has come back unexecuted, and has to be sent again. */
-  isReturned: boolean;
+  isReturned = false;
   /** The error with which it came back; null if it came back without one, together with all later commands. */
-  refusal: Uint8Array | null;
+  refusal: Uint8Array | null = null;
   /** The answer is that of this node. */
-  isFromHere: boolean;
+  isFromHere = false;
   /** How often it has been redirected or replaced by an equivalent call. */
-  detours: number;
+  detours = 0;
   /** This node has caught up with its leader, to look for a script that the other shard lacks. */
-  hasCaughtUp: boolean;
+  hasCaughtUp = false;
   /** This node has delivered the messages that were published before the answer was made. */
-  hasMessages: boolean;
+  hasMessages = false;
   /** When it came back first, plus the time for which leaders have held it back since; 0 for never. */
-  returnedMs: number;
+  returnedMs = 0;
   /** When it was last sent again. */
-  resentMs: number;
+  resentMs = Infinity;
   /** How often in a row it has come back without an error, as from a node without a leader. */
-  returnCount: number;
-}
+  returnCount = 0;
+  readonly #caller: Request["caller"];
+  readonly #wantsReads: boolean;
 
-/** For a command that has just been taken. */
-export function placeOf(asker: Asker, request: Request): Place {
-  const { command, args, dbIndex, slot, slotPins } = request;
-  return {
-    asker,
-    request,
-    sizeBytes: args.reduce((sum, { length }) => sum + length, 0),
-    call: { command, args, dbIndex, slot, slotPins },
-    sent: null,
-    answer: null,
-    isReturned: false,
-    refusal: null,
-    isFromHere: false,
-    detours: 0,
-    hasCaughtUp: false,
-    hasMessages: false,
-    returnedMs: 0,
-    resentMs: Infinity,
-    returnCount: 0,
-  };
+  constructor(asker: Asker, request: Request) {
+    this.asker = asker;
+    this.request = this.sent = request;
+    for (const { length } of argumentsOf(givenIn(request))) this.sizeBytes += length;
+    this.#caller = request.caller;
+    this.#wantsReads = request.report?.wantsReads === true;
+  }
+
+  /** No shard has the command any more. It is as it was taken, except that a blocking command keeps the rest of its timeout. */
+  clearAttempt(): void {
+    this.answer = null;
+    this.sent.clearAttempt(this.#caller);
+    if (this.#wantsReads) this.sent.report = new CallReport(true);
+  }
 }

@@ -14,18 +14,16 @@
 // A command for several shards goes to the node's coordinator and runs alone: it waits for all earlier commands, and all later ones wait for
 // it.
 
-import { isMigratingError, movedTo, textOf } from "./shard-refusals.ts";
+import { type CallOutcome, outcomeOf } from "../../engine/slots/call-outcome.ts";
 import { nilArrayReply } from "../../engine/slots/encoded-replies.ts";
 import { argsWithRest, blockingOf, verdictOnHeld } from "./held-blocking.ts";
-import { bytesOf } from "../../base/byte-strings.ts";
+import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { shaOf } from "../../node/coordination/cross-shard/scripts.ts";
 import { type AdmittingLeader, mustWait, obstacleTo, submit } from "../../node/requests/leader-admission.ts";
 import { proxiedBegan, proxiedEnded } from "../../node/requests/pending-work.ts";
 import { Request, type Requester } from "../../node/requests/request.ts";
-import { isNoScript } from "../../node/coordination/remote-shard-proxy.ts";
-import { CallReport } from "../../engine/call-report.ts";
 import { slotsOfCall, type SlottedCall } from "../../engine/slots/ownership.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
@@ -34,7 +32,7 @@ import { standaloneErrors } from "../../resp/standalone-errors.ts";
 import type { Client } from "./client.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
 import { OrderedSender } from "./ordered-sender.ts";
-import { type Asker, type Place, placeOf } from "./shard-place.ts";
+import { type Asker, Place } from "./shard-place.ts";
 import { ShardQueue } from "./shard-queue.ts";
 
 export interface ShardQueuesOptions {
@@ -156,7 +154,7 @@ export class ShardQueues {
     if (this.isStalled || this.#places.length >= (this.#isOrdered ? orderedPlacesMax : placesMax))
       return false;
     if (this.#sender.unsent.length > 0 && this.#placeBytes >= placeBytesMax) return false;
-    const place = placeOf(asker, request);
+    const place = new Place(asker, request);
     if (this.#isOrdered) this.#sender.unsent.push(place);
     else if (this.#revision !== revision || !this.#send(place)) return false;
     this.#places.push(place);
@@ -199,7 +197,7 @@ export class ShardQueues {
     for (const [at, place] of places.entries()) {
       if (place.isReturned && at < lastWrite) place.answer = place.refusal ?? notServed;
       else if (place.answer === null || (unsent.length > 0 && at > lastWrite)) {
-        place.answer = place.sent = null;
+        place.clearAttempt();
         unsent.push(place);
       }
       place.isReturned = false;
@@ -212,7 +210,7 @@ export class ShardQueues {
 
   /** For the command that could not be sent last; null while it has to wait on. */
   #replyToHeld(place: Place): Uint8Array | null {
-    const unblocked = blockingOf(this.client, place.call)?.unblockedReply(this.client.protocol) ?? null;
+    const unblocked = blockingOf(this.client, place.sent)?.unblockedReply(this.client.protocol) ?? null;
     if (unblocked !== null) return unblocked;
     const verdict = verdictOnHeld(this.client, this.#restOf(place), this.#hasWaitedTooLong(place));
     if (verdict === "wait") return null;
@@ -221,10 +219,11 @@ export class ShardQueues {
     return refusal === null ? notServed : Buffer.from(`-${refusal}\r\n`, "latin1");
   }
 
-  /** The call of a place, with the rest of its timeout. */
-  #restOf({ call, returnedMs }: Place): SlottedCall {
-    if (returnedMs === 0 || call.command.timeoutOf === undefined) return call;
-    return { ...call, args: argsWithRest(this.client, call, this.#options.clock.monotonicMs()) };
+  /** The request of a place, with the rest of its timeout. */
+  #restOf({ sent, returnedMs }: Place): Request {
+    if (returnedMs !== 0 && sent.command.timeoutOf !== undefined)
+      sent.args = argsWithRest(this.client, sent, this.#options.clock.monotonicMs());
+    return sent;
   }
 
   /** The time in which the shard holds a command back for a reason that will pass does not count. */
@@ -301,7 +300,7 @@ export class ShardQueues {
     this.#isClosing = true;
     const { unsent } = this.#sender;
     // A command that may block is the last one.
-    if (unsent.at(-1)?.call.command.waits?.(unsent.at(-1)!.call.args) === true) {
+    if (unsent.at(-1)?.sent.command.waits?.(unsent.at(-1)!.sent.args) === true) {
       unsent.pop();
       this.#places.pop();
     }
@@ -335,26 +334,23 @@ export class ShardQueues {
       remoteShards?.requeue(sent, encoded);
       return remoteShards?.forget(sent.requester);
     }
-    const isLast = encoded[0] !== errorMark || place.detours >= detoursMax || remoteShards === null;
-    const moved = isLast ? null : movedTo(encoded);
-    const instead = isLast ? null : this.#insteadOf(place, sent, encoded);
-    if (!isLast && instead === null && this.#waitsForScript(place, sent, encoded)) return;
-    if (moved === null && instead === null && (isLast || !isMigratingError(encoded))) {
-      this.#placeOf.delete(sent);
-      // The oldest reply is delivered before the buffer is reused, so it needs no copy.
-      place.answer =
-        this.#places[0] === place && !this.client.inbox.subscriber.isActive
-          ? encoded
-          : new Uint8Array(encoded);
-      place.isFromHere = this.#queues.get("") === sent.requester;
-      return this.#deliver();
-    }
-    if (moved === null || !this.#awaitsPins(place, moved.slot)) place.detours++;
-    place.refusal = new Uint8Array(encoded);
+    if (encoded[0] !== errorMark) return this.#answer(place, encoded);
+    const outcome = outcomeOf(byteStringOf(encoded));
+    const isMoved = outcome.kind === "moved";
+    const shown = isMoved && this.#options.hidesRedirects() ? notForwarded : encoded;
+    if (place.detours >= detoursMax || remoteShards === null) return this.#answer(place, shown);
+    const instead = this.#insteadOf(sent, outcome);
+    if (instead === null && outcome.kind === "no-script" && this.#waitsForScript(place, encoded)) return;
+    if (instead === null && !isMoved && outcome.kind !== "migrating") return this.#answer(place, encoded);
+    if (!isMoved || !this.#awaitsPins(place, outcome.slot)) place.detours++;
+    place.refusal = new Uint8Array(shown);
     place.returnCount = 0;
-    place.call = instead ?? place.call;
-    const isTargetKnown = moved !== null && remoteShards?.redirected(moved.slot, moved.address) === true;
-    this.#markForResend(place, isTargetKnown || instead !== null);
+    this.#placeOf.delete(sent);
+    place.sent = instead ?? sent;
+    this.#markForResend(
+      place,
+      isMoved ? remoteShards.redirected(outcome.slot, outcome.address) : instead !== null,
+    );
   }
 
   returned(sent: Request): void {
@@ -380,45 +376,53 @@ export class ShardQueues {
 
   // ── Inside ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** The call to send after a script was not found or has needed an undeclared key; null if the reply is final. */
-  #insteadOf(place: Place, sent: Request, encoded: Uint8Array): SlottedCall | null {
+  #answer(place: Place, encoded: Uint8Array): void {
+    this.#placeOf.delete(place.sent);
+    // The oldest reply is delivered before the buffer is reused, so it needs no copy.
+    place.answer =
+      this.#places[0] === place && !this.client.inbox.subscriber.isActive ? encoded : new Uint8Array(encoded);
+    place.isFromHere = this.#queues.get("") === place.sent.requester;
+    this.#deliver();
+  }
+
+  /** The request to send after a script was not found or has needed an undeclared key; null for other outcomes, and if the reply is final. */
+  #insteadOf(sent: Request, outcome: CallOutcome): Request | null {
     const { crossShard, remoteShards } = this.#options.node;
+    const wasCoordinated = sent.requester === this.#queues.get(allShards);
     // Sent again, the command goes to the coordinator.
-    if (
-      sent.requester !== this.#queues.get(allShards) &&
-      crossShard?.recordLack(sent, textOf(encoded)) === true
-    )
-      return this.#options.isCoordinated(place.call) ? place.call : null;
-    if (!isNoScript(encoded)) return null;
-    if (!this.#options.spansShards()) return remoteShards?.insteadOf(place.call, encoded) ?? null;
-    if (shaOf(sent.args) === null || sent.requester === this.#queues.get(allShards)) return null;
+    if (!wasCoordinated && crossShard?.recordLack(sent, outcome) === true)
+      return this.#options.isCoordinated(sent) ? sent : null;
+    if (outcome.kind !== "no-script") return null;
+    if (!this.#options.spansShards()) {
+      const call = remoteShards!.withScriptBody(sent);
+      return call && new Request(sent.requester, call.command, call.args, call.dbIndex, sent.isWrite);
+    }
+    if (shaOf(sent.args) === null || wasCoordinated) return null;
     // The shard has dropped the script. Sent again, the command goes to the coordinator, which looks on all shards.
     crossShard?.scripts.clear();
-    return place.call;
+    return sent;
   }
 
   /** A follower may not have applied the SCRIPT LOAD yet: true if it first catches up, and then handles the reply again. */
-  #waitsForScript(place: Place, sent: Request, encoded: Uint8Array): boolean {
-    if (place.hasCaughtUp || this.#queues.get("") === sent.requester || !isNoScript(encoded)) return false;
-    if (this.#options.spansShards()) return false;
+  #waitsForScript(place: Place, encoded: Uint8Array): boolean {
+    const { hasCaughtUp, sent } = place;
+    if (hasCaughtUp || this.#queues.get("") === sent.requester || this.#options.spansShards()) return false;
     place.hasCaughtUp = true;
     const copy = new Uint8Array(encoded);
     return this.#options.node.catchUp(() => this.answered(sent, copy));
   }
 
   /** The other shard has found another slot for the command: this node has yet to apply a change of the pins, and there is time for that. */
-  #awaitsPins({ call, returnedMs }: Place, slot: number): boolean {
+  #awaitsPins({ sent, returnedMs }: Place, slot: number): boolean {
     const { clock, node, timeoutMs } = this.#options;
-    if (slotsOfCall(this.client.context.commands, call, node.pins).includes(slot)) return false;
+    if (slotsOfCall(this.client.context.commands, sent, node.pins).includes(slot)) return false;
     return returnedMs === 0 || clock.monotonicMs() - returnedMs < timeoutMs();
   }
 
   /** A later command on the same slot has been executed. */
-  #isOvertaken({ call }: Place): boolean {
-    const at = this.#places.findIndex((place) => place.call === call);
-    return this.#places.some(
-      (later, index) => index > at && later.answer !== null && this.#shareSlot(later.call, call),
-    );
+  #isOvertaken(place: Place): boolean {
+    const laterPlaces = this.#places.slice(this.#places.indexOf(place) + 1);
+    return laterPlaces.some((later) => later.answer !== null && this.#shareSlot(later.sent, place.sent));
   }
 
   #shareSlot(one: SlottedCall, other: SlottedCall): boolean {
@@ -430,11 +434,8 @@ export class ShardQueues {
   }
 
   #markForResend(place: Place, isTargetKnown: boolean): void {
-    const { sent, call } = place;
-    if (sent !== null) this.#placeOf.delete(sent);
-    // A blocking command is resent with its remaining timeout.
-    if (sent !== null && call.command.waits?.(sent.args) === true) place.call = { ...call, args: sent.args };
-    place.sent = null;
+    this.#placeOf.delete(place.sent);
+    place.clearAttempt();
     place.isReturned = true;
     place.returnedMs ||= this.#options.clock.monotonicMs();
     this.#returnedCount++;
@@ -445,14 +446,14 @@ export class ShardQueues {
     const { node } = this.#options;
     const { remoteShards } = node;
     this.#isHeldHere = false;
-    if (place.returnedMs !== 0 && blockingOf(this.client, place.call)?.unblocking != null) return false;
+    if (place.returnedMs !== 0 && blockingOf(this.client, place.sent)?.unblocking != null) return false;
     const isLeaderless = place.returnCount > returnsMax && this.client.hidesCluster;
     if (isLeaderless && this.#replyToHeld(place) !== null) return false;
-    const { command, args } = this.#restOf(place);
-    const { dbIndex, isWrite, caller } = place.request;
-    const coordinator = this.#options.isCoordinated(place.call) ? node.crossShard : null;
+    const sent = this.#restOf(place);
+    const { isWrite } = sent;
+    const coordinator = this.#options.isCoordinated(sent) ? node.crossShard : null;
     if (this.#placeOf.size > 0 && (coordinator !== null || this.#isCoordinated)) return false;
-    const route = coordinator === null ? (remoteShards?.routeFor(place.call) ?? null) : null;
+    const route = coordinator === null ? (remoteShards?.routeFor(sent) ?? null) : null;
     const queue = this.#queueTo(coordinator === null ? (route?.shardId ?? "") : allShards);
     if (
       this.#isOrdered &&
@@ -460,15 +461,9 @@ export class ShardQueues {
       (queue !== this.#lastQueue || this.#placeOf.size >= placesMax)
     )
       return false;
-    this.#lastQueue = queue;
-    const sent = new Request(queue, command, args, dbIndex, isWrite);
-    sent.caller = caller;
-    if (place.request.report?.wantsReads === true) sent.report = new CallReport(true);
-    sent.slot = place.call.slot ?? null;
-    sent.slotPins = place.call.slotPins ?? sent.slotPins;
+    sent.requester = this.#lastQueue = queue;
     if (place.returnedMs !== 0) place.resentMs = this.#options.clock.monotonicMs();
     // The answer may be there before this returns.
-    place.sent = sent;
     this.#placeOf.set(sent, place);
     if (coordinator !== null) {
       for (const shardId of isWrite ? (node.keyspace?.shard?.remoteShards.keys() ?? []) : [])
@@ -482,7 +477,7 @@ export class ShardQueues {
     }
     if (route === null ? this.#sendHere(sent) : remoteShards?.submit(sent, route) === true) return true;
     this.#placeOf.delete(sent);
-    place.sent = null;
+    place.clearAttempt();
     return false;
   }
 
@@ -516,15 +511,13 @@ export class ShardQueues {
     const { connection } = this.client;
     while (this.#places[0]?.answer != null && !this.#waitsForMessages(this.#places[0])) {
       const failureCount = this.#isOrdered ? connection.failureCount : 0;
-      const { asker, request, sent, answer, isFromHere, sizeBytes } = this.#places.shift() as Place;
+      const { asker, request, sent, answer, isFromHere, sizeBytes } = this.#places.shift()!;
+      const encoded = answer!;
       this.#placeBytes -= sizeBytes;
-      const isHidden =
-        answer![0] === errorMark && this.#options.hidesRedirects() && movedTo(answer!) !== null;
-      const encoded = isHidden ? notForwarded : answer!;
       proxiedEnded(this.client);
-      request.tookMs = sent?.tookMs ?? 0;
-      request.longWait = sent?.longWait ?? null;
-      request.report = sent?.report ?? null;
+      request.tookMs = sent.tookMs;
+      request.longWait = sent.longWait;
+      request.report = sent.report;
       if (asker instanceof ForwardedCall || !isFromHere) asker.answeredByLeader(request, encoded);
       else {
         asker.pass(encoded);

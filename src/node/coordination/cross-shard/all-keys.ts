@@ -5,9 +5,10 @@ import { Budget } from "../../../base/budget.ts";
 import { callback, type Task } from "../../../base/task.ts";
 import { limitingSlices } from "../../../commands/sliced-read.ts";
 import { budgetLimitsOf } from "../../../engine/limits/command-budget.ts";
+import { type CallOutcome, isTransient, unsent } from "../../../engine/slots/call-outcome.ts";
 import { defaultLimits } from "../../../keyspace/limits.ts";
 import { searchErrors } from "../../../resp/search-errors.ts";
-import { bulkReply, errorReply, integerReply, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
+import { bulkReply, errorReply, integerReply } from "../../../engine/slots/encoded-replies.ts";
 import { keysArgs, type KeysResult, keysResultOf } from "../../../commands/keys/shard-counts.ts";
 import {
   cursorBaseOf,
@@ -24,10 +25,9 @@ import {
   scanResultOf,
 } from "../../../commands/keys/shard-scan.ts";
 import type { InnerCall } from "../../../engine/transactions/codec.ts";
-import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import type { Pins } from "../../../shard-state/pins.ts";
 import { rangesOf, slotCount } from "../../../shard-state/slots.ts";
-import { afterRefusal } from "./attempt.ts";
+import { finalOf } from "./attempt.ts";
 import { ask, askAll, timeoutAtOf, pause, type Session } from "./session.ts";
 import { byteStringOf } from "../../../base/byte-strings.ts";
 import { foundCalls } from "../../../engine/slots/named-keys.ts";
@@ -71,9 +71,14 @@ function* scan(session: Session, { args, dbIndex }: InnerCall): Task<string> {
       "count",
       String(Math.min(count, endPosition)),
     ];
-    const reply = yield* ask(session, { shardId, args: scanArgs({ args: rest, dbIndex }), dbIndex, untilMs });
-    if (reply !== null && !isErrorReply(reply)) {
-      const { to, passedCount, names } = scanResultOf(reply);
+    const outcome = yield* ask(session, {
+      shardId,
+      args: scanArgs({ args: rest, dbIndex }),
+      dbIndex,
+      untilMs,
+    });
+    if (outcome.kind === "done") {
+      const { to, passedCount, names } = scanResultOf(outcome.reply);
       found.push(names);
       // A step from the cursor 0 is valid for any version.
       from = positionIn(to);
@@ -82,10 +87,9 @@ function* scan(session: Session, { args, dbIndex }: InnerCall): Task<string> {
       continue;
     }
     if (found.length > 0) break;
-    const isOutdated = reply === errorReply(crossShardErrors.cursorOutdated);
-    const refusal = isOutdated ? "later" : afterRefusal(reply);
-    if (typeof refusal !== "string") return refusal.reply;
-    if (session.clock.monotonicMs() >= untilMs) return errorReply(crossShardErrors.notExecuted);
+    const isOutdated = outcome.kind === "old-cursor";
+    if (!isOutdated && !isTransient(outcome)) return finalOf(outcome).reply;
+    if (session.clock.monotonicMs() >= untilMs) return unsent.reply;
     if (isOutdated) [base, from] = [null, 0];
     yield* pause(session, retryMs);
   }
@@ -97,22 +101,22 @@ function merging(
 ): (session: Session, call: InnerCall) => Task<string> {
   return function* (session, call) {
     const results = yield* readEachSlot(session, call, { argsOf: keysArgs, resultOf: keysResultOf });
-    return typeof results === "string" ? results : merge(results, session, call);
+    return "kind" in results ? finalOf(results).reply : merge(results, session, call);
   };
 }
 
-/** Results that cover each slot with an owner exactly once and under the same pins, or an encoded error. */
+/** Results that cover each slot with an owner exactly once and under the same pins, or why there are none. */
 export function* readEachSlot<Result extends Pick<KeysResult, "slots">>(
   session: Session,
   { args, dbIndex }: InnerCall,
   { argsOf, resultOf }: SlotRequests<Result>,
-): Task<readonly Result[] | string> {
+): Task<readonly Result[] | CallOutcome> {
   const untilMs = timeoutAtOf(session);
   const results: Result[] = [];
   const isOpen = new Uint8Array(slotCount);
   let pins: Pins | null = null;
   for (let round = 0; round === 0 || isOpen.includes(1); round++) {
-    if (round > 0 && session.clock.monotonicMs() >= untilMs) return errorReply(crossShardErrors.notExecuted);
+    if (round > 0 && session.clock.monotonicMs() >= untilMs) return unsent;
     if (round > 1) yield* pause(session, retryMs);
     // A change of the pins moves keys between slots, so what was read before it does not count.
     if (pins !== session.keyspace().pins) {
@@ -123,17 +127,14 @@ export function* readEachSlot<Result extends Pick<KeysResult, "slots">>(
     const request = argsOf({ slots: rangesOf((slot) => isOpen[slot] === 1), pins }, args);
     // A shard may have received its first slots without this node knowing. One that cannot be reached is tried in the next round.
     const shardIds = round === 0 ? session.layout().owners : session.shards().ids;
-    const replies = yield* askAll(
+    const outcomes = yield* askAll(
       session,
       shardIds.map((shardId) => ({ shardId, args: request, dbIndex, untilMs: round === 0 ? untilMs : 0 })),
     );
-    for (const reply of replies) {
-      if (reply === null || isErrorReply(reply)) {
-        const refusal = afterRefusal(reply);
-        if (typeof refusal !== "string") return refusal.reply;
-        continue;
-      }
-      const result = resultOf(reply);
+    for (const outcome of outcomes) {
+      if (isTransient(outcome)) continue;
+      if (outcome.kind !== "done") return outcome;
+      const result = resultOf(outcome.reply);
       // A slot has migrated between two answers.
       if (result.slots.some(({ first, last }) => isOpen.subarray(first, last + 1).includes(0))) continue;
       for (const { first, last } of result.slots) isOpen.fill(0, first, last + 1);
@@ -158,7 +159,7 @@ function drawKey(results: readonly KeysResult[], { random, requester }: Session)
 function* mergeTexts(session: Session, call: InnerCall): Task<string> {
   const { commands, requester, slices } = session;
   const results = yield* readEachSlot(session, call, { argsOf: keysArgs, resultOf: keysResultOf });
-  if (typeof results === "string") return results;
+  if ("kind" in results) return finalOf(results).reply;
   const reply = new ReplyBuffer();
   reply.protocol = requester.reply.protocol;
   const texts = results.flatMap(({ names }) => names);

@@ -1,5 +1,6 @@
 // Types and functions that all methods of running a plan share.
 
+import { type CallOutcome, isTransient, outcomeOfError } from "../../../engine/slots/call-outcome.ts";
 import { errorReply } from "../../../engine/slots/encoded-replies.ts";
 import type { InnerCall } from "../../../engine/transactions/codec.ts";
 import type { Opening } from "../../../shard-entries/cross-shard/messages.ts";
@@ -9,7 +10,6 @@ import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import type { LockSet } from "../../../shard-state/lock-set.ts";
 import type { ShardId } from "../../../shard-state/slot-table.ts";
 import type { Session } from "./session.ts";
-import { isTransient, type ShardReply } from "../shard-calls.ts";
 
 export interface Attempt {
   readonly session: Session;
@@ -25,7 +25,7 @@ export interface Attempt {
 }
 
 /**
- * The reply of EXEC; or nothing has happened, and another attempt is to follow:
+ * The outcome of EXEC; or nothing has happened, and another attempt is to follow:
  *
  *   again       at once
  *   later       after a pause, because a shard is unavailable
@@ -34,8 +34,7 @@ export interface Attempt {
  *   reserved    after a pause, because a blocked client has yet to take its element
  *   alone       at once, because the batch that it was in has failed
  */
-export type AttemptResult =
-  { readonly reply: string } | "again" | "later" | "next" | "contended" | "reserved" | "alone";
+export type AttemptResult = CallOutcome | "again" | "later" | "next" | "contended" | "reserved" | "alone";
 
 /** The steps of one shard, in their order. */
 export function stepsOf(steps: readonly Step[], shardId: ShardId): readonly Step[] {
@@ -70,9 +69,12 @@ export function repliesOf(
 }
 
 /** What follows from a shard's refusal to take part. */
-export function afterRefusal(reply: ShardReply): AttemptResult {
-  if (reply === errorReply(crossShardErrors.keyReserved)) return "reserved";
-  if (reply === null || isTransient(reply)) return "later";
-  const isTooOld = /^-ERR (unknown command 'raft\.|.* needs feature level)/i.test(reply);
-  return { reply: isTooOld ? errorReply(crossShardErrors.shardTooOld) : reply };
+export function afterRefusal(refusal: CallOutcome): AttemptResult {
+  if (isTransient(refusal)) return refusal.kind === "reserved" ? "reserved" : "later";
+  return finalOf(refusal);
+}
+
+/** A refusal as the client gets it. The commands between shards mean nothing to the client. */
+export function finalOf(refusal: CallOutcome): CallOutcome {
+  return refusal.kind === "too-old" ? outcomeOfError(crossShardErrors.shardTooOld) : refusal;
 }

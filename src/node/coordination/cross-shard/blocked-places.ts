@@ -12,7 +12,7 @@ import { blockedGuard, type WatchedKey } from "../../../engine/transactions/watc
 import type { ShardId } from "../../../shard-state/slot-table.ts";
 import { reservationId } from "../../../shard-state/transactions.ts";
 import { idDigits } from "./rounds.ts";
-import { rulesOfAllShards, type Session, timeoutAtOf } from "./session.ts";
+import { rulesOfAllShards, type Session } from "./session.ts";
 
 /** How the client's side sees a command that waits. */
 export interface Blocking {
@@ -103,7 +103,7 @@ export class BlockedPlaces {
       : null;
     const args =
       id === null ? awaitArgs(awaited) : reserveArgs(id, this.#places.get(shardId)?.id ?? "", awaited);
-    const cancel = calls.ask({ shardId, args, dbIndex: keys[0]!.dbIndex, untilMs: Infinity }, (reply) => {
+    const cancel = calls.ask({ shardId, args, dbIndex: keys[0]!.dbIndex, untilMs: Infinity }, ({ reply }) => {
       place.signal = reply === integerReply(1) ? "ready" : "failed";
       if (place.signal === "ready") this.readyCount++;
       if (this.#places.get(shardId) === place) this.#signalled?.(place.signal);
@@ -118,7 +118,6 @@ export class BlockedPlaces {
     const { dbIndex, key } = keys[0]!;
     this.#places.delete(shardId);
     if (id === null) return cancel();
-    const call = { shardId, args: releaseArgs(id, key), dbIndex, untilMs: timeoutAtOf(this.#session) };
-    this.#session.calls.ask({ ...call, isRepeatable: true }, cancel);
+    this.#session.calls.ask({ shardId, args: releaseArgs(id, key), dbIndex, isRepeatable: true }, cancel);
   }
 }

@@ -4,9 +4,11 @@ import { bytesOf } from "../../../base/byte-strings.ts";
 import { rulesAt } from "../../../base/level-rules.ts";
 import { startTask, type Task } from "../../../base/task.ts";
 import { readsIndirectly, type ReportedCall } from "../../../engine/call-report.ts";
+import { type CallOutcome, unsent } from "../../../engine/slots/call-outcome.ts";
 import { errorReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
 import { foundCalls, isTransaction, namedKeysOf } from "../../../engine/slots/footprint.ts";
 import { transactionOf } from "../../../engine/transactions/codec.ts";
+import { runScriptWithoutRounds, sortWithoutRounds } from "./without-rounds.ts";
 import { forgetArgs } from "../../../shard-entries/cross-shard/messages.ts";
 import { type FoundCall, isScript } from "../../../engine/slots/named-keys.ts";
 import { pinnedDatabaseOf } from "../../../shard-entries/cross-shard/plan.ts";
@@ -20,7 +22,6 @@ import {
 } from "../../../engine/slots/ownership.ts";
 import { shardReadOf } from "../../../commands/search/shard-reads.ts";
 import { usesAllShards } from "../../../engine/shard-facts.ts";
-import { crossShardErrors, scriptNeedsKeyMark } from "../../../resp/cross-shard-errors.ts";
 import { errorFor, errors } from "../../../resp/errors.ts";
 import { slotOfKey } from "../../../shard-state/pins.ts";
 import { hasHiddenKeys } from "../../../engine/keys-of.ts";
@@ -41,10 +42,10 @@ import { readIndex } from "./search.ts";
 import { runScriptCommand, ScriptPlaces, shaOf } from "./scripts.ts";
 import type { Blocking } from "./blocked-places.ts";
 import { runBlocking } from "./blocking.ts";
-import { timeoutAtOf, type Session, type SessionClient } from "./session.ts";
+import type { Session, SessionClient } from "./session.ts";
 import type { ShardCalls } from "../shard-calls.ts";
 import type { CrossShardCounts } from "./status.ts";
-import { runSort, runTransaction } from "./transaction.ts";
+import { runCommand, runTransaction } from "./transaction.ts";
 
 export interface CoordinatorOptions extends Pick<
   ShardEnvironment,
@@ -144,15 +145,10 @@ export class Coordinator {
     return isScript(call) ? this.#hasRemoteShards : this.#scriptsIn(call).length > 0;
   }
 
-  /** Whether the beginning of a reply says that the call's scripts have lacked keys. From then on, they are coordinated. */
-  recordLack(call: SlottedCall, reply: string): boolean {
+  /** Whether the outcome says that the call's scripts have lacked keys. From then on, they are coordinated. */
+  recordLack(call: SlottedCall, { kind }: CallOutcome): boolean {
     const { keyspace } = this.#options.member.replica.stateMachine;
-    const isLocked = reply.startsWith(crossShardErrors.keysLocked, 1);
-    if (
-      isLocked
-        ? !rulesAt(levelOfAllShards(keyspace)).rollsBackScripts
-        : !reply.startsWith(scriptNeedsKeyMark, 1)
-    )
+    if (kind === "locked" ? !rulesAt(levelOfAllShards(keyspace)).rollsBackScripts : kind !== "lacks-keys")
       return false;
     const scripts = this.#scriptsIn(call);
     for (const { args } of scripts) this.scripts.recordUndeclared(args);
@@ -279,7 +275,7 @@ export class Coordinator {
     clock.after(forgetDelayMs, () => {
       this.#finished.delete(home);
       const args = forgetArgs(finished.clockMs, finished.ids);
-      calls.ask({ shardId: home, args, untilMs: timeoutAtOf(this.#options) }, () => undefined);
+      calls.ask({ shardId: home, args }, () => undefined);
     });
   }
 }
@@ -298,21 +294,23 @@ function* knowsShardsFor(session: Session, calls: readonly FoundCall[]): Task<bo
 function* runOne(session: Session, { args, command, dbIndex }: Request, blocking: Blocking): Task<string> {
   // Plans copy the call with other arguments, which a Request does not allow: its `args` is a getter over its views.
   const call: FoundCall = { command, args, dbIndex };
-  if (!(yield* knowsShardsFor(session, [call]))) return errorReply(crossShardErrors.notExecuted);
+  if (!(yield* knowsShardsFor(session, [call]))) return unsent.reply;
   if (command.managesScripts === true) return yield* runScriptCommand(session, command.name, args);
-  if (sortsByPatterns(call, session.layout().pins)) return yield* runSort(session, call);
+  if (sortsByPatterns(call, session.layout().pins))
+    return (yield* sortWithoutRounds(session, call)) ?? (yield* runCommand(session, call, []));
   if (shardReadOf(command.name) !== undefined) return yield* readIndex(session, call);
   const reader = command.readsEachSlot && allKeysReaders[command.readsEachSlot];
   const isOnOneShard = pinnedDatabaseOf({ watched: [], calls: [call] }, session.layout().pins) !== null;
   if (reader !== undefined && !isOnOneShard) return yield* reader(session, call);
-  return isScript(call) ? yield* runScript(session, call) : yield* runBlocking(session, call, blocking);
+  if (!isScript(call)) return yield* runBlocking(session, call, blocking);
+  return (yield* runScriptWithoutRounds(session, call)) ?? (yield* runScript(session, call));
 }
 
 function* execute(session: Session, { args, report }: Request): Task<string> {
   const transaction = transactionOf(args);
   if (transaction === null) return errorReply(errors.syntax);
   const calls = foundCalls(session.commands, transaction.calls);
-  if (!(yield* knowsShardsFor(session, calls))) return errorReply(crossShardErrors.notExecuted);
+  if (!(yield* knowsShardsFor(session, calls))) return unsent.reply;
   // For client tracking. The transaction's own changes are announced like any other change.
   if (report?.wantsReads === true && !calls.some(({ command }) => readsIndirectly(command))) {
     const reads = calls.filter(({ command }) => command.flags.includes("readonly"));

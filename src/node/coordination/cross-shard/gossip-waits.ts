@@ -1,12 +1,10 @@
 // Some commands need facts about all shards that this node learns only by gossip. They wait for those facts here.
 
 import type { Task } from "../../../base/task.ts";
-import { isErrorReply } from "../../../engine/slots/encoded-replies.ts";
+import { type CallOutcome, isTransient } from "../../../engine/slots/call-outcome.ts";
 import { keysArgs, keysResultOf } from "../../../commands/keys/shard-counts.ts";
 import { validateArgs } from "../../../shard-entries/cross-shard/reads.ts";
 import { levelOfShard } from "../../../shard-state/remote-levels.ts";
-import { isTransient, type ShardReply } from "../shard-calls.ts";
-import { afterRefusal } from "./attempt.ts";
 import { askAll, pause, type Session, timeoutAtOf } from "./session.ts";
 
 /** A slot that migrates between the answers of two shards is in neither of them. The next round finds it. */
@@ -33,9 +31,8 @@ export function* awaitSlotOwners(session: Session): Task<boolean> {
 }
 
 /** A shard that refuses permanently has left the cluster, or is too old to take part in the command. */
-function servesNone(reply: ShardReply): boolean {
-  if (reply === null || isErrorReply(reply)) return typeof afterRefusal(reply) !== "string";
-  return keysResultOf(reply).slots.length === 0;
+function servesNone(outcome: CallOutcome): boolean {
+  return outcome.kind === "done" ? keysResultOf(outcome.reply).slots.length === 0 : !isTransient(outcome);
 }
 
 /**
@@ -50,11 +47,11 @@ export function* awaitShardLevels(session: Session): Task<boolean> {
   if (!session.keyspace().rules.rollsBackScripts || unknownIds().length === 0) return true;
   const ids = unknownIds();
   const call = { args: validateArgs({ keys: [], isWhole: false }, []), untilMs: timeoutAtOf(session) };
-  const replies = yield* askAll(
+  const outcomes = yield* askAll(
     session,
     ids.map((shardId) => ({ ...call, shardId, abortAtMs: call.untilMs, isRepeatable: true })),
   );
-  if (replies.some((reply) => reply === null || isTransient(reply))) return unknownIds().length === 0;
+  if (outcomes.some(isTransient)) return unknownIds().length === 0;
   const untilMs = clock.monotonicMs() + 2 * config.get("election-timeout");
   while (unknownIds().length > 0 && clock.monotonicMs() < untilMs) yield* pause(session, retryMs);
   for (const id of ids) awaitedShards.add(id);

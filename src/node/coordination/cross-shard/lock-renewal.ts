@@ -6,7 +6,7 @@ import { rulesAt } from "../../../base/level-rules.ts";
 import { readOutcome, renewArgs } from "../../../shard-entries/cross-shard/messages.ts";
 import { levelOfAllShards } from "../../../shard-state/remote-levels.ts";
 import type { ShardId } from "../../../shard-state/slot-table.ts";
-import { decoded, type Session, timeoutAtOf } from "./session.ts";
+import { decoded, type Session } from "./session.ts";
 
 const renewalsPerElectionTimeout = { first: 4, most: 256 } as const;
 /** For this many bytes of its PREPARE or COMMIT, a shard may be silent for another `election-timeout`. */
@@ -111,14 +111,8 @@ export class LockRenewal {
 
   #renew(shardId: ShardId, participant: Participant): void {
     const { calls, clock } = this.#session;
-    const call = {
-      shardId,
-      args: renewArgs(this.#id),
-      untilMs: timeoutAtOf(this.#session),
-      isRepeatable: true,
-    };
-    participant.cancel = calls.ask(call, (reply) => {
-      const outcome = decoded(reply, readOutcome)?.outcome;
+    participant.cancel = calls.ask({ shardId, args: renewArgs(this.#id), isRepeatable: true }, (answer) => {
+      const outcome = decoded(answer, readOutcome)?.outcome;
       participant.cancel = null;
       if (outcome !== undefined && !participant.isCommitting) participant.heardMs = clock.monotonicMs();
       if (outcome === "aborted" && this.failed !== null) this.aborted();

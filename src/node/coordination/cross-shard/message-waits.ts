@@ -5,9 +5,8 @@ import { validateArgs } from "../../../shard-entries/cross-shard/reads.ts";
 import { relayedCommand } from "../../../shard-entries/spreading.ts";
 import type { ShardId } from "../../../shard-state/slot-table.ts";
 import type { CoordinationOptions } from "../member.ts";
-import { timeoutAtOf } from "./session.ts";
 
-export type MessageWaitsOptions = CoordinationOptions<"clock" | "config", "catchUp" | "replica">;
+export type MessageWaitsOptions = CoordinationOptions<"clock", "catchUp" | "replica">;
 
 /** Each `done` is called once in a later turn, also if a shard does not answer. */
 export class MessageWaits {
@@ -44,6 +43,6 @@ export class MessageWaits {
   }
 
   #ask(shardId: ShardId, args: readonly string[], done: () => void): void {
-    this.#options.calls.ask({ shardId, args, untilMs: timeoutAtOf(this.#options), isRepeatable: true }, done);
+    this.#options.calls.ask({ shardId, args, isRepeatable: true }, done);
   }
 }

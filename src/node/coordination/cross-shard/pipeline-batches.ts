@@ -11,7 +11,6 @@ import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import type { ShardId } from "../../../shard-state/slot-table.ts";
 import type { AttemptResult } from "./attempt.ts";
 import type { Session, SessionClient } from "./session.ts";
-import { isUnknownOutcome } from "../shard-calls.ts";
 import { Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
 import { validatedRead } from "./validated-read.ts";
 
@@ -29,8 +28,8 @@ export interface Series {
   /** Of all calls. */
   readonly shardIds: readonly ShardId[];
   readonly isWrite: boolean;
-  /** Of all arguments. */
-  readonly sizeBytes: number;
+  /** Its share of the most that a batch holds. */
+  readonly load: number;
   /** Called in a later turn. */
   readonly done: (result: BatchResult) => void;
 }
@@ -55,6 +54,7 @@ interface Group {
   readonly waiting: Series[];
 }
 
+/** One for each node. */
 export class PipelineBatches {
   readonly #sessionOf: (series: Series) => Session;
   /** Each has a transaction under way. */
@@ -83,7 +83,7 @@ export class PipelineBatches {
     while (waiting.length > 0) {
       // Other connections may have series in this turn.
       yield* callback<null>((done) => clock.endOfTurn(() => done(null)));
-      const batch = takeBatch(waiting);
+      const batch = waiting.splice(0, fittingCount(waiting));
       const result = yield* this.#run(batch);
       if (result !== "refused" || batch.length === 1) answer(batch, result);
       else for (const series of batch) answer([series], yield* this.#run([series]));
@@ -106,8 +106,8 @@ export class PipelineBatches {
       result = yield* needsLocks ? new TwoPhaseCommit(attempt, findings).run() : validatedRead(attempt);
     }
     if (typeof result === "string") return "unavailable";
-    const { reply } = result;
-    return replies() ?? (isUnknownOutcome(reply) ? calls.map(() => reply) : "refused");
+    const { kind, reply } = result;
+    return replies() ?? (kind === "unknown" ? calls.map(() => reply) : "refused");
   }
 }
 
@@ -117,15 +117,11 @@ function mayJoin(series: Series, first: Series): boolean {
   return series.shardIds.every((shardId) => first.shardIds.includes(shardId));
 }
 
-/** Removes the oldest series from `waiting`: at least one, and as many as fit. */
-function takeBatch(waiting: Series[]): readonly Series[] {
-  let [callCount, sizeBytes] = [0, 0];
-  const end = waiting.findIndex((series) => {
-    callCount += series.calls.length;
-    sizeBytes += series.sizeBytes;
-    return callCount > batchCallsMax || sizeBytes > batchBytesMax;
-  });
-  return waiting.splice(0, end < 0 ? waiting.length : Math.max(1, end));
+/** How many of the oldest members fit into one batch: at least one. */
+export function fittingCount(members: readonly { readonly load: number }[]): number {
+  let room = 1;
+  const end = members.findIndex(({ load }) => (room -= load) < 0);
+  return end < 0 ? members.length : Math.max(1, end);
 }
 
 function answer(batch: readonly Series[], result: BatchResult): void {

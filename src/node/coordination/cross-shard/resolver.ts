@@ -3,6 +3,7 @@
 // safe if the coordinator is only slow: its transaction is aborted and retried, or finished for it.
 
 import { callback, startTask, type Task } from "../../../base/task.ts";
+import type { CallOutcome } from "../../../engine/slots/call-outcome.ts";
 import {
   finishArgs,
   forgetArgs,
@@ -15,8 +16,7 @@ import type { Shard } from "../../../shard-state/shard.ts";
 import type { ShardId } from "../../../shard-state/slot-table.ts";
 import type { Decision, PreparedPart } from "../../../shard-state/transactions.ts";
 import type { CoordinationOptions } from "../member.ts";
-import type { ShardReply } from "../shard-calls.ts";
-import { decoded, timeoutAtOf } from "./session.ts";
+import { decoded } from "./session.ts";
 import type { Unresolved } from "./status.ts";
 
 export type ResolverOptions = CoordinationOptions<
@@ -130,7 +130,7 @@ export class Resolver {
   }
 
   *#ask(shardId: ShardId, args: readonly string[]): Task<Outcome | null> {
-    const call = { shardId, args, untilMs: timeoutAtOf(this.#options), isRepeatable: true };
-    return decoded(yield* callback<ShardReply>((done) => this.#options.calls.ask(call, done)), readOutcome);
+    const call = { shardId, args, isRepeatable: true };
+    return decoded(yield* callback<CallOutcome>((done) => this.#options.calls.ask(call, done)), readOutcome);
   }
 }

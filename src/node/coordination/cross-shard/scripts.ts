@@ -2,7 +2,7 @@
 // have its script, the script is copied there. That covers scripts that came by EVAL, and shards that were added later.
 
 import type { Task } from "../../../base/task.ts";
-import { errorReply, isErrorReply, textIn } from "../../../engine/slots/encoded-replies.ts";
+import { errorReply, textIn } from "../../../engine/slots/encoded-replies.ts";
 import { mergeScriptExists } from "../../../commands/scripting/scripts.ts";
 import type { InnerCall } from "../../../engine/transactions/codec.ts";
 import type { Definitions } from "../../../keyspace/definitions.ts";
@@ -75,13 +75,13 @@ export function* provideScripts(
     // As the node itself: the client needs no permission for SCRIPT.
     const call = { shardId, untilMs: timeoutAtOf(session), user: "", isRepeatable: true };
     const exists = yield* ask(session, { ...call, args: ["script", "exists", sha] });
-    if (exists === null) return false;
-    if (exists !== "*1\r\n:1\r\n") {
+    if (exists.kind === "unsent") return false;
+    if (exists.reply !== "*1\r\n:1\r\n") {
       const body = bodyAmong(steps.slice(0, at), sha) ?? (yield* fetchScript(session, sha));
       if (body === null) continue;
       const loaded = yield* ask(session, { ...call, args: ["script", "load", body] });
-      if (loaded === null) return false;
-      if (isErrorReply(loaded)) continue;
+      if (loaded.kind === "unsent") return false;
+      if (loaded.kind !== "done") continue;
     }
     session.scripts.add(shardId, sha);
   }
@@ -99,27 +99,26 @@ function bodyAmong(calls: readonly InnerCall[], sha: string): string | undefined
 }
 
 function* fetchScript(session: Session, sha: string): Task<string | null> {
-  const replies = yield* askEveryShard(session, { args: ["script", "show", sha], user: "" });
-  const found = replies.find((reply) => reply?.startsWith("$") === true);
-  return typeof found === "string" ? textIn(found) : null;
+  const outcomes = yield* askEveryShard(session, { args: ["script", "show", sha], user: "" });
+  const found = outcomes.find(({ reply }) => reply.startsWith("$"));
+  return found === undefined ? null : textIn(found.reply);
 }
 
 /** SCRIPT LOAD, EXISTS, SHOW or FLUSH outside a transaction; returns the encoded reply. Only FLUSH fails when a shard is down. */
 export function* runScriptCommand(session: Session, name: string, args: readonly string[]): Task<string> {
-  const untilMs = timeoutAtOf(session);
   const { ids } = session.shards();
-  const replies =
+  const outcomes =
     name === "flush"
       ? yield* askAll(
           session,
-          ids.map((shardId) => ({ shardId, args, untilMs, isRepeatable: true })),
+          ids.map((shardId) => ({ shardId, args, isRepeatable: true })),
         )
       : yield* askEveryShard(session, { args });
-  const answered = replies.filter((reply): reply is string => reply !== null && !isErrorReply(reply));
+  const answered = outcomes.filter(({ kind }) => kind === "done").map(({ reply }) => reply);
   if (name === "flush") session.scripts.clear();
   if (answered.length < (name === "flush" ? ids.length : 1)) {
     const silence = name === "flush" ? crossShardErrors.notOnAllShards : crossShardErrors.notExecuted;
-    return replies.find((reply) => reply !== null && isErrorReply(reply)) ?? errorReply(silence);
+    return outcomes.find(({ kind }) => kind !== "unsent" && kind !== "done")?.reply ?? errorReply(silence);
   }
   return name === "exists" ? mergeScriptExists(answered) : answered[0]!;
 }

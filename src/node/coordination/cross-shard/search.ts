@@ -23,7 +23,6 @@ import {
   type QueryDefaults,
   queryDefaultsOf,
 } from "../../../engine/query-defaults.ts";
-import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import { ReplyBuffer } from "../../../resp/reply-buffer.ts";
 import { searchErrors } from "../../../resp/search-errors.ts";
 import { shardErrors } from "../../../resp/shard-errors.ts";
@@ -42,12 +41,12 @@ export function* readIndex(session: Session, call: FoundCall): Task<string> {
   const argsOf: typeof searchPartArgs = (wanted, args) => searchPartArgs(wanted, args, passed);
   for (; ; yield* pause(session, retryMs)) {
     const parts = yield* readEachSlot(session, call, { argsOf, resultOf: searchPartOf });
-    const isSilent = parts === errorReply(crossShardErrors.notExecuted);
-    if (typeof parts === "string" && isUpgrading(session, isSilent))
-      return errorReply(searchErrors.shardTooOld);
-    if (parts === errorReply(crossShardErrors.shardTooOld)) return errorReply(searchErrors.shardTooOld);
-    if (isSilent) return errorReply(searchErrors.shardSilent);
-    if (typeof parts === "string") return parts;
+    if ("kind" in parts) {
+      const isSilent = parts.kind === "unsent";
+      if (parts.kind === "too-old" || isUpgrading(session, isSilent))
+        return errorReply(searchErrors.shardTooOld);
+      return isSilent ? errorReply(searchErrors.shardSilent) : parts.reply;
+    }
     const covering = parts.filter(({ slots }) => slots.length > 0);
     if (covering.length === 0) return errorReply(shardErrors.slotNotServed);
     // A definition or an alias has changed between two answers.

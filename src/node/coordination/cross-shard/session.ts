@@ -3,6 +3,7 @@
 import { type LevelRules, rulesAt } from "../../../base/level-rules.ts";
 import { callback, type Task } from "../../../base/task.ts";
 import type { ReportedCall } from "../../../engine/call-report.ts";
+import type { CallOutcome } from "../../../engine/slots/call-outcome.ts";
 import { textsIn } from "../../../engine/slots/encoded-replies.ts";
 import type { Layout } from "../../../engine/slots/splits.ts";
 import { TextReader } from "../../../engine/slots/text-lists.ts";
@@ -15,7 +16,7 @@ import type { Requester } from "../../requests/request.ts";
 import type { ShardEnvironment } from "../member.ts";
 import type { ConflictQueue } from "./conflict-queue.ts";
 import type { ScriptPlaces } from "./scripts.ts";
-import type { ShardCall, ShardCalls, ShardReply } from "../shard-calls.ts";
+import { askEach, type ShardCall, type ShardCalls } from "../shard-calls.ts";
 import type { CrossShardCounts } from "./status.ts";
 import type { SliceScheduler } from "../../../base/slice-scheduler.ts";
 
@@ -58,40 +59,30 @@ export interface Session extends Pick<ShardEnvironment, "clock" | "commands" | "
 
 const electionsAwaited = 2;
 
-/** As `ShardCalls.ask`, for the session's client. */
-export function send(
-  { calls, reported, requester }: Session,
-  call: ShardCall,
-  done: (reply: ShardReply) => void,
-): () => void {
-  const { user, noTouch } = requester;
-  return calls.ask({ user, noTouch, reported, ...call }, done);
+/** The calls of the session's client. */
+export function callsOf({ calls, reported, requester: { user, noTouch } }: Session): Pick<ShardCalls, "ask"> {
+  return { ask: (call, done) => calls.ask({ user, noTouch, reported, ...call }, done) };
 }
 
-/** Sends a call as the session's client, and waits for the reply. */
-export function ask(session: Session, call: ShardCall): Task<ShardReply> {
-  return callback((done) => send(session, call, done));
+/** Sends a call as the session's client, and waits for its outcome. */
+export function ask(session: Session, call: ShardCall): Task<CallOutcome> {
+  return callback((done) => callsOf(session).ask(call, done));
 }
 
-/** Sends the calls at once; their replies in the same order. */
-export function askAll(session: Session, all: readonly ShardCall[]): Task<readonly ShardReply[]> {
-  return callback((done) => {
-    const replies: ShardReply[] = [];
-    let openCount = all.length;
-    if (openCount === 0) done(replies);
-    for (const [at, call] of all.entries())
-      send(session, call, (reply) => {
-        replies[at] = reply;
-        if (--openCount === 0) done(replies);
-      });
-  });
+/** Sends the calls at once; their outcomes in the same order. */
+export function askAll(session: Session, all: readonly ShardCall[]): Task<readonly CallOutcome[]> {
+  return callback((done) =>
+    all.length === 0
+      ? done([])
+      : askEach(callsOf(session), all, (outcomes, isLast) => isLast && done(outcomes)),
+  );
 }
 
 /** Sends a repeatable call to all shards, for an answer that can do without some: they get the time that an election takes. */
 export function askEveryShard(
   session: Session,
   { args, user = session.requester.user }: Pick<ShardCall, "args" | "user">,
-): Task<readonly ShardReply[]> {
+): Task<readonly CallOutcome[]> {
   const untilMs = session.clock.monotonicMs() + electionsAwaited * session.config.get("election-timeout");
   return askAll(
     session,
@@ -101,7 +92,7 @@ export function askEveryShard(
 
 /** Only while no COMMIT of the id can take effect. The abort is not awaited: a shard that misses it asks the home. */
 export function abortOn(session: Session, shardIds: Iterable<ShardId>, id: string, clockMs: number): void {
-  const call = { args: finishArgs(clockMs, id, null), untilMs: timeoutAtOf(session), isRepeatable: true };
+  const call = { args: finishArgs(clockMs, id, null), isRepeatable: true };
   for (const shardId of shardIds) session.calls.ask({ ...call, shardId }, () => undefined);
 }
 
@@ -121,8 +112,11 @@ export function timeoutAtOf({ clock, config }: Pick<Session, "clock" | "config">
 }
 
 /** What `read` makes of a reply that is an array of texts; null for any other reply. */
-export function decoded<Message>(reply: ShardReply, read: (reader: TextReader) => Message): Message | null {
-  if (reply?.startsWith("*") !== true) return null;
+export function decoded<Message>(
+  { reply }: CallOutcome,
+  read: (reader: TextReader) => Message,
+): Message | null {
+  if (!reply.startsWith("*")) return null;
   const reader = new TextReader(textsIn(reply));
   const message = read(reader);
   return reader.isValid ? message : null;

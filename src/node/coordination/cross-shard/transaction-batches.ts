@@ -3,14 +3,14 @@
 
 import type { Task } from "../../../base/task.ts";
 import { CallReport, type ReportedCall, reportMessage } from "../../../engine/call-report.ts";
-import { elementsIn, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
+import { type CallOutcome, outcomeOf } from "../../../engine/slots/call-outcome.ts";
+import { elementsIn } from "../../../engine/slots/encoded-replies.ts";
 import { isScript } from "../../../engine/slots/named-keys.ts";
 import type { InnerCall } from "../../../engine/transactions/codec.ts";
 import type { CrossShardTransaction, Plan } from "../../../shard-entries/cross-shard/plan.ts";
-import { isUnknownOutcome } from "../shard-calls.ts";
 import type { AttemptResult } from "./attempt.ts";
 import { claim, type Queued } from "./conflict-queue.ts";
-import { batchBytesMax } from "./pipeline-batches.ts";
+import { batchBytesMax, fittingCount } from "./pipeline-batches.ts";
 import type { Session } from "./session.ts";
 
 /** A transaction that may commit together with others. */
@@ -24,10 +24,10 @@ export interface BatchMember {
   readonly load: number;
 }
 
-/** Runs a transaction while its first member has the turn. Returns the encoded reply; null if a shard was unavailable. */
+/** Runs a transaction while its first member has the turn. */
 export type BatchRunner = (
   member: Pick<BatchMember, "checked" | "session" | "transaction">,
-) => Task<string | null>;
+) => Task<CallOutcome>;
 
 /** A part runs without a pause. */
 const callsMax = 8192;
@@ -62,26 +62,25 @@ export function* runBatch(first: Queued, run: BatchRunner): Task<AttemptResult |
   const resumes = others.map(claim);
   const members = [first, ...others].map(({ member }) => member!);
   const reported: ReportedCall = {};
-  const reply = yield* run({
+  const outcome = yield* run({
     session: { ...first.member!.session, reported },
     transaction: joined(members.map(({ transaction }) => transaction)),
     checked: members.flatMap(({ checked }) => checked),
   });
-  const results = resultsOf(reply, members.length);
+  const results = resultsOf(outcome, members.length);
   if (results[0] !== "alone") passReport(reported.report ?? null, members);
   for (const [at, resume] of resumes.entries()) resume(results[at + 1]!);
   return results[0]!;
 }
 
-function joining(first: Queued, { kind, load, session }: BatchMember): readonly Queued[] {
-  const others: Queued[] = [];
-  let room = 1 - load;
-  for (const other of session.conflicts.waitingBehind(first)) {
-    if (other.member?.kind !== kind || other.shardIds.some((id) => session.silentShards.has(id))) continue;
-    if ((room -= other.member.load) < 0) break;
-    others.push(other);
-  }
-  return others;
+function joining(first: Queued, member: BatchMember): readonly Queued[] {
+  const { conflicts, silentShards } = member.session;
+  const others = conflicts
+    .waitingBehind(first)
+    .filter(
+      (other) => other.member?.kind === member.kind && !other.shardIds.some((id) => silentShards.has(id)),
+    );
+  return others.slice(0, fittingCount([member, ...others.map((other) => other.member!)]) - 1);
 }
 
 function joined(transactions: readonly CrossShardTransaction[]): CrossShardTransaction {
@@ -94,11 +93,9 @@ function joined(transactions: readonly CrossShardTransaction[]): CrossShardTrans
   };
 }
 
-function resultsOf(reply: string | null, count: number): readonly AttemptResult[] {
-  if (reply !== null && !isErrorReply(reply)) return elementsIn(reply).map((each) => ({ reply: each }));
-  return Array.from({ length: count }, () =>
-    reply !== null && isUnknownOutcome(reply) ? { reply } : "alone",
-  );
+function resultsOf(outcome: CallOutcome, count: number): readonly AttemptResult[] {
+  if (outcome.kind === "done") return elementsIn(outcome.reply).map(outcomeOf);
+  return Array.from({ length: count }, () => (outcome.kind === "unknown" ? outcome : "alone"));
 }
 
 /** Any member may have published the messages. All have the same user, for which a denial is logged once. */

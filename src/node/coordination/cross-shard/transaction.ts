@@ -2,20 +2,20 @@
 // is unavailable counts towards `leader-wait-timeout`, and not the time in which other transactions have the locks.
 
 import type { Task } from "../../../base/task.ts";
-import { readSortOptions } from "../../../commands/keys/sort-options.ts";
-import { tokenArgs, tokensIn } from "../../../commands/transactions/watched-keys.ts";
 import { goesThroughLog } from "../../../engine/command.ts";
 import {
-  elementsIn,
-  errorReply,
-  isErrorReply,
-  isNilReply,
-  textsIn,
-} from "../../../engine/slots/encoded-replies.ts";
-import { type FoundCall, foundCalls, isScript, namedKeysOf } from "../../../engine/slots/footprint.ts";
-import { keysLackedBy, prefixToPin } from "../../../engine/slots/missing-keys.ts";
+  type CallOutcome,
+  isTransient,
+  keysLackedBy,
+  outcomeOfError,
+  unsent,
+} from "../../../engine/slots/call-outcome.ts";
+import { elementsIn, isErrorReply } from "../../../engine/slots/encoded-replies.ts";
+import { type FoundCall, isScript, namedKeysOf } from "../../../engine/slots/footprint.ts";
+import { prefixToPin } from "../../../engine/slots/missing-keys.ts";
 import { routingKeysOf } from "../../../engine/slots/named-keys.ts";
 import { keysTakenBy } from "../../../engine/slots/reserved-keys.ts";
+import type { NamedKey } from "../../../engine/slots/text-lists.ts";
 import { type InnerCall, transactionArgs } from "../../../engine/transactions/codec.ts";
 import { pinGuard } from "../../../engine/transactions/watch-tokens.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
@@ -38,7 +38,6 @@ import { awaitEvictions } from "./eviction-waits.ts";
 import { awaitSlotOwners } from "./gossip-waits.ts";
 import { Rounds, roundsMax } from "./rounds.ts";
 import { provideScripts } from "./scripts.ts";
-import { isTransient, isUnknownOutcome } from "../shard-calls.ts";
 import { ask, pause, rulesOfAllShards, type Session, timeoutAtOf } from "./session.ts";
 import { batchMemberOf, runBatch } from "./transaction-batches.ts";
 import { Findings, TwoPhaseCommit } from "./two-phase-commit.ts";
@@ -62,8 +61,7 @@ export function* runTransaction(
   transaction: CrossShardTransaction,
   checked: readonly FoundCall[] = transaction.calls,
 ): Task<string> {
-  const reply = yield* new TransactionRun(session, transaction, checked.map(withoutValues)).run();
-  return reply ?? errorReply(crossShardErrors.notExecuted);
+  return (yield* new TransactionRun(session, transaction, checked.map(withoutValues)).run()).reply;
 }
 
 /** All attempts of one transaction or batch; `run` is called once. */
@@ -95,8 +93,8 @@ class TransactionRun {
     this.#mayJoinBatch = hasRounds && this.#isWrite;
   }
 
-  /** Returns the encoded reply of EXEC; null if a shard was unavailable, or the node is closing. */
-  *run(): Task<string | null> {
+  /** Returns the outcome of EXEC: `unsent` if a shard was unavailable, or the node is closing. */
+  *run(): Task<CallOutcome> {
     const session = this.#session;
     const findings = this.#findings;
     for (let count = 1; !session.isClosing();) {
@@ -104,8 +102,8 @@ class TransactionRun {
       const result = yield* this.#attempt(count);
       const isUnheard = typeof result === "string" && this.#isUnheard;
       if (result !== "next" || isUnheard) this.#release();
-      if (typeof result !== "string") return result.reply;
-      if (isUnheard) return null;
+      if (typeof result !== "string") return result;
+      if (isUnheard) return unsent;
       session.counts.retries++;
       this.#mayJoinBatch &&= result !== "alone";
       if (result === "reserved") {
@@ -115,11 +113,12 @@ class TransactionRun {
       const isFailure = result === "later" || (result === "again" && count >= quickAttemptsMax);
       if (result === "later" || result === "again") count++;
       if (!isFailure) findings.waitedMs = waitedMs + session.clock.monotonicMs() - startMs;
-      else if (this.#isBatch || session.clock.monotonicMs() >= this.#untilMs + findings.waitedMs) return null;
+      else if (this.#isBatch || session.clock.monotonicMs() >= this.#untilMs + findings.waitedMs)
+        return unsent;
       else yield* pause(session, Math.min(count, pauseMsMax));
     }
     this.#release();
-    return null;
+    return unsent;
   }
 
   get #isUnheard(): boolean {
@@ -145,7 +144,7 @@ class TransactionRun {
     if (listings !== undefined && !(yield* awaitSlotOwners(session)))
       return this.#findings.rounds?.guesses.retract("") === true ? "contended" : "later";
     const plan = this.#planOf(transaction);
-    if (typeof plan === "string") return { reply: errorReply(plan) };
+    if (typeof plan === "string") return outcomeOfError(plan);
     const attempt = {
       session,
       plan,
@@ -211,11 +210,16 @@ class TransactionRun {
     args: readonly string[],
   ): Task<AttemptResult> {
     const { rounds } = this.#findings;
-    const reply = yield* ask(session, { shardId, args, untilMs, protocol: session.requester.reply.protocol });
-    if (reply !== null && !isErrorReply(reply)) yield* awaitEvictions(session, this.#checked, [{ shardId }]);
-    if (reply !== null && (!isErrorReply(reply) || isUnknownOutcome(reply))) return { reply };
-    const keys = reply !== null && this.#given.calls.some(mayReachOtherKeys) ? keysLackedBy(reply) : null;
-    if (keys === null) return afterRefusal(reply);
+    const outcome = yield* ask(session, {
+      shardId,
+      args,
+      untilMs,
+      protocol: session.requester.reply.protocol,
+    });
+    if (outcome.kind === "done") yield* awaitEvictions(session, this.#checked, [{ shardId }]);
+    if (outcome.kind === "done" || outcome.kind === "unknown") return outcome;
+    const keys = this.#given.calls.some(mayReachOtherKeys) ? keysLackedBy(outcome) : null;
+    if (keys === null) return afterRefusal(outcome);
     // Below that level, the shard has risen before the others.
     if (rounds === null) return "later";
     rounds.lacked({ keys, certainCount: keys.length, listings: [], isWhole: false });
@@ -247,8 +251,8 @@ class TransactionRun {
       );
     this.#release();
     const args = validateArgs({ keys: [], isWhole: false }, []);
-    const reply = yield* ask(session, { shardId, args, untilMs, abortAtMs: untilMs, isRepeatable: true });
-    if (reply === null || isTransient(reply)) return "later";
+    const outcome = yield* ask(session, { shardId, args, untilMs, abortAtMs: untilMs, isRepeatable: true });
+    if (isTransient(outcome)) return "later";
     silentShards.delete(shardId);
     return "again";
   }
@@ -261,8 +265,13 @@ class TransactionRun {
 }
 
 /** As `runTransaction` for one command; returns its reply. */
-export function* runCommand(session: Session, call: FoundCall): Task<string> {
-  return onlyReplyIn(yield* runTransaction(session, { watched: [], calls: [call] }, [call]));
+export function* runCommand(
+  session: Session,
+  call: FoundCall,
+  undeclaredKeys?: readonly NamedKey[],
+): Task<string> {
+  const transaction = { watched: [], calls: [call], ...(undeclaredKeys && { undeclaredKeys }) };
+  return onlyReplyIn(yield* runTransaction(session, transaction));
 }
 
 /** The reply of a command, from the reply of a transaction that has only this command. */
@@ -280,36 +289,4 @@ function withoutValues({ command, args, dbIndex }: FoundCall): InnerCall {
     return { args, dbIndex };
   const keys = new Set(keysOf(command, args));
   return { dbIndex, args: args.map((arg, at) => (keys.has(at) ? arg : arg.slice(0, checkedBytesMax))) };
-}
-
-/**
- * SORT with BY or GET patterns, whose keys may be on any shard. It finds them in rounds, like a script. Below feature level 16 the elements
- * are read first, which tells those keys. Then the command runs as a transaction on all of them, unless the sorted key has changed in between.
- * Returns the encoded reply of SORT or SORT_RO.
- */
-export function* runSort(session: Session, call: FoundCall): Task<string> {
-  const { command, args, dbIndex } = call;
-  const options = readSortOptions(args, command.flags.includes("write"));
-  if (typeof options === "string") return errorReply(options);
-  if (rulesOfAllShards(session).rollsBackScripts)
-    return onlyReplyIn(yield* runTransaction(session, { watched: [], calls: [call], undeclaredKeys: [] }));
-  const patterns = [options.by, ...options.get].filter((pattern) => pattern?.kind === "key");
-  const key = args[1]!;
-  const reads = foundCalls(session.commands, [
-    { dbIndex, args: tokenArgs(session.keyspace(), dbIndex, [key]) },
-    { dbIndex, args: ["sort_ro", key, "by", "nosort"] },
-  ]);
-  for (const untilMs = timeoutAtOf(session); session.clock.monotonicMs() < untilMs;) {
-    const found = yield* runTransaction(session, { watched: [], calls: reads }, [call]);
-    if (isErrorReply(found)) return found;
-    const [tokens = "", elements = ""] = elementsIn(found);
-    if (isErrorReply(elements)) return elements;
-    const watched = [{ dbIndex, key, token: tokensIn(tokens)?.[0] ?? "" }];
-    const undeclaredKeys = textsIn(elements).flatMap((element) =>
-      patterns.map(({ before, after }) => ({ dbIndex, key: before + element + after })),
-    );
-    const reply = yield* runTransaction(session, { watched, calls: [call], undeclaredKeys });
-    if (!isNilReply(reply)) return onlyReplyIn(reply);
-  }
-  return errorReply(crossShardErrors.sortedKeyChanges);
 }

@@ -5,8 +5,15 @@ import type { Timer } from "../../../base/clock.ts";
 import { literalPrefixOf } from "../../../base/glob.ts";
 import { randomHex } from "../../../base/random.ts";
 import { callback, startTask, type Task } from "../../../base/task.ts";
+import {
+  type CallOutcome,
+  isTransient,
+  noReply,
+  outcomeOf,
+  outcomeOfError,
+} from "../../../engine/slots/call-outcome.ts";
 import type { Verdict } from "../../../engine/slots/conditions.ts";
-import { errorReply, isErrorReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
+import { nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
 import { foundCalls, idOfKey } from "../../../engine/slots/footprint.ts";
 import { prefixToPin } from "../../../engine/slots/missing-keys.ts";
 import { fitsListing, listingLimits } from "../../../shard-entries/cross-shard/listing.ts";
@@ -35,14 +42,13 @@ import {
 } from "../../../shard-entries/cross-shard/travelling-values.ts";
 import { needsMemory } from "../../../engine/limits/memory-guard.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
-import { errors } from "../../../resp/errors.ts";
 import type { ShardId } from "../../../shard-state/slot-table.ts";
-import { isTransient, isUnknownOutcome, type ShardCall, type ShardReply } from "../shard-calls.ts";
+import { askEach, type ShardCall } from "../shard-calls.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf, stepsOf } from "./attempt.ts";
 import { awaitEvictions, type WrittenShard } from "./eviction-waits.ts";
 import { LockRenewal, RenewalPace } from "./lock-renewal.ts";
 import { idDigits, type Rounds } from "./rounds.ts";
-import { abortOn, ask, askAll, decoded, send, type Session, timeoutAtOf } from "./session.ts";
+import { abortOn, ask, askAll, callsOf, decoded, type Session } from "./session.ts";
 
 /** What the attempts of one transaction have found out for the next. */
 export class Findings {
@@ -120,7 +126,7 @@ export class TwoPhaseCommit {
       const prepare = this.#prepareOf(shardId);
       const sentMs = session.clock.monotonicMs();
       const answer = yield* this.#askWhileRenewed(this.#callOf(shardId, prepare));
-      const failure = answer === null ? "later" : this.#takeReply(shardId, prepare, answer.reply);
+      const failure = answer === null ? "later" : this.#takeReply(shardId, prepare, answer);
       if (failure !== null) return this.#isDueToGuess(failure, shardId) ? "contended" : failure;
       const waitedMs = session.clock.monotonicMs() - sentMs;
       this.#waitedMs += waitedMs;
@@ -133,9 +139,7 @@ export class TwoPhaseCommit {
   /** If so, the next attempt is without that guess. A later round that has only waited too long for a lock keeps its guesses. */
   #isDueToGuess(failure: AttemptResult, shardId: ShardId): boolean {
     const isRefusal =
-      typeof failure === "string"
-        ? failure === "later" && !this.#hasWaitedTooLong
-        : isErrorReply(failure.reply);
+      typeof failure === "string" ? failure === "later" && !this.#hasWaitedTooLong : failure.kind !== "done";
     return isRefusal && this.#findings.rounds?.guesses.retract(shardId) === true;
   }
 
@@ -144,9 +148,9 @@ export class TwoPhaseCommit {
   }
 
   /** Null if the attempt has failed meanwhile. The call then gives up its place in the shard's lock queue. */
-  *#askWhileRenewed(call: ShardCall): Task<{ readonly reply: ShardReply } | null> {
-    const answer = yield* callback<{ readonly reply: ShardReply } | null>((done) => {
-      const cancel = send(this.#attempt.session, call, (reply) => done({ reply }));
+  *#askWhileRenewed(call: ShardCall): Task<CallOutcome | null> {
+    const answer = yield* callback<CallOutcome | null>((done) => {
+      const cancel = callsOf(this.#attempt.session).ask(call, done);
       this.#renewal.failed = () => {
         cancel();
         done(null);
@@ -161,10 +165,10 @@ export class TwoPhaseCommit {
     const { session, plan } = this.#attempt;
     const prepares = Array.from(plan.shares.keys(), (id) => [id, this.#prepareOf(id)] as const);
     const calls = prepares.map(([shardId, prepare]) => this.#callOf(shardId, prepare));
-    const replies = yield* prepareInParallel(session, calls);
-    if (replies === null) return "again";
+    const answers = yield* prepareInParallel(session, calls);
+    if (answers === null) return "again";
     const failures = prepares.map(([shardId, prepare], at) =>
-      this.#takeReply(shardId, prepare, replies[at]!),
+      this.#takeReply(shardId, prepare, answers[at]!),
     );
     return failures.find((failure) => failure !== null) ?? null;
   }
@@ -179,16 +183,15 @@ export class TwoPhaseCommit {
   }
 
   /** Null when the shard is prepared. */
-  #takeReply(shardId: ShardId, prepare: Prepare, reply: ShardReply): AttemptResult | null {
+  #takeReply(shardId: ShardId, prepare: Prepare, answer: CallOutcome): AttemptResult | null {
     const { session } = this.#attempt;
-    const prepared = decoded(reply, readPrepared);
+    const prepared = decoded(answer, readPrepared);
     // A shard that has refused needs no abort. One for each retry would fill a slow log faster than it commits.
-    const mayHoldLocks =
-      prepared === null ? reply !== null && isUnknownOutcome(reply) : prepared.outcome === "prepared";
+    const mayHoldLocks = prepared === null ? answer.kind === "unknown" : prepared.outcome === "prepared";
     if (!mayHoldLocks) this.#asked.delete(shardId);
-    if (prepared === null) return afterRefusal(reply);
+    if (prepared === null) return afterRefusal(answer);
     this.#hear(prepared.clockMs);
-    if (prepared.outcome === "changed") return { reply: nilArrayReply(prepare.protocol) };
+    if (prepared.outcome === "changed") return outcomeOf(nilArrayReply(prepare.protocol));
     if (prepared.outcome === "stale") {
       session.time.offsetMs = this.#findings.clockMs - session.clock.wallMs();
       return "again";
@@ -295,9 +298,9 @@ export class TwoPhaseCommit {
       ...listings.map(({ key }) => literalPrefixOf(key)),
       ...keys,
     ]);
-    return {
-      reply: errorReply(crossShardErrors.tooManyNames(listingLimits.names, listingLimits.megabytes, prefix)),
-    };
+    return outcomeOfError(
+      crossShardErrors.tooManyNames(listingLimits.names, listingLimits.megabytes, prefix),
+    );
   }
 
   #chooseHome(): AttemptResult {
@@ -316,7 +319,7 @@ export class TwoPhaseCommit {
       const calls = foundCalls(session.commands, steps);
       const keys = [...shares.values()].flatMap((share) => share.keys.values().toArray());
       keyspace.counters.prefixes.record(prefixOfCalls(keyspace, calls, keys), "travelled", keyspace.clockMs);
-      return { reply: errorReply(tooLargeError(keyspace, calls, keys)) };
+      return outcomeOfError(tooLargeError(keyspace, calls, keys));
     }
     return rounds === null ? "again" : "next";
   }
@@ -338,20 +341,15 @@ export class TwoPhaseCommit {
       stubs: plan.gathering?.values == null ? null : this.#stubs,
     });
     this.#renewal.commit(plan.home, args);
-    const reply = yield* ask(session, {
-      shardId: plan.home,
-      args,
-      untilMs: timeoutAtOf(session),
-      isRepeatable: true,
-    });
+    const answer = yield* ask(session, { shardId: plan.home, args, isRepeatable: true });
     this.#renewal.stop();
-    const decided = decoded(reply, readOutcome);
+    const decided = decoded(answer, readOutcome);
     if (decided?.needs != null) return this.#afterLack(decided.needs);
     if (decided?.outcome === "aborted") this.#renewal.aborted();
-    if (reply === null || decided?.outcome === "aborted") return this.#end("later");
+    if (answer.kind === "unsent" || decided?.outcome === "aborted") return this.#end("later");
     // The home has refused it, and so has aborted the transaction or will.
-    if (decided === null && !isTransient(reply)) return this.#end({ reply });
-    if (decided?.outcome !== "committed") return { reply: errorReply(errors.timeoutNoReply) };
+    if (decided === null && !isTransient(answer)) return this.#end(answer);
+    if (decided?.outcome !== "committed") return noReply;
     this.#hear(decided.clockMs);
     session.counts.commits++;
     const steps = verdict.runsSteps ? [...plan.steps, ...verdict.late] : verdict.late;
@@ -362,10 +360,8 @@ export class TwoPhaseCommit {
     // Pipelines keep their throughput. Those of tracking clients do not come here.
     if (plan.isPipeline !== true)
       yield* awaitEvictions(session, this.#attempt.checked, this.#writtenShards(known === null));
-    const isLost = steps.some(({ shardId }) => !byShard.has(shardId));
-    return {
-      reply: isLost ? errorReply(crossShardErrors.replyLost) : verdict.merge(repliesOf(steps, byShard)),
-    };
+    if (steps.some(({ shardId }) => !byShard.has(shardId))) return outcomeOfError(crossShardErrors.replyLost);
+    return outcomeOf(verdict.merge(repliesOf(steps, byShard)));
   }
 
   *#writtenShards(haveFinished: boolean): Iterable<WrittenShard> {
@@ -444,17 +440,15 @@ export class TwoPhaseCommit {
             .filter(([id]) => id !== plan.home)
             .map(([id, ending]) => [id, endingTexts(ending)] as const)
         : [...decided.endings];
-    const untilMs = timeoutAtOf(session);
-    const replies = yield* askAll(
+    const answers = yield* askAll(
       session,
       others.map(([shardId, ending]) => ({
         shardId,
         args: finishArgs(this.#findings.clockMs, this.#id, ending),
-        untilMs,
         isRepeatable: true,
       })),
     );
-    const outcomes = replies.map((reply) => decoded(reply, readOutcome));
+    const outcomes = answers.map((answer) => decoded(answer, readOutcome));
     for (const outcome of outcomes) this.#hear(outcome?.clockMs ?? 0);
     if (others.length > 0 && !outcomes.includes(null))
       session.finished(plan.home, this.#id, this.#findings.clockMs);
@@ -520,30 +514,21 @@ function mayPrepareInParallel({ clock, locking }: Session): boolean {
   return clock.monotonicMs() >= locking.orderedUntilMs;
 }
 
-/** The replies in the order of the calls; null if the transaction has to be aborted on all shards. */
-function prepareInParallel(session: Session, all: readonly ShardCall[]): Task<readonly ShardReply[] | null> {
+/** The outcomes in the order of the calls; null if the transaction has to be aborted on all shards. */
+function prepareInParallel(session: Session, all: readonly ShardCall[]): Task<readonly CallOutcome[] | null> {
   const { clock, locking } = session;
   const startMs = clock.monotonicMs();
   return callback((done) => {
-    const replies: ShardReply[] = [];
-    let openCount = all.length;
     let timer: Timer | null = null;
     const giveUp = (): void => {
-      if (openCount === 0) return;
-      for (const cancel of cancels) cancel();
+      cancel();
       locking.orderedUntilMs = clock.monotonicMs() + orderedForMs;
       done(null);
     };
-    const cancels = all.map((call, at) =>
-      send(session, call, (reply) => {
-        replies[at] = reply;
-        if (--openCount > 0) {
-          timer ??= clock.after(graceMs + 2 * (clock.monotonicMs() - startMs), giveUp);
-          return;
-        }
-        timer?.cancel();
-        done(replies);
-      }),
-    );
+    const cancel = askEach(callsOf(session), all, (outcomes, isLast) => {
+      if (!isLast) return void (timer ??= clock.after(graceMs + 2 * (clock.monotonicMs() - startMs), giveUp));
+      timer?.cancel();
+      done(outcomes);
+    });
   });
 }

@@ -2,6 +2,7 @@
 // all the values existed together at the moment between the two rounds.
 
 import type { Task } from "../../../base/task.ts";
+import { outcomeOf, unsent } from "../../../engine/slots/call-outcome.ts";
 import { integerReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
 import { readArgs, readResultOf, validateArgs } from "../../../shard-entries/cross-shard/reads.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf } from "./attempt.ts";
@@ -14,14 +15,14 @@ export function* validatedRead(attempt: Attempt): Task<AttemptResult> {
     shardId,
     opening: openingOf(attempt, shardId),
   }));
-  const replies = yield* askAll(
+  const outcomes = yield* askAll(
     session,
     openings.map(({ shardId, opening }) => ({ shardId, args: readArgs(opening), untilMs, abortAtMs })),
   );
-  const results = replies.map((reply) => decoded(reply, readResultOf));
-  if (!results.every((result) => result !== null)) return afterRefusal(replies[results.indexOf(null)]!);
+  const results = outcomes.map((outcome) => decoded(outcome, readResultOf));
+  if (!results.every((result) => result !== null)) return afterRefusal(outcomes[results.indexOf(null)]!);
   if (results.some((result) => result.replies === null))
-    return { reply: nilArrayReply(session.requester.reply.protocol) };
+    return outcomeOf(nilArrayReply(session.requester.reply.protocol));
   if (openings.length > 1) {
     const verdicts = yield* askAll(
       session,
@@ -32,10 +33,10 @@ export function* validatedRead(attempt: Attempt): Task<AttemptResult> {
         abortAtMs,
       })),
     );
-    if (verdicts.includes(null)) return "later";
-    if (verdicts.some((verdict) => verdict !== integerReply(1))) return "again";
+    if (verdicts.includes(unsent)) return "later";
+    if (verdicts.some(({ reply }) => reply !== integerReply(1))) return "again";
   }
   session.counts.reads++;
   const byShard = new Map(openings.map(({ shardId }, at) => [shardId, results[at]!.replies!]));
-  return { reply: plan.decide([]).merge(repliesOf(plan.steps, byShard)) };
+  return outcomeOf(plan.decide([]).merge(repliesOf(plan.steps, byShard)));
 }

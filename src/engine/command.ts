@@ -413,6 +413,8 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   innerCall: undefined,
   carriedCalls: undefined,
   footprint: undefined,
+  permitsGateway: undefined,
+  decidesTransaction: undefined,
   split: undefined,
   conditional: undefined,
   changesAllShards: undefined,

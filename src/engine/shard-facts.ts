@@ -44,6 +44,13 @@ export interface ShardFacts {
   carriedCalls?(args: readonly string[]): CarriedCalls;
   /** For an internal command: the locks that it waits for, if they are not those of its keys. */
   footprint?(args: readonly string[], rules: LevelRules): Footprint;
+  /**
+   * For an internal command, or one that a gateway sends without a user: whether a gateway with these rights may send the call. Without
+   * this fact, no gateway may. It is not called for a user who may do everything, and may throw if the arguments are malformed.
+   */
+  permitsGateway?(args: readonly string[], rights: GatewayRights): boolean;
+  /** A gateway may send the call again after it was executed, so a refusal must not say that it had no effect. */
+  readonly decidesTransaction?: true;
 
   /** Divides a call into one call for each shard: for those that have its keys, or for all if the command has no keys. */
   readonly split?: Splitter;
@@ -91,6 +98,24 @@ export interface ShardFacts {
   readonly readsLinkedKeys?: true;
   /** Its change of a collection depends on random numbers, so a replay needs the state of the generator. */
   readonly drawsRandom?: true;
+}
+
+/** What `ShardFacts.permitsGateway` may ask about the user of a gateway's request. The gateway itself may use no key and run no call. */
+export interface GatewayRights {
+  /** False for a request of the gateway itself. */
+  readonly hasUser: boolean;
+  /** Whether the user may run a command that lists the names of keys. */
+  readonly mayListNames: boolean;
+  /** Whether one of the user's key patterns matches the key, whatever the commands. */
+  mayName(key: string): boolean;
+  /** Whether one selector lets the user read the key, and has a command that reads keys. */
+  mayRead(key: string): boolean;
+  /** Whether one selector lets the user write the key, and has a command that writes keys. */
+  mayWrite(key: string): boolean;
+  /** Whether the user may run the call as a client. */
+  mayRun(args: readonly string[]): boolean;
+  /** Whether a part of a transaction may contain the call, which the shard then runs without checking permissions. */
+  mayCarry(args: readonly string[]): boolean;
 }
 
 /** What a transaction consists of. */

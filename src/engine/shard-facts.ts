@@ -4,6 +4,7 @@
 import type { Budget } from "../base/budget.ts";
 import type { Sliced } from "../base/slices.ts";
 import type { LevelRules } from "../base/level-rules.ts";
+import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { Footprint } from "../shard-state/lock-set.ts";
 import type { Pins } from "../shard-state/pins.ts";
 import type { Value } from "../values/value.ts";
@@ -14,6 +15,7 @@ import type { Planner } from "./slots/conditions.ts";
 import type { PopForm } from "./slots/pops.ts";
 import type { Splitter } from "./slots/splits.ts";
 import type { NamedKey } from "./slots/text-lists.ts";
+import type { CommandTable } from "./table.ts";
 import type { DataContext } from "./context.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { InnerCall } from "./transactions/codec.ts";
@@ -102,6 +104,10 @@ export interface ShardFacts {
 
 /** What `ShardFacts.permitsGateway` may ask about the user of a gateway's request. The gateway itself may use no key and run no call. */
 export interface GatewayRights {
+  readonly commands: CommandTable;
+  readonly keyspace: Keyspace;
+  /** The latest time at which a request may have anything run. */
+  readonly clockMsMax: number;
   /** False for a request of the gateway itself. */
   readonly hasUser: boolean;
   /** Whether the user may run a command that lists the names of keys. */

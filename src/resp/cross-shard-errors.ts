@@ -41,6 +41,12 @@ export const crossShardErrors = {
     "TRYAGAIN Databases and prefixes cannot be pinned or unpinned while slots migrate or a shard joins",
   pinsWithUnownedSlots: "ERR databases and prefixes cannot be pinned or unpinned while a slot has no owner",
   cursorOutdated: "ERR a prefix was pinned or unpinned during the scan: start it again with the cursor 0",
+  gatewayMayNotSend: (command: string): string =>
+    `NOPERM The user has no permissions for the keys or commands in '${command}', or a gateway may not send it`,
+  gatewayClockAhead: "NOPERM The gateway's clock is more than a minute ahead of the shard's clock",
+  /** Transient, because an earlier copy of the request may have committed the transaction. */
+  gatewayMayNotDecide:
+    "TRYAGAIN The shard has refused the end of a transaction from a gateway: check the user's permissions and the gateway's clock",
   pinsChanged: "TRYAGAIN The command was not executed: its database is no longer pinned",
   importIntoPins:
     "ERR a live import into several shards needs a cluster without pinned databases and prefixes: see CLUSTER UNPINDB and UNPINPREFIX",

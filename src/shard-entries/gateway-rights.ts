@@ -1,8 +1,20 @@
-// Which internal commands a gateway may send. A gateway is trusted less than a node.
+// Which internal commands a gateway may send. A shard trusts a node with them completely. A gateway may only do what the user of its request
+// could do, and almost nothing without a user. Each command declares its own rule (`ShardFacts.permitsGateway`), and this file answers the
+// rule's questions about the user. A gateway can find out whether any key exists, and can lock it.
 
+import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
+import { orNull } from "../base/or-null.ts";
+import type { DataCommand } from "../engine/command.ts";
+import { keyAccesses } from "../engine/key-access.ts";
+import { categoriesOf } from "../engine/permissions/categories.ts";
+import { denialFor } from "../engine/permissions/permission.ts";
+import type { KeyUse, Selector } from "../engine/permissions/selector.ts";
 import type { User } from "../engine/permissions/user.ts";
+import type { GatewayRights } from "../engine/shard-facts.ts";
+import { usesNamedKeysOnly } from "../engine/slots/ownership.ts";
 import type { CommandTable, FoundCommand } from "../engine/table.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
+import { crossShardErrors } from "../resp/cross-shard-errors.ts";
 
 /** What the leader knows when a gateway's request arrives. */
 export interface GatewayCallContext {
@@ -11,12 +23,155 @@ export interface GatewayCallContext {
   readonly wallMs: number;
 }
 
-/** The error for a gateway's request, or null if it is admitted. `user` is null for a request of the gateway itself. */
+/** A shard's clock follows that of a request, so a later one could expire any key. */
+const clockLeadMsMax = 60_000;
+
+/** The error for a gateway's request, or null if it is admitted. `user` is null for a request of the gateway itself. Never throws. */
 export function refusalOfGatewayCall(
-  _context: GatewayCallContext,
+  context: GatewayCallContext,
   user: User | null,
-  found: FoundCommand,
-  _args: readonly string[],
+  { command, fullName }: FoundCommand,
+  args: readonly string[],
 ): string | null {
-  return user?.isUnrestricted === true ? null : `NOPERM a gateway may not send '${found.fullName}'`;
+  if (command.scope !== "data" || command.permitsGateway === undefined)
+    return crossShardErrors.gatewayMayNotSend(fullName);
+  const clockMsMax = Math.max(Math.ceil(context.keyspace.clockMs), context.wallMs + clockLeadMsMax);
+  const isAhead = command.carriesClock === true && (parseSafeInteger(args[1] ?? "") ?? Infinity) > clockMsMax;
+  const isPermitted =
+    !isAhead &&
+    (user?.isUnrestricted === true || permits(command, args, new Rights(context, user, clockMsMax)));
+  if (isPermitted) return null;
+  if (command.decidesTransaction === true) return crossShardErrors.gatewayMayNotDecide;
+  return isAhead ? crossShardErrors.gatewayClockAhead : crossShardErrors.gatewayMayNotSend(fullName);
+}
+
+/** A rule that cannot decode the arguments permits nothing. */
+function permits(command: DataCommand, args: readonly string[], rights: GatewayRights): boolean {
+  return orNull(() => command.permitsGateway?.(args, rights), Error) === true;
+}
+
+const naming: KeyUse = { reads: false, writes: false };
+const reading: KeyUse = { reads: true, writes: false };
+const writing: KeyUse = { reads: false, writes: true };
+
+class Rights implements GatewayRights {
+  readonly commands: CommandTable;
+  readonly keyspace: Keyspace;
+  readonly clockMsMax: number;
+  readonly #user: User | null;
+
+  constructor({ commands, keyspace }: GatewayCallContext, user: User | null, clockMsMax: number) {
+    this.commands = commands;
+    this.keyspace = keyspace;
+    this.clockMsMax = clockMsMax;
+    this.#user = user;
+  }
+
+  get hasUser(): boolean {
+    return this.#user !== null;
+  }
+
+  get mayListNames(): boolean {
+    return this.#abilities.listsNames;
+  }
+
+  mayName(key: string): boolean {
+    return this.#user?.selectors.some((selector) => selector.allowsKey(key, naming)) === true;
+  }
+
+  mayRead(key: string): boolean {
+    return this.#abilities.readers.some((selector) => selector.allowsKey(key, reading));
+  }
+
+  mayWrite(key: string): boolean {
+    return this.#abilities.writers.some((selector) => selector.allowsKey(key, writing));
+  }
+
+  mayRun(args: readonly string[]): boolean {
+    const found = this.commands.match(args);
+    return (
+      found !== null &&
+      !found.isForNodes &&
+      this.#user !== null &&
+      denialFor(this.#user, found, args) === null
+    );
+  }
+
+  mayCarry(args: readonly string[]): boolean {
+    const found = this.commands.match(args);
+    // A boundary between two transactions, or a call that gets only an error reply.
+    if (found === null || found.command.scope !== "data") return this.hasUser;
+    if (found.isForNodes)
+      return canBeStep(found.command, found.isWrite) && permits(found.command, args, this);
+    return this.mayRun(args) || this.#mayUseKeysOf(found.command, args);
+  }
+
+  /** A planner replaces a command by others: LMOVE by LINDEX, LLEN, LPOP and LPUSH. The user need not have those. */
+  #mayUseKeysOf(command: DataCommand, args: readonly string[]): boolean {
+    const accesses =
+      isPlain(command) && !categoriesOf(command).includes("dangerous") ? keyAccesses(command, args) : [];
+    return (
+      accesses.length > 0 &&
+      accesses.every(({ flags, key }) => {
+        const { reads, writes } = useOf(flags);
+        if (!reads && !writes) return this.mayRead(key) || this.mayWrite(key);
+        return (!reads || this.mayRead(key)) && (!writes || this.mayWrite(key));
+      })
+    );
+  }
+
+  get #abilities(): Abilities {
+    const user = this.#user;
+    if (user === null) return noAbilities;
+    const abilities = knownAbilities.get(user) ?? abilitiesOf(user, this.commands);
+    knownAbilities.set(user, abilities);
+    return abilities;
+  }
+}
+
+/** Of the internal commands, a part has only MULTI, reads that carry nothing, and steps on all keys of the shard. */
+function canBeStep({ isTransaction, runsOthers, usesAllKeys }: DataCommand, isWrite: boolean): boolean {
+  return isTransaction === true || (!isWrite && (runsOthers !== true || usesAllKeys !== undefined));
+}
+
+/** What follows from the commands of a user's selectors. */
+interface Abilities {
+  /** The selectors with a command that reads keys, and those with one that writes keys. */
+  readonly readers: readonly Selector[];
+  readonly writers: readonly Selector[];
+  readonly listsNames: boolean;
+}
+
+const noAbilities: Abilities = { readers: [], writers: [], listsNames: false };
+
+/** A change of a user makes a new object. */
+const knownAbilities = new WeakMap<User, Abilities>();
+
+function abilitiesOf({ selectors }: User, table: CommandTable): Abilities {
+  const all = table.commands
+    .flatMap((command) => (command.scope === "container" ? command.subcommands : [command]))
+    .filter((command) => command.scope === "data");
+  const selectorsWith = (isWanted: (command: DataCommand) => boolean): readonly Selector[] => {
+    const names = all
+      .filter(isWanted)
+      .map(({ container, name }) => (container === undefined ? name : `${container}|${name}`));
+    return selectors.filter(({ commands }) => names.some((name) => commands.allowsPartOf(name)));
+  };
+  const selectorsFor = (use: keyof KeyUse): readonly Selector[] =>
+    selectorsWith((command) => isPlain(command) && command.keySpecs.some(({ flags }) => useOf(flags)[use]));
+  return {
+    readers: selectorsFor("reads"),
+    writers: selectorsFor("writes"),
+    listsNames: selectorsWith(({ namePattern }) => namePattern !== undefined).length > 0,
+  };
+}
+
+/** All that it does is said by its keys. */
+function isPlain(command: DataCommand): boolean {
+  return usesNamedKeysOnly(command) && command.channels === undefined;
+}
+
+function useOf(flags: readonly string[]): KeyUse {
+  const writes = flags.includes("insert") || flags.includes("delete") || flags.includes("update");
+  return { reads: flags.includes("access"), writes };
 }

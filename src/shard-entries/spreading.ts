@@ -65,6 +65,7 @@ export const relayedCommand = dataCommand({
   summary: "Internal: waits until the other shards have the messages that were published here.",
   complexity: "O(1)",
   syntax: "index:int",
+  permitsGateway: () => true,
   run: ({ reply }) => reply.ok(),
 });
 

@@ -90,6 +90,7 @@ export const feedCheckCommand = dataCommand({
   flags: ["noscript", "no_multi"],
   internal: true,
   syntax: "word argument...",
+  permitsGateway: (args, rights) => rights.mayRun(args.with(0, "changefeed")),
   run(context, args) {
     const { level } = context.keyspace;
     const refusal = !rulesAt(level).hasFeeds

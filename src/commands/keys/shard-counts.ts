@@ -53,6 +53,9 @@ export const keysCommand = dataCommand({
   followsEviction: true,
   runsOthers: true,
   usedKeys: () => ({ keys: [], isWhole: true }),
+  // A gateway counts keys without a user to find the owners of slots.
+  permitsGateway: ([, , , ...args], rights) =>
+    (args.length === 1 && args[0] === "dbsize") || rights.mayRun(args),
   ...slicedRead,
   run(context, [, pins = "", slots = "", ...args]) {
     const { db, dbIndex, keyspace, reply } = context;

@@ -36,6 +36,7 @@ const load = dataCommand({
   effects: "none",
   goesByLevel: true,
   syntax: "script",
+  permitsGateway: () => true,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run({ reply, keyspace, caller }, args) {
     const body = args[2] ?? "";
@@ -54,6 +55,7 @@ const exists = dataCommand({
   complexity: "O(1) per SHA-1 named",
   flags: ["noscript"],
   syntax: "sha1...",
+  permitsGateway: () => true,
   tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],
   split: onEveryShard(mergeScriptExists),
   run({ reply, keyspace }, args) {
@@ -74,6 +76,7 @@ const show = dataCommand({
   flags: ["noscript", "stale"],
   level: redis8Level,
   syntax: "sha1",
+  permitsGateway: () => true,
   run({ reply, keyspace }, args) {
     const body = bodyOf(keyspace.definitions, (args[2] ?? "").toLowerCase());
     if (body === undefined) reply.error(valkeyErrors.noSuchScript);

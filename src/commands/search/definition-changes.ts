@@ -85,6 +85,7 @@ export const indexCheckCommand = dataCommand({
   usesAllKeys: "shard",
   arity: -3,
   syntax: "argument...",
+  permitsGateway: (args, rights) => rights.mayRun(args.slice(1)),
   run: answeringErrors((context, [, ...args]) => {
     const changeOf = changesOf.get(args[0]!.toLowerCase());
     const found = context.commands.lookup(args);

@@ -79,6 +79,13 @@ export const searchPartCommand = dataCommand({
   followsEviction: true,
   runsOthers: true,
   usedKeys: () => ({ keys: [], isWhole: true }),
+  permitsGateway(all, rights) {
+    const commandAt = commandAtIn(all);
+    return (
+      (commandAt === defaultsAt || JSON.parse(all[defaultsAt]!) !== null) &&
+      rights.mayRun(all.slice(commandAt))
+    );
+  },
   // FT.INFO does not wait for an index that is being built.
   queriedIndex(all) {
     const [name = "", index] = all.slice(commandAtIn(all));

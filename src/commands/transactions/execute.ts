@@ -43,6 +43,8 @@ const facts = {
   runsOthers: true,
   isTransaction: true,
   syntax: "watches:int [content...]",
+  // Each call is checked when it runs.
+  permitsGateway: (_args, rights) => rights.hasUser,
   ...onBytes(execute),
 } as const satisfies Partial<Declaration<DataCommand>>;
 

@@ -36,6 +36,7 @@ const facts = {
   ignoresValues: true,
   keys: ["RO"],
   syntax: "key...",
+  permitsGateway: (args, rights) => args.slice(1).every((key) => rights.mayName(key)),
 } as const satisfies Partial<Declaration<DataCommand>>;
 
 const versionsCommand = dataCommand({

@@ -4,6 +4,7 @@ import { dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
 import { type NamedKey, TextReader, type TextWriter } from "../../engine/slots/text-lists.ts";
 import { errors } from "../../resp/errors.ts";
+import { permitsUsedKeys } from "../../shard-entries/cross-shard/gateway-rules.ts";
 import { readUsedKeys, requestWriter } from "../../shard-entries/cross-shard/messages.ts";
 import { readFacts, usedKeysIn } from "../../shard-entries/cross-shard/parts.ts";
 import { idAfter, idText, minStreamId } from "../../values/stream/stream-id.ts";
@@ -55,6 +56,7 @@ export const awaitCommand = dataCommand({
   summary: "Internal: waits until a blocking command may find something in one of the keys.",
   complexity: "O(N) with N keys",
   usedKeys: usedKeysIn,
+  permitsGateway: permitsUsedKeys,
   waits: always,
   run(context, args) {
     const awaited = readAwaited(new TextReader(args, 2));
@@ -81,6 +83,7 @@ export const lastIdCommand = dataCommand({
   keys: ["RO"],
   complexity: "O(1)",
   syntax: "key",
+  permitsGateway: (args, rights) => rights.mayName(args[1]!),
   run({ db, reply }, args) {
     const entry = db.peek(args[1]!, true);
     const value = entry?.type === "stream" ? entry.value : null;

@@ -6,6 +6,7 @@ import { parseInteger } from "../../base/numbers/parse-integer.ts";
 import { sharedSettingsLevel } from "../../base/version.ts";
 import { errors } from "../../resp/errors.ts";
 import { type Command, dataCommand } from "../../engine/command.ts";
+import { keysOf } from "../../engine/keys-of.ts";
 
 /** `RAFT.GIVEBACK count text … command argument …`: `count` strings of the undelivered reply, then the command that popped them. */
 export const requeueCommand = dataCommand({
@@ -21,6 +22,13 @@ export const requeueCommand = dataCommand({
   arity: -4,
   syntax: "count:int text... command argument...",
   innerCall: requeuedCall,
+  permitsGateway(args, rights) {
+    const call = requeuedCall(args);
+    const command = rights.commands.match(call)?.command;
+    if (command?.scope !== "data" || command.requeue === undefined || !rights.mayRun(call)) return false;
+    // The reply of a pop begins with the key to which the elements return. A move takes its keys from the call.
+    return command.pop === undefined || keysOf(command, call).some((at) => call[at] === args[2]);
+  },
   run(context, args) {
     const { reply } = context;
     const call = requeuedCall(args);

@@ -10,6 +10,7 @@ import { TextReader } from "../../engine/slots/text-lists.ts";
 import { errors } from "../../resp/errors.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
 import { endPart } from "../../shard-entries/cross-shard/decisions.ts";
+import { permitsUsedKeys } from "../../shard-entries/cross-shard/gateway-rules.ts";
 import { requestWriter, reserveName } from "../../shard-entries/cross-shard/messages.ts";
 import { entryFacts, openEntry, readFacts, usedKeysIn } from "../../shard-entries/cross-shard/parts.ts";
 import { isReservation, type PreparedPart } from "../../shard-state/transactions.ts";
@@ -36,6 +37,7 @@ const reserve = dataCommand({
   summary:
     "Internal: waits for its turn among the blocked clients of the keys, and reserves one that has an element.",
   usedKeys: usedKeysIn,
+  permitsGateway: permitsUsedKeys,
   waits: always,
   run(context, args) {
     const { keyspace, reply } = context;
@@ -84,6 +86,7 @@ const release = dataCommand({
   name: "raft.release",
   summary: "Internal: ends a reservation, or the wait for it.",
   complexity: "O(N) with N clients that have blocked earlier on the key",
+  permitsGateway: () => true,
   run(context, args) {
     const reader = openEntry(context, args);
     const [id, key] = [reader.text(), reader.text()];
@@ -108,6 +111,7 @@ export const readyCommand = dataCommand({
   keys: ["RO"],
   complexity: "O(1)",
   syntax: "key id",
+  permitsGateway: (args, rights) => rights.mayName(args[1]!),
   run({ db, keyspace: { shard }, reply }, [, key = "", id = ""]) {
     if (db.peek(key, true) === undefined) return reply.integer(readiness.nothing);
     const isOwn = shard?.transactions.prepared.get(id)?.keys[0] === key;

@@ -4,6 +4,7 @@
 import { guaranteesLevel } from "../../base/version.ts";
 import { type DataCommand, dataCommand } from "../../engine/command.ts";
 import type { DataContext } from "../../engine/context.ts";
+import type { ShardFacts } from "../../engine/shard-facts.ts";
 import type { TextReader } from "../../engine/slots/text-lists.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
@@ -11,6 +12,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { finalSuccessorOf } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { type Decision, isReservation, type PreparedPart } from "../../shard-state/transactions.ts";
+import { permitsCommit, permitsFinish } from "./gateway-rules.ts";
 import { type GatheredResult, GatheredRound, runGathered } from "./gathered-runs.ts";
 import {
   type Commit,
@@ -38,9 +40,11 @@ function entry(
   name: string,
   summary: string,
   apply: (context: DataContext, shard: Shard, reader: TextReader) => Result,
+  gatewayFacts: Pick<ShardFacts, "decidesTransaction" | "permitsGateway"> = {},
 ): DataCommand {
   return dataCommand({
     ...entryFacts,
+    ...gatewayFacts,
     name,
     summary,
     runsOthers: true,
@@ -86,6 +90,7 @@ const commit = entry(
       endings: (gathered.length > 0 ? transactions.decisions.get(id) : undefined) ?? new Map(),
     };
   },
+  { decidesTransaction: true, permitsGateway: permitsCommit },
 );
 
 /** Runs the home's part, and commits the transaction unless that fails. */
@@ -156,6 +161,7 @@ const finish = entry(
     transactions.keepReplies(id, replies);
     return { id, replies };
   },
+  { decidesTransaction: true, permitsGateway: permitsFinish },
 );
 
 /** A read, so that waiting transactions add no entries to the log that they wait for. Only the leader needs to know of it. */
@@ -166,6 +172,7 @@ export const renewCommand = dataCommand({
   since: "0.15.0",
   level: guaranteesLevel,
   usedKeys: () => ({ keys: [], isWhole: false }),
+  permitsGateway: () => true,
   run({ keyspace: { clockMs, shard }, reply }, [, , id = ""]) {
     if (shard === null) return reply.error(shardErrors.notOneOfSeveral);
     shard.transactions.renew(id);
@@ -182,6 +189,7 @@ const forget = dataCommand({
   name: "raft.forget",
   summary: "Internal: forgets cross-shard transactions that all shards have finished.",
   complexity: "O(N) with N transactions",
+  permitsGateway: () => true,
   run(context, args) {
     for (const id of openEntry(context, args).textList())
       context.keyspace.shard?.transactions.decisions.delete(id);

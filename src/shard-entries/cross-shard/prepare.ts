@@ -17,6 +17,7 @@ import type { DataContext } from "../../engine/context.ts";
 import { foundCalls, lockedNamesOf, namedKeysOf } from "../../engine/slots/footprint.ts";
 import { keysTakenByCall } from "../../engine/slots/reserved-keys.ts";
 import { roundOf, startMsOf, transactionAgeMsMax } from "../../shard-state/transactions.ts";
+import { permitsPrepare } from "./gateway-rules.ts";
 import { listKeys } from "./listing.ts";
 import {
   type Needs,
@@ -40,6 +41,7 @@ export const prepareCommand = dataCommand({
   summary: "Internal: locks keys for a cross-shard transaction.",
   runsOthers: true,
   usedKeys: (args) => ({ ...usedKeysIn(args), transactionId: args.at(-1) }),
+  permitsGateway: permitsPrepare,
   carriedCalls(args) {
     const { calls, probes, sent, watched } = readPrepare(new TextReader(args, 2), args.at(-1)!);
     const reads = sent.map(({ dbIndex, key }) => ({ dbIndex, args: ["dump", key] }));

@@ -8,6 +8,7 @@ import { shardErrors } from "../../resp/shard-errors.ts";
 import { type Pins, slotOfKey } from "../../shard-state/pins.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { type DataCommand, dataCommand } from "../../engine/command.ts";
+import { permitsRead } from "./gateway-rules.ts";
 import { type Opening, openingWriter, readOpening, readUsedKeys, requestWriter } from "./messages.ts";
 import { answerTexts, readFacts, refusalOfOpening, runCalls, usedKeysIn } from "./parts.ts";
 import { runSeparately } from "./pipelines.ts";
@@ -39,6 +40,7 @@ const read = dataCommand({
   followsEviction: true,
   runsOthers: true,
   usedKeys: usedKeysIn,
+  permitsGateway: permitsRead,
   run(context, args) {
     const { keyspace, reply } = context;
     const { shard, revision } = keyspace;
@@ -69,6 +71,7 @@ const validate = dataCommand({
   summary: "Internal: tells whether keys have changed since they were read.",
   complexity: "O(N) with N keys",
   usedKeys: usedKeysIn,
+  permitsGateway: () => true,
   run({ keyspace, reply }, args) {
     const { shard } = keyspace;
     const reader = new TextReader(args, 2);

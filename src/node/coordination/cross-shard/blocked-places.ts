@@ -94,7 +94,7 @@ export class BlockedPlaces {
 
   /** A reservation in which the command has found nothing is replaced, so that the command keeps its place. */
   #take(shardId: ShardId, awaited: Awaited): void {
-    const { calls, clock, random, time } = this.#session;
+    const { calls, clock, random, requester, time } = this.#session;
     const { group, keys, type } = awaited;
     const reserves =
       (type !== "stream" || group !== null) && rulesOfAllShards(this.#session).reservesElements;
@@ -103,7 +103,8 @@ export class BlockedPlaces {
       : null;
     const args =
       id === null ? awaitArgs(awaited) : reserveArgs(id, this.#places.get(shardId)?.id ?? "", awaited);
-    const cancel = calls.ask({ shardId, args, dbIndex: keys[0]!.dbIndex, untilMs: Infinity }, ({ reply }) => {
+    const call = { shardId, args, dbIndex: keys[0]!.dbIndex, untilMs: Infinity, user: requester.user };
+    const cancel = calls.ask(call, ({ reply }) => {
       place.signal = reply === integerReply(1) ? "ready" : "failed";
       if (place.signal === "ready") this.readyCount++;
       if (this.#places.get(shardId) === place) this.#signalled?.(place.signal);

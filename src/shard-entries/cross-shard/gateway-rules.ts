@@ -1,0 +1,138 @@
+// What the requests of a cross-shard transaction may contain when a gateway sends them for a restricted user (../gateway-rights.ts). A shard
+// runs their calls, sends values and stores values without asking whose they are. The arguments are those of `ShardFacts.permitsGateway`.
+
+import type { GatewayRights } from "../../engine/shard-facts.ts";
+import { idOfKey } from "../../engine/slots/footprint.ts";
+import { type NamedKey, TextReader } from "../../engine/slots/text-lists.ts";
+import { HashValue } from "../../values/hash/hash-value.ts";
+import { freeValue } from "../../values/pages/forkable.ts";
+import { readPiece } from "../key-copies.ts";
+import { isPart } from "../piece-parts.ts";
+import {
+  type Commit,
+  type Ending,
+  type KeyExpiry,
+  type Pieces,
+  type Prepare,
+  readCommit,
+  readLastEnding,
+  readOpening,
+  readPrepare,
+  readUsedKeys,
+} from "./messages.ts";
+
+/** For a request that begins with the keys that it waits for. */
+export function permitsUsedKeys(args: readonly string[], rights: GatewayRights): boolean {
+  const reader = new TextReader(args, 2);
+  const { keys } = readUsedKeys(reader);
+  return reader.isValid && rights.hasUser && keys.every(({ key }) => rights.mayName(key));
+}
+
+/** For RAFT.READ. */
+export function permitsRead(args: readonly string[], rights: GatewayRights): boolean {
+  const reader = new TextReader(args, 2);
+  const { calls } = readOpening(reader);
+  return reader.isValid && calls.every((call) => rights.mayCarry(call.args));
+}
+
+/** For RAFT.PREPARE. */
+export function permitsPrepare(args: readonly string[], rights: GatewayRights): boolean {
+  const reader = new TextReader(args, 2);
+  const prepare = readPrepare(reader, args.at(-1)!);
+  const { calls, listings, probes, sent, sentBytesMax, trialAtMs = 0 } = prepare;
+  return (
+    reader.isValid &&
+    reader.isAtEnd &&
+    rights.hasUser &&
+    trialAtMs <= rights.clockMsMax &&
+    [...calls, ...probes].every((call) => rights.mayCarry(call.args)) &&
+    (sentBytesMax === 0 || sent.every(({ key }) => rights.mayRead(key))) &&
+    ((listings ?? []).length === 0 || rights.mayListNames) &&
+    permitsStubs(prepare, rights)
+  );
+}
+
+/** The home sends no stubs. A hash whose fields have all expired is sent with its value (stubs.ts). */
+function permitsStubs({ home, keys, stubRequest }: Prepare, rights: GatewayRights): boolean {
+  const { keyspace } = rights;
+  if (stubRequest == null || home === keyspace.shard?.id) return true;
+  const mayBeStub = ({ dbIndex, key }: NamedKey): boolean =>
+    rights.mayRead(key) || (mayGather(key, rights) && keyspace.db(dbIndex).fieldExpiryAt(key, 0) === null);
+  const guessed = stubRequest.guessedBytesMax === 0 ? [] : stubRequest.guessed;
+  return keys.every(mayBeStub) && guessed.every(({ key }) => rights.mayRead(key));
+}
+
+/** A script without keys in a pinned database is routed by the empty key. */
+function mayGather(key: string, rights: GatewayRights): boolean {
+  return key === "" || rights.mayName(key);
+}
+
+/** For RAFT.COMMIT. */
+export function permitsCommit(args: readonly string[], rights: GatewayRights): boolean {
+  const reader = new TextReader(args, 2);
+  const commit = readCommit(reader);
+  return (
+    reader.isValid &&
+    rights.hasUser &&
+    commit.endings.values().every((ending) => permitsEnding(ending, rights)) &&
+    permitsGathered(commit, rights)
+  );
+}
+
+/**
+ * The home restores only what it had under the names in `Gathered.keys`, so no other key may be stored. It sends a key back if that has
+ * changed, and a read changes a key that has expired, so a key that the user may not write must not have expired.
+ */
+function permitsGathered({ endings, gathered, stubs }: Commit, rights: GatewayRights): boolean {
+  const keys = gathered.flatMap((each) => each.keys);
+  const ids = new Set(keys.map(idOfKey));
+  const atMs = endings.values().reduce((latestMs, ending) => Math.max(latestMs, ending.atMs), 0);
+  const mayStore = (stored: KeyExpiry): boolean =>
+    ids.has(idOfKey(stored)) &&
+    (stored.expireAtMs === 0 || stored.expireAtMs > atMs || rights.mayWrite(stored.key));
+  return (
+    keys.every(({ key }) => mayGather(key, rights)) &&
+    (stubs ?? []).every(mayStore) &&
+    gathered.every(
+      ({ existing, pieces }) =>
+        existing.every((key) => ids.has(idOfKey(key))) && everyKeyIn(pieces, mayStore),
+    )
+  );
+}
+
+/** For RAFT.FINISH. The gateway itself may abort. */
+export function permitsFinish(args: readonly string[], rights: GatewayRights): boolean {
+  const reader = new TextReader(args, 3);
+  const ending = reader.flag() ? readLastEnding(reader) : null;
+  return reader.isValid && (ending === null || (rights.hasUser && permitsEnding(ending, rights)));
+}
+
+function permitsEnding(ending: Ending, rights: GatewayRights): boolean {
+  const { atMs, calls, events = [], expiries = [], flushes = [], pieces, removed } = ending;
+  const mayWrite = ({ key }: NamedKey): boolean => rights.mayWrite(key);
+  return (
+    atMs <= rights.clockMsMax &&
+    [...calls, ...flushes].every((call) => rights.mayCarry(call.args)) &&
+    [...removed, ...expiries, ...events].every(mayWrite) &&
+    everyKeyIn(pieces, mayWrite)
+  );
+}
+
+/** Each key comes with the earliest expiry time of itself and its fields. Throws for a malformed piece. */
+function everyKeyIn(pieces: Pieces, isPermitted: (key: KeyExpiry) => boolean): boolean {
+  // Only a slot migration divides a piece into parts, or has pieces that delete keys.
+  let areAllPermitted = !pieces.some(isPart);
+  const refuse = (): void => void (areAllPermitted = false);
+  for (const piece of areAllPermitted ? pieces : [])
+    readPiece(piece, {
+      emptied: refuse,
+      gone: refuse,
+      put(dbIndex, { expireAtMs, key, value }) {
+        const fieldMs = value instanceof HashValue ? value.deadlines?.earliestMs : undefined;
+        const firstMs = Math.min(expireAtMs || Infinity, fieldMs ?? Infinity);
+        freeValue(value);
+        if (!isPermitted({ dbIndex, key, expireAtMs: firstMs })) refuse();
+      },
+    });
+  return areAllPermitted;
+}

@@ -57,13 +57,13 @@ export interface NodeReport {
   readonly fields: ReadonlyMap<string, string>;
 }
 
-/** Asks a node for INFO raft and INFO archive. */
+/** Asks a node for the sections of INFO that `vlot status` shows. */
 export async function reportOf(
   address: Address,
   login: Credentials | null,
   network = commandNetwork,
 ): Promise<NodeReport> {
-  const reply = await askNode(address, login, ["INFO", "raft", "archive", "tier"], network);
+  const reply = await askNode(address, login, ["INFO", "raft", "archive", "tier", "gateways"], network);
   const fields = infoFields(reply);
   if (reply.kind === "unreachable") return { address, problem: reply.reason, fields };
   if (reply.kind === "error") return { address, problem: reply.text, fields };

@@ -3,6 +3,7 @@
 import type { Environment } from "../base/environment.ts";
 import { archiveLines, archiveSummary } from "../health/archive-view.ts";
 import type { Finding, Severity } from "../health/finding.ts";
+import { gatewayLines, gatewayViews } from "../health/gateway-view.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 import { isEncrypting } from "./encryption.ts";
 import { polledCluster } from "./polled-cluster.ts";
@@ -30,7 +31,11 @@ export async function doctor(args: readonly string[], env: Environment): Promise
   const told = shards.length === 1 ? cluster : { ...cluster, shards, moves };
   console.log(
     flags.has("json")
-      ? JSON.stringify({ ...told, archive: archiveSummary(shards) }, null, 2)
+      ? JSON.stringify(
+          { ...told, archive: archiveSummary(shards), gateways: gatewayViews(cluster.nodes) },
+          null,
+          2,
+        )
       : reportOf(view),
   );
   return cluster.findings.every(({ severity }) => severity === "hint") ? 0 : 1;
@@ -44,7 +49,10 @@ function reportOf({ cluster: { nodes, findings }, shards }: WholeView): string {
       ? `${leaders.length} of ${shards.length} shards have a leader`
       : `${leaders[0]?.address ?? "no node"} is the leader`;
   const head = `${answering.length} of ${nodes.length} nodes answer, ${leads}.`;
-  const facts = [...archiveLines(archiveSummary(shards)), ...tierLines(nodes).map(printable)];
+  const facts = [
+    ...archiveLines(archiveSummary(shards)),
+    ...[...tierLines(nodes), ...gatewayLines(gatewayViews(nodes))].map(printable),
+  ];
   if (findings.length === 0) return [`${head} No problems found.`, ...facts].join("\n");
   const needsFlags = isEncrypting() && findings.some(({ command }) => /^(redis-cli|vlot) /.test(command));
   const reminder = needsFlags

@@ -2,8 +2,9 @@
 
 import type { Environment } from "../base/environment.ts";
 import { archiveIn, archiveLines, archiveSummary, type ArchiveSummary } from "../health/archive-view.ts";
+import { gatewayLinksIn, type GatewayView, gatewayViews, linkProblemOf } from "../health/gateway-view.ts";
 import { type NodeView, roleIn, roleWithPriority } from "../health/node-view.ts";
-import { bytesText } from "../health/phrases.ts";
+import { bytesText, durationText } from "../health/phrases.ts";
 import type { MigrationView, WholeView } from "../health/shards-poller.ts";
 import { shardSummaries, type ShardSummary } from "../health/summaries.ts";
 import { countOfSlots, parseSlots } from "../shard-state/slots.ts";
@@ -19,7 +20,17 @@ import { strangerIn } from "../health/cluster-poller.ts";
 import { partsOf } from "../health/info-fields.ts";
 
 type SharedField =
-  "address" | "id" | "role" | "priority" | "term" | "index" | "appliedIndex" | "lag" | "archive" | "problem";
+  | "address"
+  | "id"
+  | "role"
+  | "priority"
+  | "term"
+  | "index"
+  | "appliedIndex"
+  | "lag"
+  | "archive"
+  | "gateways"
+  | "problem";
 
 /** A node as `vlot status --json` shows it. Numbers are null when the node gives no answer. */
 export interface NodeStatus extends Pick<NodeView, SharedField> {
@@ -35,7 +46,7 @@ export interface NodeStatus extends Pick<NodeView, SharedField> {
 /** Prints the status; exit status 0 when a leader is known and every node answers without a problem, 1 otherwise. */
 export async function status(args: readonly string[], env: Environment): Promise<number> {
   const about =
-    "Lists the role and log position of each node. Exits with status 1 if there is no leader, or a node does not answer or has a problem.";
+    "Lists the role and log position of each node, and the connected gateways. Exits with status 1 if there is no leader, or a node does not answer or has a problem.";
   const watched = polledCluster(
     { name: "status", flags: { json: "--json" }, about, readsSettings: false },
     args,
@@ -48,7 +59,11 @@ export async function status(args: readonly string[], env: Environment): Promise
   const whole = isAnswering ? await watch.pollIfSeveral() : null;
   if (whole !== null) return statusOfShards(whole, login, flags.has("json"));
   const archive = archiveSummary([{ nodes }]);
-  console.log(flags.has("json") ? JSON.stringify({ nodes, archive }, null, 2) : textOf(nodes, archive));
+  console.log(
+    flags.has("json")
+      ? JSON.stringify({ nodes, archive, gateways: gatewayViews(nodes) }, null, 2)
+      : textOf(nodes, archive),
+  );
   return isHealthy(nodes) ? 0 : 1;
 }
 
@@ -72,7 +87,9 @@ async function statusOfShards(
       ...{ slots, leader, keys, memoryBytes },
       nodes: shards[at]?.nodes.map(({ address }) => address),
     }));
-    console.log(JSON.stringify({ nodes, shards: shown, moves, archive }, null, 2));
+    console.log(
+      JSON.stringify({ nodes, shards: shown, moves, archive, gateways: gatewayViews(nodes) }, null, 2),
+    );
   } else console.log([...shardLines({ shards, moves }), "", textOf(nodes, archive)].join("\n"));
   const isServed = cluster.findings.every(({ severity }) => severity !== "down");
   return isServed && statuses.every(isHealthy) ? 0 : 1;
@@ -132,6 +149,7 @@ function nodeStatus(report: NodeReport, leaderIndex: number | null): NodeStatus 
     clusterLevel: levelIn("raft_cluster_feature_level"),
     holdsLevel: fields.get("raft_feature_level_held") === "yes",
     archive: archiveIn((field) => fields.get(field) ?? ""),
+    gateways: gatewayLinksIn(fields),
     problem:
       fields.get("raft_halted") === "yes"
         ? `halted at a ${fields.get("raft_halted_position") === "0" ? "value" : "command"}: see vlot doctor`
@@ -168,7 +186,30 @@ function textOf(nodes: readonly NodeStatus[], archive: ArchiveSummary | null): s
       node.problem ?? "",
     ]),
   ];
-  return [...tableOf(rows), ...mixedNote(nodes), ...heldNote(nodes), ...archiveLines(archive)].join("\n");
+  return [
+    ...tableOf(rows),
+    ...mixedNote(nodes),
+    ...heldNote(nodes),
+    ...archiveLines(archive),
+    ...gatewayTable(gatewayViews(nodes)),
+  ].join("\n");
+}
+
+/** An empty line and a table with a row for each gateway; nothing without gateways. */
+export function gatewayTable(gateways: readonly GatewayView[]): readonly string[] {
+  if (gateways.length === 0) return [];
+  const rows = gateways.map((gateway) => [
+    gateway.id,
+    gateway.address,
+    gateway.version,
+    gateway.user,
+    String(gateway.clients),
+    String(gateway.nodes.length),
+    durationText(gateway.connectedSeconds),
+    linkProblemOf(gateway),
+  ]);
+  const titles = ["GATEWAY", "ADDRESS", "VERSION", "USER", "CLIENTS", "LINKS", "CONNECTED", ""];
+  return ["", ...tableOf([titles, ...rows]).map(printable)];
 }
 
 /** One line while the cluster does less than some of its nodes could, as in the middle of an upgrade. */

@@ -42,6 +42,7 @@ export const question: readonly string[] = [
     "search",
     "tier",
     "cluster",
+    "gateways",
   ],
 ];
 

@@ -6,6 +6,7 @@ import type { Address } from "../config/option.ts";
 import { options } from "../config/options.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { archiveIn, type ArchiveView } from "./archive-view.ts";
+import { type GatewayLink, gatewayLinksIn } from "./gateway-view.ts";
 import { type InfoFields, InfoSections, partsOf } from "./info-fields.ts";
 import { prefixesIn, type PrefixView } from "./prefix-rules.ts";
 import { tierIn, type TierView } from "./tier-view.ts";
@@ -106,6 +107,8 @@ export interface NodeView {
   readonly sharedOptions: OptionValues | null;
   /** Whether clients have to log in; null when that is not known. */
   readonly needsPassword: boolean | null;
+  /** The gateways that have a link to it; null if it does not say. */
+  readonly gateways: readonly GatewayLink[] | null;
 }
 
 /** `before` is the last answer of the same node, if there is one; `leaderIndex` the leader's last entry. */
@@ -155,6 +158,7 @@ export function nodeView(
     prefixes: prefixesIn(info),
     sharedOptions: answer.settings === null ? null : sharedOptionsIn(answer.settings),
     needsPassword: needsPassword(answer),
+    gateways: gatewayLinksIn(info.section("Gateways")),
     archive: archiveIn((field) => info.get(field)),
     archiveUrl: bytesOf(answer.settings?.get("archive-url") ?? "").toString("utf8") || null,
   };

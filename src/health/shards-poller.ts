@@ -14,6 +14,7 @@ import { differentArchives } from "./archive-rules.ts";
 import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cluster-poller.ts";
 import { type Finding, worstFirst } from "./finding.ts";
 import { recoverAdvice } from "./findings.ts";
+import { gatewayFindings } from "./gateway-view.ts";
 import type { NodeView } from "./node-view.ts";
 import { differentPasswordNeeds, differentShardOptions } from "./option-rules.ts";
 import { addressesOf } from "./phrases.ts";
@@ -81,6 +82,7 @@ export class ShardsPoller {
       ...missingShards(seen.nodes, 1),
       ...differentArchives(seen.nodes),
       ...differentPasswordNeeds(seen.nodes),
+      ...gatewayFindings(seen.nodes),
     ];
     const view = { ...seen, findings: worstFirst(findings) };
     return { cluster: view, shards: [{ ...view, id: "", slots: formatSlots(allSlots) }], moves: [] };
@@ -105,6 +107,7 @@ export class ShardsPoller {
       ...differentArchives(nodes),
       ...differentPasswordNeeds(nodes),
       ...differentShardOptions(nodes),
+      ...gatewayFindings(nodes),
       ...unpinnedPrefixes(nodes, shards.filter(({ slots }) => slots !== "").length),
       ...idle.filter((shard) => shard.nodes.length > 0).map((shard) => shardWithoutSlots(shard.nodes)),
       ...shards.flatMap((shard) => findingsOf(shard, withRejoinAdvice(shard.findings, shard.nodes, nodes))),

@@ -16,6 +16,8 @@ export interface MadeUpNode {
   readonly refusal?: string;
   /** What it remembers of elections, as INFO has it. */
   readonly leaders?: readonly string[];
+  /** The lines of `INFO gateways`, after their names; without it, the node lacks the section. */
+  readonly gateways?: readonly string[];
 }
 
 /** What is seen of a cluster of these nodes, whose ports are 1, 2 and so on; the first leads. */
@@ -68,6 +70,8 @@ function infoOf(nodes: readonly MadeUpNode[], at: number): string {
   };
   const lines = Object.entries(fields).map(([name, value]) => `${name}:${value}`);
   const others = peers.filter((_, peer) => peer !== at);
+  const links = nodes[at]?.gateways?.map((link, nth) => `gateway${nth}:${link}`);
+  if (links !== undefined) lines.push("", "# Gateways", `connected_gateways:${links.length}`, ...links);
   return ["# Other", ...lines, "", "# raft_general", ...others, "", "# raft_leaders", ...leaders, ""].join(
     "\r\n",
   );

@@ -9,10 +9,11 @@ import { headlineOf, shardSummaries } from "../../health/summaries.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { archiveLines, archiveSummary } from "../../health/archive-view.ts";
 import { question } from "../../health/cluster-poller.ts";
+import { type GatewayView, gatewayViews, linkProblemOf } from "../../health/gateway-view.ts";
 import { type Moment, momentsIn } from "../../health/history.ts";
 import { InfoSections } from "../../health/info-fields.ts";
 import { ShardsPoller, type WholeView } from "../../health/shards-poller.ts";
-import type { ConsoleView, Rights, SlowCommand } from "./console-view.ts";
+import type { ConsoleView, Rights, ShownGateway, SlowCommand } from "./console-view.ts";
 import type { NodeCalls, Unreachable } from "./node-calls.ts";
 import { tierLines } from "../../health/tier-view.ts";
 
@@ -55,6 +56,7 @@ const nothingSeen = {
   ownShardNumber: 0,
   nodes: [],
   shards: [],
+  gateways: [],
   findings: [],
   elections: [],
   slowCommands: null,
@@ -106,6 +108,7 @@ export class ConsolePoller {
       ownShardNumber,
       nodes,
       shards: shards.length > 1 ? shardSummaries(shards) : [],
+      gateways: gatewayViews(cluster.nodes).map(shownGateway),
       findings,
       elections,
       slowCommands: await this.#slowCommands(answering),
@@ -177,6 +180,11 @@ export class ConsolePoller {
       .sort((a, b) => b.atSeconds - a.atSeconds)
       .slice(0, slowCommandsMax);
   }
+}
+
+function shownGateway(gateway: GatewayView): ShownGateway {
+  const { id, address, version, clients, connectedSeconds } = gateway;
+  return { id, address, version, clients, connectedSeconds, problem: linkProblemOf(gateway) };
 }
 
 function slowCommandIn(item: ReplyValue, node: string): SlowCommand[] {

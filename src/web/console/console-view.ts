@@ -2,6 +2,7 @@
 
 import type { Election } from "../../health/cluster-poller.ts";
 import type { Finding } from "../../health/finding.ts";
+import type { GatewayView } from "../../health/gateway-view.ts";
 import type { NodeView } from "../../health/node-view.ts";
 import type { Headline, ShardSummary } from "../../health/summaries.ts";
 
@@ -25,6 +26,8 @@ export interface ConsoleView {
   readonly nodes: readonly NodeView[];
   /** All shards of the cluster; empty if there is only one. */
   readonly shards: readonly ShardSummary[];
+  /** Those of all shards. */
+  readonly gateways: readonly ShownGateway[];
   /** The worst first. */
   readonly findings: readonly Finding[];
   /** The newest first. */
@@ -32,6 +35,15 @@ export interface ConsoleView {
   /** The newest first; null when the user may not know them. */
   readonly slowCommands: readonly SlowCommand[] | null;
   readonly may: Rights;
+}
+
+/** A row of the list of gateways. */
+export interface ShownGateway extends Pick<
+  GatewayView,
+  "id" | "address" | "version" | "clients" | "connectedSeconds"
+> {
+  /** What is wrong with its links to the leaders; "" if nothing is. */
+  readonly problem: string;
 }
 
 /** What the user may do; the rest is not offered. */

@@ -1,11 +1,12 @@
-// The console's lists of slow commands, largest keys and past leaders.
+// The console's lists of slow commands, largest keys, past leaders and gateways.
 
 import type { ConsoleView, LargestKeys } from "../console-view.ts";
 import { h, type Piece } from "./dom.ts";
-import { agoText, msText, sizeText } from "./words.ts";
+import { agoText, countText, msText, sizeText, spanText } from "./words.ts";
 
 const slowShown = 8;
 const electionsShown = 6;
+const gatewaysShown = 20;
 
 /** The newest first. */
 export function slowCommandsView({ slowCommands, atMs }: ConsoleView): Piece | null {
@@ -56,6 +57,25 @@ export function electionsView({ elections, atMs }: ConsoleView): Piece {
         ),
       ),
   ]);
+}
+
+/** Those with a problem first; null without gateways. */
+export function gatewaysView({ gateways }: Pick<ConsoleView, "gateways">): Piece | null {
+  if (gateways.length === 0) return null;
+  const note = `${gatewaysShown} of ${countText(gateways.length)} are shown; vlot status lists all.`;
+  const rows = gateways
+    .toSorted((a, b) => Number(b.problem !== "") - Number(a.problem !== ""))
+    .slice(0, gatewaysShown)
+    .map(({ id, address, version, clients, connectedSeconds, problem }) =>
+      h(
+        "li",
+        null,
+        h("span", { class: "amount" }, `${countText(clients)} ${clients === 1 ? "client" : "clients"}`),
+        h("span", null, problem === "" ? address : `${address}: ${problem}`),
+        h("small", null, `id ${id}, version ${version}, connected for ${spanText(connectedSeconds)}`),
+      ),
+    );
+  return section("Gateways", gateways.length > gatewaysShown ? note : "", rows);
 }
 
 function section(title: string, note: string, rows: readonly Piece[]): Piece {

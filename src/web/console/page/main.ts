@@ -4,7 +4,7 @@ import type { Moment } from "../../../health/history.ts";
 import type { ConsoleView, LargestKeys } from "../console-view.ts";
 import { chartsView, gapMs, momentOf, recent } from "./charts.ts";
 import { type Child, h, show } from "./dom.ts";
-import { electionsView, largestKeysView, slowCommandsView } from "./lists.ts";
+import { electionsView, gatewaysView, largestKeysView, slowCommandsView } from "./lists.ts";
 import { loginView } from "./login.ts";
 import { LoggedOut, NodeServer } from "./node-server.ts";
 import { hasLeader, nodeTable } from "./node-table.ts";
@@ -213,7 +213,7 @@ class ConsolePage {
         ),
         chartsView(this.#moments),
         h("div", { class: "lists" }, [
-          h("div", null, slowCommandsView(view), electionsView(view)),
+          h("div", null, gatewaysView(view), slowCommandsView(view), electionsView(view)),
           h(
             "div",
             null,

@@ -1,0 +1,140 @@
+// The gateways of a cluster. No node knows all of them, because a gateway is not a member: each node lists those that have a link to it.
+
+import type { Finding } from "./finding.ts";
+import { type InfoFields, partsOf } from "./info-fields.ts";
+import { cliAddress } from "./phrases.ts";
+
+/** One line of `INFO gateways`: a gateway, as a node at the other end of its link sees it. */
+export interface GatewayLink {
+  /** The same on all nodes, until the gateway restarts. */
+  readonly id: string;
+  readonly address: string;
+  readonly version: string;
+  readonly user: string;
+  readonly clients: number;
+  /** The id of the member that relays the link; 0 for a direct link. */
+  readonly via: number;
+  readonly connectedSeconds: number;
+}
+
+/** What this file needs to know of a node. */
+export interface LinkedNode {
+  readonly address: string;
+  readonly role: string;
+  /** Null if the node does not answer, or its version has no gateways. */
+  readonly gateways: readonly GatewayLink[] | null;
+}
+
+/** A gateway, as all nodes together see it. `connectedSeconds` is the age of its oldest link. */
+export interface GatewayView extends Omit<GatewayLink, "via"> {
+  /** The addresses of the nodes to which it has a link. */
+  readonly nodes: readonly string[];
+  /** The addresses of the leaders that it reaches only through another member. */
+  readonly relayedLeaders: readonly string[];
+  /** The addresses of the leaders to which it has no link. */
+  readonly missingLeaders: readonly string[];
+}
+
+/** The links in the fields of a node's INFO; null without the section `gateways`. */
+export function gatewayLinksIn(fields: InfoFields): readonly GatewayLink[] | null {
+  if (!fields.has("connected_gateways")) return null;
+  return [...fields].flatMap(([name, value]) => {
+    if (!/^gateway\d+$/.test(name)) return [];
+    const parts = partsOf(value);
+    const text = (part: string): string => parts.get(part) ?? "";
+    return {
+      id: text("id"),
+      address: text("addr"),
+      version: text("version"),
+      user: text("user"),
+      clients: Number(text("clients")),
+      via: Number(text("via")),
+      connectedSeconds: Number(text("connected_seconds")),
+    };
+  });
+}
+
+/** Merges the links of the nodes of all shards by the gateways' ids. The result is sorted by address. */
+export function gatewayViews(nodes: readonly LinkedNode[]): readonly GatewayView[] {
+  const leaders = nodes.filter(({ role, gateways }) => role === "leader" && gateways !== null);
+  const all = nodes.flatMap((node) => (node.gateways ?? []).map((link) => ({ node, link })));
+  const views = [...Map.groupBy(all, ({ link }) => link.id).values()].map((ends): GatewayView => {
+    const linked = new Set(ends.map(({ node }) => node));
+    const direct = ends.filter(({ link }) => link.via === 0);
+    const isRelayed = (leader: LinkedNode): boolean =>
+      linked.has(leader) && !direct.some(({ node }) => node === leader);
+    const { id, address, version, user, clients } = (direct[0] ?? ends[0]!).link;
+    return {
+      id,
+      address,
+      version,
+      user,
+      clients,
+      connectedSeconds: Math.max(...ends.map(({ link }) => link.connectedSeconds)),
+      nodes: [...linked].map((node) => node.address),
+      relayedLeaders: leaders.filter(isRelayed).map((leader) => leader.address),
+      missingLeaders: leaders.filter((leader) => !linked.has(leader)).map((leader) => leader.address),
+    };
+  });
+  return views.sort((a, b) => a.address.localeCompare(b.address) || a.id.localeCompare(b.id));
+}
+
+/** What is wrong with a gateway's links to the leaders, in a few words; "" if all are direct. */
+export function linkProblemOf({ missingLeaders, relayedLeaders }: GatewayView): string {
+  return [
+    ...missingLeaders.map((leader) => `no link to the leader ${leader}`),
+    ...relayedLeaders.map((leader) => `relayed to the leader ${leader}`),
+  ].join(", ");
+}
+
+/** One line with the numbers of gateways and of their clients; none without gateways. */
+export function gatewayLines(gateways: readonly GatewayView[]): readonly string[] {
+  if (gateways.length === 0) return [];
+  const clients = gateways.reduce((sum, gateway) => sum + gateway.clients, 0);
+  const counts = `${gateways.length} connected, with ${clients} ${clients === 1 ? "client" : "clients"}`;
+  return [`Gateways: ${counts}: ${namesOf(gateways)}.`];
+}
+
+/** A gateway or a node that has started within this time may still be connecting. */
+const connectingSecondsMax = 5;
+
+/** For each leader among the nodes of all shards, the gateways that have no direct link to it. */
+export function gatewayFindings(
+  nodes: readonly (LinkedNode & { readonly uptimeSeconds: number | null })[],
+): readonly Finding[] {
+  const gateways = gatewayViews(nodes).filter((each) => each.connectedSeconds >= connectingSecondsMax);
+  return nodes.flatMap((node) => {
+    const { address, uptimeSeconds } = node;
+    if (uptimeSeconds !== null && uptimeSeconds < connectingSecondsMax) return [];
+    const missing = gateways.filter(({ missingLeaders }) => missingLeaders.includes(address));
+    const relayed = gateways.filter(({ relayedLeaders }) => relayedLeaders.includes(address));
+    const finding = (some: readonly GatewayView[], what: string): readonly Finding[] => {
+      if (some.length === 0) return [];
+      const subject =
+        some.length === 1 ? `The gateway ${namesOf(some)} has` : `The gateways ${namesOf(some)} have`;
+      return [
+        {
+          severity: "risk",
+          text: `${subject} ${what}`,
+          advice: `Read the gateway's log, and check from its machine that the network and the firewall let it connect to ${address}.`,
+          command: `redis-cli ${cliAddress(node)} PING`,
+        },
+      ];
+    };
+    return [
+      ...finding(missing, `no link to the leader ${address}. Commands that need this leader wait or fail.`),
+      ...finding(
+        relayed,
+        `no direct link to the leader ${address}. A follower relays the commands, which is slower.`,
+      ),
+    ];
+  });
+}
+
+const namesMax = 5;
+
+/** With the ids, because sidecars all listen on the same loopback address. */
+function namesOf(gateways: readonly GatewayView[]): string {
+  const names = gateways.slice(0, namesMax).map(({ address, id }) => `${address} (${id})`);
+  return names.join(", ") + (gateways.length > namesMax ? ` and ${gateways.length - namesMax} more` : "");
+}

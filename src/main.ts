@@ -27,6 +27,7 @@ import { ConfigError } from "./config/config-error.ts";
 import { type HelpFrame, helpText, printedConfig, shortHelpText } from "./config/help.ts";
 import { parseArguments } from "./config/load.ts";
 import { startFiles } from "./config/start-files.ts";
+import { serveGateway } from "./serve-gateway.ts";
 import { seedStringHash } from "./values/collections/string-hash.ts";
 import { hostLinkOf } from "./host/host-link.ts";
 import { removeMarksBeyond } from "./host/member-marks.ts";
@@ -182,10 +183,12 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
       if (isDaemon && !isInBackground()) process.exit(await runInBackground(argv));
       const listening = isDaemon ? releaseStarter : null;
       const { config } = invocation;
+      const own = { supervisor, listening, host: null, rootDirectory: config.get("dir") };
+      if (config.get("role") === "gateway") return serveGateway({ ...invocation, ...own });
       if (needsHost(config, new SystemDisk()))
         return serveSeveral({ argv, config, supervisor, listening, command: selfCommand });
       removeMarksBeyond(config.get("dir"), 1);
-      serve({ ...invocation, supervisor, listening, host: null, rootDirectory: config.get("dir") });
+      serve({ ...invocation, ...own });
     }
   }
 }

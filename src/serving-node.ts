@@ -3,6 +3,7 @@
 // chance, the process itself) comes from outside: from serve.ts in the executable, from the simulator in its worlds, so
 // that both run the same composition.
 
+import { GatewayService } from "./gateway/service/gateway-service.ts";
 import { LastReplies } from "./server/last-replies.ts";
 import { randomHex } from "./base/random.ts";
 import { rewriteConfigFile } from "./config/rewrite.ts";
@@ -14,10 +15,11 @@ import { usersBeforeCluster, usersOverruled } from "./node/membership/first-stat
 import { pendingCount } from "./node/requests/pending-work.ts";
 import { PastEntries } from "./node/replica/past-entries.ts";
 import { leaveIfAsked } from "./server/leave-on-shutdown.ts";
+import { AppliedChanges } from "./server/messaging/applied-changes.ts";
 import { Router } from "./server/router.ts";
 import { hasFinalRole } from "./raft/types.ts";
 import { Server } from "./server/server.ts";
-import type { ServerOptions } from "./server/server-options.ts";
+import type { NodeServices, ServerOptions } from "./server/server-options.ts";
 import { Shutdown } from "./server/shutdown.ts";
 import type { Security } from "./tls/security.ts";
 
@@ -64,6 +66,9 @@ export class ServingNode {
   readonly shutdown: Shutdown;
   /** Hears what happens to keys; null when nobody wants to know. */
   #observer: KeyspaceObserver | null = null;
+  readonly #gateways: GatewayService;
+  /** Set while the server is made. */
+  #changes!: AppliedChanges;
   #member: ClusterMember | null = null;
   #past: PastEntries | null = null;
   readonly #options: ServingNodeOptions;
@@ -83,13 +88,15 @@ export class ServingNode {
         },
         repliesWritten: () => {
           this.server.messaging.endTurn();
+          this.#gateways.poll();
           this.server.flush();
         },
         published: (channel, message, isSharded) =>
-          this.server.messaging.publish(channel, message, isSharded),
+          this.#changes.publish(channel, message, isSharded ? "shard" : "channel"),
         innerCalls: () => this.server.innerCalls,
         usersChanged: (definitions, isNew) => {
           this.server.access.follow(definitions, isNew);
+          this.#gateways.usersChanged();
           this.#compareUsers();
         },
         left: () => this.#exitAfterTools(clock.monotonicMs() + toolWaitMsMax),
@@ -98,6 +105,7 @@ export class ServingNode {
     });
     const router = new Router({ commands, node: this.node, config, clock });
     this.shutdown = this.#makeShutdown(options, router);
+    const runId = randomHex(random, 40);
     this.server = new Server({
       config,
       clock,
@@ -106,20 +114,25 @@ export class ServingNode {
       cluster: this.node,
       status: this.node,
       dispatcher: router,
-      observe: (observer) => {
-        this.#observer = observer;
-        this.#memberChanged();
-      },
-      announce: () => this.#member?.raft.announceCommit(),
-      appliesPastEntries: () => this.#appliesPastEntries,
+      messageSource: (messaging, clients) =>
+        (this.#changes = new AppliedChanges(messaging, {
+          ...{ config, clock, clients, runId },
+          cluster: this.node,
+          observe: (observer) => {
+            this.#observer = observer;
+            this.#memberChanged();
+          },
+          announce: () => this.#member?.raft.announceCommit(),
+          appliesPastEntries: () => this.#appliesPastEntries,
+          published: (channel, message, kind) => this.#gateways.published(channel, message, kind),
+        })),
       forget: (client) => {
         router.forget(client);
         this.node.forget(client);
       },
       unblock: (client, how, done) => router.unblock(client, how, done),
       pause: router.pause,
-      acceptPeer: (connection, hello) => this.node.acceptPeer(connection, hello),
-      sendRdb: (connection) => this.node.snapshots.sendRdb(connection),
+      node: this.#services(),
       shutdown: this.shutdown,
       ...(options.memory === undefined ? {} : { memory: options.memory }),
       ...(options.machine === undefined ? {} : { machine: options.machine }),
@@ -129,11 +142,31 @@ export class ServingNode {
       security: options.security,
       clientsPossible: options.clientsPossible,
       rewriteConfig: () => rewriteConfigFile(configFile, config),
-      runId: randomHex(random, 40),
+      runId,
       configFile: configFile ?? "",
+    });
+    this.#gateways = new GatewayService({
+      ...options,
+      node: this.node,
+      server: this.server,
+      keys: this.#changes.shardChanges.keys,
     });
     if (config.firstUsers.definitions.length > 0)
       this.server.access.follow(usersBeforeCluster(config), false);
+  }
+
+  #services(): NodeServices {
+    return {
+      acceptPeer: (connection, hello) =>
+        hello.channel === "gateway"
+          ? this.#gateways.accept(connection, hello)
+          : this.node.acceptPeer(connection, hello),
+      sendRdb: (connection) => this.node.snapshots.sendRdb(connection),
+      shardChanges: () => this.#changes.shardChanges,
+      gatewayRefusal: (hello) => this.#gateways.refusal(hello),
+      gatewayFields: () => this.#gateways.fields,
+      addressOfGateway: (id) => this.#gateways.addressOf(id),
+    };
   }
 
   /** The node has become a member, or what it does as one has changed. */
@@ -145,7 +178,8 @@ export class ServingNode {
       this.#past = member === null ? null : new PastEntries(member.raft);
     }
     if (member !== null) member.replica.stateMachine.keyspace.observer = this.#observer;
-    this.server.messaging.leaderChanged(member?.leader !== undefined);
+    this.#gateways.poll();
+    this.#changes.leaderChanged(member?.leader !== undefined);
     this.server.messaging.publishNodeChanges();
     for (const client of this.server.clients) client.access.confirmLogin();
     this.#compareUsers();
@@ -181,6 +215,7 @@ export class ServingNode {
     const isAwaited = [...this.server.clients].some(({ lastCommand }) => lastCommand === "cluster|nodes");
     if (isAwaited && clock.monotonicMs() < untilMs)
       return void clock.after(toolPollMs, () => this.#exitAfterTools(untilMs));
+    this.#gateways.stop();
     this.server.close();
     events.left();
   }
@@ -229,6 +264,7 @@ export class ServingNode {
       finishReplies,
       resume: () => replies.cancel(),
       end: () => {
+        this.#gateways.stop();
         this.server.close();
         this.node.life.stop();
         events.ended();

@@ -221,6 +221,8 @@ export const ruleLevels = {
   sendsStubs: 17,
   /** A returnable write that takes the data over maxmemory ends its sequence, so that the later commands follow the eviction. */
   endsSequenceAtMemoryLimit: 17,
+  /** Nodes take the links of gateways. */
+  servesGateways: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -38,7 +38,8 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *        for JSON, the options of search that restore the results of level 14, scripts that are rolled back and run in rounds,
  *        transactions that commit together, reservations for commands that block on several shards, checkpoints,
  *        followers that catch up by a difference, cuckoo filters, count-min sketches, Top-K sketches, t-digests, time series
- *   17   members that compare their identities, histories and clocks, the entry that sets the time back, followers that report their disk space
+ *   17   members that compare their identities, histories and clocks, the entry that sets the time back, followers that report their disk space,
+ *        gateways
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
  * entries, their results or frames gets a rule in level-rules.ts.
@@ -101,6 +102,9 @@ export const timeSeriesLevel = 16;
 
 /** The first level with CL.THROTTLE. */
 export const throttleLevel = 16;
+
+/** The first level at which nodes serve gateways. */
+export const gatewaysLevel = 17;
 
 /** The lowest level at which this build bootstraps a cluster: builds of that level read all that a restore or an import can write. */
 export const bootstrapLevelMin = 10;

@@ -35,16 +35,26 @@ const hello = localCommand({
   syntax: "arguments=[protover:int [AUTH <username password>] [SETNAME clientname]]",
   readsReplicated: (_context, args) => args.some((arg) => arg.toLowerCase() === "auth"),
   isSecret: (args, at) => args.slice(Math.max(2, at - 2), at).some((arg) => arg.toLowerCase() === "auth"),
+  loginOf(args) {
+    const request = readHello(args, 2);
+    return typeof request === "string" ? null : request.login;
+  },
   run: runHello,
 });
 
-function runHello(context: LocalContext, args: readonly string[]): void {
-  const { reply, client } = context;
-  let protocol: 2 | 3 = client.protocol;
+interface HelloRequest {
+  readonly protocol: 2 | 3;
+  readonly login: { readonly user: string; readonly password: string } | null;
+  readonly name: string | undefined;
+}
+
+/** What the arguments of HELLO ask for, or the error reply. */
+function readHello(args: readonly string[], current: 2 | 3): HelloRequest | string {
+  let protocol = current;
   if (args.length > 1) {
     const version = parseSafeInteger(args[1] as string);
-    if (version === null) return reply.error(errors.helloVersionNotAnInteger);
-    if (version !== 2 && version !== 3) return reply.error(errors.noProto);
+    if (version === null) return errors.helloVersionNotAnInteger;
+    if (version !== 2 && version !== 3) return errors.noProto;
     protocol = version;
   }
   let user: string | undefined;
@@ -59,14 +69,22 @@ function runHello(context: LocalContext, args: readonly string[]): void {
       at += 3;
     } else if (option === "setname" && following >= 1) {
       name = args[at + 1] as string;
-      if (!isPrintableName(name)) return reply.error(errors.clientNameInvalid);
+      if (!isPrintableName(name)) return errors.clientNameInvalid;
       at += 2;
     } else {
-      return reply.error(errorFor.helloSyntax(args[at] as string));
+      return errorFor.helloSyntax(args[at] as string);
     }
   }
+  return { protocol, login: user === undefined ? null : { user, password }, name };
+}
+
+function runHello(context: LocalContext, args: readonly string[]): void {
+  const { reply, client } = context;
+  const request = readHello(args, client.protocol);
+  if (typeof request === "string") return reply.error(request);
+  const { login, name, protocol } = request;
   const command = args[0] as string;
-  if (user !== undefined && !client.access.logIn({ user, password, command })) {
+  if (login !== null && !client.access.logIn({ ...login, command })) {
     return reply.error(errors.wrongPass);
   }
   if (!client.access.isLoggedIn) return reply.error(errors.helloNoAuth);
@@ -103,6 +121,7 @@ const auth = localCommand({
   readsReplicated: ({ server }, args) =>
     !server.access.isClusterLogin(args.length === 2 ? defaultUserName : args[1]!, args.at(-1)!),
   isSecret: (_args, at) => at > 0,
+  loginOf: (args) => ({ user: args.length === 2 ? defaultUserName : args[1]!, password: args.at(-1)! }),
   run(context, args) {
     const { reply, client } = context;
     const { access } = context.server;

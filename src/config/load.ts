@@ -1,6 +1,7 @@
 // From command line, environment and file to a configuration: a flag goes before the environment, that before the file,
 // that before the default. Whatever is wrong, all of it, is in one ConfigError that says where it stands and what would do.
 
+import { applyRole } from "./gateway-role.ts";
 import { applyStandalone } from "./standalone.ts";
 import { textOf, utf8Of } from "../base/byte-strings.ts";
 import type { Environment } from "../base/environment.ts";
@@ -195,7 +196,7 @@ class Loader {
     this.#warnings.push(...secrets.warnings);
     this.#problems.push(...secrets.problems);
     this.#completeJoin();
-    const contradiction = applyStandalone(config);
+    const contradiction = applyRole(config) ?? applyStandalone(config);
     if (contradiction !== null) this.#problems.push(usageError(contradiction, "CONFLICT"));
     const withoutEffect = this.#settlePassedOver();
     this.#settleUsers();
@@ -302,7 +303,7 @@ function conflictIn(config: Config): string | null {
   const init = config.get("init");
   const expect = config.get("bootstrap-expect");
   const joinCount = config.get("join").length;
-  if (config.get("port") === 0 && config.get("unixsocket") !== "")
+  if (config.get("port") === 0 && config.get("unixsocket") !== "" && config.get("role") === "node")
     return "port 0 with a unixsocket disables TCP, but nodes need TCP: set a port, and bind 127.0.0.1";
   if (config.get("processes") > 1 && config.get("port") + config.get("tls-port") === 0)
     return "processes needs a fixed port: the nodes use consecutive ports starting there";

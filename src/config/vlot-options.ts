@@ -23,7 +23,30 @@ export const vlotOptions = [
       help: "Port of the HTTP API on the bind addresses, for @upstash/redis and other clients of Upstash's REST protocol. With a tls-port, it uses HTTPS. Without a password, it serves only this machine. A write of @vercel/kv can be executed twice unless its client has enableTelemetry: true or retry: false. 0: none.",
     },
   ]),
+  ...inGroup("security", [
+    {
+      name: "gateway-user",
+      type: "string",
+      default: "default",
+      help: "User that a gateway authenticates as to the nodes. It needs only the permission +raft.gateway. Applies to new connections.",
+    },
+    {
+      name: "gateway-password",
+      type: "string",
+      hidden: true,
+      secret: true,
+      help: "Password of gateway-user. Empty: the gateway connects as `default` without a password.",
+    },
+  ]),
   ...inGroup("cluster start", [
+    {
+      name: "role",
+      type: "enum",
+      values: ["node", "gateway"],
+      default: "node",
+      when: "start",
+      help: "node stores data as a member of a cluster. gateway stores nothing: it runs beside an application and forwards its commands to the cluster that join names, so that its connections survive the failure of any node.",
+    },
     {
       name: "init",
       type: "boolean",
@@ -35,7 +58,7 @@ export const vlotOptions = [
       name: "join",
       type: "addresses",
       when: "start",
-      help: "Nodes to join, as comma-separated host:port. The port defaults to 6379, or with processes to this node's port. A node that already belongs to a cluster uses the list only to find the other nodes if all their addresses have changed, so keep the same value across restarts.",
+      help: "Nodes to join, or for a gateway to connect to, as comma-separated host:port. The port defaults to 6379, or with processes to this node's port. A node that already belongs to a cluster uses the list only to find the other nodes if all their addresses have changed, so keep the same value across restarts.",
     },
     {
       name: "bootstrap-expect",

@@ -5,6 +5,7 @@
 import type { Arguments } from "../base/argument-views.ts";
 import { assert } from "../base/assert.ts";
 import type { LevelRules } from "../base/level-rules.ts";
+import type { Login } from "./ports/client-port.ts";
 import type { Database } from "../keyspace/database.ts";
 import type { LocalContext, DataContext } from "./context.ts";
 import { type KeyDeclaration, keyRangeOf, type KeySpec, keySpecsOf } from "./key-specs.ts";
@@ -98,6 +99,11 @@ export interface CommandFacts {
   isSecret?(args: readonly string[], at: number): boolean;
   /** Nodes send it to each other, so a login with the cluster password may run it regardless of ACL users. */
   readonly isAllowedForNodes?: true;
+  /**
+   * For a local command, or a container of them, that a client sends to a gateway: whether the gateway runs it itself, or refuses it. By
+   * default it runs those that concern the connection, refuses those about the cluster, and has a server run the others.
+   */
+  readonly onGateway?: "local" | "refused";
   /** For a command that covers all keys or subscribers of a standalone Redis: whether it would cover only one of several shards for this client. */
   coversOneShard?(args: readonly string[], client: ShardedClient): boolean;
   /**
@@ -241,6 +247,8 @@ export interface LocalCommand extends CommandFacts {
   forward?(context: LocalContext, args: readonly string[]): Forwarded | null;
   /** Whether the answer depends on users or cluster-wide settings: the node catches up with the leader first (`ClusterPort.catchUp`). */
   readsReplicated?(context: LocalContext, args: readonly string[]): boolean;
+  /** The credentials that the call may present. A gateway has a server check them first. */
+  loginOf?(args: readonly string[]): Omit<Login, "command"> | null;
   /** Answers a call from a script, with the same reply on every replica. Without it, the call is refused. */
   runInScript?(context: ScriptCallContext, args: readonly string[]): void;
   run(context: LocalContext, args: readonly string[]): void;
@@ -369,6 +377,7 @@ const emptyDataCommand: Record<keyof DataCommand | keyof DeclaredFacts, unknown>
   channels: undefined,
   isSecret: undefined,
   isAllowedForNodes: undefined,
+  onGateway: undefined,
   coversOneShard: undefined,
   level: undefined,
   work: undefined,

@@ -9,6 +9,9 @@ export const subscriptionKinds = ["channel", "pattern", "shard"] as const;
 type Kind = (typeof subscriptionKinds)[number];
 type Counts = Readonly<Record<Kind, Map<string, number>>>;
 
+/** Gateways have the ids from this one on, above those of all nodes. */
+export const gatewayIdMin = 2 ** 32;
+
 export class SubscriberCounts {
   /** Only nodes that have subscribers. */
   readonly #byNode = new Map<number, Counts>();

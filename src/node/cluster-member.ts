@@ -211,6 +211,7 @@ export class ClusterMember {
     };
     const stateMachine = new StateMachine(commands, execution);
     stateMachine.kept = blocked.kept;
+    blocked.kept.currentIndex = () => stateMachine.appliedIndex + 1;
     stateMachine.backlogBytes = config.watch("repl-backlog-size");
     stateMachine.kept.restored(stateMachine.appliedIndex);
     return new Replica({

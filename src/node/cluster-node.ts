@@ -68,6 +68,16 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return !isToJoin && !("error" in this.life.init(undefined, []));
   }
 
+  /** The node has just started without data, and waits whether a cluster calls it. */
+  get isAwaitingCall(): boolean {
+    return this.life.opening?.isAwaitingCall === true;
+  }
+
+  /** CLIENT PAUSE is in force until `untilMs`. */
+  pauseExpiry(untilMs: number): void {
+    this.#member?.ownSettings.setPause(untilMs);
+  }
+
   get prospect(): Prospect | null {
     return this.life.prospect;
   }

@@ -96,8 +96,9 @@ export function onLinksEncrypted(config: Config, callback: () => void): void {
 
 /** How this node logs in on others: null when no password is configured, since then none is needed. */
 export function credentialsOf(config: Config): Credentials | null {
-  const password = config.get("cluster-password");
-  return password === "" ? null : { user: config.get("cluster-user"), password };
+  const kind = config.get("role") === "gateway" ? "gateway" : "cluster";
+  const password = config.get(`${kind}-password`);
+  return password === "" ? null : { user: config.get(`${kind}-user`), password };
 }
 
 /** Nodes other than this one, which is at `self`, that the option `join` names. */

@@ -2,6 +2,7 @@
 // only cut off reports its counts again when it applies that entry (server/messaging/subscriber-reports.ts).
 
 import { subscribersCommand } from "../commands/pubsub/reporting.ts";
+import { gatewayIdMin } from "../keyspace/subscriber-counts.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { OwnCall } from "./requests/own-call.ts";
 import { Request } from "./requests/request.ts";
@@ -21,7 +22,8 @@ export class LostSubscribers {
     const { disposition, id, replica, transport } = this.#member;
     if (disposition !== "serve" || this.#isClearing) return;
     for (const nodeId of replica.stateMachine.keyspace.subscribers.nodeIds) {
-      if (nodeId === id || transport.statistics(nodeId)?.state === "connected") continue;
+      if (nodeId === id || nodeId >= gatewayIdMin || transport.statistics(nodeId)?.state === "connected")
+        continue;
       const call = new OwnCall(() => (this.#isClearing = false));
       const args = [subscribersCommand.name, String(nodeId)];
       this.#isClearing = replica.submitWrite(new Request(call, subscribersCommand, args, 0, true));

@@ -70,6 +70,7 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
     monotonicMs: () => clock.monotonicMs(),
     argsOfWaiter: (waiterId) => member.replica.stateMachine.argsOfWaiter(waiterId),
     keep: (origin, encoded) => member.blocked.kept.keep(origin, encoded),
+    keepDropped: (origin, rest) => member.blocked.kept.keepDropped(origin, rest),
     outcomesOf(from, writes) {
       const { appliedIndex, appliedTerm } = member.replica.stateMachine;
       const term = member.rules.tracesForwardedWrites ? member.raft.currentTerm : 0;

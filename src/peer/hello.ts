@@ -37,9 +37,9 @@ export const channels = ["control", "bulk", "proxy"] as const;
 
 /**
  * Where links are encrypted, `heartbeats` is a fourth: of the thread that speaks for a node while that is busy. A node of another shard comes
- * on `neighbour`, with commands of its clients.
+ * on `neighbour`, with commands of its clients, and a gateway on `gateway`.
  */
-export type Channel = (typeof channels)[number] | "heartbeats" | "neighbour";
+export type Channel = (typeof channels)[number] | "heartbeats" | "neighbour" | "gateway";
 
 /** What the connecting node says of itself and of whom it means to reach. */
 export interface Hello {
@@ -53,6 +53,8 @@ export interface Hello {
   /** Both are missing below feature level 17. */
   readonly process?: string;
   readonly clusterName?: string;
+  /** The user as whom a gateway has logged in. */
+  readonly user?: string;
 }
 
 export type PeerAddress = Pick<Member, "host" | "port">;
@@ -132,9 +134,13 @@ export function encodeHello(hello: Hello, credentials: Credentials | null): Uint
   return bytesOf(auth + encodeCommand(helloArgs(hello)));
 }
 
-/** The command RAFT.PEER. With the channel `probe` it only asks whether a link would be accepted. */
+/** The command RAFT.PEER, or RAFT.GATEWAY. With the channel `probe` it only asks whether a link would be accepted. */
 export function helloArgs(hello: Omit<Hello, "channel"> & { readonly channel: Channel | "probe" }): string[] {
   const { version, clusterId, from, to, channel, address, process, clusterName = "" } = hello;
+  if (channel === "gateway")
+    return ["RAFT.GATEWAY", version, clusterId, from, to, address, process, hello.user].map((word) =>
+      String(word ?? ""),
+    );
   const args = ["RAFT.PEER", String(version), clusterId, String(from), String(to), channel];
   if (process !== undefined) return [...args, address ?? "", process, clusterName];
   return address === undefined ? args : [...args, address];

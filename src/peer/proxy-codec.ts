@@ -8,6 +8,7 @@
 //
 //   response  u8 kind, f64 requestId, u32 + bytes: of the reply (kind 0), of what waits (kind 3), of a report (kind 4); none for
 //             the other kinds
+//             u8 kind = 5, f64 requestId, u32 microseconds, u32 + bytes     a reply to a gateway, with its execution time
 //
 // The flags are 1 for noTouch, plus 2 or 4 for a report without or with the keys that were read (from feature level 10),
 // plus 8 for a client that sees all shards as one server, plus 16 if the sender knows no other shard (both from feature level 15).
@@ -55,7 +56,13 @@ export type ProxyRequestItem = ProxyRequest | ProxyClientClosed;
 
 export type ProxyResponse =
   /** The whole reply in the request's protocol. */
-  | { readonly kind: "reply"; readonly requestId: number; readonly bytes: Uint8Array | ByteRange }
+  | {
+      readonly kind: "reply";
+      readonly requestId: number;
+      readonly bytes: Uint8Array | ByteRange;
+      /** How long the command took to execute. Only gateways are told. */
+      readonly tookMs?: number | undefined;
+    }
   /** Surely not executed and never will be: it may be sent again, here or elsewhere. */
   | { readonly kind: "notExecuted"; readonly requestId: number }
   /** Executed, not executed, or yet to be executed: nobody can tell. */
@@ -77,6 +84,7 @@ export const requestKind = 0;
 export const clientClosedKind = 1;
 export const termRequestKind = 2;
 export const responseKinds = ["reply", "notExecuted", "unknownOutcome", "waits", "report"] as const;
+export const timedReplyKind = 5;
 export const reportKinds = [undefined, "denials", "reads"] as const;
 export const oneServerFlag = 8;
 export const oneShardFlag = 16;
@@ -145,9 +153,11 @@ export class ProxyBatch {
   response(response: ProxyResponse): void {
     const bytes = "bytes" in response ? response.bytes : noBytes;
     assert(bytes.length <= lengthMax, "a reply is below 4 GB");
-    this.#reserve(responseHeadBytes + bytes.length);
-    this.#uint8(responseKinds.indexOf(response.kind));
+    const tookMs = response.kind === "reply" ? response.tookMs : undefined;
+    this.#reserve(responseHeadBytes + 4 + bytes.length);
+    this.#uint8(tookMs === undefined ? responseKinds.indexOf(response.kind) : timedReplyKind);
     this.#double(response.requestId);
+    if (tookMs !== undefined) this.#uint32(Math.min(lengthMax, Math.max(1, Math.round(1000 * tookMs))));
     this.#uint32(bytes.length);
     if (bytes instanceof ByteRange) writeBytes(this.#buffer, this.#size, bytes);
     else this.#buffer.set(bytes, this.#size);

@@ -18,6 +18,7 @@ import {
   requestKind,
   responseKinds,
   termRequestKind,
+  timedReplyKind,
 } from "./proxy-codec.ts";
 
 /** The memory of a frame is reused, so views need a copy of it. The arguments in a larger frame become strings instead. */
@@ -119,10 +120,17 @@ function readResponses(
   visit: (response: ProxyResponse) => void,
 ): string | null {
   const reader = new BodyReader(body);
-  const reply = { kind: "reply" as const, requestId: 0, bytes: new ByteRange() };
+  const reply = {
+    kind: "reply" as const,
+    requestId: 0,
+    bytes: new ByteRange(),
+    tookMs: undefined as number | undefined,
+  };
   for (let left = count; left > 0 && reader.error === null; left--) {
-    const kind = responseKinds[reader.uint8()];
+    const code = reader.uint8();
+    const kind = code === timedReplyKind ? "reply" : responseKinds[code];
     const requestId = reader.id("requestId");
+    reply.tookMs = code === timedReplyKind ? reader.uint32() / 1000 : undefined;
     const length = reader.uint32();
     if (kind === "reply") {
       reply.requestId = requestId;

@@ -50,6 +50,12 @@ export interface RemoteShardListener {
   isQuiet(): boolean;
 }
 
+/** A gateway has these links too, to the nodes of all shards. */
+export interface RemoteLinkEnvironment extends LinkEnvironment {
+  /** What a gateway says of itself in a hello. */
+  readonly gatewayHello?: () => Pick<Hello, "address" | "process" | "user">;
+}
+
 /** A link that is unused for this long is closed. */
 const idleMsMax = 60_000;
 /**
@@ -64,7 +70,7 @@ const pauseMs = 100;
 
 /** All links of one node to and from other shards. */
 export class RemoteShardLinks {
-  readonly #environment: LinkEnvironment;
+  readonly #environment: RemoteLinkEnvironment;
   readonly #listener: RemoteShardListener;
   readonly #outgoing = new Map<string, OutgoingRemoteShard>();
   readonly #byNumber = new Map<number, OutgoingRemoteShard>();
@@ -73,7 +79,7 @@ export class RemoteShardLinks {
   #pollTimer: Timer | null = null;
   #nextPollMs = 0;
 
-  constructor(environment: LinkEnvironment, listener: RemoteShardListener) {
+  constructor(environment: RemoteLinkEnvironment, listener: RemoteShardListener) {
     this.#environment = environment;
     this.#listener = listener;
   }
@@ -114,6 +120,21 @@ export class RemoteShardLinks {
   /** The feature level that both ends of the link have, once it is open; 0 without such a link. */
   levelOf(to: number): number {
     return this.#byNumber.get(to)?.level ?? 0;
+  }
+
+  /** Opens the link if necessary, and keeps it from being closed as unused. */
+  open(to: number): void {
+    this.#byNumber.get(to)?.open();
+  }
+
+  /** The link while it is open. */
+  linkOf(to: number): Link | null {
+    return this.#byNumber.get(to)?.link ?? null;
+  }
+
+  /** Why the last attempt to open the link has failed; "" if it has not. */
+  failureOf(to: number): string {
+    return this.#byNumber.get(to)?.lastFailure ?? "";
   }
 
   /** False if the request was certainly not sent and will not be; the link is then opened if necessary. */
@@ -193,17 +214,17 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
   /** The time of the last attempt to send. */
   usedMs: number;
   readonly #node: RemoteShardNode;
-  readonly #environment: LinkEnvironment;
+  readonly #environment: RemoteLinkEnvironment;
   readonly #listener: RemoteShardListener;
   #handshake: Handshake | null = null;
   #version: number;
   #retry: Timer | null = null;
-  #lastFailure = "";
+  lastFailure = "";
 
   constructor(
     number: number,
     node: RemoteShardNode,
-    environment: LinkEnvironment,
+    environment: RemoteLinkEnvironment,
     listener: RemoteShardListener,
   ) {
     this.number = number;
@@ -227,14 +248,18 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
   }
 
   send(request: SentRequest): boolean {
+    this.open();
+    return this.sender?.request(request) === true;
+  }
+
+  open(): void {
     this.usedMs = this.#environment.clock.monotonicMs();
     if (this.sender === null) this.#connect();
-    return this.sender?.request(request) === true;
   }
 
   #connect(): void {
     if (this.#handshake !== null || this.#retry !== null) return;
-    const { nodeId, options } = this.#environment;
+    const { gatewayHello, nodeId, options } = this.#environment;
     const { clusterId, id, host, port } = this.#node;
     const address = options.advertisedAddress;
     const hello: Hello = {
@@ -244,6 +269,7 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
       to: id,
       channel: "neighbour",
       ...(address === null ? {} : { address }),
+      ...(gatewayHello && { ...gatewayHello(), channel: "gateway" }),
     };
     this.#handshake = new Handshake(this.#environment, { host, port }, hello, this);
   }
@@ -255,7 +281,7 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
     const { frameBytesMax } = options;
     const trace = new PeerTrace(logger, this.#node.id);
     this.#handshake = null;
-    this.#lastFailure = "";
+    this.lastFailure = "";
     this.isTooOld = false;
     const link = new Link(connection, { clock, frameBytesMax, heartbeats, trace }, this);
     this.link = link;
@@ -271,8 +297,8 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
     const spoken = versionSpoken(reason) ?? this.#version;
     this.isTooOld = spoken < peerVersionOf(remoteShardLinksLevel);
     this.#version = this.isTooOld ? peerVersionOf(this.#environment.featureLevel) : spoken;
-    if (reason !== this.#lastFailure) logger.notice(`${this.#name} cannot connect: ${reason}`);
-    this.#lastFailure = reason;
+    if (reason !== this.lastFailure) logger.notice(`${this.#name} cannot connect: ${reason}`);
+    this.lastFailure = reason;
     this.#retry = clock.after(pauseMs, () => {
       this.#retry = null;
       this.#listener.changed();
@@ -303,11 +329,12 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
 
   get #name(): string {
     const { id, host, port } = this.#node;
-    return `Link to node ${id} of another shard (${host}:${port})`;
+    const name = this.#environment.gatewayHello === undefined ? `node ${id} of another shard` : `node ${id}`;
+    return id === 0 ? `Link to ${host}:${port}` : `Link to ${name} (${host}:${port})`;
   }
 }
 
-/** A link that a node of another shard has opened. */
+/** A link that a node of another shard or a gateway has opened. */
 export class RemoteShardSession implements ProxySession, LinkOwner {
   readonly from: NodeId;
   readonly link: Link;
@@ -316,8 +343,13 @@ export class RemoteShardSession implements ProxySession, LinkOwner {
 
   constructor(
     connection: Connection,
-    hello: Hello,
-    { clock, heartbeats, logger, options }: LinkEnvironment,
+    hello: Pick<Hello, "from">,
+    {
+      clock,
+      heartbeats,
+      logger,
+      options,
+    }: Pick<LinkEnvironment, "clock" | "heartbeats" | "logger" | "options">,
     owner: { requests(items: FrameItems<ProxyRequestItem>): void; closed(): void },
   ) {
     this.from = hello.from;

@@ -107,6 +107,7 @@ const allowedFrames: Readonly<Record<Direction, Readonly<Record<Channel, readonl
     proxy: [frameType.proxyRequests, frameType.readIndexQuestion],
     heartbeats: [frameType.appendEntries, frameType.appendEntriesResponse],
     neighbour: [],
+    gateway: [],
   },
   outgoing: {
     control: [frameType.appendEntriesResponse, frameType.requestVoteResponse],
@@ -114,6 +115,7 @@ const allowedFrames: Readonly<Record<Direction, Readonly<Record<Channel, readonl
     proxy: [frameType.proxyResponses, frameType.readIndexAnswer],
     heartbeats: [],
     neighbour: [],
+    gateway: [],
   },
 };
 

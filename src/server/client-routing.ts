@@ -7,11 +7,10 @@ import type { SlottedCall } from "../engine/slots/ownership.ts";
 import { usesAllShards } from "../engine/shard-facts.ts";
 import type { FoundCommand, LookupError } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
-import type { ClusterNode, Disposition } from "../node/cluster-node.ts";
+import type { Disposition } from "../node/cluster-node.ts";
 import { standaloneErrors } from "../resp/standalone-errors.ts";
 import type { Client } from "./client/client.ts";
-
-type RoutedNode = Pick<ClusterNode, "crossShard" | "disposition" | "remoteShards">;
+import type { RoutedNode } from "./routed-node.ts";
 
 /** One for all clients of a node. */
 export class ClientRouting {

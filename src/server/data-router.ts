@@ -9,7 +9,6 @@ import type { Config } from "../config/config.ts";
 import type { RunnableCommand } from "../engine/command.ts";
 import { slotOfCall } from "../engine/slots/ownership.ts";
 import type { CommandTable } from "../engine/table.ts";
-import type { ClusterNode } from "../node/cluster-node.ts";
 import { obstacleTo, mustWait } from "../node/requests/leader-admission.ts";
 import { pendingCount, pendingHere } from "../node/requests/pending-work.ts";
 import { Request } from "../node/requests/request.ts";
@@ -25,6 +24,7 @@ import { LeftBehind } from "./client/left-behind.ts";
 import { execArgs } from "./client/pipelined-transactions.ts";
 import { ShardQueues } from "./client/shard-queues.ts";
 import { HeldClients } from "./held-clients.ts";
+import type { RoutedNode } from "./routed-node.ts";
 import type { RouterOptions } from "./router.ts";
 
 /** Requests that one client may have under way through the proxy: their answers pile up on both nodes if the client does not read them. */
@@ -32,7 +32,7 @@ const proxiedPerClientMax = 256;
 
 export class DataRouter {
   readonly #commands: CommandTable;
-  readonly #node: ClusterNode;
+  readonly #node: RoutedNode;
   readonly #config: Config;
   readonly #clock: Clock;
   readonly #routing: ClientRouting;

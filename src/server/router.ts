@@ -15,7 +15,6 @@ import type { Forwarded, LocalCommand } from "../engine/command.ts";
 import type { CommandTable, FoundCommand, LookupError } from "../engine/table.ts";
 import { exec, multi, namesExec } from "../commands/transactions/session.ts";
 import type { Config } from "../config/config.ts";
-import type { ClusterNode } from "../node/cluster-node.ts";
 import { Request } from "../node/requests/request.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import { ClientRouting, isSentinelCommand } from "./client-routing.ts";
@@ -26,17 +25,18 @@ import { Pause } from "./client/pause.ts";
 import { pendingCount } from "../node/requests/pending-work.ts";
 import { answerQueued } from "./client/pipelined-transactions.ts";
 import { DataRouter } from "./data-router.ts";
+import type { RoutedNode } from "./routed-node.ts";
 
 export interface RouterOptions {
   readonly commands: CommandTable;
-  readonly node: ClusterNode;
+  readonly node: RoutedNode;
   readonly config: Config;
   readonly clock: Clock;
 }
 
 export class Router {
   readonly #commands: CommandTable;
-  readonly #node: ClusterNode;
+  readonly #node: RoutedNode;
   readonly pause: Pause;
   readonly #catchUp: CatchUpWaits;
   readonly #routing: ClientRouting;
@@ -45,7 +45,7 @@ export class Router {
   constructor(options: RouterOptions) {
     this.#commands = options.commands;
     this.#node = options.node;
-    this.pause = new Pause(options.clock, (untilMs) => options.node.member?.ownSettings.setPause(untilMs));
+    this.pause = new Pause(options.clock, (untilMs) => options.node.pauseExpiry(untilMs));
     this.#catchUp = new CatchUpWaits(options.node);
     this.#routing = new ClientRouting(options.node, options.config);
     this.#data = new DataRouter(options, this.#routing);
@@ -135,8 +135,7 @@ export class Router {
     if (pendingCount(client) > 0) return command === multi && openBehindRequests(client, args);
     // Nodes are heard at once. A script that configures a new cluster finds it there, as it does a moment later.
     const isForLinks = command.internal === true || command.flags.includes("no_auth");
-    if (this.#node.life.opening?.isAwaitingCall === true && !isForLinks)
-      return this.#data.holdForStart(client, args);
+    if (this.#node.isAwaitingCall && !isForLinks) return this.#data.holdForStart(client, args);
     if (this.#catchUp.holds(client, command, args)) return false;
     if (command.group === "cluster") this.#routing.recordClusterCommand(client, command);
     const forwarded = command.forward?.(client.context, args) ?? null;

@@ -2,13 +2,16 @@
 
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
+import type { ChangesPort } from "../engine/ports/changes-port.ts";
 import type { PeerHello } from "../engine/ports/client-port.ts";
 import type { ClusterPort } from "../engine/ports/cluster-port.ts";
 import type { CommandTable } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
-import type { KeyspaceObserver } from "../keyspace/keyspace-observer.ts";
 import type { StatusSource } from "../node/status.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
+import type { AccessOptions } from "./client/access-control.ts";
+import type { MessagingOptions } from "./messaging/messaging.ts";
+import type { Field } from "./metrics/info-section.ts";
 import type { Security } from "../tls/security.ts";
 import type { Client } from "./client/client.ts";
 import type { Dispatcher } from "./client/client-host.ts";
@@ -26,21 +29,16 @@ export interface ServerOptions {
   readonly cluster: ClusterPort;
   readonly status: StatusSource;
   readonly dispatcher: Dispatcher;
-  /** Sets the observer of changes to keys; null for none. */
-  readonly observe: (observer: KeyspaceObserver | null) => void;
-  /** Sends the commit index to the other nodes at once. */
-  readonly announce: () => void;
-  /** Whether the entries being applied are from before this process started. */
-  readonly appliesPastEntries: () => boolean;
+  readonly messageSource: MessagingOptions["messageSource"];
+  /** As in `AccessOptions`. */
+  readonly isVerified?: AccessOptions["isVerified"];
+  /** What a node offers to other processes; null on a gateway. */
+  readonly node: NodeServices | null;
   /** The client has disconnected, so its pending commands need no answer. */
   readonly forget: (client: Client) => void;
   /** Ends the waiting of the client's command; see `ServerPort.unblockClient`. */
   readonly unblock: (client: Client, how: "timeout" | "error", done: (hasWaited: boolean) => void) => void;
   readonly pause: Pause;
-  /** Takes a connection over as a link between nodes; null when it must be closed. */
-  readonly acceptPeer: (connection: PeerConnection, hello: PeerHello) => ConnectionHandlers | null;
-  /** Sends all data over the connection as an RDB file, and closes it. */
-  readonly sendRdb: (connection: PeerConnection) => ConnectionHandlers;
   readonly shutdown: Shutdown;
   /** Default: the memory of this process. */
   readonly memory?: Memory;
@@ -66,4 +64,19 @@ export interface ServerOptions {
   readonly configFile: string;
   /** Needed for a tls-port. */
   readonly security?: Security | undefined;
+}
+
+/** What only the server of a node has. */
+export interface NodeServices {
+  /** Takes a connection over as the link of a node or a gateway; null when it must be closed. */
+  acceptPeer(connection: PeerConnection, hello: PeerHello): ConnectionHandlers | null;
+  /** Sends all data over the connection as an RDB file, and closes it. */
+  sendRdb(connection: PeerConnection): ConnectionHandlers;
+  shardChanges(): ChangesPort;
+  /** As `ServerPort.gatewayRefusal`. */
+  gatewayRefusal(hello: PeerHello): string | null;
+  /** The fields of INFO gateways. */
+  gatewayFields(): readonly Field[];
+  /** `host:port` of a connected gateway; "" for any other id. */
+  addressOfGateway(id: number): string;
 }

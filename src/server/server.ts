@@ -2,6 +2,7 @@
 // connections are accepted in `acceptor.ts`, periodic work is in `housekeeping.ts`, what a client does in `client.ts`,
 // what becomes of its commands in `router.ts`, what the cluster does in the node.
 
+import { assert } from "../base/assert.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { LocalContext } from "../engine/context.ts";
@@ -47,7 +48,7 @@ import { WorkloadHistory } from "./metrics/workload-history.ts";
 import { Statistics } from "./metrics/statistics.ts";
 import { Traffic } from "./metrics/traffic.ts";
 import { RedisReplicas } from "./replicas/redis-replicas.ts";
-import type { ServerOptions } from "./server-options.ts";
+import type { NodeServices, ServerOptions } from "./server-options.ts";
 import { Turn } from "./client/turn.ts";
 import { SliceScheduler } from "../base/slice-scheduler.ts";
 
@@ -147,6 +148,7 @@ export class Server implements ServerPort, ClientHost {
       wallMs: () => options.clock.wallMs(),
       logger: options.logger,
       statistics: this.statistics,
+      isVerified: options.isVerified,
       changed: () => this.#accessChanged(),
     });
     this.#replicas = new RedisReplicas({ ...options, statistics: this.statistics });
@@ -179,7 +181,7 @@ export class Server implements ServerPort, ClientHost {
   /** Starts to accept clients, or throws ListenError. */
   listen(): void {
     this.#acceptor.listen();
-    this.messaging.watchKeys();
+    this.messaging.source.trackingChanged();
     this.#housekeeping.start();
   }
 
@@ -187,8 +189,7 @@ export class Server implements ServerPort, ClientHost {
   close(): void {
     this.#housekeeping.stop();
     this.#acceptor.listeners?.stop();
-    this.messaging.reports.stop();
-    this.messaging.shardChanges.stop();
+    this.messaging.source.stop();
     this.#turn.flush(Infinity);
     for (const client of [...this.#clients.values()]) client.connection.close();
   }
@@ -254,7 +255,16 @@ export class Server implements ServerPort, ClientHost {
   }
 
   get shardChanges(): ServerPort["shardChanges"] {
-    return this.messaging.shardChanges;
+    return this.#node.shardChanges();
+  }
+
+  gatewayRefusal(hello: PeerHello): string | null {
+    return this.#node.gatewayRefusal(hello);
+  }
+
+  get #node(): NodeServices {
+    assert(this.#options.node !== null, "a command of nodes to be refused on a gateway");
+    return this.#options.node;
   }
 
   info(sections: readonly string[], link?: ClientLink, databases?: readonly DatabaseFigures[]): string {
@@ -268,6 +278,7 @@ export class Server implements ServerPort, ClientHost {
         history: this.#history.fields,
         figures: () => this.#figures(),
         nodes: () => cluster.slots(link),
+        gateways: () => this.#options.node?.gatewayFields() ?? null,
         databases,
       },
       sections,
@@ -394,7 +405,7 @@ export class Server implements ServerPort, ClientHost {
   }
 
   acceptPeer(connection: PeerConnection, hello: PeerHello): ConnectionHandlers | null {
-    const handlers = this.#options.acceptPeer(connection, hello);
+    const handlers = this.#node.acceptPeer(connection, hello);
     if (handlers === null) return null;
     this.#peerConnections++;
     return {
@@ -408,7 +419,7 @@ export class Server implements ServerPort, ClientHost {
   }
 
   sendRdb(connection: PeerConnection): ConnectionHandlers {
-    return this.#options.sendRdb(connection);
+    return this.#node.sendRdb(connection);
   }
 
   addReplica(client: Client, request: SyncRequest): void {
@@ -428,10 +439,10 @@ export class Server implements ServerPort, ClientHost {
     if (isSlow) this.statistics.noteSlow(sender, request);
   }
 
-  /** `host:port` of a node of the cluster; "" for one that is none. */
+  /** `host:port` of a node of the cluster or of a gateway; "" for any other id. */
   #addressOf(nodeId: number): string {
     const node = this.#options.cluster.slots().find(({ id }) => id === nodeId);
-    return node === undefined ? "" : formatAddress(node);
+    return node === undefined ? (this.#options.node?.addressOfGateway(nodeId) ?? "") : formatAddress(node);
   }
 
   /** As `adopt`, within `maxclients` and protected mode. Returns the error reply if these refuse the connection. */

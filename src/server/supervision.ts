@@ -34,11 +34,17 @@ const pollIntervalMs = 100;
 /** The extension of systemd's timeout that is requested each time. */
 const timeoutMs = 60_000;
 
+/** Whether the process counts as started, and a line for `systemctl status`. */
+export interface SupervisedStatus {
+  readonly serves: boolean;
+  readonly text: string;
+}
+
 export interface SupervisionOptions {
   readonly supervisor: Supervisor | null;
   readonly clock: Pick<Clock, "after" | "monotonicMs">;
   readonly logger: Logger;
-  readonly status: () => RaftStatus;
+  readonly status: () => SupervisedStatus;
   /** Sends lines to systemd; false when they were not taken. */
   readonly notify: (text: string) => boolean;
   /** Stops this process until upstart continues it. */
@@ -77,8 +83,8 @@ export class Supervision {
   #poll(): void {
     const { clock, logger, supervisor, pause } = this.#options;
     const status = this.#options.status();
-    const serves = isServing(status);
-    const isTold = supervisor === "upstart" || this.#tell(status, serves);
+    const { serves } = status;
+    const isTold = supervisor === "upstart" || this.#tell(status);
     this.#isIdle = serves && isTold;
     if (!this.#isIdle) clock.after(pollIntervalMs, () => this.#poll());
     if (this.#isReady || !this.#isIdle) return;
@@ -88,8 +94,7 @@ export class Supervision {
   }
 
   /** Sends systemd any change of status; false if sending failed. */
-  #tell(status: RaftStatus, serves: boolean): boolean {
-    const state = describe(status);
+  #tell({ serves, text: state }: SupervisedStatus): boolean {
     const fields = this.#isReady ? [] : serves ? ["READY=1"] : this.#extension();
     if (fields.length === 0 && state === this.#told) return true;
     const isTaken = this.#options.notify([...fields, `STATUS=${state}`, ""].join("\n"));
@@ -103,6 +108,11 @@ export class Supervision {
     this.#timeoutAtMs = nowMs + timeoutMs;
     return [`EXTEND_TIMEOUT_USEC=${timeoutMs * 1000}`];
   }
+}
+
+/** Of a node. */
+export function supervisedStatusOf(status: RaftStatus): SupervisedStatus {
+  return { serves: isServing(status), text: describe(status) };
 }
 
 function isServing({ state, leaderId, loading, halt }: RaftStatus): boolean {

@@ -7,7 +7,7 @@ import type { ServerPort } from "../engine/ports/server-port.ts";
 import type { StatusSource } from "../node/status.ts";
 import type { HttpsOptions } from "../tls/secure-context.ts";
 import { leadership, readiness, shuttingDown } from "./health.ts";
-import { MetricsPage } from "./metrics/metrics-page.ts";
+import { MetricsPage, metricsType } from "./metrics/metrics-page.ts";
 import { Console, type ConsoleOptions } from "./console/console.ts";
 import { type Page, verdictPage } from "./page.ts";
 import { Posts } from "./posts.ts";
@@ -25,9 +25,6 @@ export interface OperatorsOptions extends Omit<ConsoleOptions, "access"> {
   /** Of the node's certificate; null without one. */
   readonly certificateExpiresInSeconds: () => number | null;
 }
-
-/** Prometheus' text format. */
-const metricsType = "text/plain; version=0.0.4; charset=utf-8";
 
 /** Null when `metrics-port` says that there is to be none. Throws ListenError. */
 export function openWebPort(options: OperatorsOptions): WebPort | null {

@@ -40,6 +40,7 @@ const all = [
   "commands",
   "node",
   "server",
+  "gateway",
   "health",
   "web",
   "object-store",
@@ -156,6 +157,11 @@ export const rooms: Readonly<Record<string, Room>> = {
     // Only `bun:jsc` collects garbage without throwing away compiled code.
     modules: ["bun", "bun:jsc", "node:*"],
   },
+  // The gateway, and in `service` what a node does for gateways.
+  gateway: {
+    rooms: [...belowEngine, "raft/types.ts", "peer", "engine", "shard-entries", "commands", "node", "server"],
+    modules: [],
+  },
   // It asks nodes as any client could; how is handed to it.
   health: {
     rooms: [
@@ -242,8 +248,11 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   "heartbeat-worker.ts": { rooms: ["base", ...system, "peer"], modules: ["node:*"] },
   "serving-node.ts": { rooms: all, modules: [] },
-  "serve.ts": { rooms: [...all, "host/host-link.ts", "serving-node.ts"], modules: ["node:*"] },
-  "main.ts": { rooms: [...all, "cli", "host", "serve.ts"], modules: ["node:*"] },
+  "serving-gateway.ts": { rooms: [...all, "serving-node.ts"], modules: [] },
+  "server-process.ts": { rooms: [...all, "host/host-link.ts", "serving-gateway.ts"], modules: [] },
+  "serve.ts": { rooms: [...all, "server-process.ts", "serving-node.ts"], modules: ["node:*"] },
+  "serve-gateway.ts": { rooms: [...all, "server-process.ts", "serving-gateway.ts"], modules: [] },
+  "main.ts": { rooms: [...all, "cli", "host", "serve.ts", "serve-gateway.ts"], modules: ["node:*"] },
 };
 
 /**

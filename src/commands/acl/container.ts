@@ -15,6 +15,7 @@ const generatedBitsMax = 4096;
 const genPass = localCommand({
   ...aclFacts,
   name: "acl|genpass",
+  onGateway: "local",
   summary: "Returns a random password in hexadecimal, by default of 256 bits.",
   since: "6.0.0",
   syntax: "[bits:int]",
@@ -33,6 +34,7 @@ const shownEntries = 10;
 const log = localCommand({
   ...aclAdminFacts,
   name: "acl|log",
+  onGateway: "local",
   summary: "Returns or clears this node's record of denied commands and failed logins.",
   since: "6.0.0",
   history: [["7.2.0", "Shows the number of an entry, and when it was made and last changed."]],

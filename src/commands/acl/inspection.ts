@@ -87,6 +87,7 @@ const users = localCommand({
 const whoAmI = localCommand({
   ...aclFacts,
   name: "acl|whoami",
+  onGateway: "local",
   summary: "Returns the user that this connection is logged in as.",
   since: "6.0.0",
   run({ reply, client }) {
@@ -97,6 +98,7 @@ const whoAmI = localCommand({
 const cat = localCommand({
   ...aclFacts,
   name: "acl|cat",
+  onGateway: "local",
   summary: "Returns the names of all categories, or of the commands in one.",
   since: "6.0.0",
   complexity: "O(1) without a category; with one, a pass over the command table",

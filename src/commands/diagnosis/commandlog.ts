@@ -67,6 +67,7 @@ export const commandLogCommands: readonly Command[] = [
   containerCommand({
     ...facts,
     name: "commandlog",
+    onGateway: "local",
     summary: "Reads and clears this node's logs of slow and large commands.",
     flags: [],
     subcommands: [get, len, reset, help],

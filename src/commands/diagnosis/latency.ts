@@ -129,6 +129,7 @@ const help = helpSubcommand({ container: "latency", group: "server", since: "2.8
 export const latencyCommands: readonly Command[] = [
   containerCommand({
     name: "latency",
+    onGateway: "local",
     summary: "Reports what has delayed this node, and how long commands take.",
     since: "2.8.13",
     group: "server",

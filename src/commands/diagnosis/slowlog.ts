@@ -77,6 +77,7 @@ const help = helpSubcommand({ container: "slowlog", group: "server", since: "6.2
 export const slowLogCommands: readonly Command[] = [
   containerCommand({
     name: "slowlog",
+    onGateway: "local",
     summary: "Reads and clears this node's record of slow commands.",
     since: "2.2.12",
     group: "server",

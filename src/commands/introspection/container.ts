@@ -182,6 +182,7 @@ const help = helpSubcommand({ container: "command", group: "server", categories:
 export const introspectionCommands: readonly Command[] = [
   containerCommand({
     name: "command",
+    onGateway: "local",
     summary: "Returns the arity, flags and key positions of every command.",
     since: "2.8.13",
     group: "server",

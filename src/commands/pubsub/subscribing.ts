@@ -118,8 +118,10 @@ export const subscribingCommands: readonly Command[] = [
 ];
 
 /** Why this shard does not have these channels; null when it does. */
-function refusalOf({ client, cluster: { keyspace } }: LocalContext, names: readonly string[]): string | null {
-  if (keyspace === null || keyspace.shard === null) return null;
+function refusalOf({ client, cluster, config }: LocalContext, names: readonly string[]): string | null {
+  const { keyspace } = cluster;
+  // A gateway receives the messages of all shards.
+  if (keyspace === null || keyspace.shard === null || config.get("role") === "gateway") return null;
   const [slot, ...others] = new Set(names.map(keySlot));
   if (others.length > 0) return shardErrors.crossSlot;
   const refusal = slot === undefined ? null : refusalOfSlot(keyspace, slot, client.link);

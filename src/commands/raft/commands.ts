@@ -1,5 +1,6 @@
 // The family of RAFT.* commands.
 
+import { gatewayCommand } from "./gateway.ts";
 import type { Command } from "../../engine/command.ts";
 import { bootstrapCommands } from "./bootstrap.ts";
 import { haltCommands } from "./halt.ts";
@@ -13,6 +14,7 @@ export const raftCommands: readonly Command[] = [
   ...membershipCommands,
   ...inspectionCommands,
   ...peerCommands,
+  gatewayCommand,
   ...snapshotCommands,
   ...bootstrapCommands,
   ...haltCommands,

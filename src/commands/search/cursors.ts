@@ -69,6 +69,7 @@ const help = helpSubcommand({ container: "ft.cursor", group: "search", since: "1
 export const ftCursorCommand = containerCommand({
   ...facts,
   name: "ft.cursor",
+  onGateway: "local",
   summary: "Reads and closes the cursors of aggregations.",
   flags: [],
   subcommands: [read, remove, help],

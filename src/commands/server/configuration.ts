@@ -48,6 +48,7 @@ const set = localCommand({
 const rewrite = localCommand({
   ...facts,
   name: "config|rewrite",
+  onGateway: "local",
   summary: "Writes the current options to this node's configuration file.",
   since: "2.8.0",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
@@ -62,6 +63,7 @@ const rewrite = localCommand({
 const resetStat = localCommand({
   ...facts,
   name: "config|resetstat",
+  onGateway: "local",
   summary: "Sets this node's counters in INFO back to zero.",
   since: "2.0.0",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],

@@ -23,6 +23,7 @@ const facts = { group: "server", needsConnection: "for-state" } as const;
 const replicationConfiguration = localCommand({
   ...facts,
   name: "replconf",
+  onGateway: "refused",
   isSentByReplicas: true,
   summary: "Tells the node the settings and the progress of a Redis replica.",
   arity: -1,
@@ -79,6 +80,7 @@ function applyHandshakeOption(handshake: ReplicaHandshake, option: string, value
 const sync = localCommand({
   ...facts,
   name: "sync",
+  onGateway: "refused",
   summary: "Sends a Redis replica all data, and then every write.",
   since: "1.0.0",
   complexity: "O(N) with N bytes of data, in another process",
@@ -92,6 +94,7 @@ const sync = localCommand({
 const partialSync = localCommand({
   ...facts,
   name: "psync",
+  onGateway: "refused",
   summary: "Sends a Redis replica all data or only what it has missed, and then every write.",
   since: "2.8.0",
   complexity: "O(N) with N bytes of data, in another process",

@@ -13,6 +13,7 @@ const facts = { group: "server" } as const;
 const role = localCommand({
   ...facts,
   name: "role",
+  onGateway: "local",
   summary: "Returns this node's replication role, with its followers or its leader.",
   since: "2.8.12",
   flags: ["noscript", "loading", "stale", "fast"],

@@ -38,6 +38,7 @@ function countsAllShards(sections: readonly string[]): boolean {
 
 const time = localCommand({
   name: "time",
+  onGateway: "local",
   summary: "Returns the time in Unix seconds and microseconds.",
   since: "2.6.0",
   group: "server",
@@ -58,6 +59,7 @@ const time = localCommand({
 
 const shutdown = localCommand({
   name: "shutdown",
+  onGateway: "local",
   summary: "Makes this node exit; a leader first transfers leadership.",
   since: "1.0.0",
   history: [["7.0.0", "Takes `NOW`, `FORCE` and `ABORT`."]],

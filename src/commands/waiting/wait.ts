@@ -16,6 +16,7 @@ const facts = {
 const wait = localCommand({
   ...facts,
   name: "wait",
+  onGateway: "local",
   summary: "Waits until a number of other nodes have this connection's writes, and returns how many do.",
   since: "3.0.0",
   syntax: "numreplicas:int timeout:int",
@@ -29,6 +30,7 @@ const wait = localCommand({
 const waitAof = localCommand({
   ...facts,
   name: "waitaof",
+  onGateway: "local",
   summary:
     "Waits until this connection's writes are on the disks of this node and of a number of other nodes.",
   since: "7.2.0",

@@ -159,13 +159,15 @@ export interface PeerHello {
   readonly clusterId: string;
   readonly from: number;
   readonly to: number;
-  readonly channel: "control" | "bulk" | "proxy" | "heartbeats" | "neighbour";
+  readonly channel: "control" | "bulk" | "proxy" | "heartbeats" | "neighbour" | "gateway";
   readonly version: number;
   /** Where the sender serves, `host:port`. */
   readonly address?: string;
   /** Both are missing below feature level 17. */
   readonly process?: string;
   readonly clusterName?: string;
+  /** The user as whom a gateway has logged in. */
+  readonly user?: string;
 }
 
 /** An attempt to log in; all are byte strings. */
@@ -180,6 +182,8 @@ export interface Login {
 export interface ClientAccessPort {
   /** Or need not log in. */
   readonly isLoggedIn: boolean;
+  /** It has logged in with cluster-user and cluster-password. */
+  readonly isNode: boolean;
   /** On failure it returns false, changes nothing, and records the attempt for ACL LOG. */
   logIn(login: Login): boolean;
 }

@@ -4,7 +4,7 @@ import type { ClientLink } from "../../shard-state/client-address.ts";
 import type { DenialLog } from "../permissions/denial-log.ts";
 import type { User } from "../permissions/user.ts";
 import type { ChangesPort } from "./changes-port.ts";
-import type { ClientPort, SubscriptionKind } from "./client-port.ts";
+import type { ClientPort, PeerHello, SubscriptionKind } from "./client-port.ts";
 import type { CommandDurations, LatencyPort, SlowLogPort, TrafficPort } from "./diagnosis-ports.ts";
 import type { RedisReplicaPort } from "./redis-replicas.ts";
 import type { DatabaseFigures } from "./shards-port.ts";
@@ -17,6 +17,8 @@ export interface ServerPort {
   clientById(id: number): ClientPort | undefined;
   readonly subscriptions: SubscriptionsPort;
   readonly shardChanges: ChangesPort;
+  /** Why this connection must not become the link of a gateway; null to let it in. */
+  gatewayRefusal(hello: PeerHello): string | null;
   /** Oldest first. */
   readonly redisReplicas: readonly RedisReplicaPort[];
   /** A client has asked for the master by this name: messages about it are to bear the name as well. */

@@ -10,39 +10,41 @@ import {
   isTransient,
   noReply,
   outcomeOf,
-  outcomeOfError,
   unsent,
 } from "../../engine/slots/call-outcome.ts";
 import { slotsOfCall } from "../../engine/slots/ownership.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
-import { Request } from "../requests/request.ts";
+import { Request, type Requester } from "../requests/request.ts";
 import { callerOf } from "../requests/write-admission.ts";
-import type { ShardEnvironment, ShardMember } from "./member.ts";
+import type { ShardEnvironment } from "./member.ts";
 import type { RemoteShardProxy } from "./remote-shard-proxy.ts";
 import type { ShardCall } from "./shard-calls.ts";
-import { type LeadingMember, OwnCall } from "../requests/own-call.ts";
+import { OwnCall } from "../requests/own-call.ts";
 
-/** The part of `Sharding` that routes and holds requests. */
-export interface ShardRouting {
-  readonly proxy: RemoteShardProxy;
-  readonly holdRefusal: string | null;
-  holds(request: Request): boolean;
+/** How calls reach the shard that this process belongs to. */
+export interface OwnShard {
+  /** Undefined while the cluster is the only shard. */
+  readonly id: ShardId | undefined;
+  /** It holds calls back for a reason that will pass. */
+  readonly isHolding: boolean;
+  /** Called before each attempt to send a call to any shard. */
+  wake(): void;
+  /** `held` and `later`: the request was not taken. An outcome is its refusal. */
+  submit(request: Request): "taken" | "held" | "later" | CallOutcome;
+  /** The request has run in this process. */
+  executed(request: Request): void;
+  forget(requester: Requester): void;
 }
 
-export interface ForwardedCallsOptions extends Pick<
-  ShardEnvironment,
-  "clock" | "commands" | "config" | "executedFor"
-> {
-  readonly member: LeadingMember &
-    Pick<ShardMember, "followerReads" | "id" | "proxyOrigin" | "replica" | "wake"> & {
-      readonly sharding: ShardRouting;
-    };
+export interface ForwardedCallsOptions extends Pick<ShardEnvironment, "clock" | "commands" | "config"> {
+  readonly proxy: RemoteShardProxy;
+  readonly own: OwnShard;
 }
 
 const retryMs = 10;
 const idlePerShardMax = 64;
 
-/** One for each member. */
+/** One for each member or gateway. */
 export class ForwardedCalls {
   readonly #options: ForwardedCallsOptions;
   /** Calls that could not be sent, oldest first. */
@@ -100,18 +102,17 @@ export class ForwardedCalls {
   }
 
   #send(open: OpenCall): void {
-    const { commands, clock, member } = this.#options;
+    const { commands, clock, own, proxy } = this.#options;
     const { args, dbIndex = 0, shardId } = open.call;
     if (this.#isStopped) return;
     const nowMs = clock.monotonicMs();
     if (this.#isHeldForNow(open)) open.untilMs += nowMs - open.triedMs;
     open.triedMs = nowMs;
-    member.wake();
+    own.wake();
     const found = commands.lookup(args);
     assert(found.kind === "command" && found.command.scope === "data", "a data command");
     const request = new Request(open.client, found.command, args, dbIndex, found.isWrite);
     if (found.command.runsOthers === true) request.caller = callerOf(open.client.user, request, true);
-    const { proxy } = member.sharding;
     const hasMoved = slotsOfCall(commands, request, proxy.pins).some(
       (slot) => proxy.shardOfSlot(slot) !== shardId,
     );
@@ -125,31 +126,27 @@ export class ForwardedCalls {
 
   /** This node holds the call back for a reason that will pass. */
   #isHeldForNow({ isHeld }: OpenCall): boolean {
-    return isHeld && this.#options.member.sharding.holdRefusal === null;
+    return isHeld && this.#options.own.isHolding;
   }
 
   #submit(open: OpenCall, request: Request): boolean {
-    const { member } = this.#options;
-    const { disposition, replica, sharding } = member;
+    const { own, proxy } = this.#options;
     open.isHeld = false;
-    if (open.call.shardId !== replica.stateMachine.keyspace.shard?.id) {
-      const route = sharding.proxy.routeToShard(open.call.shardId, open.skipped);
-      return route !== null && sharding.proxy.submit(request, route);
+    if (open.call.shardId !== own.id) {
+      const route = proxy.routeToShard(open.call.shardId, open.skipped);
+      return route !== null && proxy.submit(request, route);
     }
-    if (disposition !== "serve") return disposition !== "wait" && member.followerReads.submit(request);
-    open.isHeld = sharding.holds(request);
-    if (open.isHeld) return false;
-    const refusal = request.isWrite ? member.writeRefusal(request) : null;
-    if (refusal !== null) this.#replied(open, null, outcomeOfError(refusal));
-    else if (request.isWrite) return replica.submitWrite(request);
-    else replica.submitRead(request);
+    const result = own.submit(request);
+    open.isHeld = result === "held";
+    if (typeof result === "string") return result === "taken";
+    this.#replied(open, null, result);
     return true;
   }
 
   /** `executed` is the request if it has run on this node. */
   #replied(open: OpenCall, executed: Request | null, outcome: CallOutcome): void {
-    const { clock, config, executedFor, member } = this.#options;
-    if (executed !== null) executedFor?.(member.id, executed);
+    const { clock, config, own, proxy } = this.#options;
+    if (executed !== null) own.executed(executed);
     if (open.isClosed) return;
     // Another node's result is handled in the turn in which it arrives. This node's own comes while its command is still running.
     if (executed === null && outcome.kind === "done") return this.#finish(open, outcome);
@@ -157,7 +154,7 @@ export class ForwardedCalls {
     // Another leader has held the call, except for the time that it takes to notice its loss.
     if (isReturned)
       open.untilMs += Math.max(0, clock.monotonicMs() - open.triedMs - config.get("election-timeout"));
-    if (outcome.kind === "moved") member.sharding.proxy.redirected(outcome.slot, outcome.address);
+    if (outcome.kind === "moved") proxy.redirected(outcome.slot, outcome.address);
     open.skipped = isReturned ? open.skipped + 1 : 0;
     if (outcome.kind === "unknown") open.atTimeout = outcome;
     const isResent =
@@ -209,11 +206,9 @@ export class ForwardedCalls {
   }
 
   #forget({ client }: OpenCall): void {
-    const { proxyOrigin, replica, sharding } = this.#options.member;
     if (this.#isStopped) return;
-    sharding.proxy.forget(client);
-    proxyOrigin.forget(client);
-    replica.forget(client);
+    this.#options.proxy.forget(client);
+    this.#options.own.forget(client);
   }
 }
 

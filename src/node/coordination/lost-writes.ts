@@ -1,4 +1,4 @@
-// Finds out what became of writes that this node has forwarded to another shard, when the link to that shard's leader is lost.
+// Finds out what became of writes that this node has forwarded to another shard, or a gateway to any shard, when the link to that shard's leader is lost.
 //
 // Each write carries the term of that leader, which logs it in that term or not at all. Every replica of the shard keeps the replies
 // (node/requests/kept-replies.ts), so any replica can return the reply. A replica that has applied an entry of a later term without having
@@ -9,12 +9,14 @@ import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
 import type { Clock, Timer } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import { textsIn } from "../../engine/slots/encoded-replies.ts";
-import type { FrameItems, ProxyResponse } from "../../peer/proxy-codec.ts";
+import type { ProxyResponse } from "../../peer/proxy-codec.ts";
 import type { RemoteShardLinks } from "../../peer/remote-shard-links.ts";
 import type { LogPosition, ProxyOrigin } from "../followers/proxy-origin.ts";
 import { outcomeMarks, outcomesWord, type SentWrite } from "../requests/kept-replies.ts";
 import type { Request } from "../requests/request.ts";
 import { readWaitingCall } from "../requests/waiting-call.ts";
+import type { LogIndex } from "../../raft/types.ts";
+import { blockingReplyInResp2 } from "../../resp/blocking-replies.ts";
 
 export interface LostWritesOptions {
   readonly clock: Clock;
@@ -24,6 +26,8 @@ export interface LostWritesOptions {
   readonly linksBeside: (link: number) => readonly number[];
   /** Of this node's cluster. */
   readonly level: () => number;
+  /** A gateway also tells which of its writes have blocked. */
+  readonly namesWaiters: boolean;
   /** Writes that had to wait may be sent now, and replies may have been written. */
   readonly changed: () => void;
 }
@@ -86,16 +90,21 @@ export class LostWrites {
     return isTraced(request) ? this.#positions.get(link) : undefined;
   }
 
-  /** To be called before the origin gets the responses. */
-  receive(link: number, responses: FrameItems<ProxyResponse>): void {
-    responses.forEach((response) => {
-      // The request may have been rejected because of its term.
-      if (response.kind === "notExecuted") this.#positions.delete(link);
-      const question = response.requestId < firstQuestionId ? undefined : this.#questions.get(link);
-      if (question?.requestId !== response.requestId) return;
-      this.#questions.delete(link);
-      if (response.kind === "reply") this.#answered(link, question, byteStringOf(asBytes(response.bytes)));
-    });
+  /** The node behind `link` has applied the entry at `index`. */
+  advance(link: number, index: LogIndex): void {
+    const term = this.#positions.get(link)?.term;
+    if (term !== undefined)
+      this.#positions.set(link, { term, index, atMs: this.#options.clock.monotonicMs() });
+  }
+
+  /** To be called before the origin gets the response. */
+  receive(link: number, response: ProxyResponse): void {
+    // The request may have been rejected because of its term.
+    if (response.kind === "notExecuted") this.#positions.delete(link);
+    const question = response.requestId < firstQuestionId ? undefined : this.#questions.get(link);
+    if (question?.requestId !== response.requestId) return;
+    this.#questions.delete(link);
+    if (response.kind === "reply") this.#answered(link, question, byteStringOf(asBytes(response.bytes)));
   }
 
   /** To be called after the origin's `linkLost`. */
@@ -118,12 +127,16 @@ export class LostWrites {
   }
 
   #ask(link: number, writes: readonly SentWrite[]): void {
-    const { links } = this.#options;
+    const { links, namesWaiters } = this.#options;
     if (this.#questions.has(link) || !rulesAt(links.levelOf(link)).tracesForwardedWrites) return;
     const requestId = this.#nextId++;
     const args = [
       outcomesWord,
-      ...writes.flatMap((write) => [write.requestId, write.term, write.index].map(String)),
+      ...writes.flatMap((write) =>
+        [write.requestId, write.term, write.index, ...(namesWaiters ? [write.waiterId ?? 0] : [])].map(
+          String,
+        ),
+      ),
     ];
     const head = {
       kind: "request",
@@ -147,7 +160,10 @@ export class LostWrites {
       const requestId = writes[at]?.requestId ?? -1;
       const rest = bytesOf(outcome.slice(1));
       if (outcome[0] === outcomeMarks.executed) origin.outcomes.wasExecuted(requestId, rest);
-      else if (outcome[0] === outcomeMarks.notExecuted) origin.outcomes.wasNotExecuted(requestId, null);
+      else if (outcome[0] === outcomeMarks.executedInResp3) {
+        const isResp3 = origin.protocolOf(requestId) === 3;
+        origin.outcomes.wasExecuted(requestId, isResp3 ? rest : blockingReplyInResp2(rest));
+      } else if (outcome[0] === outcomeMarks.notExecuted) origin.outcomes.wasNotExecuted(requestId, null);
       else if (outcome[0] === outcomeMarks.dropped)
         origin.outcomes.wasNotExecuted(requestId, readWaitingCall(rest)?.args ?? null);
     }
@@ -156,7 +172,7 @@ export class LostWrites {
   }
 }
 
-/** The steps of a cross-shard transaction are repeated instead. For commands with `isAwaitedHere`, the origin would wait for its own log. */
+/** The steps of a cross-shard transaction are repeated instead. */
 function isTraced({ command, isWrite }: Request): boolean {
-  return isWrite && command.carriesClock !== true && command.isAwaitedHere !== true;
+  return isWrite && command.carriesClock !== true;
 }

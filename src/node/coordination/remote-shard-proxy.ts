@@ -8,8 +8,13 @@ import { slotOfCall, slotsOfCall, type SlottedCall } from "../../engine/slots/ow
 import { callWithBody } from "../../commands/scripting/evaluation.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
-import { RemoteShardLinks, type RemoteShardListener } from "../../peer/remote-shard-links.ts";
-import type { LinkEnvironment } from "../../peer/transport-options.ts";
+import type { ProxyResponse } from "../../peer/proxy-codec.ts";
+import {
+  type RemoteLinkEnvironment,
+  RemoteShardLinks,
+  type RemoteShardListener,
+} from "../../peer/remote-shard-links.ts";
+import type { LogIndex } from "../../raft/types.ts";
 import type { Pins } from "../../shard-state/pins.ts";
 import { addressParts, type ShardNode } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
@@ -21,7 +26,9 @@ import { LostWrites } from "./lost-writes.ts";
 import type { ShardEnvironment } from "./member.ts";
 
 export interface RemoteShardProxyOptions extends Pick<ShardEnvironment, "clock" | "commands" | "config"> {
-  readonly links: LinkEnvironment;
+  readonly links: RemoteLinkEnvironment;
+  /** Set on a gateway. */
+  readonly chosenLinks?: ChosenLinks;
   /** Null while the cluster is the only shard. */
   readonly shard: () => Shard | null;
   readonly pins: () => Pins;
@@ -39,6 +46,17 @@ export interface RemoteShardProxyOptions extends Pick<ShardEnvironment, "clock" 
   readonly changed: () => void;
   /** Replies have been written and can be flushed. */
   readonly repliesWritten: () => void;
+}
+
+/** A gateway finds the leaders itself, and has its own requests on the links. */
+export interface ChosenLinks {
+  /** The link to the shard's leader; 0 while there is none. */
+  linkTo(shardId: ShardId): number;
+  /** As `LostWritesOptions.linksBeside`. */
+  linksBeside(link: number): readonly number[];
+  /** Whether the response is for the gateway itself, which has then handled it. */
+  takes(link: number, response: ProxyResponse): boolean;
+  linkDown(link: number): void;
 }
 
 /** The route to another shard, through its presumed leader. */
@@ -83,11 +101,15 @@ export class RemoteShardProxy {
       ...options.target,
       changed: options.changed,
       responses: (from, responses) => {
-        this.#lost.receive(from, responses);
-        this.#origin.responses.receive(from, responses);
+        responses.forEach((response) => {
+          if (options.chosenLinks?.takes(from, response) === true) return;
+          this.#lost.receive(from, response);
+          this.#origin.responses.receiveOne(from, response);
+        });
         options.repliesWritten();
       },
       linkDown: (from) => {
+        options.chosenLinks?.linkDown(from);
         this.#origin.outcomes.linkLost(from);
         this.#lost.linkDown(from);
         options.repliesWritten();
@@ -96,6 +118,7 @@ export class RemoteShardProxy {
     });
     this.#origin = new ProxyOrigin({
       ...nothingKnown,
+      hasLog: false,
       node: options.links.nodeId,
       firstId: options.firstId,
       clock: options.clock,
@@ -111,7 +134,9 @@ export class RemoteShardProxy {
       ...options,
       links: this.links,
       origin: this.#origin,
+      namesWaiters: options.chosenLinks !== undefined,
       linksBeside: (link) => {
+        if (options.chosenLinks !== undefined) return options.chosenLinks.linksBeside(link);
         const shardId = this.#shardOfLink.get(link) ?? "";
         const nodes = options.shard()?.remoteShards.get(shardId)?.nodes ?? [];
         return nodes.map((node) => this.#routeThrough(shardId, node).link);
@@ -186,8 +211,18 @@ export class RemoteShardProxy {
   }
 
   /** Forwards a request; false when it cannot be sent now. */
-  submit(request: Request, { link }: ShardRoute): boolean {
-    return this.#lost.mayGo(request, link) && this.#origin.submit(request, link);
+  submit(request: Request, route: Pick<ShardRoute, "link" | "shardId">): boolean {
+    const { chosenLinks } = this.#options;
+    const link = chosenLinks === undefined ? route.link : chosenLinks.linkTo(route.shardId);
+    // Replicas keep only the replies to writes, and a lost read cannot be repeated after a later write.
+    if (chosenLinks !== undefined && request.isWrite && this.#origin.endsWithRead(request.requester))
+      return false;
+    return link !== 0 && this.#lost.mayGo(request, link) && this.#origin.submit(request, link);
+  }
+
+  /** As `LostWrites.advance`. */
+  advance(link: number, index: LogIndex): void {
+    this.#lost.advance(link, index);
   }
 
   /** Records a MOVED reply: the node at `address` serves `slot`. Returns whether that is new information. */

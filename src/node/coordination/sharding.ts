@@ -1,6 +1,8 @@
 // Creates and polls the parts that make a member's cluster one of several shards. They are idle while it is the only shard.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { outcomeOfError } from "../../engine/slots/call-outcome.ts";
+import { submit } from "../requests/leader-admission.ts";
 import type { NodeId } from "../../raft/types.ts";
 import { prepareCommand } from "../../shard-entries/cross-shard/prepare.ts";
 import { pauseMsOf, quiesceCommand } from "../../shard-entries/cross-shard/quiesce.ts";
@@ -35,7 +37,7 @@ import { SiblingShards } from "./sibling-shards.ts";
 import { AbandonedMigrations } from "./abandoned-migrations.ts";
 import { ShardGossiper } from "./shard-gossip.ts";
 import { newShardCalls, type ShardCalls } from "./shard-calls.ts";
-import { ForwardedCalls } from "./forwarded-calls.ts";
+import { ForwardedCalls, type OwnShard } from "./forwarded-calls.ts";
 import { hasRemoteShards } from "../../shard-state/sharded-cluster.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { isForOwnSlot } from "./slot-admission.ts";
@@ -105,7 +107,7 @@ export class Sharding {
       },
       repliesWritten: () => events.repliesWritten(),
     });
-    this.#forwarded = new ForwardedCalls(options);
+    this.#forwarded = new ForwardedCalls({ ...options, proxy: this.proxy, own: ownShardOf(options) });
     this.#calls = newShardCalls(
       options,
       this.#forwarded,
@@ -113,7 +115,16 @@ export class Sharding {
     );
     const shared = { ...options, calls: this.#calls };
     this.all = new AllShards({ ...shared, levels: () => member.replica.stateMachine.keyspace });
-    this.coordinator = new Coordinator(shared);
+    this.coordinator = new Coordinator({
+      ...shared,
+      proxy: this.proxy,
+      keyspace: () => member.replica.stateMachine.keyspace,
+      hasScripts: true,
+      slices: () => member.replica.reads.queries.slices,
+      catchUp: (done) => member.catchUp.wait(done),
+      isClosing: () => member.isClosing,
+      unheard: member.unheard,
+    });
     this.#resolver = new Resolver(shared);
     const offerHeld = (): void => this.offerHeld();
     this.locks = new LockQueue({
@@ -311,4 +322,30 @@ export class Sharding {
     const { keyspace } = member.replica.stateMachine;
     return refusalByShard(keyspace, commands, call, ownView);
   }
+}
+
+function ownShardOf({ executedFor, member }: ShardingOptions): OwnShard {
+  return {
+    get id() {
+      return member.replica.stateMachine.keyspace.shard?.id;
+    },
+    get isHolding() {
+      return member.sharding.holdRefusal === null;
+    },
+    wake: () => member.wake(),
+    submit(request) {
+      const { disposition, followerReads, replica, sharding } = member;
+      if (disposition !== "serve")
+        return disposition !== "wait" && followerReads.submit(request) ? "taken" : "later";
+      if (sharding.holds(request)) return "held";
+      const refusal = request.isWrite ? member.writeRefusal(request) : null;
+      if (refusal !== null) return outcomeOfError(refusal);
+      return submit(replica, request) ? "taken" : "later";
+    },
+    executed: (request) => executedFor?.(member.id, request),
+    forget(requester) {
+      member.proxyOrigin.forget(requester);
+      member.replica.forget(requester);
+    },
+  };
 }

@@ -12,7 +12,7 @@ import type { OriginClient, OriginClients, Outstanding } from "./origin-clients.
 import { decodeReport } from "./report-codec.ts";
 import type { ForwardedWork, ProxyOriginOptions } from "./proxy-origin.ts";
 
-type Options = Pick<ProxyOriginOptions, "state" | "unheard" | "waiting">;
+type Options = Pick<ProxyOriginOptions, "hasLog" | "state" | "unheard" | "waiting">;
 
 export class LeaderResponses {
   /** Requests that have come back unexecuted. */
@@ -29,10 +29,10 @@ export class LeaderResponses {
 
   /** Answers from node `from`; replies' bytes are used during the call only. */
   receive(from: NodeId, responses: FrameItems<ProxyResponse>): void {
-    responses.forEach((response) => this.#receiveOne(from, response));
+    responses.forEach((response) => this.receiveOne(from, response));
   }
 
-  #receiveOne(from: NodeId, response: ProxyResponse): void {
+  receiveOne(from: NodeId, response: ProxyResponse): void {
     const client = this.#clients.byRequest.get(response.requestId);
     if (client === undefined) this.#unblocks.receive(response);
     // The request has been answered or has timed out already, or it was not sent to that node.
@@ -52,11 +52,12 @@ export class LeaderResponses {
       // A leader answers in order. If it has not, the outcomes of the client's other requests count as unknown.
       return this.giveUp(client);
     }
-    const { unheard } = this.#options;
+    const { hasLog = true, unheard } = this.#options;
+    if (response.kind === "reply" && response.tookMs !== undefined) oldest.request.tookMs = response.tookMs;
     if (response.kind !== "reply") {
       this.#clients.answerUnknown(client, this.#clients.takeOldest(client).request);
       this.#clients.settle(client);
-    } else if (oldest.reply === null && isAwaited(oldest, response.bytes))
+    } else if (oldest.reply === null && hasLog && isAwaited(oldest, response.bytes))
       // Kept for the case that this node does not apply the command in time.
       oldest.reply = new Uint8Array(asBytes(response.bytes));
     else if (oldest.waiterId === 0) this.#clients.answerOldest(client, response.bytes);

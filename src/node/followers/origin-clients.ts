@@ -32,7 +32,7 @@ const spares = new Spares<Outstanding>(96);
 
 /** One client with requests at another node. */
 export class OriginClient {
-  readonly requester: Requester;
+  requester: Requester;
   clientId: number;
   /** The leader to which its outstanding requests went. */
   leader: NodeId = noNode;
@@ -107,6 +107,17 @@ export class OriginClients {
       left(outstanding);
     }
     this.#announceClosed(client);
+  }
+
+  /** The outcomes of the client's requests go to `successor` from now on. */
+  handOver(client: OriginClient, successor: Requester): void {
+    this.byRequester.delete(client.requester);
+    this.byRequester.set(successor, client);
+    client.requester = successor;
+    for (const { request } of client.outstanding) {
+      request.requester = successor;
+      proxiedBegan(successor);
+    }
   }
 
   clientOf(requester: Requester): OriginClient {

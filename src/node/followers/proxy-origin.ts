@@ -14,6 +14,7 @@ import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
 import { rulesAt } from "../../base/level-rules.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
+import { GoneClient } from "./gone-client.ts";
 import type { SentRequest } from "../../peer/proxy-codec.ts";
 import { noNode, type NodeId, type Term } from "../../raft/types.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
@@ -36,6 +37,8 @@ export interface ProxyOriginOptions {
   readonly firstId: number;
   /** The leader's term; 0 if this node's log does not show the outcome of a write. */
   readonly term: () => Term;
+  /** False if this node never applies the leader's log. */
+  readonly hasLog?: boolean;
   /** While this is true, the writes that went to `leader` and whose outcome a log can still show do not time out. */
   readonly awaitsOutcomes?: (leader: NodeId) => boolean;
   /** For a request to another shard whose outcome can be asked for there: it replaces `term`. */
@@ -154,6 +157,14 @@ export class ProxyOrigin {
     return true;
   }
 
+  /** Whether the newest open request of the requester is a read. */
+  endsWithRead(requester: Requester): boolean {
+    return (
+      requester.pendingProxied > 0 &&
+      this.#clients.byRequester.get(requester)?.outstanding.at(-1)?.request.isWrite === false
+    );
+  }
+
   /** Completes `sent`, which has its id and its term. */
   #send(request: Request, { clientId, requester }: OriginClient, leader: NodeId): boolean {
     const { logsStandaloneClients, checksRouting, reportsCalls } = rulesAt(this.#options.levelOf(leader));
@@ -193,6 +204,11 @@ export class ProxyOrigin {
     else this.#unblocks.send(client, this.#newRequestId(), how, done);
   }
 
+  /** The protocol of the client that has sent an open request. */
+  protocolOf(requestId: number): 2 | 3 | undefined {
+    return this.#clients.byRequest.get(requestId)?.requester.reply.protocol;
+  }
+
   /** The number under which the requester's command waits in the state; 0 while none is known to. */
   waiterIdOf(requester: Requester): number {
     return this.#clients.byRequester.get(requester)?.outstanding[0]?.waiterId ?? 0;
@@ -200,6 +216,13 @@ export class ProxyOrigin {
 
   /** The client has gone: nobody waits for its answers. */
   forget(requester: Requester): void {
+    const client = this.#options.hasLog === false ? this.#clients.byRequester.get(requester) : undefined;
+    if (client?.outstanding.some(({ request }) => request.command.requeue !== undefined) === true) {
+      // Only the leader's reply tells whether an element has to be requeued.
+      const successor = new GoneClient(requester, this, this.#options.unheard);
+      this.#clients.handOver(client, successor);
+      return successor.waits();
+    }
     this.#clients.remove(requester, this.#abandoned.add);
   }
 

@@ -5,6 +5,8 @@
 
 import { argumentsOf, stringsOf } from "../../base/argument-views.ts";
 import { asBytes, ByteRange, equalsString, startsWith } from "../../base/byte-range.ts";
+import { byteStringOf } from "../../base/byte-strings.ts";
+import { errorOfSingleRedis } from "../../resp/unavailability.ts";
 import { answerTexts } from "../../shard-entries/cross-shard/parts.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
 import { restrictedUser, type Users } from "../../engine/permissions/users.ts";
@@ -57,6 +59,8 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   readonly argsOfWaiter: (waiterId: number) => readonly string[];
   /** As `KeptReplies.keep`. */
   readonly keep: (origin: PassedFrom, encoded: Uint8Array | null) => void;
+  /** As `KeptReplies.keepDropped`. */
+  readonly keepDropped?: (origin: PassedFrom, rest: readonly string[]) => void;
   /** This node's term, or 0 if its cluster keeps no replies yet; its applied index; and the outcome of each of the writes. */
   readonly outcomesOf: (from: NodeId, writes: readonly SentWrite[]) => readonly string[];
   /** A request that came through node `from` has been executed. */
@@ -71,18 +75,33 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   readonly send: (session: ProxySession, response: ProxyResponse) => boolean;
 }
 
+/** The link of another node, or of a gateway. */
+export interface TargetSession extends ProxySession {
+  readonly gateway?: {
+    /** The error reply to a request that the gateway may not make; else null. */
+    refusalOf(item: ProxyRequest, found: FoundCommand): string | null;
+    /** Ends the link, so that the gateway asks all replicas for the outcomes of its writes. */
+    breakLink(reason: string): void;
+  };
+}
+
 /** Reused for every reply. */
-const sentReply = { kind: "reply" as const, requestId: 0, bytes: new ByteRange() };
+const sentReply = {
+  kind: "reply" as const,
+  requestId: 0,
+  bytes: new ByteRange(),
+  tookMs: undefined as number | undefined,
+};
 
 export class ProxyTarget {
   readonly #options: ProxyTargetOptions;
-  readonly #sessions = new Map<ProxySession, SessionClients>();
+  readonly #sessions = new Map<TargetSession, SessionClients>();
 
   constructor(options: ProxyTargetOptions) {
     this.#options = options;
   }
 
-  receive(session: ProxySession, items: FrameItems<ProxyRequestItem>): void {
+  receive(session: TargetSession, items: FrameItems<ProxyRequestItem>): void {
     const clients = this.#clientsOf(session);
     items.forEach((item) => {
       if (item.kind === "request") clients.clientOf(item.clientId).take(item);
@@ -91,7 +110,7 @@ export class ProxyTarget {
   }
 
   /** The link is lost: its clients' answers go nowhere. */
-  sessionClosed(session: ProxySession): void {
+  sessionClosed(session: TargetSession): void {
     this.#sessions.get(session)?.closeAll();
     this.#sessions.delete(session);
   }
@@ -106,7 +125,7 @@ export class ProxyTarget {
     for (const clients of this.#sessions.values()) clients.checkHeld(limitMs);
   }
 
-  #clientsOf(session: ProxySession): SessionClients {
+  #clientsOf(session: TargetSession): SessionClients {
     let clients = this.#sessions.get(session);
     if (clients === undefined) {
       clients = new SessionClients(session, this.#options);
@@ -118,11 +137,11 @@ export class ProxyTarget {
 
 /** The clients of one follower. */
 class SessionClients {
-  readonly #session: ProxySession;
+  readonly #session: TargetSession;
   readonly #options: ProxyTargetOptions;
   readonly #clients = new Map<number, ProxiedClient>();
 
-  constructor(session: ProxySession, options: ProxyTargetOptions) {
+  constructor(session: TargetSession, options: ProxyTargetOptions) {
     this.#session = session;
     this.#options = options;
   }
@@ -164,7 +183,7 @@ class ProxiedClient implements Requester {
   batchNumber = 0;
   pendingProxied = 0;
   readonly #options: ProxyTargetOptions;
-  readonly #session: ProxySession;
+  readonly #session: TargetSession;
   #waiting: ProxyRequest[] = [];
   /** Since when the wait of the first of `#waiting` counts towards the timeout; Infinity while none waits. */
   #waitingSinceMs = Infinity;
@@ -177,7 +196,7 @@ class ProxiedClient implements Requester {
   #refusing = false;
   #closed = false;
 
-  constructor(options: ProxyTargetOptions, session: ProxySession) {
+  constructor(options: ProxyTargetOptions, session: TargetSession) {
     this.#options = options;
     this.#session = session;
   }
@@ -214,6 +233,7 @@ class ProxiedClient implements Requester {
     if (!this.#closed) {
       this.#sendReport(request.forwardedId, request);
       sentReply.requestId = request.forwardedId;
+      sentReply.tookMs = this.#session.gateway === undefined ? undefined : request.tookMs;
       this.#respond(sentReply);
     }
     bytes.clear();
@@ -224,7 +244,9 @@ class ProxiedClient implements Requester {
   /** The other replicas keep the reply when they run the write from the log. Null while it has none. */
   #keep({ origin }: Request, reply: ByteRange | null): void {
     if (origin === null || !isOfOtherShard(origin.node)) return;
-    const isOpen = reply === null || startsWith(reply, "-TIMEOUT ");
+    const isOpen = reply === null || isUnknownOutcome(reply);
+    if (isOpen && reply !== null)
+      this.#session.gateway?.breakLink("the outcome of a write is not known here");
     this.#options.keep(origin, isOpen ? null : new Uint8Array(asBytes(reply)));
   }
 
@@ -256,8 +278,10 @@ class ProxiedClient implements Requester {
   takeBack(request: Request): void {
     this.#refusing = true;
     // A node of another shard cannot see the remaining timeout in its own log.
-    if (this.#isOfOtherShard && request.command.waits?.(request.args) === true)
+    if (this.#isOfOtherShard && request.command.waits?.(request.args) === true) {
       this.#reportWait(request, { waiterId: -1, args: request.args });
+      if (request.origin !== null) this.#options.keepDropped?.(request.origin, request.args);
+    }
     if (!this.#closed) this.#respond({ kind: "notExecuted", requestId: request.forwardedId });
     if (request.returnable !== "no") this.pump();
   }
@@ -320,6 +344,8 @@ class ProxiedClient implements Requester {
     if (found.command.scope !== "data")
       return this.#answerError(item, errorFor.unknownCommand(stringsOf(item.args)));
     if (item.dbIndex >= databaseCount) return this.#answerError(item, errors.databaseOutOfRange);
+    const refusal = this.#session.gateway?.refusalOf(item, found) ?? null;
+    if (refusal !== null) return this.#answerError(item, refusal);
     const request = Request.take(this, found, item.args, item.dbIndex);
     const outcome = this.#admit(item, found, request);
     if (outcome === null && submit(this.#options, request)) return true;
@@ -368,7 +394,7 @@ class ProxiedClient implements Requester {
   /** Returns the command once all earlier ones are answered; later ones are then returned too. Another shard gets a redirect for the first. */
   #sendBack(item: ProxyRequest): boolean {
     if (pendingHere(this) > 0) return false;
-    const getsRedirect = this.#isOfOtherShard && !this.#refusing;
+    const getsRedirect = this.#isOfOtherShard && !this.#refusing && this.#session.gateway === undefined;
     this.#refusing = true;
     const found = getsRedirect ? this.#options.commands.lookup(item.args) : null;
     const isKnown = found?.kind === "command" && found.command.scope === "data";
@@ -388,4 +414,10 @@ class ProxiedClient implements Requester {
     this.#respond({ kind: "reply", requestId: item.requestId, bytes: this.reply.takeAll() });
     return true;
   }
+}
+
+function isUnknownOutcome(reply: ByteRange): boolean {
+  return (
+    startsWith(reply, "-TIMEOUT ") && errorOfSingleRedis(byteStringOf(asBytes(reply)).slice(1, -2)) === null
+  );
 }

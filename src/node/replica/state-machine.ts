@@ -187,7 +187,7 @@ export class StateMachine {
     this.#leftOut = dropped.length === 0 ? [] : [{ index: head.point.index + 1, position: 0 }];
     this.#answered = corruptCount > 0 ? { index: Infinity, position: 0 } : null;
     this.#unrefused = { index: keyspace.lostCount > corruptCount ? 0 : Infinity, position: 0 };
-    this.kept?.restored(head.point.index);
+    this.kept?.restored(head.point.index, keyspace.waiters.shared());
     for (const { index } of keyspace.databases) keyspace.observer?.databaseChanged(index);
     this.#events.settingsChanged(keyspace.settings);
   }

@@ -1,9 +1,10 @@
-// The replies to the latest writes that nodes of other shards have forwarded to this shard. Every replica keeps them as it applies the log,
+// The replies to the latest writes that gateways and nodes of other shards have forwarded to this shard. Every replica keeps them as it applies the log,
 // so that the forwarding node can ask any of them when the leader is lost (node/coordination/lost-writes.ts). They are no replicated state:
 // a replica that has not kept them all says so.
 
 import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
 import { returnedId } from "../../engine/call.ts";
+import type { Waiter } from "../../keyspace/waiters.ts";
 import type { LogIndex, NodeId } from "../../raft/types.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -14,7 +15,13 @@ import { waitingCallBytes } from "./waiting-call.ts";
 export const outcomesWord = "raft.outcomes";
 
 /** The first byte of an outcome. An encoded reply, or the rest of a command that has waited, follows it. */
-export const outcomeMarks = { unknown: "?", notExecuted: "n", executed: "x", dropped: "d" } as const;
+export const outcomeMarks = {
+  unknown: "?",
+  notExecuted: "n",
+  executed: "x",
+  dropped: "d",
+  executedInResp3: "3",
+} as const;
 
 /** Follows the outcomes while the node that tells them has no leader: it may learn more later. */
 export const leaderlessMark = "l";
@@ -24,6 +31,14 @@ export interface SentWrite {
   readonly requestId: number;
   readonly term: number;
   readonly index: LogIndex;
+  /** Its number as a waiter, if the sender knows that it has blocked. */
+  readonly waiterId?: number;
+}
+
+/** A blocked command that came with a snapshot, which does not say who has sent it. */
+interface RestoredWaiter {
+  readonly user: string;
+  outcome: string;
 }
 
 interface Chunk {
@@ -34,6 +49,8 @@ interface Chunk {
   readonly ends: readonly number[];
   readonly bytes: Uint8Array;
   readonly mark: string;
+  /** None of its writes is of a later entry. */
+  readonly index: LogIndex;
 }
 
 /** Only writes that were under way when a leader was lost are asked for, and those are the latest. */
@@ -75,8 +92,17 @@ export class KeptReplies {
   /** By their numbers as waiters. */
   readonly #waiting = new Map<number, { readonly origin: PassedFrom; readonly protocol: 2 | 3 }>();
   readonly #waiterReply = unheardBuffer();
+  /** By their numbers as waiters. */
+  readonly #restoredWaiters = new Map<number, RestoredWaiter>();
+  #restoredBytes = 0;
   /** Entries up to this one may have had writes that are not known here. */
   #sinceIndex: LogIndex = 0;
+  /** The index of the newest snapshot that this node has loaded. */
+  restoredIndex: LogIndex = 0;
+  /** The index of the entry that is being applied, or a later one. */
+  currentIndex = (): LogIndex => Infinity;
+  /** No write of a later entry was dropped for lack of space. */
+  #droppedIndex: LogIndex = 0;
   /** By sender, the highest id that was dropped for lack of space. */
   readonly #droppedIds = new Map<number, number>();
 
@@ -104,24 +130,49 @@ export class KeptReplies {
   /** Where the answer to a waiter goes; undefined if it is no write of another shard. */
   replyToWaiter(waiterId: number): Reply | undefined {
     const waiter = this.#waiting.get(waiterId);
-    if (waiter === undefined) return undefined;
-    this.#waiterReply.protocol = waiter.protocol;
+    if (waiter === undefined && !this.#restoredWaiters.has(waiterId)) return undefined;
+    this.#waiterReply.protocol = waiter?.protocol ?? 3;
     return this.#waiterReply;
   }
 
   /** A blocked command was answered; or it was dropped, and can be resent as `rest`. */
   waiterEnded(waiterId: number, rest: readonly string[] | null): void {
     const waiter = this.#waiting.get(waiterId);
-    if (waiter === undefined) return;
+    if (waiter === undefined) return this.#restoredWaiterEnded(waiterId, rest);
     this.#waiting.delete(waiterId);
     if (rest === null) this.#addOne(waiter.origin, this.#waiterReply.takeAll(), outcomeMarks.executed);
-    else this.#addOne(waiter.origin, waitingCallBytes({ waiterId: -1, args: rest }), outcomeMarks.dropped);
+    else this.keepDropped(waiter.origin, rest);
+  }
+
+  /** A blocking command has ended without an effect, and can be resent as `rest`. */
+  keepDropped(origin: PassedFrom, rest: readonly string[]): void {
+    this.#addOne(origin, waitingCallBytes({ waiterId: -1, args: rest }), outcomeMarks.dropped);
+  }
+
+  #restoredWaiterEnded(waiterId: number, rest: readonly string[] | null): void {
+    const waiter = this.#restoredWaiters.get(waiterId);
+    if (waiter === undefined) return;
+    const bytes =
+      rest === null ? this.#waiterReply.takeAll() : waitingCallBytes({ waiterId: -1, args: rest });
+    if (this.#restoredBytes + bytes.length > sizeBytesMax) return;
+    this.#restoredBytes += bytes.length;
+    waiter.outcome =
+      (rest === null ? outcomeMarks.executedInResp3 : outcomeMarks.dropped) + byteStringOf(bytes);
+  }
+
+  /** Undefined unless that command was blocked in the snapshot that this node has loaded. */
+  restoredWaiter(waiterId: number): Readonly<RestoredWaiter> | undefined {
+    return this.#restoredWaiters.get(waiterId);
   }
 
   /** A snapshot has taken the place of the entries up to `index`. */
-  restored(index: LogIndex): void {
-    this.#sinceIndex = index;
+  restored(index: LogIndex, waiters: Iterable<Waiter> = []): void {
+    this.#sinceIndex = this.restoredIndex = index;
     this.#waiting.clear();
+    this.#restoredWaiters.clear();
+    this.#restoredBytes = 0;
+    for (const { caller, id } of waiters)
+      this.#restoredWaiters.set(id, { user: caller.user, outcome: outcomeMarks.unknown });
   }
 
   /** The outcome of each write of node `from` as a byte string, by what this node has applied; the newest applied entry is of `appliedTerm`. */
@@ -141,7 +192,9 @@ export class KeptReplies {
       }
     }
     return writes.map(({ requestId, term, index }) => {
-      const isAllKept = index >= this.#sinceIndex && requestId > this.#highestDropped(requestId);
+      const isAllKept =
+        index >= this.#sinceIndex &&
+        (index >= this.#droppedIndex || requestId > this.#highestDropped(requestId));
       return (
         found.get(requestId) ??
         (isAllKept && appliedTerm > term ? outcomeMarks.notExecuted : outcomeMarks.unknown)
@@ -150,8 +203,7 @@ export class KeptReplies {
   }
 
   #highestDropped(requestId: number): number {
-    const otherwise = this.#droppedIds.size < sendersMax ? -1 : Infinity;
-    return this.#droppedIds.get(Math.floor(requestId / idsPerSender)) ?? otherwise;
+    return this.#droppedIds.get(Math.floor(requestId / idsPerSender)) ?? -1;
   }
 
   #append({ node, requestId }: PassedFrom): void {
@@ -185,12 +237,19 @@ export class KeptReplies {
     this.#add({ senders: [senderOf(node)], ids: [requestId], ends: [bytes.length], bytes, mark });
   }
 
-  #add(chunk: Chunk): void {
+  #add(content: Omit<Chunk, "index">): void {
+    const chunk = { ...content, index: this.currentIndex() };
     this.#chunks.push(chunk);
     this.#sizeBytes += sizeOf(chunk);
     while (this.#sizeBytes > sizeBytesMax) {
       const oldest = this.#chunks.shift()!;
       this.#sizeBytes -= sizeOf(oldest);
+      this.#droppedIndex = oldest.index;
+      // Senders come and go, and their ids must not be kept forever.
+      if (this.#droppedIds.size >= sendersMax) {
+        this.#droppedIds.clear();
+        this.#sinceIndex = Math.max(this.#sinceIndex, oldest.index);
+      }
       for (const id of oldest.ids)
         if (id > this.#highestDropped(id)) this.#droppedIds.set(Math.floor(id / idsPerSender), id);
     }

@@ -23,7 +23,10 @@ export function obstacleTo(leader: AdmittingLeader, request: Request): typeof mu
 }
 
 /** False if the request was not taken: submit it again once the requester's earlier reads have been answered. */
-export function submit(leader: AdmittingLeader, request: Request): boolean {
+export function submit(
+  leader: Pick<AdmittingLeader, "submitRead" | "submitWrite">,
+  request: Request,
+): boolean {
   if (request.isWrite) return leader.submitWrite(request);
   leader.submitRead(request);
   return true;

@@ -28,6 +28,8 @@ export interface UnheardAnswersOptions {
 export interface Requeued {
   readonly args: readonly string[];
   readonly dbIndex: number;
+  /** Who has popped the elements. */
+  readonly user: string;
 }
 
 export class UnheardAnswers {
@@ -45,12 +47,12 @@ export class UnheardAnswers {
   }
 
   /** Requeues the elements in `encoded`, the undeliverable reply to `request`. */
-  add({ command, args, dbIndex }: Request, encoded: Uint8Array): void {
+  add({ command, args, dbIndex, requester }: Request, encoded: Uint8Array): void {
     if (command.requeue === undefined || !this.#options.mayRequeue()) return;
     const taken = textsOf(encoded);
     // The other keys of a pop may be on other shards.
     const narrowed = popArgsWith({ command, args }, taken.slice(0, 1));
-    if (taken.length > 0) this.#submit({ args: requeueArgs(narrowed, taken), dbIndex });
+    if (taken.length > 0) this.#submit({ args: requeueArgs(narrowed, taken), dbIndex, user: requester.user });
   }
 
   /** Retries the waiting calls; to be called periodically. */
@@ -67,6 +69,7 @@ export class UnheardAnswers {
       if (reply === null || /^-(TRYAGAIN|MOVED) /.test(byteStringOf(reply))) this.#waiting.push(requeued);
     });
     const { args, dbIndex } = requeued;
+    call.user = requeued.user;
     if (submit(new Request(call, requeueCommand, args, dbIndex, true))) return;
     forget(call);
     this.#waiting.push(requeued);

@@ -29,6 +29,8 @@ export interface AccessOptions {
   readonly wallMs: () => number;
   readonly logger: Logger;
   readonly statistics: Statistics;
+  /** On a gateway, whose users have no passwords: whether a server has just accepted the login. */
+  readonly isVerified?: ((login: Login) => boolean) | undefined;
   /** Users, or what the node adds to them, have changed: connections may have other rights now, or none. */
   readonly changed: () => void;
 }
@@ -132,7 +134,8 @@ export class AccessControl implements AccessPort {
 
   /** Whether other nodes can log in, if their cluster-user and cluster-password are those of this one. */
   get #letsNodesIn(): boolean {
-    if (this.#options.config.get("cluster-password") !== "") return true;
+    const { config } = this.#options;
+    if (config.get("cluster-password") !== "" || config.get("role") === "gateway") return true;
     const call = ["raft.peer"];
     const found = this.#options.commands.lookup([...call, "", "", "", "", ""]);
     return (
@@ -175,8 +178,9 @@ export class AccessControl implements AccessPort {
   }
 
   /** Who logs in so; null when that is nobody. */
-  identify({ user, password }: Login): ClientIdentity | null {
-    const isUser = this.user(user)?.takesPassword(password) === true;
+  identify(login: Login): ClientIdentity | null {
+    const { user, password } = login;
+    const isUser = this.#options.isVerified?.(login) ?? this.user(user)?.takesPassword(password) === true;
     const isNode = this.isClusterLogin(user, password);
     return isUser || isNode ? { user, isUser, isNode } : null;
   }

@@ -54,7 +54,7 @@ export class Account {
     this.#host.statistics.commands.of(request.queued === null ? request.command : exec).failedCalls++;
   }
 
-  /** The leader has run the command. Only the leader knows how long that took. */
+  /** The leader has run the command. It tells only gateways how long that took. */
   ranElsewhere(request: Request, failed: boolean): void {
     const { command, queued } = request;
     if (queued !== null) {
@@ -62,6 +62,11 @@ export class Account {
       return this.ranInstead(sentExec, request, { isFromHere: false, failed });
     }
     const { commands, traffic } = this.#host.statistics;
+    if (request.tookMs > 0) {
+      if (traffic.isOn) this.#measure(request, request.tookMs);
+      this.#host.statistics.called(this.#client, request, request.tookMs);
+      return this.#ended(request, failed);
+    }
     if (traffic.isOn) this.#measure(request, 0);
     const counters = commands.of(command);
     counters.calls++;
@@ -88,7 +93,7 @@ export class Account {
     const { statistics, messaging, innerCalls } = this.#host;
     const { command, args } = sent;
     const counters = statistics.commands.of(command);
-    if (how.isFromHere) statistics.called(this.#client, sent, request.tookMs);
+    if (how.isFromHere || request.tookMs > 0) statistics.called(this.#client, sent, request.tookMs);
     else counters.calls++;
     if (how.failed) counters.failedCalls++;
     // A transaction counts with all that it has queued.

@@ -45,6 +45,10 @@ export class ClientAccess implements ClientAccessPort {
     return this.#identity.user;
   }
 
+  get isNode(): boolean {
+    return this.#identity.isNode;
+  }
+
   /** It has logged in with cluster-user and cluster-password, and not as an ACL user. */
   get isOnlyNode(): boolean {
     return this.#identity.isNode && !this.#identity.isUser;
@@ -72,6 +76,13 @@ export class ClientAccess implements ClientAccessPort {
     }
     this.#become(identity, true);
     return true;
+  }
+
+  /** Acts for a client whose login a gateway has proven. */
+  assume(user: string): void {
+    this.hasNewestUsers = true;
+    this.#become({ user, isUser: true, isNode: false }, true);
+    this.hasNewestUsers = false;
   }
 
   /** Returns to the state of a new connection. */

@@ -111,13 +111,11 @@ export class Inbox implements InboxPort, TrackingClient {
       this.tracking.configure(options);
     }
     this.#messaging.trackingChanged(this);
-    if (options !== null)
-      this.#awaitOthers((done) => this.#messaging.shardChanges.keyReaders.afterStart(done));
+    if (options !== null) this.#awaitOthers((done) => this.#messaging.source.afterTracking(done));
   }
 
   confirmWhenReported(): void {
-    this.#awaitOthers((done) => this.#messaging.reports.afterReport(done));
-    this.#awaitOthers((done) => this.#messaging.shardChanges.eventReaders.afterStart(done));
+    for (const wait of this.#messaging.source.afterSubscribing) this.#awaitOthers(wait);
   }
 
   /** `begin` returns false if there is nothing to wait for. */
@@ -151,7 +149,7 @@ export class Inbox implements InboxPort, TrackingClient {
 
   /** A request of the client is about to be handed on. */
   prepare(request: Request): void {
-    this.#messaging.reports.flush();
+    this.#messaging.source.beforeCommand();
     if (this.tracking === null) return;
     // The report also tells the leader that the client tracks keys: see returnable-writes.ts.
     if (readsIndirectly(request.command) || (request.isWrite && this.#mayEvict))

@@ -41,10 +41,18 @@ export class MessageGaps {
 
   /** Disconnects the clients with a channel or pattern that `isAffected` names. */
   disconnect(isAffected: (kind: SubscriptionKind, name: string) => boolean): void {
-    for (const client of this.#options.clients.values()) {
-      const { subscriber } = client.inbox;
-      if (subscriptionKinds.some((kind) => subscriber.names(kind).some((name) => isAffected(kind, name))))
-        client.closeAfterReplies();
-    }
+    disconnectSubscribers(this.#options.clients.values(), isAffected);
+  }
+}
+
+/** As `MessageGaps.disconnect`. */
+export function disconnectSubscribers(
+  clients: Iterable<ClientPort>,
+  isAffected: (kind: SubscriptionKind, name: string) => boolean,
+): void {
+  for (const client of clients) {
+    const { subscriber } = client.inbox;
+    if (subscriptionKinds.some((kind) => subscriber.names(kind).some((name) => isAffected(kind, name))))
+      client.closeAfterReplies();
   }
 }

@@ -102,9 +102,7 @@ export class ShardChanges implements ChangesPort {
 
   /** The number of this node's subscribers to `name` may have changed. */
   subscribersChanged(kind: SubscriptionKind, name: string): void {
-    const start =
-      kind === "pattern" ? name.slice(0, eventPrefix.length).split(/[*?[\\]/, 1)[0]! : eventPrefix;
-    if (kind === "shard" || !name.startsWith(start) || !eventPrefix.startsWith(start)) return;
+    if (!mayMatchEvents(kind, name)) return;
     if (this.#options.subscriptions.listenerCount(kind, name) > 0) this.#eventNames.add(`${kind} ${name}`);
     else this.#eventNames.delete(`${kind} ${name}`);
   }
@@ -119,4 +117,10 @@ export class ShardChanges implements ChangesPort {
     this.keyReaders.stop();
     this.eventReaders.stop();
   }
+}
+
+/** Whether a keyspace notification can match a subscription. */
+export function mayMatchEvents(kind: SubscriptionKind, name: string): boolean {
+  const start = kind === "pattern" ? name.slice(0, eventPrefix.length).split(/[*?[\\]/, 1)[0]! : eventPrefix;
+  return kind !== "shard" && name.startsWith(start) && eventPrefix.startsWith(start);
 }

@@ -86,6 +86,7 @@ export interface InfoSources {
   readonly history: readonly Field[];
   /** The members, with their addresses for the client that asks. */
   readonly nodes: () => readonly ClusterNodeView[];
+  readonly gateways?: Section["fields"];
   /** Those of all shards, where they are to be shown. */
   readonly databases?: KeyspaceStatus["databases"] | undefined;
 }
@@ -137,6 +138,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
     ),
     section("raft_machine", "everything", () => machine(figures().machine())),
     ...raftSections(raft),
+    section("Gateways", "everything", () => sources.gateways?.() ?? null),
     section("workload_history", "named", () => sources.history),
   ];
 }

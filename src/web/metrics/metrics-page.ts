@@ -19,6 +19,9 @@ export interface MetricSources {
   readonly certificateExpiresInSeconds: () => number | null;
 }
 
+/** Prometheus' text format. */
+export const metricsType = "text/plain; version=0.0.4; charset=utf-8";
+
 /** A text up to this age is served again. */
 const goodForMs = 200;
 
@@ -52,8 +55,12 @@ function textOf({ clock, server, status, certificateExpiresInSeconds }: MetricSo
   addArchiveMetrics(text, info.section("Archive"));
   addTierMetrics(text, info.section("Tier"));
   addCrossShardMetrics(text, info.section("Crossshard"));
-  const expiresInSeconds = certificateExpiresInSeconds();
+  addCertificateMetric(text, certificateExpiresInSeconds());
+  return text.text;
+}
+
+/** Nothing without a certificate. */
+export function addCertificateMetric(text: MetricText, expiresInSeconds: number | null): void {
   const help = "Seconds until the certificate of this node expires.";
   if (expiresInSeconds !== null) text.single("vlot_certificate_expires_in_seconds", help, expiresInSeconds);
-  return text.text;
 }

@@ -2,12 +2,15 @@
 
 import { bytesOf } from "../../../base/byte-strings.ts";
 import { rulesAt } from "../../../base/level-rules.ts";
+import type { SliceScheduler } from "../../../base/slice-scheduler.ts";
 import { startTask, type Task } from "../../../base/task.ts";
 import { readsIndirectly, type ReportedCall } from "../../../engine/call-report.ts";
 import { type CallOutcome, unsent } from "../../../engine/slots/call-outcome.ts";
 import { errorReply, nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
 import { foundCalls, isTransaction, namedKeysOf } from "../../../engine/slots/footprint.ts";
 import { transactionOf } from "../../../engine/transactions/codec.ts";
+import type { Keyspace } from "../../../keyspace/keyspace.ts";
+import type { UnheardAnswers } from "../../requests/unheard-answers.ts";
 import { runScriptWithoutRounds, sortWithoutRounds } from "./without-rounds.ts";
 import { forgetArgs } from "../../../shard-entries/cross-shard/messages.ts";
 import { type FoundCall, isScript } from "../../../engine/slots/named-keys.ts";
@@ -30,7 +33,7 @@ import { levelOfAllShards } from "../../../shard-state/remote-levels.ts";
 import { hasRemoteShards } from "../../../shard-state/sharded-cluster.ts";
 import type { ShardId } from "../../../shard-state/slot-table.ts";
 import type { Request, Requester } from "../../requests/request.ts";
-import type { ShardEnvironment, ShardMember } from "../member.ts";
+import type { ShardEnvironment } from "../member.ts";
 import type { RemoteShardProxy } from "../remote-shard-proxy.ts";
 import { allKeysReaders } from "./all-keys.ts";
 import { ConflictQueue } from "./conflict-queue.ts";
@@ -51,10 +54,17 @@ export interface CoordinatorOptions extends Pick<
   ShardEnvironment,
   "clock" | "commands" | "config" | "random"
 > {
-  readonly member: Pick<ShardMember, "catchUp" | "isClosing" | "replica" | "unheard"> & {
-    readonly sharding: { readonly proxy: RemoteShardProxy };
-  };
-  readonly calls: ShardCalls;
+  readonly proxy: RemoteShardProxy;
+  /** As this node has applied it. That of a gateway has no data. */
+  readonly keyspace: () => Keyspace;
+  /** It has the scripts of its shard. */
+  readonly hasScripts: boolean;
+  readonly slices: () => SliceScheduler;
+  /** As `ClusterPort.catchUp`. */
+  readonly catchUp: (done: () => void) => boolean;
+  readonly isClosing: () => boolean;
+  readonly unheard: Pick<UnheardAnswers, "add" | "isUnheard">;
+  readonly calls: Pick<ShardCalls, "ask">;
 }
 
 /** On the monotonic clock. */
@@ -70,8 +80,8 @@ const forgetDelayMs = 50;
 export class Coordinator {
   readonly counts: CrossShardCounts = { commands: 0, commandsMs: 0, reads: 0, commits: 0, retries: 0 };
   readonly scripts = new ScriptPlaces(() => {
-    const { definitions, shard } = this.#options.member.replica.stateMachine.keyspace;
-    return { id: shard?.id ?? "", definitions };
+    const { definitions, shard } = this.#options.keyspace();
+    return { id: this.#options.hasScripts ? (shard?.id ?? "") : null, definitions };
   });
   readonly pipelines = new PipelineBatches((requester) => this.#sessionOf(requester, {}));
   readonly messages: MessageWaits;
@@ -98,13 +108,13 @@ export class Coordinator {
 
   /** Whether all shards are known to run the commands of pipelines in transactions. */
   get takesPipelines(): boolean {
-    return rulesAt(levelOfAllShards(this.#options.member.replica.stateMachine.keyspace)).commitsPipelines;
+    return rulesAt(levelOfAllShards(this.#options.keyspace())).commitsPipelines;
   }
 
   /** The one shard that has all these keys, or all shards if there are no keys. Null if they are on several, or a slot has no owner. */
   shardsOf(keys: readonly NamedKey[]): readonly ShardId[] | null {
     if (keys.length === 0) return this.#shards().ids;
-    const { proxy } = this.#options.member.sharding;
+    const { proxy } = this.#options;
     const [first, ...others] = keys.map(({ dbIndex, key }) =>
       proxy.shardOfSlot(slotOfKey(proxy.pins, dbIndex, key)),
     );
@@ -113,8 +123,8 @@ export class Coordinator {
 
   /** Whether a call needs several shards, as far as this node knows. */
   spans(call: SlottedCall): boolean {
-    const { commands, member } = this.#options;
-    const { pins } = member.sharding.proxy;
+    const { commands, proxy } = this.#options;
+    const { pins } = proxy;
     if (usesNamedKeysOnly(call.command) && typeof slotOfCall(commands, call, pins) === "number") return false;
     if (usesAllShards(call.command) || sortsByPatterns(call, pins)) return true;
     if (call.command.usesAllKeys !== undefined) return clusterWideSplitterOf(call) !== undefined;
@@ -134,9 +144,7 @@ export class Coordinator {
       return true;
     if (calls.some((inner) => this.#mayLackKeys(inner, pins)) && this.#hasRemoteShards) return true;
     if (slotOfCall(commands, call, pins) !== "several") return false;
-    const [first, ...others] = slotsOfCall(commands, call, pins).map((slot) =>
-      member.sharding.proxy.shardOfSlot(slot),
-    );
+    const [first, ...others] = slotsOfCall(commands, call, pins).map((slot) => proxy.shardOfSlot(slot));
     return others.some((shardId) => shardId !== first);
   }
 
@@ -147,7 +155,7 @@ export class Coordinator {
 
   /** Whether the outcome says that the call's scripts have lacked keys. From then on, they are coordinated. */
   recordLack(call: SlottedCall, { kind }: CallOutcome): boolean {
-    const { keyspace } = this.#options.member.replica.stateMachine;
+    const keyspace = this.#options.keyspace();
     if (kind === "locked" ? !rulesAt(levelOfAllShards(keyspace)).rollsBackScripts : kind !== "lacks-keys")
       return false;
     const scripts = this.#scriptsIn(call);
@@ -163,7 +171,7 @@ export class Coordinator {
   }
 
   get #hasRemoteShards(): boolean {
-    return hasRemoteShards(this.#options.member.replica.stateMachine.keyspace.shard);
+    return hasRemoteShards(this.#options.keyspace().shard);
   }
 
   #mayLackKeys(call: FoundCall, pins: Pins): boolean {
@@ -172,14 +180,14 @@ export class Coordinator {
 
   /** Whether `inner` is an EVALSHA whose script the shard that gets `call` is not known to have. */
   #lacksScript(call: SlottedCall, inner: SlottedCall = call): boolean {
-    const { commands, member } = this.#options;
+    const { commands, proxy } = this.#options;
     const sha = shaOf(inner.args);
     if (sha === null) return false;
-    const { pins } = member.sharding.proxy;
+    const { pins } = proxy;
     const slot = slotOfCall(commands, call, pins);
     const first = slot === "several" ? slotsOfCall(commands, call, pins)[0]! : slot;
-    const own = member.replica.stateMachine.keyspace.shard?.id ?? "";
-    return !this.scripts.has(first === "none" ? own : member.sharding.proxy.shardOfSlot(first), sha);
+    const own = this.#options.keyspace().shard?.id ?? "";
+    return !this.scripts.has(first === "none" ? own : proxy.shardOfSlot(first), sha);
   }
 
   /** The reply comes through `answeredByLeader`, possibly before this returns. */
@@ -212,7 +220,7 @@ export class Coordinator {
     this.#open.delete(requester);
     this.counts.commands++;
     this.counts.commandsMs += (timing.blockedMs ?? this.#options.clock.monotonicMs()) - timing.startMs;
-    const { unheard } = this.#options.member;
+    const { unheard } = this.#options;
     // As on one shard, a client that has only ended its input gets the reply of a command that has not waited.
     const isUnheard = (timing.blockedMs !== null || requester.isClosed) && unheard.isUnheard(request);
     if (isUnheard) unheard.add(request, bytesOf(reply));
@@ -222,7 +230,7 @@ export class Coordinator {
   #sessionOf(requester: SessionClient, reported: ReportedCall): Session {
     return {
       ...this.#options,
-      slices: this.#options.member.replica.reads.queries.slices,
+      slices: this.#options.slices(),
       requester,
       reported,
       counts: this.counts,
@@ -231,8 +239,6 @@ export class Coordinator {
       conflicts: this.#conflicts,
       silentShards: this.#silentShards,
       awaitedShards: this.#awaitedShards,
-      keyspace: () => this.#options.member.replica.stateMachine.keyspace,
-      isClosing: () => this.#options.member.isClosing,
       layout: () => this.#layout(),
       shards: () => this.#shards(),
       scripts: this.scripts,
@@ -241,14 +247,14 @@ export class Coordinator {
   }
 
   #layout(): Layout {
-    const { replica, sharding } = this.#options.member;
-    const { pins, shard } = replica.stateMachine.keyspace;
+    const { keyspace, proxy } = this.#options;
+    const { pins, shard } = keyspace();
     // A plan keeps one owner for each slot, even if gossip changes it meanwhile.
     const known = new Map<number, ShardId>();
     return {
       shardOf({ dbIndex, key }) {
         const slot = slotOfKey(pins, dbIndex, key);
-        if (!known.has(slot)) known.set(slot, sharding.proxy.shardOfSlot(slot));
+        if (!known.has(slot)) known.set(slot, proxy.shardOfSlot(slot));
         return known.get(slot)!;
       },
       get owners() {
@@ -260,7 +266,7 @@ export class Coordinator {
   }
 
   #shards(): ReturnType<Session["shards"]> {
-    const { shard } = this.#options.member.replica.stateMachine.keyspace;
+    const { shard } = this.#options.keyspace();
     if (shard === null) return { ids: [], ownedSlots: [] };
     const ownedSlots = shard.table.runs().filter(({ owner }) => owner !== "");
     return { ids: [shard.id, ...shard.remoteShards.keys()], ownedSlots };

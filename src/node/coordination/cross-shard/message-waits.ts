@@ -1,12 +1,19 @@
 // Orders published messages with the other commands of clients that see all shards as one server. A publisher gets its reply when the
 // other shards have its message. A subscriber gets another shard's reply when this node has delivered the messages from before.
 
+import type { Keyspace } from "../../../keyspace/keyspace.ts";
+import type { ShardCalls } from "../shard-calls.ts";
 import { validateArgs } from "../../../shard-entries/cross-shard/reads.ts";
 import { relayedCommand } from "../../../shard-entries/spreading.ts";
 import type { ShardId } from "../../../shard-state/slot-table.ts";
-import type { CoordinationOptions } from "../member.ts";
+import type { ShardEnvironment } from "../member.ts";
 
-export type MessageWaitsOptions = CoordinationOptions<"clock", "catchUp" | "replica">;
+export interface MessageWaitsOptions extends Pick<ShardEnvironment, "clock"> {
+  readonly calls: Pick<ShardCalls, "ask">;
+  readonly keyspace: () => Keyspace;
+  /** As `ClusterPort.catchUp`. */
+  readonly catchUp: (done: () => void) => boolean;
+}
 
 /** Each `done` is called once in a later turn, also if a shard does not answer. */
 export class MessageWaits {
@@ -36,10 +43,10 @@ export class MessageWaits {
 
   /** Waits until this node has applied the messages that its shard has committed, or has prepared as a part of a transaction. */
   afterDelivery(done: () => void): void {
-    const { catchUp, replica } = this.#options.member;
+    const { catchUp, keyspace } = this.#options;
     // A read of the whole shard waits for all locks.
     const args = validateArgs({ keys: [], isWhole: true }, []);
-    this.#ask(replica.stateMachine.keyspace.shard?.id ?? "", args, () => catchUp.wait(done) || done());
+    this.#ask(keyspace().shard?.id ?? "", args, () => catchUp(done) || done());
   }
 
   #ask(shardId: ShardId, args: readonly string[], done: () => void): void {

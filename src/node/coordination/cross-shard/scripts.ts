@@ -16,14 +16,15 @@ const placesMax = 10_000;
 
 /** Which shards are known to have which scripts, and which scripts have needed undeclared keys. This is a cache of one node, and may be emptied at any time. */
 export class ScriptPlaces {
-  readonly #own: () => { readonly id: ShardId; readonly definitions: Definitions };
+  /** The id is null where the definitions lack the scripts. */
+  readonly #own: () => { readonly id: ShardId | null; readonly definitions: Definitions };
   readonly #places = new Set<string>();
   /** Hashes of the text, the SHA-1 or the function name. */
   readonly #withUndeclared = new Set<number>();
   /** The own shard's state when `#places` was emptied last. SCRIPT FLUSH reaches all shards, so it shows there. */
   #since: { readonly definitions: Definitions; readonly clearCount: number } | null = null;
 
-  constructor(own: () => { readonly id: ShardId; readonly definitions: Definitions }) {
+  constructor(own: () => { readonly id: ShardId | null; readonly definitions: Definitions }) {
     this.#own = own;
   }
 

@@ -29,7 +29,7 @@ export interface SessionClient extends Pick<
 }
 
 export interface Session extends Pick<ShardEnvironment, "clock" | "commands" | "config" | "random"> {
-  readonly calls: ShardCalls;
+  readonly calls: Pick<ShardCalls, "ask">;
   readonly slices: SliceScheduler;
   readonly requester: SessionClient;
   /** The client's command. */

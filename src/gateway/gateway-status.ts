@@ -1,0 +1,45 @@
+// What a gateway tells operators of itself.
+
+import type { Field } from "../server/metrics/info-section.ts";
+import type { Gateway } from "./gateway.ts";
+
+/** Whether clients may be sent here, and one line for people. */
+export function readinessOf({ isReady, links }: Gateway): {
+  readonly isWell: boolean;
+  readonly text: string;
+} {
+  const leaders = Array.from(links.watches.values(), ({ leader }) => leader?.address ?? "").join(", ");
+  if (isReady) return { isWell: true, text: `ready: it forwards commands to ${leaders}` };
+  const missing = links.watches.values().find(({ link }) => link === 0);
+  if (missing !== undefined && missing.openLinks.length > 0)
+    return {
+      isWell: false,
+      text: `not ready: ${links.watches.size > 1 ? `shard ${missing.id}` : "the cluster"} has no leader`,
+    };
+  const failure = links.failure || (missing?.failure ?? "");
+  const nodes =
+    missing === undefined || missing === links.home ? "any node" : `a node of shard ${missing.id}`;
+  return {
+    isWell: false,
+    text: `not ready: it has no link to ${nodes}${failure === "" ? "" : ` (${failure})`}`,
+  };
+}
+
+/** The fields of INFO gateway. */
+export function gatewayFieldsOf({ isReady, links, proxy }: Gateway): readonly Field[] {
+  const watches = [...links.watches.values()];
+  return [
+    ["gateway_ready", Number(isReady)],
+    ["gateway_shards", watches.length],
+    ["gateway_links", links.openLinks.length],
+    ["gateway_relayed_leaders", watches.filter(({ leader }) => leader?.isRelayed === true).length],
+    ["gateway_forwarded_commands", proxy.counts.requests],
+    ["gateway_open_commands", proxy.counts.outstandingCount],
+    ["gateway_unknown_outcomes", proxy.counts.failedResponses],
+    ["gateway_memory_rss", process.memoryUsage.rss()],
+    ...watches.map(({ id, leader, openLinks }, at): Field => [
+      `gateway_shard${at}`,
+      `id=${id},leader=${leader?.address ?? ""},links=${openLinks.length},home=${Number(id === links.home?.id)}`,
+    ]),
+  ];
+}

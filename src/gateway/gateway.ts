@@ -1,0 +1,310 @@
+// A gateway as the router and the commands see it: a follower of its home shard that has no data and no log. It forwards to every shard as
+// a node forwards to other shards (node/coordination), with the same code.
+
+import type { Clock, Timer } from "../base/clock.ts";
+import type { Logger } from "../base/logger.ts";
+import { type Random, randomHex } from "../base/random.ts";
+import { gatewaysLevel, vlotVersion } from "../base/version.ts";
+import type { Config } from "../config/config.ts";
+import type { ClientPort } from "../engine/ports/client-port.ts";
+import type { SlottedCall } from "../engine/slots/ownership.ts";
+import type { CommandTable } from "../engine/table.ts";
+import type { Keyspace } from "../keyspace/keyspace.ts";
+import type { Disposition } from "../node/cluster-node.ts";
+import { transportOptionsOf } from "../node/configured.ts";
+import { Coordinator } from "../node/coordination/cross-shard/coordinator.ts";
+import { ForwardedCalls, type OwnShard } from "../node/coordination/forwarded-calls.ts";
+import { RemoteShardProxy, type ShardRoute } from "../node/coordination/remote-shard-proxy.ts";
+import { isForOwnSlot } from "../node/coordination/slot-admission.ts";
+import type { Request, Requester } from "../node/requests/request.ts";
+import { UnheardAnswers } from "../node/requests/unheard-answers.ts";
+import type { Network } from "../peer/connection.ts";
+import type { Hello } from "../peer/hello.ts";
+import type { TransportOptions } from "../peer/transport-options.ts";
+import { noNode } from "../raft/types.ts";
+import { errors } from "../resp/errors.ts";
+import type { Server } from "../server/server.ts";
+import type { Pins } from "../shard-state/pins.ts";
+import { hasRemoteShards } from "../shard-state/sharded-cluster.ts";
+import { ClusterLinks } from "./cluster-links.ts";
+import { ClusterMap } from "./cluster-map.ts";
+import { HomeCalls } from "./home-calls.ts";
+import { Logins, type LoginsOptions } from "./logins.ts";
+import type { MemberView } from "./protocol.ts";
+import type { ShardWatch } from "./shard-watch.ts";
+
+export interface GatewayOptions {
+  readonly config: Config;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly random: Random;
+  readonly network: Network;
+  readonly commands: CommandTable;
+  readonly featureLevel: number;
+  readonly server: () => Server;
+  readonly events: {
+    /** Held commands may run now. `isTick`: nothing but time may have passed. */
+    changed(isTick: boolean): void;
+    repliesWritten(): void;
+    usersChanged: LoginsOptions["changed"];
+  };
+}
+
+/** Request ids start below this, which leaves enough ids for any uptime. */
+const requestIdsMax = 2 ** 48;
+const tickMs = { busy: 50, calm: 250 } as const;
+const statusEveryMs = 1000;
+
+/** One for each process. `asNode` (node-view.ts) completes it to what the server expects. */
+export class Gateway {
+  readonly links: ClusterLinks;
+  readonly logins: Logins;
+  readonly proxy: RemoteShardProxy;
+  readonly coordinator: Coordinator;
+  readonly keyspace: Keyspace;
+  /** The gateway is about to exit, and holds new data commands. */
+  isClosing = false;
+  readonly #options: GatewayOptions;
+  readonly #map = new ClusterMap();
+  readonly #linkOptions: TransportOptions;
+  readonly #forwarded: ForwardedCalls;
+  readonly #unheard: UnheardAnswers;
+  readonly #home: HomeCalls;
+  #timer: Timer | null = null;
+  #isChangeScheduled = false;
+  #status = { text: "", atMs: 0 };
+
+  constructor(options: GatewayOptions) {
+    const { config, events, random } = options;
+    this.#options = options;
+    this.keyspace = this.#map.keyspace;
+    this.#linkOptions = transportOptionsOf(config, null);
+    for (const name of [
+      "gateway-user",
+      "gateway-password",
+      "connection-timeout",
+      "response-timeout",
+    ] as const)
+      config.onChange(name, () => Object.assign(this.#linkOptions, transportOptionsOf(config, null)));
+    this.links = new ClusterLinks({
+      ...options,
+      links: () => this.proxy.links,
+      opened: (link) => {
+        this.links.requests.tell(link, this.#statusArgs);
+        this.logins.presentAll(link);
+      },
+      viewed: (watch, view) => this.#viewed(watch, view),
+      changed: () => this.#changeSoon(),
+    });
+    this.logins = new Logins({ config, links: this.links, changed: events.usersChanged });
+    this.#home = new HomeCalls({ ...options, links: this.links });
+    this.#unheard = new UnheardAnswers({
+      mayRequeue: () => true,
+      submit: (request) => this.proxy.submit(request, this.proxy.routeFor(request) ?? this.#homeRoute),
+      sendToOwner: () => false,
+      forget: (requester) => this.proxy.forget(requester),
+    });
+    this.proxy = this.#newProxy(randomHex(random, 32));
+    this.#forwarded = new ForwardedCalls({ ...options, proxy: this.proxy, own: this.#ownShard() });
+    this.coordinator = new Coordinator({
+      ...options,
+      calls: { ask: (call, done) => this.#forwarded.ask(call, done) },
+      proxy: this.proxy,
+      keyspace: () => this.keyspace,
+      hasScripts: false,
+      slices: () => options.server().slices,
+      catchUp: (done) => this.catchUp(done),
+      isClosing: () => this.isClosing,
+      unheard: this.#unheard,
+    });
+  }
+
+  #newProxy(secret: string): RemoteShardProxy {
+    const { config, events, random, server } = this.#options;
+    const gatewayHello = (): Pick<Hello, "address" | "process" | "user"> => ({
+      address: String(server().port),
+      process: secret,
+      user: config.get("gateway-user"),
+    });
+    return new RemoteShardProxy({
+      ...this.#options,
+      links: {
+        ...this.#options,
+        clusterId: "",
+        nodeId: noNode,
+        options: this.#linkOptions,
+        clusterLevel: () => 0,
+        gatewayHello,
+      },
+      chosenLinks: this.links,
+      shard: () => this.keyspace.shard,
+      pins: () => this.keyspace.pins,
+      definitions: () => this.keyspace.definitions,
+      level: () => gatewaysLevel,
+      unheard: this.#unheard,
+      firstId: random.below(requestIdsMax),
+      target: { requests: () => undefined, sessionClosed: () => undefined },
+      changed: () => this.#changeSoon(),
+      repliesWritten: () => events.repliesWritten(),
+    });
+  }
+
+  #ownShard(): OwnShard {
+    const { keyspace } = this;
+    return {
+      get id() {
+        return keyspace.shard?.id;
+      },
+      isHolding: false,
+      wake: () => undefined,
+      submit: (request) => (this.submitProxied(request) ? "taken" : "later"),
+      executed: () => undefined,
+      forget: () => undefined,
+    };
+  }
+
+  /** Begins to connect. */
+  start(): void {
+    this.#tick();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+    this.#forwarded.stop();
+    this.proxy.stop();
+  }
+
+  /** It has a link to the leader of every shard. */
+  get isReady(): boolean {
+    return this.links.home !== null && this.links.watches.values().every(({ link }) => link !== 0);
+  }
+
+  /** Commands whose replies are open. */
+  get openRequests(): number {
+    return this.proxy.counts.outstandingCount + this.coordinator.openCount;
+  }
+
+  #tick(): void {
+    const { clock, config, events } = this.#options;
+    this.links.update();
+    this.proxy.poll();
+    this.#unheard.retry();
+    this.#tellStatus();
+    events.changed(true);
+    const isCalm =
+      this.links.home === null || this.links.watches.values().every(({ isLeaderHeard }) => isLeaderHeard);
+    const waitMs = Math.min(isCalm ? tickMs.calm : tickMs.busy, config.get("response-timeout") / 4);
+    this.#timer = clock.after(Math.max(1, waitMs), () => this.#tick());
+  }
+
+  get #statusArgs(): readonly string[] {
+    return ["status", String(this.#options.server().clientCount), vlotVersion];
+  }
+
+  #tellStatus(): void {
+    const args = this.#statusArgs;
+    const atMs = this.#options.clock.monotonicMs();
+    if (args.join() === this.#status.text || atMs - this.#status.atMs < statusEveryMs) return;
+    this.#status = { text: args.join(), atMs };
+    for (const link of this.links.openLinks) this.links.requests.tell(link, args);
+  }
+
+  #changeSoon(): void {
+    if (this.#isChangeScheduled) return;
+    this.#isChangeScheduled = true;
+    this.#options.clock.endOfTurn(() => {
+      this.#isChangeScheduled = false;
+      if (this.#timer === null) return;
+      this.links.update();
+      this.#forwarded.retry();
+      this.#options.events.changed(false);
+    });
+  }
+
+  #viewed(watch: ShardWatch, view: MemberView): void {
+    const { config } = this.#options;
+    const { home, watches } = this.links;
+    this.#map.follow(home!, [...watches.values()]);
+    if (watch !== home) return;
+    config.follow(new Map(view.state!.options));
+    config.set([
+      "election-timeout",
+      String(view.electionTimeoutMs),
+      "response-timeout",
+      String(view.responseTimeoutMs),
+    ]);
+    this.logins.follow(view.users ?? []);
+  }
+
+  // ── Requests ────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  get disposition(): Disposition {
+    return this.links.homeLink() === 0 ? "wait" : "proxy";
+  }
+
+  get #homeRoute(): Pick<ShardRoute, "link" | "shardId"> {
+    return { shardId: this.clusterId, link: 0 };
+  }
+
+  submitProxied(request: Request): boolean {
+    return this.proxy.submit(request, this.#homeRoute);
+  }
+
+  forget(requester: Requester): void {
+    this.proxy.forget(requester);
+    this.#home.forget(requester);
+  }
+
+  unblock(requester: Requester, how: "timeout" | "error", done: (hasWaited: boolean) => void): void {
+    if (this.#home.endWait(requester)) done(true);
+    else this.proxy.unblock(requester, how, done);
+  }
+
+  isForOwnSlot(call: SlottedCall): boolean {
+    return isForOwnSlot(this.keyspace, call, this.#options.commands);
+  }
+
+  get pins(): Pins {
+    return this.keyspace.pins;
+  }
+
+  get remoteShards(): RemoteShardProxy | null {
+    return this.keyspace.shard === null ? null : this.proxy;
+  }
+
+  get crossShard(): Coordinator | null {
+    return this.keyspace.shard === null ? null : this.coordinator;
+  }
+
+  waitRefusal(): string {
+    return errors.clusterDown;
+  }
+
+  // ── What commands see and ask ───────────────────────────────────────────────────────────────────────────────────
+
+  get clusterId(): string {
+    return this.links.home?.id ?? "";
+  }
+
+  catchUp(done: (hasCaughtUp: boolean) => void): boolean {
+    return this.#home.catchUp(done);
+  }
+
+  pushUsers(names: readonly string[], done: (isEverywhere: boolean) => void): boolean {
+    if (hasRemoteShards(this.keyspace.shard)) this.#home.pushUsers(names, done);
+    return hasRemoteShards(this.keyspace.shard);
+  }
+
+  afterRelay(shardId: string, index: number | null, done: () => void): boolean {
+    if (index !== null) this.crossShard?.messages.afterRelay(shardId, index, done);
+    return index !== null && this.crossShard !== null;
+  }
+
+  waitForCopies(who: ClientPort, wanted: number, timeoutMs: number, done: (count: number) => void): void {
+    const certain = this.proxy.certainCopiesOf(who);
+    this.#home.waitForCopies(who, Math.min(wanted, certain), timeoutMs, (count) =>
+      done(Math.min(count, certain)),
+    );
+  }
+}

@@ -1,0 +1,92 @@
+// What a gateway and a node say to each other besides clients' commands. Their link begins with RAFT.GATEWAY, and then carries the frames of
+// a link between shards (peer/proxy-codec.ts). The gateway's own requests have the client id 0, and begin with one of these words:
+//
+//   status clients version          no reply; for INFO gateways
+//   login user password             the ticket, or no text for a wrong password. The view with that user comes first
+//   ticket user ticket              no reply; proves an earlier login
+//   sync                            1 once the gateway has all views, messages and changes of keys from before
+//   follow index kinds              any number of `messages index { sharded channel message }`, with all that the gateway subscribes to
+//                                   up to that entry; or `gap` if the node lacks some. The index -1 asks for new messages only
+//   unfollow                        no reply
+//   subscribe all kinds { kind name count }     1 once PUBLISH counts these subscribers. With all = 1 they replace the earlier ones
+//   track on                        any number of `keys complete key …`. With complete = 0, as in the first, any key may have changed
+//   call command argument …         the reply of a local command that the node runs as the request's user
+//   cancel request-id               no reply; ends such a call
+//   push-users name …               1 once the other shards have these users
+//   raft.outcomes { request-id term index waiter-id }     as between shards (node/requests/kept-replies.ts)
+//
+// Replies are arrays of texts. A request that only a leader can answer is returned by any other node. The node also sends a `MemberView` as
+// JSON, with the request id `viewId`: at first, and whenever it changes.
+// Both sides ignore words and fields that they do not know, so that a later version can add some.
+
+import { bytesOf } from "../base/byte-strings.ts";
+import { arrayReply, bulkReply } from "../engine/slots/encoded-replies.ts";
+import type { Limits } from "../keyspace/limits.ts";
+import type { LogIndex, NodeId, Term } from "../raft/types.ts";
+import type { Pins } from "../shard-state/pins.ts";
+import type { ShardNode } from "../shard-state/remote-shard.ts";
+import type { ShardId, SlotRun } from "../shard-state/slot-table.ts";
+
+/** Above the ids of forwarded commands, and below those of `LostWrites`. The gateway's own requests have the ids after it. */
+export const viewId = 2 ** 51;
+export const ownIdsMax = 2 ** 52;
+
+/** `all` on the gateway's home shard. The other shards get every PUBLISH too, so `local` leaves those out. */
+export type FollowedKinds = "all" | "local";
+
+/** What a node tells its gateways. */
+export interface MemberView {
+  readonly shardId: ShardId;
+  readonly nodeId: NodeId;
+  readonly term: Term;
+  /** 0 while none is known. */
+  readonly leaderId: NodeId;
+  readonly nodes: readonly ShardNode[];
+  readonly electionTimeoutMs: number;
+  readonly responseTimeoutMs: number;
+  /** Only from a leader that serves. */
+  readonly state?: ShardState;
+  /** With `state`: `default`, and the users whose tickets this link has presented. */
+  readonly users?: readonly UserView[];
+}
+
+/** The replicated state that a gateway needs to route and coordinate commands. */
+export interface ShardState {
+  readonly index: LogIndex;
+  readonly level: number;
+  readonly limits: Limits;
+  readonly pins: Pins;
+  /** The cluster-wide options in effect, by name. */
+  readonly options: readonly (readonly [name: string, text: string])[];
+  /** The definitions and aliases of search indexes. */
+  readonly indexes: readonly (readonly [kind: "index" | "alias", name: string, text: string])[];
+  /** It changes with every SCRIPT FLUSH. */
+  readonly flushCount: number;
+  /** Null while the cluster is the only shard. */
+  readonly sharding: {
+    readonly slots: readonly Omit<SlotRun, "settledEpoch">[];
+    readonly others: readonly {
+      readonly id: ShardId;
+      readonly level: number;
+      readonly nodes: readonly ShardNode[];
+    }[];
+    /** Shards that have left, or were declared lost. */
+    readonly gone: readonly ShardId[];
+  } | null;
+}
+
+/** One user, without passwords. */
+export interface UserView {
+  readonly name: string;
+  /** The ticket that this link has presented; "" for none. */
+  readonly presented: string;
+  /** The ticket to use from now on; "" if the presented one is not valid. */
+  readonly ticket: string;
+  /** As `User.keptText`; "" if the ticket is not valid, except for `default`. */
+  readonly text: string;
+}
+
+/** The encoded array of these texts. */
+export function encodedTexts(texts: readonly string[]): Uint8Array {
+  return bytesOf(arrayReply(texts.map(bulkReply)));
+}

@@ -1,0 +1,270 @@
+// What a node does for gateways: it accepts their links, and pushes its view and its messages to them. It costs nothing while it has
+// none. Nothing here waits for a gateway, and all that is kept for one ends soon after its last link.
+
+import { flatCopyOf } from "../../base/byte-strings.ts";
+import type { Timer } from "../../base/clock.ts";
+import { gatewaysLevel } from "../../base/version.ts";
+import { subscribersCommand } from "../../commands/pubsub/reporting.ts";
+import { gatewayCommand } from "../../commands/raft/gateway.ts";
+import { gatewayIdMin } from "../../keyspace/subscriber-counts.ts";
+import type { ClusterMember } from "../../node/cluster-member.ts";
+import { transportOptionsOf } from "../../node/configured.ts";
+import type { Connection, ConnectionHandlers, Network } from "../../peer/connection.ts";
+import { type Hello, peerVersionOf, refusals } from "../../peer/hello.ts";
+import { errors } from "../../resp/errors.ts";
+import { gatewayErrors } from "../../resp/gateway-errors.ts";
+import type { MessageKind } from "../../server/messaging/applied-changes.ts";
+import type { Field } from "../../server/metrics/info-section.ts";
+import { gatewayAddressOf, GatewaySession, type SessionEnvironment } from "./gateway-session.ts";
+import { MemberViews } from "./member-view.ts";
+import { MessageBacklog } from "./message-backlog.ts";
+import { RelayedLink } from "./relayed-link.ts";
+
+export interface GatewayServiceOptions extends Pick<
+  SessionEnvironment,
+  "clock" | "commands" | "config" | "heartbeats" | "keys" | "logger" | "node" | "server"
+> {
+  readonly network: Network;
+  readonly featureLevel: number;
+}
+
+/** For so long after the last link has ended, messages are kept for a gateway that may come back. */
+const retentionMs = 60_000;
+const tickMsMax = 250;
+/** A link is dropped after this many response timeouts of silence. */
+const silenceFactor = 2;
+
+/** One for each node. */
+export class GatewayService {
+  readonly #options: GatewayServiceOptions;
+  readonly #sessions = new Set<GatewaySession>();
+  readonly #relays = new Set<RelayedLink>();
+  readonly #views: MemberViews;
+  #backlog = new MessageBacklog();
+  /** The member that the sessions and the backlog belong to. */
+  #member: ClusterMember | null = null;
+  /** Until then messages are kept, on the monotonic clock. */
+  #recordsUntilMs = 0;
+  #relayGapCount = 0;
+  /** Since when this leader has had subscriber counts of a gateway without a link. */
+  #missingSinceMs = new Map<number, number>();
+  #timer: Timer | null = null;
+  #dueMs = 0;
+  #isPumpScheduled = false;
+  #isStopped = false;
+
+  constructor(options: GatewayServiceOptions) {
+    this.#options = options;
+    this.#views = new MemberViews(options.config);
+    options.config.onChange("requirepass", () => this.usersChanged());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#closeAll();
+  }
+
+  /** As `ServerPort.gatewayRefusal`. */
+  refusal({ clusterId, to, version }: Hello): string | null {
+    const { featureLevel, node } = this.#options;
+    const { member } = node;
+    if (version < peerVersionOf(gatewaysLevel) || version > peerVersionOf(featureLevel))
+      return refusals.version(peerVersionOf(featureLevel));
+    if (member === null || this.#isStopped) return errors.noCluster;
+    if (member.members.length === 0) return errors.noClusterJoining;
+    if (clusterId !== "" && clusterId !== node.clusterId) return refusals.cluster;
+    if (to !== 0 && to !== member.id && member.memberOf(to) === undefined) return refusals.target;
+    return member.rules.servesGateways ? null : gatewayErrors.levelTooLow(gatewaysLevel, member.level);
+  }
+
+  /** Takes over a connection whose RAFT.GATEWAY was answered; null when it is refused after all. */
+  accept(connection: Connection, hello: Hello): ConnectionHandlers | null {
+    const member = this.#currentMember();
+    if (member === null || this.refusal(hello) !== null) return null;
+    const options = transportOptionsOf(this.#options.config, null);
+    const wanted = hello.to === member.id ? undefined : member.memberOf(hello.to);
+    if (wanted !== undefined) {
+      if (hello.from !== 0) return null;
+      const address = gatewayAddressOf(hello.address ?? "", connection.remoteAddress);
+      const ended = (): void => void this.#relays.delete(relay);
+      const relay = new RelayedLink(
+        connection,
+        { ...hello, from: member.id, address },
+        { ...this.#options, options, address: wanted, ended },
+      );
+      this.#relays.add(relay);
+      return relay;
+    }
+    const session = new GatewaySession(connection, hello, {
+      ...this.#options,
+      ...{ member, options, views: this.#views, backlog: this.#backlog },
+      closeOthers: (kept) => {
+        for (const other of [...this.#sessions])
+          if (other !== kept && other.hello.process === kept.hello.process)
+            other.link.close("the gateway has given up this link");
+      },
+      closed: (ended) => void this.#sessions.delete(ended),
+    });
+    this.#sessions.add(session);
+    this.#keepRecording();
+    this.poll();
+    return session.link;
+  }
+
+  /** To be called after entries have been applied, and when the member's role may have changed. Cheap. */
+  poll(): void {
+    const member = this.#currentMember();
+    if (this.#timer === null && member !== null && hasGatewaySubscribers(member)) this.#keepRecording();
+    if (this.#sessions.size === 0 || this.#isPumpScheduled) return;
+    this.#isPumpScheduled = true;
+    this.#options.clock.endOfTurn(this.#pumpScheduled);
+  }
+
+  /** As `AppliedChangesOptions.published`. */
+  published(channel: string, text: string, kind: MessageKind): void {
+    const member = this.#currentMember();
+    if (member === null) return;
+    if (kind === "local-event") {
+      for (const { changes } of this.#sessions) changes.pushUnlogged(channel, text);
+      return;
+    }
+    const index = member.replica.stateMachine.appliedIndex;
+    if (this.#timer === null && hasGatewaySubscribers(member)) this.#keepRecording();
+    if (this.#timer === null) return this.#backlog.miss(index, kind);
+    // Both may be slices of a far larger text.
+    this.#backlog.add({ index, kind, channel: flatCopyOf(channel), text: flatCopyOf(text) });
+    if (this.#backlog.isOverLimit) {
+      this.#recordGaps(member);
+      // The entry at `index` is still running.
+      for (const { changes } of this.#sessions) changes.pump(index - 1, false);
+      this.#backlog.trim(index - 1);
+    }
+    this.poll();
+  }
+
+  /** Ends the links of gateways whose own user may no longer open one. */
+  usersChanged(): void {
+    const { access } = this.#options.server;
+    const args = [gatewayCommand.name, ...Array.from({ length: gatewayCommand.arity - 1 }, () => "")];
+    for (const relay of [...this.#relays]) if (!access.allows(relay.user, args)) relay.closed();
+    for (const session of this.#sessions) {
+      session.users.changed();
+      if (!access.allows(session.hello.user ?? "", args)) session.breakLink("its user has been revoked");
+    }
+    this.poll();
+  }
+
+  /** The fields of INFO gateways. */
+  get fields(): readonly Field[] {
+    const nowMs = this.#options.clock.monotonicMs();
+    const sessions = new Map(Array.from(this.#sessions, (session) => [session.from, session]));
+    const lines = Array.from(sessions.values(), ({ address, from, hello, openedMs, status }, at): Field => {
+      const id = from.toString(16).slice(-8);
+      const user = (hello.user ?? "").replace(/[^\w.@-]/g, "?");
+      const seconds = Math.floor((nowMs - openedMs) / 1000);
+      return [
+        `gateway${at}`,
+        `id=${id},addr=${address},version=${status.version},user=${user},clients=${status.clientCount},via=${hello.from},connected_seconds=${seconds}`,
+      ];
+    });
+    return [["connected_gateways", lines.length], ...lines];
+  }
+
+  /** As `NodeServices.addressOfGateway`. */
+  addressOf(id: number): string {
+    return this.#sessions.values().find(({ from }) => from === id)?.address ?? "";
+  }
+
+  #currentMember(): ClusterMember | null {
+    const { member } = this.#options.node;
+    if (member !== this.#member) {
+      this.#member = member;
+      this.#backlog = new MessageBacklog();
+      this.#closeAll();
+    }
+    return member;
+  }
+
+  #closeAll(): void {
+    for (const { link } of [...this.#sessions]) link.close("this node has stopped");
+    for (const relay of [...this.#relays]) relay.closed();
+  }
+
+  readonly #pumpScheduled = (): void => {
+    this.#isPumpScheduled = false;
+    this.#pump(false);
+  };
+
+  #pump(tellsIndex: boolean): void {
+    const member = this.#currentMember();
+    if (member === null) return;
+    this.#views.update(member);
+    this.#recordGaps(member);
+    for (const session of this.#sessions) session.pump(tellsIndex);
+    this.#backlog.trim(member.replica.stateMachine.appliedIndex);
+  }
+
+  /** This node lacks the messages that a snapshot has replaced, and those that another shard has dropped. */
+  #recordGaps({ blocked, replica }: ClusterMember): void {
+    const { appliedIndex, keyspace } = replica.stateMachine;
+    const relayGapCount = keyspace.shard?.messageGapCount ?? 0;
+    this.#backlog.miss(blocked.kept.restoredIndex, "event");
+    if (relayGapCount > this.#relayGapCount) this.#backlog.miss(appliedIndex, "channel");
+    this.#relayGapCount = relayGapCount;
+  }
+
+  #keepRecording(): void {
+    const { clock } = this.#options;
+    this.#recordsUntilMs = clock.monotonicMs() + retentionMs;
+    if (this.#timer === null && !this.#isStopped) this.#schedule();
+  }
+
+  #schedule(): void {
+    const { clock, config } = this.#options;
+    const waitMs = Math.max(1, Math.min(tickMsMax, config.get("response-timeout") / 2));
+    this.#dueMs = clock.monotonicMs() + waitMs;
+    this.#timer = clock.after(waitMs, () => this.#tick());
+  }
+
+  #tick(): void {
+    const { clock, config } = this.#options;
+    const member = this.#currentMember();
+    const nowMs = clock.monotonicMs();
+    // If this process has stalled, what the gateways have sent meanwhile is still unread.
+    const hasStalled = nowMs - this.#dueMs >= config.get("response-timeout") / 2;
+    for (const { link } of [...this.#sessions]) {
+      if (hasStalled) link.excuseSilence();
+      else link.checkSilence(silenceFactor * config.get("response-timeout"));
+      link.showLife();
+    }
+    this.#pump(true);
+    if (member !== null) this.#clearLostSubscribers(member, nowMs);
+    if (this.#sessions.size > 0 || (member !== null && hasGatewaySubscribers(member))) this.#keepRecording();
+    if (nowMs < this.#recordsUntilMs) return this.#schedule();
+    this.#timer = null;
+    this.#backlog.trim(Infinity, 0);
+  }
+
+  /** A gateway that comes back tells its counts again. */
+  #clearLostSubscribers(member: ClusterMember, nowMs: number): void {
+    const { config, node } = this.#options;
+    const connected = new Set(Array.from(this.#sessions, ({ from }) => from));
+    const ids =
+      member.disposition === "serve" ? [...member.replica.stateMachine.keyspace.subscribers.nodeIds] : [];
+    const missing = ids.filter((id) => id >= gatewayIdMin && !connected.has(id));
+    this.#missingSinceMs = new Map(missing.map((id) => [id, this.#missingSinceMs.get(id) ?? nowMs]));
+    for (const [id, sinceMs] of this.#missingSinceMs) {
+      if (nowMs - sinceMs < config.get("election-timeout")) continue;
+      this.#missingSinceMs.set(id, nowMs);
+      node.calls.write([subscribersCommand.name, String(id)], () => undefined);
+    }
+  }
+}
+
+function hasGatewaySubscribers({ replica }: ClusterMember): boolean {
+  const { subscribers } = replica.stateMachine.keyspace;
+  if (subscribers.isEmpty) return false;
+  for (const id of subscribers.nodeIds) if (id >= gatewayIdMin) return true;
+  return false;
+}

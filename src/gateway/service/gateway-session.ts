@@ -1,0 +1,310 @@
+// A node's end of the link of one gateway. Clients' commands go to the same stand-ins as those of other nodes, once their user is proven.
+// The gateway's own requests (gateway/protocol.ts) are answered here.
+
+import { stringsOf } from "../../base/argument-views.ts";
+import { bytesOf, flatCopyOf } from "../../base/byte-strings.ts";
+import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { subscribersCommand } from "../../commands/pubsub/reporting.ts";
+import type { Config } from "../../config/config.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import { passwordHash } from "../../engine/permissions/password.ts";
+import { denialFor } from "../../engine/permissions/permission.ts";
+import { errorReply } from "../../engine/slots/encoded-replies.ts";
+import type { CommandTable, FoundCommand } from "../../engine/table.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import { gatewayIdMin, subscriptionKinds } from "../../keyspace/subscriber-counts.ts";
+import type { ClusterMember } from "../../node/cluster-member.ts";
+import type { ClusterNode } from "../../node/cluster-node.ts";
+import type { TargetSession } from "../../node/followers/proxy-target.ts";
+import { outcomesWord } from "../../node/requests/kept-replies.ts";
+import type { Connection } from "../../peer/connection.ts";
+import type { Hello } from "../../peer/hello.ts";
+import type { Link } from "../../peer/link.ts";
+import type { FrameItems, ProxyRequest, ProxyRequestItem, ProxyResponse } from "../../peer/proxy-codec.ts";
+import { RemoteShardSession } from "../../peer/remote-shard-links.ts";
+import type { LinkEnvironment } from "../../peer/transport-options.ts";
+import { errors } from "../../resp/errors.ts";
+import { gatewayErrors } from "../../resp/gateway-errors.ts";
+import { plainAddress } from "../../server/client/admission.ts";
+import type { Server } from "../../server/server.ts";
+import { refusalOfGatewayCall } from "../../shard-entries/gateway-rights.ts";
+import { isRefusedOnGateway } from "../commands.ts";
+import { encodedTexts, viewId } from "../protocol.ts";
+import { GatewaySubscriptions } from "./gateway-subscriptions.ts";
+import { LocalCalls } from "./local-calls.ts";
+import { askOutcomes } from "./lost-outcomes.ts";
+import type { MemberViews } from "./member-view.ts";
+import type { MessageBacklog } from "./message-backlog.ts";
+import { ProvenUsers } from "./proven-users.ts";
+import { PushedChanges, type PushedChangesOptions } from "./pushed-changes.ts";
+
+export interface SessionEnvironment extends Pick<
+  LinkEnvironment,
+  "clock" | "heartbeats" | "logger" | "options"
+> {
+  readonly config: Config;
+  readonly commands: CommandTable;
+  readonly node: ClusterNode;
+  readonly member: ClusterMember;
+  readonly server: Server;
+  readonly views: MemberViews;
+  readonly backlog: MessageBacklog;
+  readonly keys: PushedChangesOptions["keys"];
+  /** Closes the other links of the session's gateway. */
+  readonly closeOthers: (session: GatewaySession) => void;
+  readonly closed: (session: GatewaySession) => void;
+}
+
+const yes = ["1"];
+const no = ["0"];
+
+/** One for each link. */
+export class GatewaySession implements TargetSession {
+  /** The same on all nodes. Only the holder of the gateway's secret can have it. */
+  readonly from: number;
+  readonly hello: Hello;
+  readonly link: Link;
+  readonly users: ProvenUsers;
+  readonly changes: PushedChanges;
+  readonly openedMs: number;
+  /** What the gateway has said of itself. */
+  status = { clientCount: 0, version: "" };
+  readonly gateway = this;
+  readonly #environment: SessionEnvironment;
+  readonly #frames: RemoteShardSession;
+  readonly #subscriptions: GatewaySubscriptions;
+  readonly #calls: LocalCalls;
+  /** The revisions of the view and of the users that were pushed last. */
+  #pushed = { view: -1, users: -1 };
+
+  constructor(connection: Connection, hello: Hello, environment: SessionEnvironment) {
+    const { clock, config, server } = environment;
+    this.#environment = environment;
+    this.hello = hello;
+    this.from = gatewayIdMin + Number.parseInt(passwordHash(hello.process ?? "").slice(0, 10), 16);
+    this.openedMs = clock.monotonicMs();
+    this.#frames = new RemoteShardSession(connection, this, environment, {
+      requests: (items) => this.#receive(items),
+      closed: () => this.#closed(),
+    });
+    this.link = this.#frames.link;
+    this.users = new ProvenUsers(server.access, config);
+    this.#subscriptions = new GatewaySubscriptions(this.users);
+    this.#calls = new LocalCalls(server, connection.remoteAddress);
+    this.changes = new PushedChanges({
+      ...environment,
+      subscriptions: this.#subscriptions,
+      queuedBytes: () => this.link.queuedBytes,
+    });
+  }
+
+  get open(): boolean {
+    return this.link.usable;
+  }
+
+  /** `host:port` at which the gateway serves, with the host from which it connects. */
+  get address(): string {
+    const { address = "", from: via } = this.hello;
+    return via === 0 ? gatewayAddressOf(address, this.link.remoteAddress) : address;
+  }
+
+  respondElsewhere(response: ProxyResponse): boolean {
+    return this.#frames.respondElsewhere(response);
+  }
+
+  /** As in `TargetSession`. The stand-in checks a client's command against its user's permissions. */
+  refusalOf({ args, user: name }: ProxyRequest, found: FoundCommand): string | null {
+    const user = name === "" ? null : this.users.user(name);
+    if (user !== null && !found.isForNodes) return null;
+    if (user === null && name !== "" && !found.isForNodes) return errors.noAuth;
+    const { clock, commands, member } = this.#environment;
+    const context = { commands, keyspace: member.replica.stateMachine.keyspace, wallMs: clock.wallMs() };
+    return refusalOfGatewayCall(context, user, found, stringsOf(args));
+  }
+
+  breakLink(reason: string): void {
+    this.link.breakSoon(reason);
+  }
+
+  /** Pushes the view if it has changed, and then the messages. As `PushedChanges.pump`. */
+  pump(tellsIndex: boolean): void {
+    const { member, node, views } = this.#environment;
+    if (this.#pushed.view !== views.revision || this.#pushed.users !== this.users.revision) {
+      this.#pushed = { view: views.revision, users: this.users.revision };
+      const view = views.viewOf(member, node.clusterId);
+      this.#answer(viewId, [JSON.stringify(view.state ? { ...view, users: this.users.views } : view)]);
+    }
+    this.changes.pump(member.replica.stateMachine.appliedIndex, tellsIndex);
+  }
+
+  #flush(): void {
+    this.#environment.views.update(this.#environment.member);
+    this.pump(false);
+  }
+
+  #receive(items: FrameItems<ProxyRequestItem>): void {
+    const { member } = this.#environment;
+    member.wake();
+    member.proxyTarget.receive(this, {
+      forEach: (visit) =>
+        items.forEach((item) => {
+          if (!this.open) return;
+          if (item.kind === "request" && item.clientId === 0)
+            this.#take({ ...item, args: stringsOf(item.args) });
+          else visit(item);
+        }),
+    });
+  }
+
+  #take(request: ProxyRequest<readonly string[]>): void {
+    const { member, node } = this.#environment;
+    const [word, ...words] = request.args;
+    const [first = "", second = ""] = words;
+    const answer = (texts: readonly string[]): void => this.#answer(request.requestId, texts);
+    switch (word) {
+      case "status":
+        this.status = {
+          clientCount: parseSafeInteger(first) ?? 0,
+          version: second.replace(/[^\w.-]/g, "").slice(0, 40),
+        };
+        return;
+      case "login":
+        return this.#whenCurrent(request, () => {
+          const ticket = this.users.logIn(first, second);
+          return ticket === null ? [] : [ticket];
+        });
+      case "ticket":
+        this.users.present(flatCopyOf(first), flatCopyOf(second));
+        return this.#flushSoon();
+      case "sync":
+        return this.#whenCurrent(request, () => yes);
+      case "follow": {
+        const index = parseSafeInteger(first) ?? -1;
+        this.changes.follow(
+          index < 0 ? member.replica.stateMachine.appliedIndex : index,
+          second === "all" ? "all" : "local",
+          answer,
+        );
+        return this.#flushSoon();
+      }
+      case "unfollow":
+        return this.changes.unfollow();
+      case "subscribe":
+        return this.#subscribe(words, (isCounted) => answer(isCounted ? yes : no));
+      case "track":
+        if (first === "1" && this.#mayTrack) return this.changes.track(answer);
+        this.changes.stopTracking();
+        return answer(["refused"]);
+      case "call":
+        return this.#call({ ...request, args: words });
+      case "cancel":
+        return this.#calls.cancel(Number(first));
+      case "push-users":
+        return node.pushUsers(words, (isEverywhere) => answer(isEverywhere ? yes : no))
+          ? undefined
+          : answer(yes);
+      case outcomesWord: {
+        const closeOtherLinks = (): void => this.#environment.closeOthers(this);
+        return askOutcomes(
+          { node, member, gatewayId: this.from, users: this.users, closeOtherLinks },
+          words,
+          answer,
+        );
+      }
+      default:
+        return this.#fail(request.requestId, errors.syntax);
+    }
+  }
+
+  #flushSoon(): void {
+    this.#environment.clock.endOfTurn(() => this.open && this.#flush());
+  }
+
+  /** Answers once this node has confirmed that it leads, after the pushes that are due. Otherwise the request is returned. */
+  #whenCurrent({ requestId }: Pick<ProxyRequest, "requestId">, textsOf: () => readonly string[]): void {
+    const { member, node } = this.#environment;
+    const answer = (hasCaughtUp: boolean): void => {
+      if (!this.open) return;
+      if (!hasCaughtUp || member.disposition !== "serve")
+        return void this.respondElsewhere({ kind: "notExecuted", requestId });
+      const texts = textsOf();
+      this.#flush();
+      this.#answer(requestId, texts);
+    };
+    // A client's next command has to see the eviction that its write has caused, too.
+    const confirm = (): void => void (node.catchUp(answer) || answer(member.raft.leaseEndMs === Infinity));
+    if (!node.afterEviction(confirm)) confirm();
+  }
+
+  /** As in Redis, that permission shows the names of all keys that change. */
+  get #mayTrack(): boolean {
+    const args = ["client", "tracking", "on"];
+    const found = this.#environment.commands.lookup(args);
+    return found.kind === "command" && this.users.all.some((user) => denialFor(user, found, args) === null);
+  }
+
+  /** The leader writes the counts to the log, as a node does for its own subscribers. */
+  #subscribe([all, kinds, ...words]: readonly string[], done: (isCounted: boolean) => void): void {
+    const { member, node } = this.#environment;
+    // The messages of earlier entries are not for the new subscribers.
+    this.#flush();
+    const changes = this.#subscriptions.update(
+      words,
+      all === "1",
+      kinds === "all" ? subscriptionKinds : ["shard"],
+    );
+    if (member.disposition !== "serve") return done(false);
+    const head = [subscribersCommand.name, String(this.from)];
+    const { keyspace } = member.replica.stateMachine;
+    if (all === "1" && keyspace.subscribers.ofNode(this.from, "channel") !== undefined)
+      node.calls.write(head, () => undefined);
+    if (changes.length === 0) return done(true);
+    node.calls.write(head.concat(changes), (error) => {
+      const { shard } = keyspace;
+      const hasOthers = error === null && shard !== null && shard.remoteShards.size > 0 && !member.isStopped;
+      if (!hasOthers || !node.afterRelay(shard.id, null, () => done(true))) done(error === null);
+    });
+  }
+
+  #call(request: ProxyRequest<readonly string[]>): void {
+    const { commands, member } = this.#environment;
+    const { args, dbIndex, requestId, user } = request;
+    if (member.disposition !== "serve") return void this.respondElsewhere({ kind: "notExecuted", requestId });
+    const found = commands.lookup(args.length === 0 ? [""] : args);
+    if (found.kind === "error") return this.#fail(requestId, found.text);
+    if (this.users.user(user) === null) return this.#fail(requestId, errors.noAuth);
+    const { command, fullName } = found;
+    if (
+      command.scope !== "local" ||
+      command.needsConnection !== undefined ||
+      isRefusedOnGateway(command) ||
+      dbIndex >= databaseCount
+    )
+      return this.#fail(requestId, gatewayErrors.onlyOnNodes(fullName));
+    this.#calls.begin(requestId, request, (bytes) => {
+      this.#flush();
+      this.respondElsewhere({ kind: "reply", requestId, bytes });
+    });
+  }
+
+  #answer(requestId: number, texts: readonly string[]): void {
+    if (this.open) this.respondElsewhere({ kind: "reply", requestId, bytes: encodedTexts(texts) });
+  }
+
+  #fail(requestId: number, error: string): void {
+    this.respondElsewhere({ kind: "reply", requestId, bytes: bytesOf(errorReply(error)) });
+  }
+
+  #closed(): void {
+    const { closed, member } = this.#environment;
+    this.changes.stopTracking();
+    this.#calls.cancelAll();
+    if (!member.isStopped) member.proxyTarget.sessionClosed(this);
+    closed(this);
+  }
+}
+
+/** The address of a gateway that has said `said`, which is its port, and connects from `host`. */
+export function gatewayAddressOf(said: string, host: string): string {
+  return formatAddress({ host: plainAddress(host), port: parseSafeInteger(said) ?? 0 });
+}

@@ -1,0 +1,87 @@
+// Describes a member to gateways, and tells when that description has changed.
+
+import type { Config } from "../../config/config.ts";
+import { options } from "../../config/options.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import { indexKinds } from "../../keyspace/definitions.ts";
+import type { ClusterMember } from "../../node/cluster-member.ts";
+import { levelOfAllShards, levelOfShard } from "../../shard-state/remote-levels.ts";
+import type { ShardId } from "../../shard-state/slot-table.ts";
+import type { MemberView, ShardState } from "../protocol.ts";
+
+const sharedOptions = options.filter(({ scope }) => scope === "cluster");
+
+/** One for each node. */
+export class MemberViews {
+  /** Rises when the view has changed. */
+  revision = 0;
+  readonly #config: Config;
+  #signature: readonly unknown[] = [];
+  #optionsRevision = 0;
+  #view: MemberView | null = null;
+
+  constructor(config: Config) {
+    this.#config = config;
+    for (const { name } of sharedOptions) config.onChange(name, () => void this.#optionsRevision++);
+  }
+
+  /** Raises `revision` if the view has changed. O(shards). */
+  update(member: ClusterMember): void {
+    const { disposition, members, raft, replica } = member;
+    const { keyspace } = replica.stateMachine;
+    const { definitions, shard } = keyspace;
+    const signature = [
+      ...[member, raft.currentTerm, raft.leaderId, disposition, members, this.#optionsRevision],
+      ...[this.#config.get("election-timeout"), this.#config.get("response-timeout")],
+      ...[keyspace, keyspace.level, keyspace.limits, keyspace.pins, levelOfAllShards(keyspace)],
+      ...[definitions.revision("index"), definitions.revision("alias"), definitions.clearCount],
+      ...[shard, shard?.revision, shard?.table.revision, shard?.departed.size, shard?.lost.size],
+    ];
+    if (signature.every((each, at) => each === this.#signature[at])) return;
+    this.#signature = signature;
+    this.#view = null;
+    this.revision++;
+  }
+
+  /** The view at the last `update`, without users. */
+  viewOf(member: ClusterMember, shardId: ShardId): MemberView {
+    const { disposition, id, members, raft } = member;
+    return (this.#view ??= {
+      shardId,
+      nodeId: id,
+      term: raft.currentTerm,
+      leaderId: raft.leaderId,
+      nodes: members
+        .filter((each) => each.staysLearner !== true || each.id === raft.leaderId)
+        .map((each) => ({ id: each.id, address: formatAddress(each), tlsPort: 0 })),
+      electionTimeoutMs: this.#config.get("election-timeout"),
+      responseTimeoutMs: this.#config.get("response-timeout"),
+      ...(disposition === "serve" && { state: this.#stateOf(member) }),
+    });
+  }
+
+  #stateOf({ replica }: ClusterMember): ShardState {
+    const { appliedIndex, keyspace } = replica.stateMachine;
+    const { definitions, level, limits, pins, shard } = keyspace;
+    return {
+      index: appliedIndex,
+      level,
+      limits,
+      pins,
+      options: sharedOptions.map(({ name }) => [name, this.#config.text(name)]),
+      indexes: indexKinds.flatMap((kind) =>
+        Array.from(definitions.entries(kind), ([name, text]) => [kind, name, text] as const),
+      ),
+      flushCount: definitions.clearCount,
+      sharding: shard && {
+        slots: shard.table.runs(),
+        others: Array.from(shard.remoteShards, ([id, { nodes }]) => ({
+          id,
+          level: levelOfShard(keyspace, id),
+          nodes,
+        })),
+        gone: [...shard.departed, ...shard.lost.keys()],
+      },
+    };
+  }
+}

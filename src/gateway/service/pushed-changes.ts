@@ -1,0 +1,121 @@
+// Pushes messages and changes of keys on the link of one gateway.
+
+import type { ChangeCursor } from "../../engine/ports/changes-port.ts";
+import type { LogIndex } from "../../raft/types.ts";
+import type { ChangeBuffer } from "../../server/messaging/change-buffer.ts";
+import type { FollowedKinds } from "../protocol.ts";
+import type { GatewaySubscriptions } from "./gateway-subscriptions.ts";
+import type { MessageBacklog } from "./message-backlog.ts";
+
+export interface PushedChangesOptions {
+  readonly backlog: MessageBacklog;
+  readonly keys: Pick<ChangeBuffer, "read">;
+  readonly subscriptions: GatewaySubscriptions;
+  /** Bytes that wait to be sent on the link. */
+  readonly queuedBytes: () => number;
+}
+
+type Push = (texts: readonly string[]) => void;
+
+/** The messages up to the entry at `index` have been pushed, and the gateway knows that up to `toldIndex`. */
+interface Position {
+  readonly kinds: FollowedKinds;
+  readonly push: Push;
+  index: LogIndex;
+  toldIndex: LogIndex;
+}
+
+/** While more waits on the link, the messages stay in the backlog. */
+const queuedBytesMax = 8 * 1024 * 1024;
+/** A push ends with the entry that takes it beyond this. */
+const pushBytes = 1024 * 1024;
+
+/** One for each link. */
+export class PushedChanges {
+  readonly #options: PushedChangesOptions;
+  /** Null while no messages are wanted. */
+  #position: Position | null = null;
+  /** Identifies the running series of reads of changed keys; null while there is none. */
+  #tracking: object | null = null;
+
+  constructor(options: PushedChangesOptions) {
+    this.#options = options;
+  }
+
+  follow(index: LogIndex, kinds: FollowedKinds, push: Push): void {
+    this.#position = { kinds, push, index, toldIndex: -1 };
+  }
+
+  unfollow(): void {
+    this.#position = null;
+  }
+
+  /** Pushes the messages up to the entry at `appliedIndex`. With `tellsIndex`, it pushes that index even without a message. */
+  pump(appliedIndex: LogIndex, tellsIndex: boolean): void {
+    const { backlog, queuedBytes, subscriptions } = this.#options;
+    const position = this.#position;
+    if (position === null) return;
+    const { push } = position;
+    if (subscriptions.isEmpty) position.index = Math.max(position.index, appliedIndex);
+    else if (!backlog.isCompleteAfter(position.index, position.kinds)) {
+      this.#position = null;
+      return push(["gap"]);
+    }
+    while (position.index < appliedIndex && queuedBytes() <= queuedBytesMax) {
+      const texts = backlog.lastIndex > position.index ? this.#take(position, appliedIndex) : [];
+      if (texts.length === 0) position.index = appliedIndex;
+      else push(["messages", String((position.toldIndex = position.index))].concat(texts));
+    }
+    if (position.toldIndex === -1 || (tellsIndex && position.toldIndex < position.index))
+      push(["messages", String((position.toldIndex = position.index))]);
+  }
+
+  /** Returns the texts of one push, and advances the position behind it. */
+  #take(position: Position, appliedIndex: LogIndex): string[] {
+    const { backlog, subscriptions } = this.#options;
+    const texts: string[] = [];
+    let sizeBytes = 0;
+    for (const { channel, index, kind, text } of backlog.after(position.index)) {
+      if (index > appliedIndex) break;
+      if (sizeBytes >= pushBytes && index > position.index) return texts;
+      position.index = index;
+      if (kind === "channel" && position.kinds === "local") continue;
+      if (!subscriptions.matches(channel, kind === "shard")) continue;
+      texts.push(kind === "shard" ? "1" : "0", channel, text);
+      sizeBytes += channel.length + text.length;
+    }
+    position.index = appliedIndex;
+    return texts;
+  }
+
+  /** Pushes a notification that is in no log entry, and so cannot be resumed. */
+  pushUnlogged(channel: string, text: string): void {
+    const { queuedBytes, subscriptions } = this.#options;
+    if (this.#position !== null && queuedBytes() <= queuedBytesMax && subscriptions.matches(channel, false))
+      this.#position.push(["messages", String(this.#position.index), "0", channel, text]);
+  }
+
+  /** The first push says that every later change of a key will be pushed. */
+  track(push: Push): void {
+    const { keys, queuedBytes } = this.#options;
+    const tracking = (this.#tracking = {});
+    let hasDropped = false;
+    const read = (after: ChangeCursor): void =>
+      keys.read(after, ({ cursor, isComplete, texts }) => {
+        if (this.#tracking !== tracking) return;
+        const isMissing = !isComplete || after.bufferId === "";
+        // One push that flushes all caches stands for the changes that a slow link has no space for.
+        if (queuedBytes() > queuedBytesMax) hasDropped = true;
+        else if (isMissing || hasDropped || texts.length > 0) {
+          push(["keys", isMissing || hasDropped ? "0" : "1"].concat(texts));
+          hasDropped = false;
+        }
+        read(cursor);
+      });
+    read({ bufferId: "", count: 0, revision: 0 });
+  }
+
+  stopTracking(): void {
+    this.#tracking = null;
+  }
+}

@@ -1,0 +1,209 @@
+// Finds the leader of one shard. The gateway keeps a link to every voting member, and each tells whom it takes for the leader. If the
+// members name a leader that the gateway cannot reach, they are asked to relay a link to it.
+
+import type { Clock } from "../base/clock.ts";
+import type { RemoteShardLinks } from "../peer/remote-shard-links.ts";
+import { type NodeId, noNode, type Term } from "../raft/types.ts";
+import { addressParts, type ShardNode } from "../shard-state/remote-shard.ts";
+import type { ShardId } from "../shard-state/slot-table.ts";
+import type { MemberView, ShardState } from "./protocol.ts";
+
+export interface ShardWatchOptions {
+  readonly clock: Clock;
+  readonly links: RemoteShardLinks;
+  /** After so long without a sign of life, a link is not trusted. */
+  readonly silenceMs: () => number;
+  /** `link` belongs to this watch. */
+  readonly added: (link: number) => void;
+}
+
+/** One way to a member. */
+interface Route {
+  readonly link: number;
+  readonly nodeId: NodeId;
+  readonly isRelayed: boolean;
+  /** The newest on the open link. */
+  view: MemberView | null;
+  /** The term in which its node was last seen to serve as the leader, on the open link. */
+  servedTerm: Term;
+}
+
+/** After a leader's death, its followers name it for a moment longer. */
+const relayDelayMs = 100;
+
+/** One for each shard. */
+export class ShardWatch {
+  readonly id: ShardId;
+  /** The voting members, as far as they are known. */
+  nodes: readonly ShardNode[];
+  /** The newest state that a leader has told; null before the first. */
+  state: ShardState | null = null;
+  /** The link to the leader; 0 while there is none. */
+  link = 0;
+  /** The highest term on any open link. */
+  term: Term = 0;
+  readonly #options: ShardWatchOptions;
+  readonly #routes = new Map<number, Route>();
+  #stateTerm: Term = 0;
+  /** Since when the members have named a leader that no route reaches. */
+  #unreachedSinceMs = Infinity;
+
+  constructor(id: ShardId, nodes: readonly ShardNode[], options: ShardWatchOptions) {
+    this.id = id;
+    this.nodes = nodes;
+    this.#options = options;
+  }
+
+  /** The links on which a member has sent its view. */
+  get openLinks(): readonly number[] {
+    return this.#heard.map(({ link }) => link);
+  }
+
+  /** The links on which to ask for outcomes: one for each member. */
+  get askedLinks(): readonly number[] {
+    const leaderId = this.#routes.get(this.link)?.nodeId;
+    return this.#heard.flatMap(({ isRelayed, link, nodeId }) =>
+      link === this.link || (!isRelayed && nodeId !== leaderId) ? link : [],
+    );
+  }
+
+  /** The leader's address and whether its link is relayed; null without one. */
+  get leader(): { readonly address: string; readonly isRelayed: boolean } | null {
+    const route = this.#routes.get(this.link);
+    const node = this.nodes.find(({ id }) => id === route?.nodeId);
+    return route && node ? { address: node.address, isRelayed: route.isRelayed } : null;
+  }
+
+  /** The leader has been heard lately. */
+  get isLeaderHeard(): boolean {
+    return this.link !== 0 && !this.#isSilent(this.link);
+  }
+
+  /** Why no member can be reached, if one has said why. */
+  get failure(): string {
+    return (
+      Array.from(this.#routes.keys(), (link) => this.#options.links.failureOf(link)).find(
+        (text) => text !== "",
+      ) ?? ""
+    );
+  }
+
+  /** Members that somebody other than the leader has named. They count only while the leader cannot be asked. */
+  hearOf(nodes: readonly ShardNode[]): void {
+    if (this.link !== 0) return;
+    const added = nodes.filter(
+      (node) => !this.nodes.some(({ address, id }) => id === node.id && address === node.address),
+    );
+    if (added.length > 0) this.nodes = [...this.nodes, ...added];
+  }
+
+  /** Returns whether the view is the newest of a leader. `update` is to follow. */
+  take(link: number, view: MemberView): boolean {
+    const route = this.#routes.get(link);
+    if (route === undefined) return false;
+    route.view = view;
+    if (view.state === undefined) this.hearOf(view.nodes);
+    else route.servedTerm = view.term;
+    const isOlder =
+      view.term < this.#stateTerm ||
+      (view.term === this.#stateTerm && (view.state?.index ?? 0) < (this.state?.index ?? 0));
+    if (view.state === undefined || isOlder) return false;
+    this.state = view.state;
+    this.#stateTerm = view.term;
+    this.nodes = view.nodes;
+    return true;
+  }
+
+  /** `update` is to follow. */
+  linkDown(link: number): void {
+    const route = this.#routes.get(link);
+    if (route !== undefined) Object.assign(route, { view: null, servedTerm: 0 });
+  }
+
+  /** Opens and closes links, and chooses `link`. To be called periodically, and after any news of a link. */
+  update(): void {
+    const heard = this.#heard;
+    this.term = Math.max(0, ...heard.map(({ view }) => view!.term));
+    const current = heard.filter(({ view }) => view!.term === this.term);
+    const leaderId = current.find(({ view }) => view!.leaderId !== noNode)?.view!.leaderId ?? noNode;
+    const leading = current.filter(
+      ({ nodeId, servedTerm, view }) => view!.leaderId === nodeId && servedTerm === this.term,
+    );
+    const live = leading.filter(({ link }) => !this.#isSilent(link));
+    // A silent leader may only be busy, so its link stays until another one works.
+    const chosen =
+      live.find(({ isRelayed }) => !isRelayed) ??
+      live.find(({ link }) => link === this.link) ??
+      live[0] ??
+      leading[0];
+    this.link = chosen?.link ?? 0;
+    for (const route of heard) {
+      const isDeposed =
+        leaderId !== noNode && route.view!.leaderId === route.nodeId && route.view!.term < this.term;
+      if (route !== chosen && (isDeposed || this.#isSilent(route.link)))
+        this.#close(route, isDeposed ? "another node leads now" : "the node is silent");
+    }
+    this.#keepOnly([
+      ...this.nodes.map((node) => this.#routeTo(node.id, node)),
+      ...this.#relays(leaderId, live.length > 0),
+    ]);
+  }
+
+  /** The relayed routes that are wanted now. */
+  #relays(leaderId: NodeId, isReached: boolean): readonly Route[] {
+    const nowMs = this.#options.clock.monotonicMs();
+    const heard = this.#heard.filter(({ link }) => !this.#isSilent(link));
+    const isMissing =
+      leaderId !== noNode && !heard.some(({ isRelayed, nodeId }) => nodeId === leaderId && !isRelayed);
+    this.#unreachedSinceMs = isMissing ? Math.min(this.#unreachedSinceMs, nowMs) : Infinity;
+    const chosen = this.#routes.get(this.link);
+    const kept = chosen === undefined ? [] : [chosen];
+    if (isReached || nowMs - this.#unreachedSinceMs < relayDelayMs) return kept;
+    const relaying = this.nodes.filter(
+      ({ id }) => id !== leaderId && heard.some(({ nodeId }) => nodeId === id),
+    );
+    return [...kept, ...relaying.map((node) => this.#routeTo(leaderId, node))];
+  }
+
+  /** The route to a member through the address of `node`, which is that member or relays. */
+  #routeTo(nodeId: NodeId, node: ShardNode): Route {
+    const link = this.#options.links.numberOf({
+      clusterId: this.id,
+      id: nodeId,
+      ...addressParts(node.address),
+    });
+    if (!this.#routes.has(link)) {
+      this.#routes.set(link, { link, nodeId, isRelayed: nodeId !== node.id, view: null, servedTerm: 0 });
+      this.#options.added(link);
+    }
+    return this.#routes.get(link)!;
+  }
+
+  #keepOnly(wanted: readonly Route[]): void {
+    for (const route of this.#routes.values()) {
+      if (wanted.includes(route)) this.#options.links.open(route.link);
+      else if (this.#routes.delete(route.link)) this.#close(route, "it is no longer needed");
+    }
+  }
+
+  #close(route: Route, reason: string): void {
+    this.linkDown(route.link);
+    this.#options.links.linkOf(route.link)?.breakSoon(reason);
+  }
+
+  /** Whether the link belongs to a route that is wanted. */
+  has(link: number): boolean {
+    return this.#routes.has(link);
+  }
+
+  get #heard(): readonly Route[] {
+    return [...this.#routes.values()].filter(
+      ({ link, view }) => view !== null && this.#options.links.linkOf(link)?.usable === true,
+    );
+  }
+
+  #isSilent(link: number): boolean {
+    const { clock, links, silenceMs } = this.#options;
+    return clock.monotonicMs() - (links.linkOf(link)?.lastHeardMs ?? -Infinity) > silenceMs();
+  }
+}

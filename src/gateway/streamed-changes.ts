@@ -1,0 +1,138 @@
+// The source of a gateway's messages and changes of keys: one stream from each shard.
+
+import type { Clock } from "../base/clock.ts";
+import type { SubscriptionKind } from "../engine/ports/client-port.ts";
+import { subscriptionKinds } from "../keyspace/subscriber-counts.ts";
+import { disconnectSubscribers } from "../server/messaging/message-gaps.ts";
+import type {
+  MessageSource,
+  MessageWait,
+  Messaging,
+  MessagingClients,
+} from "../server/messaging/messaging.ts";
+import type { ClusterLinks } from "./cluster-links.ts";
+import type { FollowedKinds } from "./protocol.ts";
+import { ShardStream, type ShardStreamOptions } from "./shard-stream.ts";
+import type { ShardWatch } from "./shard-watch.ts";
+
+export interface StreamedChangesOptions extends Pick<ShardStreamOptions, "advanced"> {
+  readonly clock: Clock;
+  readonly links: ClusterLinks;
+  readonly clients: MessagingClients;
+}
+
+/** As on a node, a subscription or CLIENT TRACKING is confirmed after this at the latest. No message is lost by that. */
+const confirmMsMax = 1000;
+
+/** One for each gateway. */
+export class StreamedChanges implements MessageSource {
+  readonly afterSubscribing: readonly MessageWait[] = [
+    (done) => this.#hasChanges && this.#subscribing.push(done) > 0,
+  ];
+  readonly #messaging: Messaging;
+  readonly #options: StreamedChangesOptions;
+  #streams: readonly ShardStream[] = [];
+  /** The names whose counts the shards have yet to be told. */
+  readonly #changed: Readonly<Record<SubscriptionKind, Set<string>>> = {
+    channel: new Set(),
+    pattern: new Set(),
+    shard: new Set(),
+  };
+  #hasChanges = false;
+  readonly #subscribing: (() => void)[] = [];
+  readonly #awaitingKeys = new Set<() => void>();
+
+  constructor(messaging: Messaging, options: StreamedChangesOptions) {
+    this.#messaging = messaging;
+    this.#options = options;
+  }
+
+  /** As `ShardStream.update`. It also starts and ends streams as shards come and go. */
+  update(isTick: boolean): void {
+    const { home, watches } = this.#options.links;
+    const before = this.#streams;
+    this.#streams = Array.from(watches.values(), (watch) => {
+      const kinds = watch === home ? "all" : "local";
+      return (
+        before.find((stream) => stream.watch === watch && stream.kinds === kinds) ??
+        this.#newStream(watch, kinds)
+      );
+    });
+    for (const stream of before) if (!this.#streams.includes(stream)) stream.stop();
+    for (const stream of this.#streams) stream.update(isTick);
+  }
+
+  #newStream(watch: ShardWatch, kinds: FollowedKinds): ShardStream {
+    const { advanced, clients, links } = this.#options;
+    // Keys may migrate to the new shard before its changes are received.
+    this.#messaging.tracking.allChanged();
+    return new ShardStream(watch, kinds, {
+      advanced,
+      requests: links.requests,
+      messaging: this.#messaging,
+      disconnect: (isAffected) => disconnectSubscribers(clients.values(), isAffected),
+      began: () => {
+        // Reads that are under way may be older than the stream.
+        this.#messaging.tracking.recent.noteAll();
+        if (!this.isForeign()) for (const done of [...this.#awaitingKeys]) done();
+      },
+    });
+  }
+
+  subscribersChanged(kind: SubscriptionKind, name: string): void {
+    this.#changed[kind].add(name);
+    if (!this.#hasChanges) this.#options.clock.endOfTurn(() => this.beforeCommand());
+    this.#hasChanges = true;
+  }
+
+  /** Sends the changed counts, so that a later PUBLISH counts them. */
+  beforeCommand(): void {
+    if (!this.#hasChanges) return;
+    this.#hasChanges = false;
+    const { clock } = this.#options;
+    const changed = subscriptionKinds.flatMap((kind) =>
+      Array.from(this.#changed[kind], (name) => [kind, name] as const),
+    );
+    for (const kind of subscriptionKinds) this.#changed[kind].clear();
+    const waiting = this.#subscribing.splice(0);
+    const release = (): void => {
+      timer.cancel();
+      for (const done of waiting.splice(0)) clock.endOfTurn(done);
+    };
+    const timer = clock.after(confirmMsMax, release);
+    let openCount = 0;
+    for (const stream of this.#streams)
+      openCount += stream.tell(changed, () => --openCount === 0 && release());
+    if (openCount === 0) release();
+  }
+
+  trackingChanged(): void {
+    for (const stream of this.#streams) stream.update(false);
+  }
+
+  afterTracking(done: () => void): boolean {
+    if (!this.isForeign()) return false;
+    const { clock } = this.#options;
+    const release = (): void => {
+      timer.cancel();
+      this.#awaitingKeys.delete(release);
+      clock.endOfTurn(done);
+    };
+    const timer = clock.after(confirmMsMax, release);
+    this.#awaitingKeys.add(release);
+    return true;
+  }
+
+  /** While the changes of any shard are not received, no key may be cached. */
+  isForeign(): boolean {
+    return !this.#streams.every(({ hearsKeys }) => hearsKeys);
+  }
+
+  beforeSending(): void {}
+
+  poll(): void {}
+
+  stop(): void {
+    this.#streams = [];
+  }
+}

@@ -1,0 +1,12 @@
+// The error replies of gateways, and of the nodes that serve them.
+
+export const gatewayErrors = {
+  onlyOnNodes: (name: string): string =>
+    `ERR '${name}' is not available through a gateway: connect to a node`,
+  nodeOption: (name: string): string =>
+    `ERR CONFIG SET failed (possibly related to argument '${name}') - each node has its own value of this option: connect to the nodes`,
+  clusterPassword:
+    "ERR a gateway must not use the nodes' cluster-password: create a user with ACL SETUSER gateway on >password +raft.gateway",
+  levelTooLow: (needed: number, level: number): string =>
+    `ERR gateways need feature level ${needed}, and this cluster runs at ${level}: upgrade all its nodes`,
+} as const;

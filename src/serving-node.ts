@@ -16,6 +16,7 @@ import { pendingCount } from "./node/requests/pending-work.ts";
 import { PastEntries } from "./node/replica/past-entries.ts";
 import { leaveIfAsked } from "./server/leave-on-shutdown.ts";
 import { AppliedChanges } from "./server/messaging/applied-changes.ts";
+import type { Messaging, MessagingClients } from "./server/messaging/messaging.ts";
 import { Router } from "./server/router.ts";
 import { hasFinalRole } from "./raft/types.ts";
 import { Server } from "./server/server.ts";
@@ -114,18 +115,7 @@ export class ServingNode {
       cluster: this.node,
       status: this.node,
       dispatcher: router,
-      messageSource: (messaging, clients) =>
-        (this.#changes = new AppliedChanges(messaging, {
-          ...{ config, clock, clients, runId },
-          cluster: this.node,
-          observe: (observer) => {
-            this.#observer = observer;
-            this.#memberChanged();
-          },
-          announce: () => this.#member?.raft.announceCommit(),
-          appliesPastEntries: () => this.#appliesPastEntries,
-          published: (channel, message, kind) => this.#gateways.published(channel, message, kind),
-        })),
+      messageSource: (messaging, clients) => this.#makeChanges(messaging, clients, runId),
       forget: (client) => {
         router.forget(client);
         this.node.forget(client);
@@ -153,6 +143,23 @@ export class ServingNode {
     });
     if (config.firstUsers.definitions.length > 0)
       this.server.access.follow(usersBeforeCluster(config), false);
+  }
+
+  #makeChanges(messaging: Messaging, clients: MessagingClients, runId: string): AppliedChanges {
+    this.#changes = new AppliedChanges(messaging, {
+      ...this.#options,
+      clients,
+      runId,
+      cluster: this.node,
+      observe: (observer) => {
+        this.#observer = observer;
+        this.#memberChanged();
+      },
+      announce: () => this.#member?.raft.announceCommit(),
+      appliesPastEntries: () => this.#appliesPastEntries,
+      published: (channel, message, kind) => this.#gateways.published(channel, message, kind),
+    });
+    return this.#changes;
   }
 
   #services(): NodeServices {

@@ -9,7 +9,7 @@ import type { Config } from "../config/config.ts";
 import { textsIn } from "../engine/slots/encoded-replies.ts";
 import type { ChosenLinks } from "../node/coordination/remote-shard-proxy.ts";
 import type { ProxyResponse } from "../peer/proxy-codec.ts";
-import type { RemoteShardLinks } from "../peer/remote-shard-links.ts";
+import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
 import { noNode } from "../raft/types.ts";
 import type { ShardNode } from "../shard-state/remote-shard.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
@@ -109,7 +109,7 @@ export class ClusterLinks implements ChosenLinks {
     const watch = this.#watchOfLink.get(link);
     if (watch?.has(link) !== true) {
       if (watch === undefined) this.#takeSeed(view);
-      links().linkOf(link)?.breakSoon("it is no longer needed");
+      links().linkOf(link)?.breakSoon(unneeded);
       return changed();
     }
     const isFirst = !watch.openLinks.includes(link);
@@ -141,7 +141,7 @@ export class ClusterLinks implements ChosenLinks {
     }
     for (const { id, nodes } of state?.sharding?.others ?? [])
       if (!this.#gone.has(id)) (this.watches.get(id) ?? this.#watch(id, nodes)).hearOf(nodes);
-    const [first] = this.watches.values().filter(({ state: known }) => known !== null);
+    const first = this.watches.values().find(({ state: known }) => known !== null);
     if (first === undefined || this.home === null || !this.#gone.has(this.home.id)) return;
     this.#options.logger.notice(
       `Shard ${this.home.id} has left the cluster; this gateway now uses ${first.id} as its home`,

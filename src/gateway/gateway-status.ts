@@ -1,6 +1,7 @@
 // What a gateway tells operators of itself.
 
 import type { Field } from "../server/metrics/info-section.ts";
+import { memoryUsage } from "../server/metrics/memory-usage.ts";
 import type { Gateway } from "./gateway.ts";
 
 /** Whether clients may be sent here, and one line for people. */
@@ -36,7 +37,7 @@ export function gatewayFieldsOf({ isReady, links, proxy }: Gateway): readonly Fi
     ["gateway_forwarded_commands", proxy.counts.requests],
     ["gateway_open_commands", proxy.counts.outstandingCount],
     ["gateway_unknown_outcomes", proxy.counts.failedResponses],
-    ["gateway_memory_rss", process.memoryUsage.rss()],
+    ["gateway_memory_rss", memoryUsage(0).rss],
     ...watches.map(({ id, leader, openLinks }, at): Field => [
       `gateway_shard${at}`,
       `id=${id},leader=${leader?.address ?? ""},links=${openLinks.length},home=${Number(id === links.home?.id)}`,

@@ -104,10 +104,12 @@ function sectionsIn(text: string): Sections {
 }
 
 function textOfSections(sections: Sections): string {
-  const lineOf = ([name, value]: readonly [string, string]): string =>
-    name.includes(":") ? `${name}\r\n` : `${name}:${value}\r\n`;
   return Array.from(
     sections,
     ([title, fields]) => `# ${title}\r\n${Array.from(fields, lineOf).join("")}`,
   ).join("\r\n");
+}
+
+function lineOf([name, value]: readonly [string, string]): string {
+  return name.includes(":") ? `${name}\r\n` : `${name}:${value}\r\n`;
 }

@@ -2,7 +2,7 @@
 // members name a leader that the gateway cannot reach, they are asked to relay a link to it.
 
 import type { Clock } from "../base/clock.ts";
-import type { RemoteShardLinks } from "../peer/remote-shard-links.ts";
+import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
 import { type NodeId, noNode, type Term } from "../raft/types.ts";
 import { addressParts, type ShardNode } from "../shard-state/remote-shard.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
@@ -182,7 +182,7 @@ export class ShardWatch {
   #keepOnly(wanted: readonly Route[]): void {
     for (const route of this.#routes.values()) {
       if (wanted.includes(route)) this.#options.links.open(route.link);
-      else if (this.#routes.delete(route.link)) this.#close(route, "it is no longer needed");
+      else if (this.#routes.delete(route.link)) this.#close(route, unneeded);
     }
   }
 

@@ -56,6 +56,9 @@ export interface RemoteLinkEnvironment extends LinkEnvironment {
   readonly gatewayHello?: () => Pick<Hello, "address" | "process" | "user">;
 }
 
+/** The reason for closing a link that has not failed. */
+export const unneeded = "it is no longer needed";
+
 /** A link that is unused for this long is closed. */
 const idleMsMax = 60_000;
 /**
@@ -315,7 +318,7 @@ class OutgoingRemoteShard implements HandshakeOwner, LinkOwner {
   }
 
   closed(reason: string): void {
-    this.#environment.logger.notice(`${this.#name} lost: ${reason}`);
+    this.#environment.logger[reason === unneeded ? "verbose" : "notice"](`${this.#name} lost: ${reason}`);
     const unsent = this.sender?.takeUnsentRequestIds() ?? [];
     this.link = null;
     this.sender = null;

@@ -208,14 +208,14 @@ test("getMatching() knows both styles of names", () => {
   ]);
 });
 
-test("a pattern finds every name that is answered, with the same value, except the password between nodes", () => {
+test("a pattern finds every name that is answered, with the same value, except the passwords for nodes", () => {
   const config = new Config();
   config.set(["hz", "100"]);
   const names = [...options.flatMap(namesOf), ...inapplicable().keys()].flatMap((name) => [
     name,
     `raft.${name}`,
   ]);
-  const byName = config.getMatching(names.filter((name) => !name.endsWith("cluster-password")));
+  const byName = config.getMatching(names.filter((name) => !/(cluster|gateway)-password$/.test(name)));
   expect(new Map(config.getMatching(["*"]))).toEqual(new Map(byName));
   expect(config.getMatching(["dbfile*", "h?"]).flat()).toEqual(["dbfilename", "dump.rdb", "hz", "100"]);
 });

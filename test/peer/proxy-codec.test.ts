@@ -1,3 +1,4 @@
+import { decodeResponses } from "../../src/peer/proxy-decoder.ts";
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "../../src/base/random.ts";
 import { ProxyBatch, requestSizeBytes } from "../../src/peer/proxy-codec.ts";
@@ -132,13 +133,24 @@ describe("responses", () => {
     expect(decodedResponses([responses.length], encodeResponses(responses))).toEqual(plain(responses));
   });
 
+  test("to a gateway have their execution time, which the next reply does not inherit", () => {
+    const bytes = Buffer.from("+OK\r\n");
+    const times = [12.345, undefined, 0];
+    const body = encodeResponses(
+      times.map((tookMs, requestId) => ({ kind: "reply", requestId, bytes, tookMs })),
+    );
+    const decoded = [];
+    decodeResponses([times.length], body).forEach(({ tookMs }) => decoded.push(tookMs));
+    expect(decoded).toEqual([12.345, undefined, 0.001]);
+  });
+
   test("are refused as a whole when cut off anywhere, or of unknown kind", () => {
     const body = encodeResponses(responses);
     for (let length = 0; length < body.length; length++) {
       expect(responsesIn([responses.length], body.subarray(0, length))).toBeString();
     }
     const unknown = Buffer.from(encodeResponses([{ kind: "notExecuted", requestId: 1 }]));
-    unknown[0] = 5;
+    unknown[0] = 6;
     expect(responsesIn([1], unknown)).toBe("a response of unknown kind");
     const withBytes = Buffer.from(
       encodeResponses([{ kind: "reply", requestId: 1, bytes: Buffer.from("+OK\r\n") }]),

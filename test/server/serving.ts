@@ -8,6 +8,7 @@ import type { ConnectionHandlers } from "../../src/peer/connection.ts";
 import type { Client } from "../../src/server/client/client.ts";
 import type { PeerConnection } from "../../src/server/client/peer-connection.ts";
 import { Pause } from "../../src/server/client/pause.ts";
+import { AppliedChanges } from "../../src/server/messaging/applied-changes.ts";
 import { Server } from "../../src/server/server.ts";
 import { Shutdown } from "../../src/server/shutdown.ts";
 import { FakeCluster } from "./fake-cluster.ts";
@@ -70,17 +71,28 @@ export class Serving {
       cluster,
       status: cluster,
       dispatcher: this.router,
-      observe: () => undefined,
-      announce: () => undefined,
-      appliesPastEntries: () => false,
+      messageSource: (messaging, clients) =>
+        new AppliedChanges(messaging, {
+          ...{ config, clock: systemClock, cluster, clients, runId: "0".repeat(40) },
+          observe: () => undefined,
+          announce: () => undefined,
+          appliesPastEntries: () => false,
+          published: () => undefined,
+        }),
       forget: (client) => this.forgotten.push(client),
       unblock: (_client, _how, done) => done(false),
       pause: new Pause(systemClock),
-      acceptPeer: options.acceptPeer ?? (() => null),
-      sendRdb: (connection) => {
-        connection.write(Buffer.from("$5\r\nREDIS"));
-        connection.close();
-        return { data: () => undefined, drain: () => undefined, closed: () => undefined };
+      node: {
+        acceptPeer: options.acceptPeer ?? (() => null),
+        sendRdb: (connection) => {
+          connection.write(Buffer.from("$5\r\nREDIS"));
+          connection.close();
+          return { data: () => undefined, drain: () => undefined, closed: () => undefined };
+        },
+        shardChanges: () => this.server.messaging.source.shardChanges,
+        gatewayRefusal: () => null,
+        gatewayFields: () => [["connected_gateways", 0]],
+        addressOfGateway: () => "",
       },
       shutdown: this.shutdown,
       mappedFiles: { release: () => undefined, keepProgram: () => undefined },

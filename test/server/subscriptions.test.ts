@@ -63,7 +63,7 @@ describe("a subscribed client", () => {
     expect(plain(await reader.ask("PING"))).toEqual(["pong", ""]);
     sleeper.pause();
     for (let count = 0; count < 60; count++) {
-      server.messaging.publish("news", "x".repeat(400_000), false);
+      server.messaging.subscriptions.publish("news", "x".repeat(400_000), false);
       server.messaging.send();
       server.flush();
       await reader.reply();

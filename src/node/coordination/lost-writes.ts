@@ -86,8 +86,8 @@ export class LostWrites {
   }
 
   /** As `ProxyOriginOptions.positionFor`. */
-  positionFor(request: Request, link: number): LogPosition | undefined {
-    return isTraced(request) ? this.#positions.get(link) : undefined;
+  positionFor(request: Request, link: number, isLoggedRead: boolean): LogPosition | undefined {
+    return isLoggedRead || isTraced(request) ? this.#positions.get(link) : undefined;
   }
 
   /** The node behind `link` has applied the entry at `index`. */

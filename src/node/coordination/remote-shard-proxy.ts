@@ -8,6 +8,7 @@ import { slotOfCall, slotsOfCall, type SlottedCall } from "../../engine/slots/ow
 import { callWithBody } from "../../commands/scripting/evaluation.ts";
 import type { Unblocking } from "../../commands/waiting/unblock.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
+import { LoggedReads } from "../followers/logged-reads.ts";
 import type { ProxyResponse } from "../../peer/proxy-codec.ts";
 import {
   type RemoteLinkEnvironment,
@@ -85,6 +86,8 @@ export class RemoteShardProxy {
   readonly #options: RemoteShardProxyOptions;
   readonly #origin: ProxyOrigin;
   readonly #lost: LostWrites;
+  /** Null on a node. */
+  readonly #loggedReads: LoggedReads | null;
   readonly #shardOfLink = new Map<number, ShardId>();
   /** Hints from MOVED replies: for single slots, and for the leaders of whole shards. */
   readonly #slotHints = new Map<number, ShardRoute>();
@@ -124,12 +127,14 @@ export class RemoteShardProxy {
       clock: options.clock,
       term: () => 0,
       awaitsOutcomes: (to) => options.config.get("standalone") && !this.#lost.hasLeader(to),
-      positionFor: (request, to) => this.#lost.positionFor(request, to),
+      positionFor: (request, to) =>
+        this.#lost.positionFor(request, to, this.#loggedReads?.takes(request) === true),
       send: (to, request) => this.links.send(to, request),
       levelOf: (to) => this.links.levelOf(to),
       closeClient: (to, clientId) => this.links.closeClient(to, clientId),
       unheard: options.unheard,
     });
+    this.#loggedReads = options.chosenLinks === undefined ? null : new LoggedReads(this.#origin);
     this.#lost = new LostWrites({
       ...options,
       links: this.links,
@@ -214,9 +219,7 @@ export class RemoteShardProxy {
   submit(request: Request, route: Pick<ShardRoute, "link" | "shardId">): boolean {
     const { chosenLinks } = this.#options;
     const link = chosenLinks === undefined ? route.link : chosenLinks.linkTo(route.shardId);
-    // Replicas keep only the replies to writes, and a lost read cannot be repeated after a later write.
-    if (chosenLinks !== undefined && request.isWrite && this.#origin.endsWithRead(request.requester))
-      return false;
+    if (this.#loggedReads?.mayGo(request) === false) return false;
     return link !== 0 && this.#lost.mayGo(request, link) && this.#origin.submit(request, link);
   }
 

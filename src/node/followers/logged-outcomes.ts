@@ -4,6 +4,7 @@
 import { asBytes, ByteRange, startsWith } from "../../base/byte-range.ts";
 import { returnedId } from "../../engine/call.ts";
 import { specifiesAllKeys } from "../../engine/slots/ownership.ts";
+import { replyOfLoggedRead } from "./logged-reads.ts";
 import type { NodeId } from "../../raft/types.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
@@ -17,7 +18,7 @@ import type { LeaderResponses } from "./leader-responses.ts";
 import type { OriginClient, OriginClients, Outstanding } from "./origin-clients.ts";
 import type { ForwardedWork, ProxyOriginOptions } from "./proxy-origin.ts";
 
-type Options = Pick<ProxyOriginOptions, "clock" | "node" | "state">;
+type Options = Pick<ProxyOriginOptions, "clock" | "hasLog" | "node" | "state">;
 
 export class LoggedOutcomes implements PassedWrites {
   readonly node: NodeId;
@@ -128,8 +129,13 @@ export class LoggedOutcomes implements PassedWrites {
     return outstanding.some(this.#isOpen);
   }
 
+  /** Without a log, only a read that is logged has a term. */
   readonly #isOpen = ({ request, returned, reply, term }: Outstanding): boolean =>
-    request.isWrite && !returned && reply === null && term !== 0 && term >= this.#options.state.appliedTerm;
+    (request.isWrite || this.#options.hasLog === false) &&
+    !returned &&
+    reply === null &&
+    term !== 0 &&
+    term >= this.#options.state.appliedTerm;
 
   /** By lost leader, the writes whose outcome is yet to be found out. */
   openWrites(): Map<NodeId, SentWrite[]> {
@@ -146,7 +152,8 @@ export class LoggedOutcomes implements PassedWrites {
     const outstanding = this.#clients.byRequest
       .get(requestId)
       ?.outstanding.find((each) => each.requestId === requestId);
-    if (outstanding !== undefined && this.#isOpen(outstanding)) outstanding.reply = reply;
+    if (outstanding === undefined || !this.#isOpen(outstanding)) return;
+    outstanding.reply = outstanding.request.isWrite ? reply : replyOfLoggedRead(reply);
   }
 
   /** The same for one that never will be executed; `rest` are its arguments if it has waited. */

@@ -157,12 +157,10 @@ export class ProxyOrigin {
     return true;
   }
 
-  /** Whether the newest open request of the requester is a read. */
-  endsWithRead(requester: Requester): boolean {
-    return (
-      requester.pendingProxied > 0 &&
-      this.#clients.byRequester.get(requester)?.outstanding.at(-1)?.request.isWrite === false
-    );
+  /** Whether the newest open request of the requester is a read that no replica keeps the reply of. */
+  endsWithUnloggedRead(requester: Requester): boolean {
+    const newest = this.#clients.byRequester.get(requester)?.outstanding.at(-1);
+    return newest !== undefined && !newest.request.isWrite && newest.term === 0;
   }
 
   /** Completes `sent`, which has its id and its term. */

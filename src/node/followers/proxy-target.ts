@@ -6,6 +6,7 @@
 import { argumentsOf, stringsOf } from "../../base/argument-views.ts";
 import { asBytes, ByteRange, equalsString, startsWith } from "../../base/byte-range.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
+import { loggedFormOf, replyOfLoggedRead } from "./logged-reads.ts";
 import { errorOfSingleRedis } from "../../resp/unavailability.ts";
 import { answerTexts } from "../../shard-entries/cross-shard/parts.ts";
 import { denialFor } from "../../engine/permissions/permission.ts";
@@ -194,6 +195,8 @@ class ProxiedClient implements Requester {
   /** Its last request is a query, which may be answered after any later one. */
   #endsWithQuery = false;
   #refusing = false;
+  /** The requests that stand for reads. */
+  #loggedReads: WeakSet<Request> | null = null;
   #closed = false;
 
   constructor(options: ProxyTargetOptions, session: TargetSession) {
@@ -234,7 +237,8 @@ class ProxiedClient implements Requester {
       this.#sendReport(request.forwardedId, request);
       sentReply.requestId = request.forwardedId;
       sentReply.tookMs = this.#session.gateway === undefined ? undefined : request.tookMs;
-      this.#respond(sentReply);
+      if (this.#loggedReads?.has(request) !== true) this.#respond(sentReply);
+      else this.#respond({ ...sentReply, bytes: replyOfLoggedRead(asBytes(bytes)) });
     }
     bytes.clear();
     request.release();
@@ -346,11 +350,21 @@ class ProxiedClient implements Requester {
     if (item.dbIndex >= databaseCount) return this.#answerError(item, errors.databaseOutOfRange);
     const refusal = this.#session.gateway?.refusalOf(item, found) ?? null;
     if (refusal !== null) return this.#answerError(item, refusal);
-    const request = Request.take(this, found, item.args, item.dbIndex);
+    const request = this.#loggedFormOf(item, found) ?? Request.take(this, found, item.args, item.dbIndex);
     const outcome = this.#admit(item, found, request);
     if (outcome === null && submit(this.#options, request)) return true;
     request.release();
     return outcome === true;
+  }
+
+  /** Null unless a gateway wants a read to be logged. While writes are refused, the read is answered without that. */
+  #loggedFormOf({ args, dbIndex, term }: ProxyRequest, { command, isWrite }: FoundCommand): Request | null {
+    if (isWrite || term === 0 || this.#session.gateway === undefined || command.scope !== "data") return null;
+    const { commands, writeRefusal } = this.#options;
+    const logged = loggedFormOf(this, commands, { command, args: stringsOf(args), dbIndex });
+    if (logged === null || writeRefusal(logged) !== null) return null;
+    (this.#loggedReads ??= new WeakSet()).add(logged);
+    return logged;
   }
 
   /** Null if the request is to be submitted. Otherwise true if it has been answered or sent back, and false if it has to wait. */
@@ -377,7 +391,7 @@ class ProxiedClient implements Requester {
     this.noTouch = item.noTouch;
     request.forwardedId = item.requestId;
     const { from } = this.#session;
-    if (item.term !== 0 && found.isWrite)
+    if (item.term !== 0 && request.isWrite)
       request.setOrigin(this.#isOfOtherShard ? originInOtherShard(from, item.protocol) : from);
     this.#endsWithQuery = request.command.queriedIndex !== undefined;
     return null;

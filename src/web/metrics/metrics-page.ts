@@ -25,6 +25,7 @@ export const metricsType = "text/plain; version=0.0.4; charset=utf-8";
 /** A text up to this age is served again. */
 const goodForMs = 200;
 
+/** One for each node. */
 export class MetricsPage {
   readonly #sources: MetricSources;
   #text = "";

@@ -337,7 +337,8 @@ class ProxiedClient implements Requester {
 
   /** False when the item must wait for answers that are still open. */
   #submit(item: ProxyRequest): boolean {
-    if (this.#awaitsQuery) return false;
+    // A read runs as the user that its requester has at that time.
+    if (this.#awaitsQuery || (item.user !== this.user && pendingHere(this) > 0)) return false;
     const standing = this.#options.standing();
     const isLate = item.term !== 0 && item.term !== this.#options.term();
     if (this.#refusing || isLate || standing === "refuse") return this.#sendBack(item);

@@ -34,6 +34,7 @@ const simulations = sized<Readonly<Record<string, readonly string[]>>>({
     machines: ["--machines", "--seeds", "20"],
     shards: ["--shards", "--seeds", "10"],
     "cross-shard": ["--cross-shard", "--seeds", "30"],
+    gateways: ["--gateways", "--seeds", "12"],
   },
 });
 

@@ -13,6 +13,7 @@ const runs = {
   shards: ["--shards", "--seeds", "30"],
   "cross-shard": ["--cross-shard", "--seeds", "30"],
   corruption: ["--corruption", "--seeds", "18"],
+  gateways: ["--gateways", "--seeds", "30"],
 };
 
 /** Those that one of the first seeds finds. `npm run sim -- --mutants` hunts all. */
@@ -70,6 +71,9 @@ const plantedBugs = [
   "segment-deleted-early",
   "script-half-applied",
   "loss-forgets-answered-writes",
+  "gateway-resends-unasked",
+  "gateway-skips-messages",
+  "gateway-serves-revoked-user",
 ];
 const seedsPerBugMax = 200;
 

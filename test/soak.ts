@@ -19,6 +19,7 @@ const commands = {
   simulator: [simulate, "--from", seed, "--seeds", "500"],
   machines: [simulate, "--machines", "--from", seed, "--seeds", "300"],
   shards: [simulate, "--shards", "--from", seed, "--seeds", "300"],
+  gateways: [simulate, "--gateways", "--from", seed, "--seeds", "150"],
   "planted bugs": [simulate, "--mutants"],
 };
 

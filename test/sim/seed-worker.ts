@@ -8,6 +8,7 @@ import { runRandomMerges } from "../shard-state/random-merges.ts";
 import { resultWithout, runSeed, type SeedResult } from "./history.ts";
 import { runMachineSeed } from "./machines/machine-history.ts";
 import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
+import { runGatewaySeed } from "./gateways/gateway-history.ts";
 import { runCorruptionSeed } from "./corruption-history.ts";
 
 /**
@@ -15,7 +16,7 @@ import { runCorruptionSeed } from "./corruption-history.ts";
  * together (random-merges.ts there).
  */
 export type HistoryKind =
-  "cluster" | "machines" | "shards" | "crossShard" | "corruption" | "logs" | "shardedClusters";
+  "cluster" | "machines" | "shards" | "crossShard" | "corruption" | "gateways" | "logs" | "shardedClusters";
 
 const runs: Readonly<
   Record<HistoryKind, (...args: Parameters<typeof runSeed>) => SeedResult | Promise<SeedResult>>
@@ -25,6 +26,7 @@ const runs: Readonly<
   shards: runShardedSeed,
   crossShard: runCrossShardSeed,
   corruption: runCorruptionSeed,
+  gateways: runGatewaySeed,
   logs: (seed) => runBare(seed, runRandomMoves),
   shardedClusters: (seed) => runBare(seed, runRandomMerges),
 };

@@ -10,6 +10,7 @@
 // `--shards` runs histories of several shards, between which slots move; `--cross-shard` the same with transactions over them.
 // `--machines` runs histories in which disks are cloned, restored and wiped, and clocks are wrong by a year.
 // `--corruption` runs clusters of one or two nodes with corrupt values.
+// `--gateways` runs histories whose clients connect to gateways, and must not notice the faults of servers.
 // `--beyond` adds faults that are beyond what is promised (fault-kinds.ts). `--jobs` is the number of processes, by default one a core; `--lines` how much text of a failing history to print.
 // Exit status 1 when a seed failed, or when there were faults that never struck.
 
@@ -17,6 +18,7 @@ import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { agedCounters } from "./aged-cluster.ts";
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
+import { runGatewaySeed } from "./gateways/gateway-history.ts";
 import { runSeed } from "./history.ts";
 import { runMachineSeed } from "./machines/machine-history.ts";
 import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
@@ -46,16 +48,19 @@ const { values } = parseArgs({
     machines: { type: "boolean", default: false },
     "cross-shard": { type: "boolean", default: false },
     corruption: { type: "boolean", default: false },
+    gateways: { type: "boolean", default: false },
     mutants: { type: "boolean", default: false },
     only: { type: "string", multiple: true },
   },
 });
 const oneCluster = values.machines ? "machines" : values.corruption ? "corruption" : "cluster";
-const histories = values["cross-shard"] ? "crossShard" : values.shards ? "shards" : oneCluster;
+const withoutGateways = values["cross-shard"] ? "crossShard" : values.shards ? "shards" : oneCluster;
+const histories = values.gateways ? "gateways" : withoutGateways;
 const flags = {
   cluster: "",
   machines: " --machines",
   corruption: " --corruption",
+  gateways: " --gateways",
   shards: " --shards",
   crossShard: " --cross-shard",
 }[histories];
@@ -77,6 +82,7 @@ async function simulateOne(only: number): Promise<number> {
     cluster: runSeed,
     machines: runMachineSeed,
     corruption: runCorruptionSeed,
+    gateways: runGatewaySeed,
     shards: runShardedSeed,
     crossShard: runCrossShardSeed,
   }[histories];

@@ -5,6 +5,7 @@ import { archive } from "./archive.ts";
 import { counters } from "./counters.ts";
 import { crossShard } from "./cross-shard.ts";
 import { feeds } from "./feeds.ts";
+import { gateways } from "./gateways.ts";
 import { machines } from "./machines.ts";
 import { leases } from "./lease-mutants.ts";
 import type { Mutant } from "./mutant.ts";
@@ -581,6 +582,7 @@ export const mutants: readonly Mutant[] = [
   ...archive,
   ...crossShard,
   ...feeds,
+  ...gateways,
   ...pinsAndSearch,
   ...tiers,
 ];

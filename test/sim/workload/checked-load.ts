@@ -11,7 +11,7 @@ import { familiesOf } from "../../workload/families/chapter-families.ts";
 import type { WallTimes } from "../../workload/wall-times.ts";
 import type { LoadFamily } from "../../workload/family.ts";
 import { type Step, verdictOf } from "../../workload/step.ts";
-import { textOf } from "../world/virtual-client.ts";
+import { textOf, type VirtualClient } from "../world/virtual-client.ts";
 import type { VirtualWorld } from "../world/virtual-world.ts";
 import type { Workload, WorkloadCounts } from "../workload.ts";
 import { type Ending, LoadSession } from "./load-session.ts";
@@ -31,6 +31,15 @@ const usualErrors: ReadonlySet<string> = new Set(["-NOSCRIPT", "-EXECABORT", "-N
 
 /** Makes what one chapter works on. */
 export type ChapterMaker = (chapter: number, random: Random, wallTimes: WallTimes) => LoadFamily[];
+
+/** For a load whose clients keep one connection each, and never give up. */
+export interface LastingConnections {
+  connect(): VirtualClient;
+  /** Sees how each command of the load ends. */
+  ended(step: Step, ending: Ending): void;
+  /** Sends one command, and lets time pass until it is answered. */
+  call(args: readonly string[]): ReplyValue;
+}
 
 function usualChapterIn(world: VirtualWorld): ChapterMaker {
   return (chapter, random, wallTimes) => {
@@ -53,6 +62,7 @@ export class CheckedLoad implements Workload {
   /** Once the others have stopped, ends the waiting of those who wait for ever. */
   readonly #reliever: LoadSession;
   readonly #makeChapter: ChapterMaker;
+  readonly #lasting: LastingConnections | undefined;
   readonly #families: LoadFamily[] = [];
   readonly #order = new SendingOrder();
   #chapter: readonly LoadFamily[] = [];
@@ -64,7 +74,13 @@ export class CheckedLoad implements Workload {
   #unknown = 0;
   #undecided = 0;
 
-  constructor(world: VirtualWorld, clients: number, makeChapter: ChapterMaker = usualChapterIn(world)) {
+  constructor(
+    world: VirtualWorld,
+    clients: number,
+    makeChapter: ChapterMaker = usualChapterIn(world),
+    lasting?: LastingConnections,
+  ) {
+    this.#lasting = lasting;
     this.#world = world;
     this.#makeChapter = makeChapter;
     this.#wallTimes = new VirtualWallTimes(world);
@@ -75,6 +91,7 @@ export class CheckedLoad implements Workload {
         number,
         world,
         random,
+        connection: lasting?.connect(),
         patienceMs: number % 2 === 0 ? impatientMs : Infinity,
         nextStep: () => nextStep(random),
         now: () => this.#now(),
@@ -91,6 +108,7 @@ export class CheckedLoad implements Workload {
         number,
         world,
         random,
+        connection: lasting?.connect(),
         nextTopic: () => this.#nextTopic(number, random),
         now: () => this.#now(),
         ended: (step, ending) => this.#ended(step, ending),
@@ -205,7 +223,9 @@ export class CheckedLoad implements Workload {
     this.#stepsLeft = chapterStepsMax;
   }
 
-  #ended({ args, isWrite }: Step, ending: Ending): void {
+  #ended(step: Step, ending: Ending): void {
+    const { args, isWrite } = step;
+    this.#lasting?.ended(step, ending);
     if (ending.kind === "answered") {
       if (isWrite) this.#acknowledged++;
       if (args[0] === "APPEND") this.#order.acknowledged(args[2] as string);
@@ -231,7 +251,7 @@ export class CheckedLoad implements Workload {
     for (let attempt = 1; ; attempt++) {
       const step = read();
       const open = step.sent(this.#sessions.length, this.#now());
-      const reply = world.tryCall(target, step.args);
+      const reply = this.#lasting?.call(step.args) ?? world.tryCall(target, step.args);
       if (reply !== null && open.answered(reply, this.#now())) return reply;
       if (reply !== null && isBeyondReach(reply)) {
         open.refused();

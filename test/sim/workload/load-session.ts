@@ -12,6 +12,8 @@ export interface SessionOptions {
   readonly number: number;
   readonly world: VirtualWorld;
   readonly random: SeededRandom;
+  /** The one connection of a client that never gives up or reconnects; without it, the client connects to any machines. */
+  readonly connection?: VirtualClient | undefined;
   /** How long it waits for answers; Infinity for ever, as long as the server lives. */
   readonly patienceMs: number;
   /** 0 without it. */
@@ -44,6 +46,7 @@ export class LoadSession {
 
   constructor(options: SessionOptions) {
     this.#options = options;
+    this.#client = options.connection ?? null;
     this.#target = this.#anyMachine();
   }
 
@@ -54,7 +57,7 @@ export class LoadSession {
   start(): void {
     this.#sending = true;
     this.#pauseThenSend();
-    this.#watchServer();
+    if (this.#options.connection === undefined) this.#watchServer();
   }
 
   stop(): void {
@@ -85,7 +88,7 @@ export class LoadSession {
   /** Sends some steps, together or with pauses as short as the network's, whatever the answers to those before. */
   #sendPipeline(): void {
     const { world, random, dbIndex = 0 } = this.#options;
-    if (this.#client === null || this.#client.isOver) {
+    if (this.#client === null || (this.#client.isOver && this.#options.connection === undefined)) {
       this.#client = world.connect(this.#target);
       if (dbIndex > 0) this.#client.send(["SELECT", String(dbIndex)], expectOk);
       this.#server = world.machine(this.#target).process;
@@ -138,6 +141,7 @@ export class LoadSession {
 
   /** After a redirection, an error, or a lost connection. */
   #goElsewhere(client: VirtualClient, text: string): void {
+    if (client === this.#options.connection) return;
     const address = /^-MOVED \d+ (\w+):/.exec(text)?.[1] ?? "";
     this.#target = this.#options.world.network.machineAt(address) || this.#anyMachine();
     // What else is under way on this connection is still answered there.

@@ -22,6 +22,8 @@ export interface TalkOptions {
   readonly number: number;
   readonly world: VirtualWorld;
   readonly random: SeededRandom;
+  /** The one connection of a client that never gives up or reconnects; without it, the client connects to any machines. */
+  readonly connection?: VirtualClient | undefined;
   readonly nextTopic: () => Topic;
   /** A time that is later than all it gave before. */
   readonly now: () => number;
@@ -46,6 +48,7 @@ export class TalkSession {
 
   constructor(options: TalkOptions) {
     this.#options = options;
+    this.#client = options.connection ?? null;
     this.#target = this.#anyMachine();
   }
 
@@ -56,7 +59,7 @@ export class TalkSession {
   start(): void {
     this.#isTalking = true;
     this.#pauseThenTalk();
-    this.#watchServer();
+    if (this.#options.connection === undefined) this.#watchServer();
   }
 
   /** Says nothing new; what it has asked is still answered. */
@@ -86,7 +89,7 @@ export class TalkSession {
 
   #talk(): void {
     const { world, random, nextTopic } = this.#options;
-    if (this.#client === null || this.#client.isOver) {
+    if (this.#client === null || (this.#client.isOver && this.#options.connection === undefined)) {
       this.#client = world.connect(this.#target);
       this.#server = world.machine(this.#target).process;
     }
@@ -145,6 +148,7 @@ export class TalkSession {
   }
 
   #goElsewhere(client: VirtualClient, text: string): void {
+    if (client === this.#options.connection) return;
     const address = /^-MOVED \d+ (\w+):/.exec(text)?.[1] ?? "";
     this.#target = this.#options.world.network.machineAt(address) || this.#anyMachine();
     client.close();

@@ -36,6 +36,21 @@ export const virtualPort = 6379;
 export const dataPath = "/data";
 /** Of all virtual processes: they save their indexes after a few changes. */
 export const indexFilePace = { changesMin: 3, checkMs: 30, quietIntervalMs: 200, busyIntervalMs: 400 };
+/** What a virtual process is told about its machine. */
+export const virtualHost = {
+  clientsPossible: Number.POSITIVE_INFINITY,
+  memory: virtualMemory,
+  machine: () => ({
+    processors: 1,
+    openFilesMax: null,
+    hugePages: "",
+    disk: null,
+    memoryLimitBytes: null,
+  }),
+  mappedFiles: { release: () => undefined, keepProgram: () => undefined },
+  lostLogLines: () => 0,
+  supervisor: "no",
+};
 const commandTable = new CommandTable(allCommands);
 
 export interface ProcessOptions {
@@ -116,8 +131,7 @@ export class VirtualProcess implements Station {
     this.name = name;
     this.clock = new VirtualClock(time, this, clocks);
     const store = options.isForPeersOnly ? null : network.objectStore;
-    for (const [option, text] of Object.entries({ ...store?.settings, ...options.settings }))
-      load(this.config, option, text);
+    loadSettings(this.config, { ...store?.settings, ...options.settings });
     applyStandalone(this.config);
     this.#serving = new ServingNode({
       config: this.config,
@@ -136,18 +150,7 @@ export class VirtualProcess implements Station {
       indexFilePace,
       siblings: options.siblings && siblingsAt(options.siblings),
       archive: store?.archiveFor(this),
-      clientsPossible: Number.POSITIVE_INFINITY,
-      memory: virtualMemory,
-      machine: () => ({
-        processors: 1,
-        openFilesMax: null,
-        hugePages: "",
-        disk: null,
-        memoryLimitBytes: null,
-      }),
-      mappedFiles: { release: () => undefined, keepProgram: () => undefined },
-      lostLogLines: () => 0,
-      supervisor: "no",
+      ...virtualHost,
       advertised: () => this.config.get("addr") ?? { host: network.addressOf(name), port: virtualPort },
       events: {
         changed: () => undefined,
@@ -163,7 +166,9 @@ export class VirtualProcess implements Station {
   start(): void {
     this.run(() => {
       const { network, isForPeersOnly } = this.#options;
-      network.listen(this, (end) => this.#accept(end), isForPeersOnly);
+      network.listen(this, (end) => adopt(this.server, end), isForPeersOnly);
+      // As `Server.listen` does.
+      this.server.messaging.source.trackingChanged();
       this.node.life.start((error) => error === null || this.#exitWith(error));
     });
   }
@@ -280,25 +285,26 @@ export class VirtualProcess implements Station {
     this.#alive = false;
     throw new Exit(report);
   }
+}
 
-  #accept(end: VirtualEnd): EndHandlers {
-    const client = this.server.adopt({
-      remoteAddress: end.other.host,
-      remotePort: 1,
-      localAddress: this.name,
-      localPort: virtualPort,
-      write: (bytes) => end.write(bytes),
-      end: () => end.end(),
-      pause: () => end.pause(),
-      resume: () => end.resume(),
-    });
-    return {
-      data: (chunk) => client.connection.received(chunk),
-      drain: () => client.connection.drained(),
-      ended: () => client.connection.inputEnded(),
-      closed: () => client.connection.socketClosed(),
-    };
-  }
+/** Makes a new connection a client of `server`. */
+export function adopt(server: Server, end: VirtualEnd): EndHandlers {
+  const client = server.adopt({
+    remoteAddress: end.other.host,
+    remotePort: 1,
+    localAddress: end.host,
+    localPort: virtualPort,
+    write: (bytes) => end.write(bytes),
+    end: () => end.end(),
+    pause: () => end.pause(),
+    resume: () => end.resume(),
+  });
+  return {
+    data: (chunk) => client.connection.received(chunk),
+    drain: () => client.connection.drained(),
+    ended: () => client.connection.inputEnded(),
+    closed: () => client.connection.socketClosed(),
+  };
 }
 
 /** A node draws its first request id below this, and nothing else. */
@@ -314,9 +320,11 @@ function siblingsAt(names: readonly string[]): Siblings {
   return { count: names.length, running: () => names.map((host) => ({ host, port: virtualPort })) };
 }
 
-function load(config: Config, name: string, text: string): void {
-  const row = findOption(name);
-  assert(row !== undefined, `an option named ${name}`);
-  const error = config.load(row.name, text, { kind: "flag", detail: `--${name}` });
-  assert(error === null, `${name} ${text} to be taken: ${error}`);
+export function loadSettings(config: Config, settings: Settings): void {
+  for (const [name, text] of Object.entries(settings)) {
+    const row = findOption(name);
+    assert(row !== undefined, `an option named ${name}`);
+    const error = config.load(row.name, text, { kind: "flag", detail: `--${name}` });
+    assert(error === null, `${name} ${text} to be taken: ${error}`);
+  }
 }

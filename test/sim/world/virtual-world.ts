@@ -129,7 +129,7 @@ export class VirtualWorld {
       network: this.network,
       random: new SeededRandom(this.random.uint32()),
       settings: { ...usualSettings, ...settings, ...settingsOf?.(name), ...machine.settings },
-      loggerOf: (of) => this.#loggerOf(of),
+      loggerOf: (of) => this.loggerOf(of),
       trace: this.trace,
       observers: isForPeersOnly ? [] : this.observers,
       isForPeersOnly,
@@ -253,7 +253,7 @@ export class VirtualWorld {
     return `at ${this.time.nowMs} ms: ${lines.join("; ")}`;
   }
 
-  #loggerOf(name: string): Logger {
+  loggerOf(name: string): Logger {
     const prints = process.env["TRACE"] !== undefined;
     if (!prints && !this.trace.isRead) return silentLogger;
     const print = (message: string): void => {

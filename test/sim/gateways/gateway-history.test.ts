@@ -1,0 +1,11 @@
+// A few histories with gateways; proofs.ts runs more.
+
+import { expect, test } from "bun:test";
+import { runGatewaySeed } from "./gateway-history.ts";
+
+test.each([6, 12, 15, 4])("the clients of gateways notice no fault of a server, seed %d", (seed) => {
+  const { failure, faults, workload } = runGatewaySeed(seed);
+  expect(failure).toBeNull();
+  expect(workload.undecided).toBe(0);
+  for (const name of ["message", "revocation"]) expect(faults[name], name).toBeGreaterThan(0);
+});

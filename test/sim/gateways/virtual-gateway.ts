@@ -1,0 +1,82 @@
+// A gateway on a machine of its own: the production composition, with the world's clock, network and chance. It has no disk, so
+// its steps take no time.
+
+import { assert } from "../../../src/base/assert.ts";
+import { SeededRandom } from "../../../src/base/random.ts";
+import { Config } from "../../../src/config/config.ts";
+import { applyRole } from "../../../src/config/gateway-role.ts";
+import { applyStandalone } from "../../../src/config/standalone.ts";
+import { ServingGateway } from "../../../src/serving-gateway.ts";
+import type { Station } from "../world/virtual-network.ts";
+import { adopt, loadSettings, type Settings, virtualHost } from "../world/virtual-process.ts";
+import { VirtualClock } from "../world/virtual-time.ts";
+import type { VirtualWorld } from "../world/virtual-world.ts";
+
+export interface VirtualGatewayOptions {
+  readonly name: string;
+  readonly settings: Settings;
+  readonly featureLevel: number;
+}
+
+export class VirtualGateway implements Station {
+  readonly name: string;
+  readonly busyMs = 0;
+  readonly serving: ServingGateway;
+  readonly #world: VirtualWorld;
+  #isAlive = true;
+  /** What happens while the process is frozen. */
+  #delayed: (() => void)[] | null = null;
+
+  /** Starts the process. */
+  constructor(world: VirtualWorld, { name, settings, featureLevel }: VirtualGatewayOptions) {
+    const { network, time } = world;
+    this.name = name;
+    this.#world = world;
+    const config = new Config();
+    loadSettings(config, { role: "gateway", ...settings });
+    const error = applyRole(config) ?? applyStandalone(config);
+    assert(error === null, `the options of a gateway to be accepted: ${error}`);
+    this.serving = new ServingGateway({
+      ...virtualHost,
+      config,
+      configFile: null,
+      clock: new VirtualClock(time, this),
+      logger: world.loggerOf(name),
+      random: new SeededRandom(world.random.uint32()),
+      network: network.of(this),
+      featureLevel,
+      events: { changed: () => undefined, ended: () => this.kill() },
+    });
+    network.switchOn(name);
+    network.listen(this, (end) => adopt(this.serving.server, end));
+    this.serving.start();
+  }
+
+  get isReady(): boolean {
+    return this.serving.gateway.isReady;
+  }
+
+  readonly run = (callback: () => void): void => {
+    if (!this.#isAlive) return;
+    if (this.#delayed === null) callback();
+    else this.#delayed.push(callback);
+  };
+
+  kill(): void {
+    this.#isAlive = false;
+    this.#world.network.abandon(this.name, false);
+    this.#world.trace.event(this.name, "killed");
+  }
+
+  /** SIGSTOP. */
+  freeze(): void {
+    this.#delayed ??= [];
+  }
+
+  /** SIGCONT. */
+  resume(): void {
+    const delayed = this.#delayed ?? [];
+    this.#delayed = null;
+    for (const callback of delayed) this.run(callback);
+  }
+}

@@ -1,0 +1,35 @@
+// Planted bugs of gateways.
+
+import type { Edit, Mutant } from "./mutant.ts";
+
+function mutant(name: string, summary: string, ...edits: readonly Edit[]): Mutant {
+  return { name, summary, histories: "gateways", edits };
+}
+
+export const gateways: readonly Mutant[] = [
+  mutant(
+    "gateway-resends-unasked",
+    "a gateway sends a write again after a lost link, without asking for its outcome",
+    {
+      file: "node/coordination/lost-writes.ts",
+      find: "const lost = origin.outcomes.openWrites();",
+      replace: `if (this.#options.namesWaiters) {
+        for (const writes of origin.outcomes.openWrites().values())
+          for (const { requestId } of writes) origin.outcomes.wasNotExecuted(requestId, null);
+        origin.outcomes.applied();
+        return this.#options.changed();
+      }
+      const lost = origin.outcomes.openWrites();`,
+    },
+  ),
+  mutant("gateway-skips-messages", "after a failover, a gateway asks the new leader for new messages only", {
+    file: "gateway/shard-stream.ts",
+    find: '["follow", String(index), this.kinds]',
+    replace: '["follow", "-1", this.kinds]',
+  }),
+  mutant("gateway-serves-revoked-user", "the login of a deleted user is valid for a new user of that name", {
+    file: "gateway/service/proven-users.ts",
+    find: "if (proof.creation !== user.creation && !this.#isValid(user, proof.presented)) return null;",
+    replace: "",
+  }),
+];

@@ -1,6 +1,7 @@
 // What the subcommands ask running nodes, as any client could.
 
 import type { Address } from "../config/option.ts";
+import { notNodeProblem } from "../health/gateway-view.ts";
 import { infoFields } from "../health/reply-values.ts";
 import { callRemote, type RemoteCall } from "../node/requests/remote-call.ts";
 import { systemClock } from "../platform/system-clock.ts";
@@ -63,11 +64,17 @@ export async function reportOf(
   login: Credentials | null,
   network = commandNetwork,
 ): Promise<NodeReport> {
-  const reply = await askNode(address, login, ["INFO", "raft", "archive", "tier", "gateways"], network);
+  const reply = await askNode(
+    address,
+    login,
+    ["INFO", "raft", "archive", "tier", "gateways", "gateway"],
+    network,
+  );
   const fields = infoFields(reply);
   if (reply.kind === "unreachable") return { address, problem: reply.reason, fields };
   if (reply.kind === "error") return { address, problem: reply.text, fields };
-  return { address, problem: fields.has("raft_state") ? null : "not a vlot node", fields };
+  const problem = fields.has("raft_state") ? null : notNodeProblem((name) => fields.get(name) ?? "");
+  return { address, problem, fields };
 }
 
 /** The addresses of the other members that a report names. */

@@ -44,14 +44,14 @@ const pollMs = 50;
 
 /** Starts one; throws ConfigError when that cannot be. */
 export function startNode(plan: DemoPlan, { shard, position }: DemoPlace): DemoNode {
-  const { firstPort, directory, shardCount, nodeCount, certificates } = plan;
+  const { firstPort, directory, shardCount, nodeCount } = plan;
   const shardPort = firstPort + shard * nodeCount;
   const port = shardPort + position;
   const webPort = webPortFor(port);
   const dir = `${directory}/${folderOf({ shard, position })}`;
   const start = position === 0 ? ["--init"] : ["--join", `127.0.0.1:${shardPort}`];
   const flags = [
-    ...(certificates === null ? ["--port", String(port)] : tlsFlags(port, directory, certificates)),
+    ...portFlags(port, plan),
     "--metrics-port",
     String(webPort),
     "--bind",
@@ -62,22 +62,30 @@ export function startNode(plan: DemoPlan, { shard, position }: DemoPlace): DemoN
     `${dir}.log`,
     ...start,
   ];
+  const isHosted = shardCount > 1;
   // The first shard connects the others, and gives them their slots.
-  const words = shardCount === 1 ? [] : hostedWords(shard === 0 ? shardCount - 1 : 0);
+  const words = isHosted ? hostedWords(shard === 0 ? shardCount - 1 : 0) : [];
   try {
-    const child = Bun.spawn({
-      ...selfCommand([...words, ...flags]),
-      stdin: "ignore",
-      stdout: "inherit",
-      stderr: "inherit",
-      detached: true,
-      ...(shardCount === 1 ? {} : { ipc: () => undefined }),
-    });
-    return { port, webPort, process: child };
+    return { port, webPort, process: spawnVlot([...words, ...flags], { isHosted }) };
   } catch (error) {
     const what = `the node on port ${port} could not be started: ${messageOf(error)}`;
     throw new ConfigError("CONFLICT", what, startExitStatus);
   }
+}
+
+/** Starts this executable in the background. A hosted process gets a channel for messages, and exits when the demo does. */
+export function spawnVlot(
+  args: readonly string[],
+  { isHosted }: { readonly isHosted: boolean },
+): Bun.Subprocess {
+  return Bun.spawn({
+    ...selfCommand(args),
+    stdin: "ignore",
+    stdout: "inherit",
+    stderr: "inherit",
+    detached: true,
+    ...(isHosted ? { ipc: () => undefined } : {}),
+  });
 }
 
 /** The folder of a node and the beginning of its log's name. */
@@ -101,13 +109,16 @@ function webPortFor(port: number): number {
 }
 
 /** The port itself, or any free port for 0; throws if it is in use. */
-function freePort(port: number): number {
+export function freePort(port: number): number {
   const listener = Bun.listen({ hostname: "127.0.0.1", port, socket: { data: () => undefined } });
   listener.stop(true);
   return listener.port;
 }
 
-function tlsFlags(port: number, directory: string, { authority }: Certificates): string[] {
+/** The flags with which a process listens on `port`, with TLS if the demo has certificates. */
+export function portFlags(port: number, { directory, certificates }: DemoPlan): string[] {
+  if (certificates === null) return ["--port", String(port)];
+  const { authority } = certificates;
   const own = { port: 0, "tls-port": port, "tls-cluster": "yes", "tls-ca-cert-file": authority };
   const files = {
     "tls-cert-file": `${directory}/certs/node.crt`,

@@ -1,10 +1,15 @@
 // What `vlot demo` prints when its cluster runs: where the nodes are, and what to type.
 
 import { relative } from "node:path";
+import type { DemoGateway, MissingGateway } from "./demo-gateway.ts";
 import type { DemoNode, DemoPlan } from "./demo-node.ts";
 
 /** The text, for nodes by their shards. */
-export function welcome(shards: readonly (readonly DemoNode[])[], plan: DemoPlan): string {
+export function welcome(
+  shards: readonly (readonly DemoNode[])[],
+  gateway: DemoGateway | MissingGateway,
+  plan: DemoPlan,
+): string {
   const { directory, certificates } = plan;
   const [firstShard = []] = shards;
   const [first, , third] = firstShard;
@@ -26,6 +31,8 @@ export function welcome(shards: readonly (readonly DemoNode[])[], plan: DemoPlan
 A cluster of ${size} is running on this machine. Its data is in ${directory}:
 ${shards.map((nodes) => nodes.map((node) => placeOf(node, protocol)).join("\n")).join("\n\n")}
 
+${gatewayText(gateway, cli)}
+
 ${browserHint}
 
 Try it, in another terminal:
@@ -33,13 +40,21 @@ ${tries(cli, first?.port ?? 0, last ?? 0)}
   kill -9 ${first?.process.pid}                                              (the cluster continues while a majority runs)
   ${relative(process.cwd(), process.execPath)} status 127.0.0.1:${last}${flags}
 
-For an application, start nodes with --standalone yes.
 Ctrl-C stops the cluster.
 `;
 }
 
 function placeOf({ port, webPort, process: child }: DemoNode, protocol: string): string {
   return `  127.0.0.1:${port}   process ${child.pid}   ${protocol}://127.0.0.1:${webPort}`;
+}
+
+function gatewayText(gateway: DemoGateway | MissingGateway, cli: string): string {
+  if (gateway.kind === "missing")
+    return `There is no gateway, because ${gateway.reason}. For an application, start nodes with --standalone yes.`;
+  return `\
+Connect an application to the gateway. It acts as one Redis server, and keeps its connections when a node dies:
+  127.0.0.1:${gateway.port}   process ${gateway.process.pid}
+  ${cli} -p ${gateway.port} -r -1 -i 0.2 INCR visits                     (keeps counting when you kill a node)`;
 }
 
 function triesOfOne(cli: string, first: number, last: number): string {

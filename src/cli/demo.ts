@@ -7,6 +7,7 @@ import { systemClock } from "../platform/system-clock.ts";
 import { outgoingMigrationsIn, isUnderWay, shardPlacesIn } from "../health/shard-places.ts";
 import { askNode } from "./ask-node.ts";
 import { makeAll } from "./certs.ts";
+import { type DemoGateway, type MissingGateway, servingGateway, startGateway } from "./demo-gateway.ts";
 import {
   type Certificates,
   type DemoNode,
@@ -30,17 +31,18 @@ const sharingTimeoutMs = 30_000;
 const shardsMax = 5;
 const nodesMax = 9;
 
+const usage =
+  "Usage: vlot demo [--nodes 3] [--shards 1] [--port 6379] [--dir vlot-demo] [--tls]\n\n" +
+  "Runs a cluster on this machine until Ctrl-C, with a gateway on the port below --port.\n\n" +
+  "  --tls        create certificates, and use TLS\n" +
+  "  --nodes      number of nodes in each shard\n" +
+  "  --shards     number of shards; their nodes use consecutive ports";
+
 /** Runs the cluster until Ctrl-C; its data stays for the next time. */
 export async function demo(args: readonly string[]): Promise<number> {
   const { flags } = subcommandFlags("demo", args, ["nodes", "shards", "port", "dir", "tls", "help"], 0);
   if (flags.has("help")) {
-    console.log(
-      "Usage: vlot demo [--nodes 3] [--shards 1] [--port 6379] [--dir vlot-demo] [--tls]\n\n" +
-        "Runs a cluster on this machine until Ctrl-C.\n\n" +
-        "  --tls        create certificates, and use TLS\n" +
-        "  --nodes      number of nodes in each shard\n" +
-        "  --shards     number of shards; their nodes use consecutive ports",
-    );
+    console.log(usage);
     return 0;
   }
   const place = placeOf(flags);
@@ -48,6 +50,7 @@ export async function demo(args: readonly string[]): Promise<number> {
   const plan = { ...place, certificates: flags.has("tls") ? makeCertificates(place.directory) : null };
   const { directory, shardCount, nodeCount } = plan;
   const shards: DemoNode[][] = Array.from({ length: shardCount }, () => []);
+  const children: Bun.Subprocess[] = [];
   let stopping = false;
   const stopped = new Promise<number>((resolve) => {
     const stop = (): void => {
@@ -55,7 +58,7 @@ export async function demo(args: readonly string[]): Promise<number> {
       if (stopping) return;
       stopping = true;
       console.log(`\nStopping the cluster; its data stays in ${directory}`);
-      void stopAll(shards.flat()).then(() => resolve(0));
+      void stopAll(children).then(() => resolve(0));
     };
     process.on("SIGINT", stop);
     process.on("SIGTERM", stop);
@@ -66,6 +69,7 @@ export async function demo(args: readonly string[]): Promise<number> {
     for (let position = 0; position < nodeCount && !stopping; position++) {
       const node = startNode(plan, { shard, position });
       nodes.push(node);
+      children.push(node.process);
       // A node that is new joins before the next one does; one that comes back needs the others to find its leader.
       await until(node, isVoting);
     }
@@ -78,12 +82,23 @@ export async function demo(args: readonly string[]): Promise<number> {
       await Promise.race([slotsShared(plan), stopped]);
     }
   } catch (error) {
-    await stopAll(shards.flat());
+    await stopAll(children);
     throw error;
   }
-  if (!stopping) console.log(welcome(shards, plan));
-  for (const node of shards.flat()) void watch(node, () => stopping);
+  if (stopping) return stopped;
+  const gateway = await addGateway(plan, children);
+  if (!stopping) console.log(welcome(shards, gateway, plan));
+  for (const node of shards.flat()) void watch("node", node, () => stopping);
+  if (gateway.kind === "started") void watch("gateway", gateway, () => stopping);
   return stopped;
+}
+
+/** Starts the gateway, adds its process to `children`, and waits until it serves. */
+async function addGateway(plan: DemoPlan, children: Bun.Subprocess[]): Promise<DemoGateway | MissingGateway> {
+  const gateway = startGateway(plan);
+  if (gateway.kind === "missing") return gateway;
+  children.push(gateway.process);
+  return servingGateway(gateway, plan);
 }
 
 /** Throws ConfigError. */
@@ -145,18 +160,18 @@ async function slotsShared({ firstPort, shardCount }: DemoPlan): Promise<void> {
   }
 }
 
-async function watch(node: DemoNode, isStopping: () => boolean): Promise<void> {
+async function watch(role: string, node: DemoNode | DemoGateway, isStopping: () => boolean): Promise<void> {
   const status = await node.process.exited;
   if (!isStopping())
-    console.log(`The node on port ${node.port} exited: ${node.process.signalCode ?? `status ${status}`}`);
+    console.log(`The ${role} on port ${node.port} exited: ${node.process.signalCode ?? `status ${status}`}`);
 }
 
 /** Asks all to end, and waits until they have. One that is paused, or waits for clients to move to the others, is ended. */
-async function stopAll(nodes: readonly DemoNode[]): Promise<void> {
-  for (const node of nodes) node.process.kill("SIGTERM");
+async function stopAll(children: readonly Bun.Subprocess[]): Promise<void> {
+  for (const child of children) child.kill("SIGTERM");
   const timeoutTimer = systemClock.after(stopTimeoutMs, () => {
-    for (const node of nodes) node.process.kill("SIGKILL");
+    for (const child of children) child.kill("SIGKILL");
   });
-  await Promise.all(nodes.map((node) => node.process.exited));
+  await Promise.all(children.map((child) => child.exited));
   timeoutTimer.cancel();
 }

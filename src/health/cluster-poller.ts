@@ -7,6 +7,7 @@ import { formatAddress } from "../config/parse-value.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
 import type { Finding } from "./finding.ts";
 import { findingsIn } from "./findings.ts";
+import { notNodeProblem } from "./gateway-view.ts";
 import { InfoSections, partsOf } from "./info-fields.ts";
 import { type NodeAnswer, type NodeView, nodeView, numberOf } from "./node-view.ts";
 import { optionsIn, textOf } from "./reply-values.ts";
@@ -43,6 +44,8 @@ export const question: readonly string[] = [
     "tier",
     "cluster",
     "gateways",
+    // Only a gateway has this section.
+    "gateway",
   ],
 ];
 
@@ -197,7 +200,7 @@ function problemOf(reply: Awaited<ReturnType<Ask>>, info: InfoSections): string 
   // Before a login a node takes no command with as many arguments as the question.
   if (reply.kind === "error")
     return reply.text.includes("unauthenticated") ? "NOAUTH Authentication required." : reply.text;
-  return info.get("raft_state") === "" ? "not a vlot node" : null;
+  return info.get("raft_state") === "" ? notNodeProblem((name) => info.get(name)) : null;
 }
 
 export interface Election {

@@ -35,6 +35,13 @@ export interface GatewayView extends Omit<GatewayLink, "via"> {
   readonly missingLeaders: readonly string[];
 }
 
+/** Why a server whose INFO has no Raft state cannot be polled. `field` returns "" for a missing field. */
+export function notNodeProblem(field: (name: string) => string): string {
+  return field("gateway_ready") === ""
+    ? "not a vlot node"
+    : "a gateway, not a node: use the address of a node";
+}
+
 /** The links in the fields of a node's INFO; null without the section `gateways`. */
 export function gatewayLinksIn(fields: InfoFields): readonly GatewayLink[] | null {
   if (!fields.has("connected_gateways")) return null;

@@ -63,7 +63,8 @@ scenario("wait and status tell what state the cluster is in", async (place) => {
 });
 
 scenario("demo runs a cluster until it is interrupted, and takes it up again", async (place) => {
-  const port = freePortRow(3);
+  // The gateway has the first port of the row.
+  const port = freePortRow(4) + 1;
   const line = [vlotExecutable(), "demo", "--nodes", "3", "--port", String(port), "--dir", "demo"];
   // Ctrl-C, and the terminal that is closed.
   for (const [run, signal] of [
@@ -75,7 +76,7 @@ scenario("demo runs a cluster until it is interrupted, and takes it up again", a
     );
     // The nodes are processes of the demo's, which a demo that was killed leaves behind.
     place.atEnd(() => demoNodes(place, port).forEach((pid) => process.kill(pid, "SIGKILL")));
-    await untilPrinted(demo.stdout, "Ctrl-C stops the cluster.");
+    const gatewayPid = gatewayIn(await untilPrinted(demo.stdout, "Ctrl-C stops the cluster."), place, port);
     await until(
       "a leader and two followers",
       async () => (await runVlot(place, ["status", String(port)])).status === 0,
@@ -88,24 +89,40 @@ scenario("demo runs a cluster until it is interrupted, and takes it up again", a
       return null;
     });
     expect(counter).toBe(run);
+    expect(await (await place.connect(port - 1)).ask("GET", "counter")).toBe(String(run));
     expect(demoNodes(place, port).length).toBe(3);
     // One that cannot hear does not hold up the rest.
     if (run === 2) process.kill(demoNodes(place, port)[0] as number, "SIGSTOP");
     demo.kill(signal);
     expect(await demo.exited).toBe(0);
     expect(demoNodes(place, port)).toEqual([]);
+    expect(isGateway(gatewayPid)).toBe(false);
   }
 });
 
+scenario("demo runs without a gateway if the gateway's port is in use", async (place) => {
+  const port = freePortRow(2) + 1;
+  const other = Bun.listen({ hostname: "127.0.0.1", port: port - 1, socket: { data: () => undefined } });
+  place.atEnd(() => other.stop(true));
+  const line = [vlotExecutable(), "demo", "--nodes", "1", "--port", String(port), "--dir", "demo"];
+  const demo = place.adopt(
+    Bun.spawn(line, { cwd: place.folder, stdin: "ignore", stdout: "pipe", stderr: "inherit" }),
+  );
+  place.atEnd(() => demoNodes(place, port).forEach((pid) => process.kill(pid, "SIGKILL")));
+  const welcome = await untilPrinted(demo.stdout, "Ctrl-C stops the cluster.");
+  expect(welcome).toContain(`There is no gateway, because port ${port - 1} is not available.`);
+  expect(await (await place.connect(port)).ask("INCR", "counter")).toBe(1);
+});
+
 scenario("demo runs several shards, which share the slots", async (place) => {
-  const port = freePortRow(2);
+  const port = freePortRow(3) + 1;
   const line = ["demo", "--nodes", "1", "--port", String(port), "--dir", "demo"];
   const demo = place.adopt(
     Bun.spawn([vlotExecutable(), ...line, "--shards", "2"], {
       ...{ cwd: place.folder, stdin: "ignore", stdout: "pipe", stderr: "inherit" },
     }),
   );
-  await untilPrinted(demo.stdout, "Ctrl-C stops the cluster.");
+  gatewayIn(await untilPrinted(demo.stdout, "Ctrl-C stops the cluster."), place, port);
   // All slots are in their places by then.
   const slots = await (await place.connect(port)).ask("CLUSTER", "SLOTS");
   expect(slots).toMatchObject([
@@ -124,7 +141,15 @@ scenario("demo runs several shards, which share the slots", async (place) => {
   expect(json).toMatchObject({
     nodes: [{ role: "leader" }, { role: "leader" }],
     shards: [{ leader: `127.0.0.1:${port}` }, { leader: `127.0.0.1:${port + 1}` }],
+    gateways: [
+      { nodes: [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`], missingLeaders: [], relayedLeaders: [] },
+    ],
   });
+  expect(status.output).toContain("\nGATEWAY ");
+  expect((await runVlot(place, ["doctor", String(port)])).output).toContain("\nGateways: 1 connected");
+  for (const subcommand of ["status", "doctor"])
+    expect((await runVlot(place, [subcommand, String(port - 1)])).output).toContain("a gateway, not a node");
+  expect(await (await place.connect(port - 1)).ask("DBSIZE")).toBe(20);
   // Its nodes end with it, however it ends.
   demo.kill("SIGKILL");
   await until("the end of the nodes", () => demoNodes(place, port).length === 0);
@@ -132,15 +157,28 @@ scenario("demo runs several shards, which share the slots", async (place) => {
   expect(alone).toMatchObject({ status: 1, errors: expect.stringContaining("holds data of more shards") });
 });
 
-/** Reads on until `text` has come. */
-async function untilPrinted(output: ReadableStream<Uint8Array>, text: string): Promise<void> {
+/** Reads on until `text` has come; returns all that was printed. */
+async function untilPrinted(output: ReadableStream<Uint8Array>, text: string): Promise<string> {
   const decoder = new TextDecoder();
   let printed = "";
   for await (const chunk of output) {
     printed += decoder.decode(chunk, { stream: true });
-    if (printed.includes(text)) return;
+    if (printed.includes(text)) return printed;
   }
   throw new Error(`the demo ended after it had printed ${printed}`);
+}
+
+/** The process id of the gateway that the demo's welcome names. It is killed at the end of the scenario. */
+function gatewayIn(welcome: string, place: Place, firstPort: number): number {
+  const pid = Number(new RegExp(`:${firstPort - 1} +process (\\d+)`).exec(welcome)?.[1]);
+  expect(isGateway(pid), welcome).toBe(true);
+  place.atEnd(() => void (isGateway(pid) && process.kill(pid, "SIGKILL")));
+  return pid;
+}
+
+function isGateway(pid: number): boolean {
+  const path = `/proc/${pid}/cmdline`;
+  return existsSync(path) && readFileSync(path, "utf8").includes("--role\0gateway");
 }
 
 /** Ids of the demo's nodes that run. */

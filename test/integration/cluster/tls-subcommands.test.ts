@@ -22,7 +22,7 @@ scenario(
     expect(readFileSync(path("ca.crt"), "utf8")).toBe(authority);
     expect(existsSync(path("node3.example.crt"))).toBeTrue();
 
-    const port = freePortRow(3);
+    const port = freePortRow(4) + 1;
     const command = [vlotExecutable(), "demo", "--tls", "--port", String(port), "--dir", "demo"];
     const demo = place.adopt(Bun.spawn(command, { cwd: place.folder, stdout: "pipe", stderr: "inherit" }));
     // Its nodes would outlive it otherwise.
@@ -36,6 +36,7 @@ scenario(
     })();
     await until("a cluster", () => welcome.includes("Ctrl-C"));
     expect(welcome).toContain(`redis-cli --tls --cacert demo/certs/ca.crt --cert demo/certs/client.crt`);
+    expect(welcome).toContain(`127.0.0.1:${port - 1}   process`);
 
     const client = [
       "--cacert",

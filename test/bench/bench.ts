@@ -10,6 +10,7 @@ import { archiving, restoring } from "./parts/archive.ts";
 import { crossShard } from "./parts/cross-shard.ts";
 import { distantReplica } from "./parts/distant-replica.ts";
 import { commands, grid, lease, promised } from "./parts/loads.ts";
+import { gateway } from "./parts/gateway.ts";
 import { keys, nodes } from "./parts/growth.ts";
 import { hotKey } from "./parts/hot-key.ts";
 import { millions } from "./parts/millions.ts";
@@ -55,6 +56,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   indexes,
   "redis-replica": redisReplica,
   "distant-replica": distantReplica,
+  gateway,
   http: httpApi,
   json: jsonFields,
   "search-availability": searchAvailability,

@@ -104,7 +104,7 @@ fi
 const beforeRemoval = `#!/bin/sh
 set -e
 if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
-  systemctl disable --now vlot
+  systemctl disable --now vlot vlot-gateway
   systemctl stop 'vlot@*.service'
 fi
 `;
@@ -257,6 +257,7 @@ function writePackage(executable: string, platform: string): void {
     ["usr/bin/vlot", 0o755, program],
     ["usr/lib/systemd/system/vlot.service", 0o644, unit("vlot.service")],
     ["usr/lib/systemd/system/vlot@.service", 0o644, unit("vlot@.service")],
+    ["usr/lib/systemd/system/vlot-gateway.service", 0o644, unit("vlot-gateway.service")],
     ["usr/share/doc/vlot/changelog.gz", 0o644, Bun.gzipSync(changelog, { level: 9 })],
     ["usr/share/doc/vlot/copyright", 0o644, licences()],
     ["usr/share/lintian/overrides/vlot", 0o644, lintianOverrides],

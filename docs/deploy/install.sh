@@ -27,6 +27,7 @@ mv "$root/usr/local/bin/vlot.new" "$root/usr/local/bin/vlot"
 echo "wrote $root/usr/local/bin/vlot"
 put 644 "$here/vlot.service" /etc/systemd/system/vlot.service
 put 644 "$here/vlot@.service" /etc/systemd/system/vlot@.service
+put 644 "$here/vlot-gateway.service" /etc/systemd/system/vlot-gateway.service
 put 644 "$here/vlot.logrotate" /etc/logrotate.d/vlot
 [ -e "$root/etc/vlot/vlot.conf" ] || put 640 "$here/vlot.conf" /etc/vlot/vlot.conf
 

@@ -52,6 +52,11 @@ test("vlot@.service is vlot.service for one of several", () => {
   expect(others.filter((line) => !line.includes("%i"))).toEqual([]);
 });
 
+test("vlot-gateway.service has the sandbox of vlot.service", () => {
+  const sandbox = read("vlot.service").split("# Sandboxing.")[1];
+  expect(read("vlot-gateway.service")).toEndWith(`# Sandboxing.${sandbox}`);
+});
+
 test("install.sh puts everything in its place, and leaves options that are there", () => {
   const folder = mkdtempSync(join(tmpdir(), "vlot-install-"));
   const executable = join(folder, "built");
@@ -71,5 +76,6 @@ test("install.sh puts everything in its place, and leaves options that are there
   expect(install()).not.toContain("vlot.conf\nNext");
   expect(readFileSync(options, "utf8")).toBe("port 7000\n");
   expect(readFileSync(join(folder, "root/usr/local/bin/vlot"), "utf8")).toContain("1.2.3");
+  expect(statSync(join(folder, "root/etc/systemd/system/vlot-gateway.service")).isFile()).toBe(true);
   rmSync(folder, { recursive: true });
 });

@@ -13,8 +13,8 @@ import { redisCliPath } from "../support/redis-cli.ts";
 import { type Place, scenario } from "../support/scenario.ts";
 import { until } from "../support/until.ts";
 
-/** Ports in the examples. */
-const shownPorts = [6379, 6380, 6381];
+/** Ports in the examples: three nodes and a gateway. */
+const shownPorts = [6379, 6380, 6381, 6378];
 
 interface Example {
   readonly command: string;
@@ -34,7 +34,7 @@ if (redisCliPath === null) {
     define(`the examples of ${page.path} do what they say`, async (place) => {
       const startsNodes = examplesOf(page).some(({ command }) => command.endsWith("&"));
       const ports = startsNodes ? freePorts(3) : (await Cluster.form(place, 3)).ports;
-      const shell = new Shell(place, ports);
+      const shell = new Shell(place, [...ports, ...freePorts(1)]);
       for (const example of examplesOf(page)) await shell.check(example);
     });
   }
@@ -65,20 +65,22 @@ class Shell {
   async check({ command, printed }: Example): Promise<void> {
     // As on a terminal.
     const typed = this.#withPorts(command).replace(/^redis-cli /, "redis-cli --no-raw ");
-    const isServer = typed.endsWith("&");
+    const isBackground = typed.endsWith("&");
     const child = this.#place.adopt(
-      Bun.spawn(["sh", "-c", isServer ? `exec ${typed.slice(0, -1)}` : typed], {
+      Bun.spawn(["sh", "-c", isBackground ? `exec ${typed.slice(0, -1)}` : typed], {
         cwd: this.#place.folder,
         env: {
           ...process.env,
           PATH: `${this.#programs}:${dirname(redisCliPath ?? "")}:${process.env["PATH"]}`,
         },
         stdin: "ignore",
-        stdout: isServer ? "ignore" : "pipe",
-        stderr: isServer ? "ignore" : "pipe",
+        stdout: isBackground ? "ignore" : "pipe",
+        stderr: isBackground ? "ignore" : "pipe",
       }),
     );
-    if (isServer) return this.#answers(Number(/--port (\d+)/.exec(typed)?.[1]));
+    // A client in the background has no such flag.
+    const port = /--port (\d+)/.exec(typed)?.[1];
+    if (isBackground) return port === undefined ? undefined : this.#answers(Number(port));
     const output = child.stdout instanceof ReadableStream ? await new Response(child.stdout).text() : "";
     const expected = this.#withPorts(printed.join("\n"));
     expect(`$ ${typed}\n${output.trim()}`).toMatch(patternOf(`$ ${typed}\n${expected}`));

@@ -46,6 +46,8 @@ scenario("the package for Debian holds a service with its options", async (place
   expect(config).toContain("\ncluster-enabled no\n");
   const template = readFileSync(join(files, "usr/lib/systemd/system/vlot@.service"), "utf8");
   expect(template).toContain("\nExecStart=/usr/bin/vlot /etc/vlot/%i.conf ");
+  const gateway = readFileSync(join(files, "usr/lib/systemd/system/vlot-gateway.service"), "utf8");
+  expect(gateway).toContain("\nExecStart=/usr/bin/vlot /etc/vlot/gateway.conf --role gateway ");
 });
 
 long(scenario)("the npm package has a command that builds what it needs, once", async (place) => {

@@ -176,7 +176,8 @@ async function main(argv: readonly string[], env: Environment): Promise<void> {
       if (host !== null) {
         // The file is that of all nodes on this machine: what one of them would write to it is not true of the others.
         const own = { configFile: null, supervisor: "host", host, listening: null } as const;
-        return serve({ ...invocation, ...own, rootDirectory: rootOf(invocation.config.get("dir")) });
+        const start = invocation.config.get("role") === "gateway" ? serveGateway : serve;
+        return start({ ...invocation, ...own, rootDirectory: rootOf(invocation.config.get("dir")) });
       }
       const supervisor = supervisorOf(invocation.config.get("supervised"), env);
       const isDaemon = invocation.config.get("daemonize") && supervisor === null;

@@ -86,9 +86,6 @@ class NodeProcess {
     if (addressSpace !== null) logger.warning(addressSpace);
     for (const folder of removeAbandonedScratchFolders(this.#options.rootDirectory))
       logger.notice(`Removed ${folder}, the temporary folder of a vlot command that was killed`);
-    this.#options.host?.onGone(() =>
-      this.#serving.shutdown.start({ reason: "The host process is gone", now: false, aborted: null }),
-    );
     this.#process.listen();
     this.#serving.node.life.start((error) => (error === null ? this.#started() : this.#failToStart(error)));
   }

@@ -154,6 +154,9 @@ export class ServerProcess {
       },
       exit: (status) => this.exit(status),
     });
+    this.#options.host?.onGone(() =>
+      this.#served().shutdown.start({ reason: "The host process is gone", now: false, aborted: null }),
+    );
   }
 
   /** Opens all ports, or ends the process. */

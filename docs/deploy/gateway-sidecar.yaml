@@ -21,8 +21,6 @@ spec:
           image: registry.example/vlot:0.17.0
           # A sidecar: it starts before the application, and stops after it.
           restartPolicy: Always
-          # The image sets dir, which a gateway refuses.
-          command: [env, -u, VLOT_DIR, vlot]
           env:
             - { name: VLOT_ROLE, value: gateway }
             - name: NAMESPACE

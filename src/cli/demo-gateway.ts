@@ -1,6 +1,7 @@
 // The gateway of `vlot demo`, on the port below the first node. The demo also runs without it.
 
 import { messageOf } from "../base/message-of.ts";
+import { hostedWords } from "../host/host-link.ts";
 import { askNode } from "./ask-node.ts";
 import { type DemoPlan, freePort, portFlags, spawnVlot } from "./demo-node.ts";
 import { Retries } from "./retries.ts";
@@ -32,7 +33,7 @@ export function startGateway(plan: DemoPlan): DemoGateway | MissingGateway {
     ...["--bind", "127.0.0.1", "--logfile", logOf(plan)],
   ];
   try {
-    return { kind: "started", port, process: spawnVlot(flags, { isHosted: false }) };
+    return { kind: "started", port, process: spawnVlot([...hostedWords(0), ...flags], { isHosted: true }) };
   } catch (error) {
     return { kind: "missing", reason: `it could not be started: ${messageOf(error)}` };
   }

@@ -51,12 +51,18 @@ export function applyRole(config: Config): string | null {
   if (config.get("role") !== "gateway") return null;
   if (config.get("join").length === 0)
     return "a gateway needs the address of at least one node: add --join host:port";
-  const foreign = options.find((row) => !isGatewayOption(row) && config.origin(row.name).kind !== "default");
+  const foreign = options.find((row) => !isGatewayOption(row) && isGiven(config, row.name));
   if (foreign !== undefined)
     return `${foreign.name} (${config.origin(foreign.name).detail}) is not an option of a gateway: ${adviceFor(foreign.name)}`;
   if (!config.get("standalone") && config.origin("standalone").kind !== "default")
     return "role gateway implies standalone yes: remove standalone";
   return config.load("standalone", "yes", config.origin("role"));
+}
+
+/** Container images set `dir` in the environment, whatever they run. */
+function isGiven(config: Config, name: OptionName): boolean {
+  const { kind } = config.origin(name);
+  return kind !== "default" && !(name === "dir" && kind === "environment");
 }
 
 function adviceFor(name: string): string {

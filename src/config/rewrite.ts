@@ -7,6 +7,7 @@ import { splitArguments } from "../base/split-arguments.ts";
 import { messageOf } from "../base/message-of.ts";
 import type { Config } from "./config.ts";
 import { isComment, withoutMark } from "./configuration-file.ts";
+import { isGatewayOption } from "./gateway-role.ts";
 import { clientClasses, type OptionRow } from "./option.ts";
 import { fileOptionOf, findOption, type NamedRow, options, raftPrefix, twinOf } from "./options.ts";
 import { parseValue } from "./parse-value.ts";
@@ -45,6 +46,8 @@ export function rewriteText(text: string, config: Config): string {
   const missing = options.filter(
     (row) =>
       !written.has(row.name) &&
+      // A gateway has some values of its cluster, and would refuse them at its next start.
+      (config.get("role") === "node" || isGatewayOption(row)) &&
       config.text(row.name) !== canonicalDefault(row) &&
       (row.type !== "enum" || row.sameAs === undefined),
   );

@@ -1,3 +1,4 @@
+import { rewriteText } from "../../src/config/rewrite.ts";
 import { expect, test } from "bun:test";
 import { Config } from "../../src/config/config.ts";
 import { applyRole } from "../../src/config/gateway-role.ts";
@@ -27,4 +28,19 @@ test.each([
   ["standalone", "no", "implies standalone yes"],
 ])("%s is refused, because it would have no effect", (name, text, advice) => {
   expect(gatewayWith({ join: "m1:6379", [name]: text }).problem).toContain(advice);
+});
+
+test("the dir of a container image is ignored", () => {
+  const { config } = gatewayWith({ join: "m1:6379" });
+  config.load("dir", "/data", { kind: "environment", detail: "VLOT_DIR" });
+  expect(applyRole(config)).toBeNull();
+});
+
+test("CONFIG REWRITE leaves out the values that a gateway has from its cluster", () => {
+  const { config } = gatewayWith({ join: "m1:6379" });
+  config.set(["election-timeout", "300", "maxclients", "50"]);
+  config.follow(new Map([["maxmemory", "1000000"]]));
+  const text = rewriteText("", config);
+  expect(text).toContain("maxclients 50");
+  expect(text).not.toMatch(/election-timeout|maxmemory/);
 });

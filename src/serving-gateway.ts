@@ -98,6 +98,7 @@ export class ServingGateway {
       messageSource: (messaging, clients) =>
         (this.#changes = new StreamedChanges(messaging, {
           clock,
+          config,
           clients,
           links,
           advanced: (link, index) => proxy.advance(link, index),

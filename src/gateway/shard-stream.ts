@@ -1,6 +1,8 @@
 // Receives the messages and the changed keys of one shard. They come from its leader. The gateway remembers the index of the last entry
 // whose messages it has, and continues there after a failover. If the new leader lacks some, the other members are asked.
 
+import type { Clock } from "../base/clock.ts";
+import type { Config } from "../config/config.ts";
 import type { SubscriptionKind } from "../engine/ports/client-port.ts";
 import { subscriptionKinds } from "../keyspace/subscriber-counts.ts";
 import type { LogIndex, Term } from "../raft/types.ts";
@@ -11,6 +13,8 @@ import type { FollowedKinds } from "./protocol.ts";
 import type { ShardWatch } from "./shard-watch.ts";
 
 export interface ShardStreamOptions {
+  readonly clock: Clock;
+  readonly config: Config;
   readonly requests: OwnRequests;
   readonly messaging: Pick<Messaging, "send" | "subscriptions" | "tracking">;
   /** Disconnects the clients with a subscription that `isAffected` names. */
@@ -40,6 +44,8 @@ export class ShardStream {
   #keys: Listening | null = null;
   /** The links whose nodes lack the next messages. */
   readonly #lacking = new Set<number>();
+  /** Since when all members that can be reached have lacked the next messages. */
+  #gapSinceMs = Infinity;
   /** A follower has filled a gap, so the leader may be tried again. */
   #hasAdvanced = false;
   /** The links that know all subscriptions, each with the term in which it was told. */
@@ -63,8 +69,8 @@ export class ShardStream {
     const { link, openLinks, term } = this.watch;
     if (isTick && this.#hasAdvanced) this.#lacking.clear();
     this.#hasAdvanced &&= !isTick;
-    const source = link === 0 ? 0 : [link, ...openLinks].find((each) => !this.#lacking.has(each));
-    if (source === undefined) return this.#skipGap();
+    const source = link === 0 ? 0 : ([link, ...openLinks].find((each) => !this.#lacking.has(each)) ?? 0);
+    if (link !== 0 && source === 0 && !this.#awaitsMember()) return this.#skipGap();
     for (const told of this.#told.keys()) if (told !== link && told !== source) this.#told.delete(told);
     for (const each of [link, source])
       if (each !== 0 && this.#told.get(each) !== term) this.#tellAll(each, term);
@@ -131,10 +137,19 @@ export class ShardStream {
     const index = Number(texts[1]);
     this.#hasAdvanced ||= this.#lacking.size > 0;
     this.#index = index;
+    this.#gapSinceMs = Infinity;
     if (link === this.watch.link) advanced(link, index);
     for (let at = 2; at + 2 < texts.length; at += 3)
       messaging.subscriptions.publish(texts[at + 1]!, texts[at + 2]!, texts[at] === "1");
     messaging.send();
+  }
+
+  /** A member without a link may have the next messages, so it is given `leader-wait-timeout` to come back. */
+  #awaitsMember(): boolean {
+    const { clock, config } = this.#options;
+    const nowMs = clock.monotonicMs();
+    this.#gapSinceMs = Math.min(this.#gapSinceMs, nowMs);
+    return !this.watch.hearsAllMembers && nowMs - this.#gapSinceMs < config.get("leader-wait-timeout");
   }
 
   /** No member has the next messages. */

@@ -59,6 +59,12 @@ export class ShardWatch {
     return this.#heard.map(({ link }) => link);
   }
 
+  /** Whether each voting member has sent its view on some link. */
+  get hearsAllMembers(): boolean {
+    const heard = this.#heard;
+    return this.nodes.every(({ id }) => heard.some(({ nodeId }) => nodeId === id));
+  }
+
   /** The links on which to ask for outcomes: one for each member. */
   get askedLinks(): readonly number[] {
     const leaderId = this.#routes.get(this.link)?.nodeId;

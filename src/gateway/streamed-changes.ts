@@ -1,6 +1,5 @@
 // The source of a gateway's messages and changes of keys: one stream from each shard.
 
-import type { Clock } from "../base/clock.ts";
 import type { SubscriptionKind } from "../engine/ports/client-port.ts";
 import { subscriptionKinds } from "../keyspace/subscriber-counts.ts";
 import { disconnectSubscribers } from "../server/messaging/message-gaps.ts";
@@ -15,8 +14,7 @@ import type { FollowedKinds } from "./protocol.ts";
 import { ShardStream, type ShardStreamOptions } from "./shard-stream.ts";
 import type { ShardWatch } from "./shard-watch.ts";
 
-export interface StreamedChangesOptions extends Pick<ShardStreamOptions, "advanced"> {
-  readonly clock: Clock;
+export interface StreamedChangesOptions extends Pick<ShardStreamOptions, "advanced" | "clock" | "config"> {
   readonly links: ClusterLinks;
   readonly clients: MessagingClients;
 }
@@ -63,11 +61,13 @@ export class StreamedChanges implements MessageSource {
   }
 
   #newStream(watch: ShardWatch, kinds: FollowedKinds): ShardStream {
-    const { advanced, clients, links } = this.#options;
+    const { advanced, clients, clock, config, links } = this.#options;
     // Keys may migrate to the new shard before its changes are received.
     this.#messaging.tracking.allChanged();
     return new ShardStream(watch, kinds, {
       advanced,
+      clock,
+      config,
       requests: links.requests,
       messaging: this.#messaging,
       disconnect: (isAffected) => disconnectSubscribers(clients.values(), isAffected),

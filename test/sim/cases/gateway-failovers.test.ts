@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
+import { idOf } from "./node-lives.ts";
 
 const leaderWaitMs = 1500;
 const loading = expect.stringMatching(/^-LOADING /);
@@ -77,6 +78,32 @@ test("a subscriber gets the messages of an outage from the backlog, and is disco
   publishInOutage(Array.from({ length: 34 }, () => "x".repeat(2 ** 20)));
   expect([subscriber.takePushes().length, subscriber.ask("PING")]).toEqual([0, ["lost"]]);
   expect(bystander.ask("INCR n")).toEqual(["1"]);
+});
+
+test("a subscriber waits for the only member that has its next messages", () => {
+  const { world, whole, shard, gateway, leader, followers } = oneShard();
+  const subscriber = world.talk(gateway, "HELLO 3");
+  subscriber.subscribe("news");
+  const [keeper, other] = followers;
+  const healKeeper = world.cut(gateway, [keeper]);
+  const heal = world.cut(gateway, [leader, other]);
+  whole.run(1000);
+  world.talk(leader, "PUBLISH news 1");
+  shard.runUntil("all have applied it", () => shard.isAtRest);
+  for (const machine of [other, leader]) {
+    expect(world.talk(machine).ask("SAVE")).toEqual(["OK"]);
+    machine.kill();
+    machine.start();
+    shard.runUntil("it has caught up", () => shard.isAtRest);
+  }
+  if (shard.leader === keeper) world.talk(keeper, `RAFT.TRANSFER_LEADER ${idOf(other)}`);
+  heal();
+  whole.runUntil("a link to the leader", () => gateway.isReady);
+  whole.run(300);
+  healKeeper();
+  world.talk(gateway, "PUBLISH news 2");
+  whole.run(1000);
+  expect(subscriber.takePushes()).toEqual(["[message, news, 1]", "[message, news, 2]"]);
 });
 
 for (const tracking of ["ON", "ON BCAST"])

@@ -2,12 +2,7 @@
 // while slots migrate.
 
 import { expect } from "bun:test";
-import { allCommands } from "../../../src/commands/all-commands.ts";
-import { routingKeysOf } from "../../../src/engine/slots/named-keys.ts";
-import { CommandTable } from "../../../src/engine/table.ts";
-import { noPins } from "../../../src/shard-state/pins.ts";
 import { Comparison } from "../../differential/comparison/comparison.ts";
-import { elementsOf } from "../../differential/comparison/reply-text.ts";
 import { CommandGenerator } from "../../differential/generator/generator.ts";
 import { comparableCommands, laterCommandsOf } from "../../differential/targets/oracle.ts";
 import { SocketTarget } from "../../differential/targets/socket-target.ts";
@@ -15,59 +10,15 @@ import { withRedis } from "../../differential/targets/with-redis.ts";
 import { long, sized } from "../../support/long-tests.ts";
 import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
+import { inScripts, inTransactions, queued, scriptable, single } from "./comparable-calls.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["COUNT"] ?? sized({ quick: 120, long: 5000 }));
-const transactionLength = 3;
 
-/** Shards refuse SWAPDB, and take a connection that sends CLUSTER for a cluster client. */
-const single = comparableCommands.filter(({ group, name }) => group !== "cluster" && name !== "swapdb");
-/** A transaction in which values travel cannot have SCRIPT and FUNCTION commands. */
-const queued = single.filter(({ scope, group }) => scope === "data" && group !== "scripting");
-/** These scripts are pipelined, so they declare all their keys. whole-scripts.test.ts has those that do not. */
-const scriptable = queued.filter(
-  ({ flags, name }) => !flags.includes("noscript") && !/^(move|copy|sort)/.test(name),
-);
-const commandTable = new CommandTable(allCommands);
 const later = [
   ...laterCommandsOf("redis-8.8").filter(({ name }) => /^(msetex|bitop|zunion|zinter)/.test(name)),
   ...comparableCommands.filter(({ name }) => ["get", "pttl", "del", "sadd", "setbit"].includes(name)),
 ];
-
-/** Sends what follows the first command in transactions, and answers as if each had come alone. */
-function inTransactions(target) {
-  return {
-    name: target.name,
-    async exchange([first, ...commands]) {
-      const replies = [...(await target.exchange([first]))];
-      for (let at = 0; at < commands.length; at += transactionLength) {
-        const all = await target.exchange([
-          ["MULTI"],
-          ...commands.slice(at, at + transactionLength),
-          ["EXEC"],
-        ]);
-        replies.push(...(elementsOf(all.at(-1)) ?? all.slice(1, -1).map((reply) => reply + all.at(-1))));
-      }
-      return replies;
-    },
-  };
-}
-
-/** The call, made by a script that declares its keys. A call without keys stays as it is. */
-function scripted(args) {
-  const { kind, command } = commandTable.lookup(args);
-  const named = kind === "command" ? routingKeysOf({ command, args, dbIndex: 0 }, noPins) : [];
-  const keys = named.map(({ key }) => key);
-  if (keys.length === 0) return args;
-  return ["EVAL", "return redis.pcall(unpack(ARGV))", String(keys.length), ...keys, ...args];
-}
-
-function inScripts(target) {
-  return {
-    name: target.name,
-    exchange: (calls) => target.exchange(calls.map(scripted)),
-  };
-}
 
 function comparing(redis, commands, wrap = (target) => target) {
   return async (place) => {

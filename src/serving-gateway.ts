@@ -10,6 +10,7 @@ import { type CommandHost, gatewayCommandsOf } from "./gateway/commands.ts";
 import { gatewayFieldsOf, readinessOf } from "./gateway/gateway-status.ts";
 import { Gateway, type GatewayOptions } from "./gateway/gateway.ts";
 import { asNode } from "./gateway/node-view.ts";
+import { keepingOwnMessagesInOrder } from "./gateway/own-messages.ts";
 import { StreamedChanges } from "./gateway/streamed-changes.ts";
 import type { Definitions } from "./keyspace/definitions.ts";
 import { errors } from "./resp/errors.ts";
@@ -78,6 +79,7 @@ export class ServingGateway {
     const node = asNode(this.gateway);
     const router = new Router({ commands, node, config, clock });
     this.#router = router;
+    const dispatch = keepingOwnMessagesInOrder(router, commands);
     this.#early = new HeldClients(clock, config);
     this.shutdown = this.#makeShutdown();
     const { machine: _machine, memory: _memory, ...common } = options;
@@ -92,7 +94,7 @@ export class ServingGateway {
       dispatcher: {
         dispatch: (client, sent) =>
           this.#hasUsers
-            ? router.dispatch(client, sent)
+            ? dispatch(client, sent)
             : this.#early.hold(client, stringsOf(sent), errors.clusterDown),
       },
       messageSource: (messaging, clients) =>

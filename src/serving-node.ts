@@ -89,7 +89,7 @@ export class ServingNode {
         },
         repliesWritten: () => {
           this.server.messaging.endTurn();
-          this.#gateways.poll();
+          this.#gateways.repliesWritten();
           this.server.flush();
         },
         published: (channel, message, isSharded) =>

@@ -51,6 +51,7 @@ export class GatewayService {
   #timer: Timer | null = null;
   #dueMs = 0;
   #isPumpScheduled = false;
+  #hasPublished = false;
   #isStopped = false;
 
   constructor(options: GatewayServiceOptions) {
@@ -121,6 +122,13 @@ export class GatewayService {
     this.#options.clock.endOfTurn(this.#pumpScheduled);
   }
 
+  /** As `poll`, and the messages that the commands have published leave together with their replies. */
+  repliesWritten(): void {
+    if (this.#hasPublished) this.#pump(false);
+    this.#hasPublished = false;
+    this.poll();
+  }
+
   /** As `AppliedChangesOptions.published`. */
   published(channel: string, text: string, kind: MessageKind): void {
     const member = this.#currentMember();
@@ -132,6 +140,7 @@ export class GatewayService {
     const index = member.replica.stateMachine.appliedIndex;
     if (this.#timer === null && hasGatewaySubscribers(member)) this.#keepRecording();
     if (this.#timer === null) return this.#backlog.miss(index, kind);
+    this.#hasPublished = true;
     // Both may be slices of a far larger text.
     this.#backlog.add({ index, kind, channel: flatCopyOf(channel), text: flatCopyOf(text) });
     if (this.#backlog.isOverLimit) {

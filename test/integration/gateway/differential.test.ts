@@ -16,7 +16,7 @@ import { scenario } from "../../support/scenario.ts";
 import { StandaloneShards } from "../../support/standalone-shards.ts";
 import { inScripts, inTransactions, queued, scriptable, single } from "../cross-shard/comparable-calls.ts";
 
-const seed = Number(process.env["SEED"] ?? 1);
+const seed = Number(process.env["SEED"] ?? 2);
 const count = Number(process.env["COUNT"] ?? sized({ quick: 300, long: 1000 }));
 const sessionCount = sized({ quick: 4, long: 10 });
 const stepsPerSession = 50;

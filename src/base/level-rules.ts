@@ -223,6 +223,8 @@ export const ruleLevels = {
   endsSequenceAtMemoryLimit: 17,
   /** Nodes take the links of gateways. */
   servesGateways: 17,
+  /** The blocked commands of a user are dropped when it is deleted, so that they cannot run as a later user of that name. */
+  dropsWaitersOfDeletedUsers: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

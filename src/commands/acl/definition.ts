@@ -16,7 +16,7 @@ import { isErrorReply } from "../../engine/slots/encoded-replies.ts";
 import { aclAdminFacts } from "./facts.ts";
 import { passwordHash } from "../../engine/permissions/password.ts";
 import { defaultUserName, userNameProblem } from "../../engine/permissions/user.ts";
-import { usersOf } from "../../engine/permissions/users.ts";
+import { dropWaitersOf, usersOf } from "../../engine/permissions/users.ts";
 
 const changeFacts = {
   ...aclAdminFacts,
@@ -97,11 +97,16 @@ const delUser = dataCommand({
   complexity: "O(N) with N names; each node then checks its connections",
   syntax: "username...",
   finishedByClientNode: (args) => answeredWhenPushed(args, args.slice(2)),
-  run({ reply, keyspace }, args) {
+  run(context, args) {
+    const { reply, keyspace } = context;
     const names = args.slice(2);
     if (names.includes(defaultUserName)) return reply.error(errors.defaultUserStays);
     let deleted = 0;
-    for (const name of names) if (keyspace.definitions.delete("user", name)) deleted++;
+    for (const name of names) {
+      if (!keyspace.definitions.delete("user", name)) continue;
+      dropWaitersOf(context, name);
+      deleted++;
+    }
     reply.integer(deleted);
   },
 });

@@ -71,6 +71,15 @@ export function usersOf(definitions: Definitions, table: CommandTable): Users {
   return users;
 }
 
+/** Drops the blocked commands of a user that is deleted. Their node or gateway may not know of the deletion yet. */
+export function dropWaitersOf(context: DataContext, name: string): void {
+  const { keyspace } = context;
+  if (!keyspace.rules.dropsWaitersOfDeletedUsers) return;
+  keyspace.whenFinal(() => {
+    for (const { caller, id } of keyspace.waiters.all()) if (caller.user === name) context.end(id, null);
+  });
+}
+
 /**
  * Whose permissions count for what the running command runs in its turn (transactions, scripts), by the replicated state alone;
  * null when everything is allowed. Ask once, then `denialFor` for each command.

@@ -46,6 +46,25 @@ for (const fault of ["kill", "freeze"])
     whole.runUntil("its subscriber counts again", () => other.ask("PUBLISH news x")[0] === "1");
   });
 
+for (const shards of [1, 2])
+  test(`with ${shards} shards, a gateway that has not heard of a deletion gets no element for that user, though it is created again`, () => {
+    const world = new GatewayWorld({ shards, settings }).form();
+    if (shards > 1) world.migrate("b", 1);
+    const gateway = world.addGateway();
+    const { leader } = world.shards[0];
+    const create = "ACL SETUSER guest on >p ~* +@all";
+    const admin = world.talk(leader, create);
+    const guest = world.talk(gateway, "AUTH guest p");
+    guest.send("BLPOP {b}q 0");
+    world.whole.run(100);
+    const heal = world.whole.network.cut(leader.name, gateway.name);
+    expect(admin.ask("MULTI", "ACL DELUSER guest", create, "EXEC").at(-1)).toBe("[1, OK]");
+    expect(admin.ask("RPUSH {b}q secret", "LLEN {b}q")).toEqual(["1", "1"]);
+    heal();
+    expect(guest.ask()).toEqual([expect.stringMatching(/^(lost|-NOAUTH )/)]);
+    expect(admin.ask("LLEN {b}q")).toEqual(["1"]);
+  });
+
 test("an element that was popped for a client that has disconnected is requeued", () => {
   const world = new GatewayWorld({ settings }).form();
   const { whole } = world;

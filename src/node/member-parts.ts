@@ -82,6 +82,7 @@ export function newProxyTarget(member: ClusterMember, options: ClusterMemberOpti
       ];
     },
     writeRefusal: (request) => member.writeRefusal(request),
+    readRefusal: (request) => member.sharding.readRefusal(request),
     holds: (request) => member.sharding.holds(request),
     redirection: (call, isOfOtherShard) => member.sharding.redirectionOf(call, isOfOtherShard),
     isMisrouted: (request) => member.sharding.isMisrouted(request),

@@ -17,6 +17,7 @@ export const crossShardErrors = {
   keyReserved:
     "TRYAGAIN The command was not executed: an element of its keys is reserved for a blocked client",
   notExecuted: "TRYAGAIN The command was not executed: a shard with some of its keys did not answer in time",
+  notRelayed: "ERR a shard that does not answer has yet to get the published messages",
   sortedKeyChanges:
     "TRYAGAIN The command was not executed: the key kept changing while the keys of its patterns were looked up",
   replyLost: "TIMEOUT The command was committed, but a shard did not send its part of the reply",

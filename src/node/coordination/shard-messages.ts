@@ -104,6 +104,12 @@ export class ShardMessages {
     return isHeld;
   }
 
+  /** Whether any shard has yet to get a message that a RAFT.RELAYED asks for. */
+  isUnrelayed({ args }: Request): boolean {
+    const index = parseSafeInteger(args[1]!) ?? 0;
+    return this.#outboxes.values().some(({ messages }) => (messages.all[0]?.index ?? Infinity) <= index);
+  }
+
   /** A leader begins once it has applied the entries of earlier terms. */
   #followLeadership(): void {
     const { raft, replica } = this.#options.member;

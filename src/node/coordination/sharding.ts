@@ -281,6 +281,13 @@ export class Sharding {
     return heldSlot === undefined ? this.refusalOf(request) : shardErrors.slotMigrating(heldSlot);
   }
 
+  /** The error reply to a RAFT.RELAYED that is no longer held although a shard lacks its messages; null for other reads. */
+  readRefusal(request: Request): string | null {
+    return request.command === relayedCommand && this.#messages.isUnrelayed(request)
+      ? crossShardErrors.notRelayed
+      : null;
+  }
+
   /** Some key of a call is another shard's. */
   isElsewhere(call: SlottedCall): boolean {
     const { commands, member } = this.#options;
@@ -338,7 +345,7 @@ function ownShardOf({ executedFor, member }: ShardingOptions): OwnShard {
       if (disposition !== "serve")
         return disposition !== "wait" && followerReads.submit(request) ? "taken" : "later";
       if (sharding.holds(request)) return "held";
-      const refusal = request.isWrite ? member.writeRefusal(request) : null;
+      const refusal = request.isWrite ? member.writeRefusal(request) : sharding.readRefusal(request);
       if (refusal !== null) return outcomeOfError(refusal);
       return submit(replica, request) ? "taken" : "later";
     },

@@ -8,6 +8,8 @@ export interface AdmittingLeader {
   holds(request: Request): boolean;
   /** The error reply to a write that must not enter the log; null for others. */
   writeRefusal(request: Request): string | null;
+  /** The same for a read of another node or of a gateway. */
+  readRefusal?(request: Request): string | null;
   submitRead(request: Request): void;
   /** False while an older read of the same requester is open. */
   submitWrite(request: Request): boolean;
@@ -19,7 +21,7 @@ export const mustWait: unique symbol = Symbol("slot handover");
 /** `mustWait`, the error reply to the request, or null if it may be submitted. */
 export function obstacleTo(leader: AdmittingLeader, request: Request): typeof mustWait | string | null {
   if (leader.holds(request)) return mustWait;
-  return request.isWrite ? leader.writeRefusal(request) : null;
+  return request.isWrite ? leader.writeRefusal(request) : (leader.readRefusal?.(request) ?? null);
 }
 
 /** False if the request was not taken: submit it again once the requester's earlier reads have been answered. */

@@ -106,6 +106,23 @@ test("a subscriber waits for the only member that has its next messages", () => 
   expect(subscriber.takePushes()).toEqual(["[message, news, 1]", "[message, news, 2]"]);
 });
 
+test("a PUBLISH in a pipeline across shards does not overtake a message that has yet to be relayed", () => {
+  const world = new GatewayWorld({ shards: 2 }).form();
+  const { whole, shards } = world;
+  world.migrate("b", 1);
+  const [near, far] = shards.map(({ machines }) => world.addGateway({ seeds: machines }));
+  const subscriber = world.talk(far, "HELLO 3");
+  subscriber.subscribe("news");
+  const publisher = world.talk(near);
+  const heals = shards[0].machines.map((machine) => world.cut(machine, shards[1].machines));
+  publisher.ask("PUBLISH news 1");
+  const writes = ["{a}1", "{b}1", "{a}2", "{b}2", "{a}3", "{b}3"].map((key) => `SET ${key} v`);
+  publisher.ask(...writes, "PUBLISH news 2", ...writes);
+  for (const heal of heals) heal();
+  whole.run(2000);
+  expect(subscriber.takePushes()).toEqual(["[message, news, 1]", "[message, news, 2]"]);
+});
+
 for (const tracking of ["ON", "ON BCAST"])
   test(`with CLIENT TRACKING ${tracking}, a key that changes during a failover is invalidated`, () => {
     const { world, whole, shard, gateway, leader } = oneShard();

@@ -111,9 +111,15 @@ export class Coordinator {
     return rulesAt(levelOfAllShards(this.#options.keyspace())).commitsPipelines;
   }
 
-  /** The one shard that has all these keys, or all shards if there are no keys. Null if they are on several, or a slot has no owner. */
+  /**
+   * The one shard that has all these keys, or all shards for a PUBLISH, which has none. Null if the keys are on several, a slot has no owner,
+   * or the PUBLISH has to be relayed behind earlier ones.
+   */
   shardsOf(keys: readonly NamedKey[]): readonly ShardId[] | null {
-    if (keys.length === 0) return this.#shards().ids;
+    if (keys.length === 0) {
+      const { ids } = this.#shards();
+      return this.messages.hasUnrelayed(ids) ? null : ids;
+    }
     const { proxy } = this.#options;
     const [first, ...others] = keys.map(({ dbIndex, key }) =>
       proxy.shardOfSlot(slotOfKey(proxy.pins, dbIndex, key)),

@@ -1,6 +1,7 @@
 // Orders published messages with the other commands of clients that see all shards as one server. A publisher gets its reply when the
 // other shards have its message. A subscriber gets another shard's reply when this node has delivered the messages from before.
 
+import type { CallOutcome } from "../../../engine/slots/call-outcome.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import type { ShardCalls } from "../shard-calls.ts";
 import { validateArgs } from "../../../shard-entries/cross-shard/reads.ts";
@@ -20,6 +21,8 @@ export class MessageWaits {
   readonly #options: MessageWaitsOptions;
   /** The waits of this turn share one call for each shard. */
   readonly #publishers = new Map<ShardId, { index: number; readonly waiting: (() => void)[] }>();
+  /** By shard: the newest entry whose publisher was answered before all other shards had its messages. */
+  readonly #unrelayed = new Map<ShardId, number>();
 
   constructor(options: MessageWaitsOptions) {
     this.#options = options;
@@ -35,10 +38,23 @@ export class MessageWaits {
     this.#publishers.set(shardId, publishers);
     this.#options.clock.endOfTurn(() => {
       this.#publishers.delete(shardId);
-      this.#ask(shardId, [relayedCommand.name, String(publishers.index)], () => {
+      this.#ask(shardId, [relayedCommand.name, String(publishers.index)], ({ kind }) => {
+        if (publishers.index >= (this.#unrelayed.get(shardId) ?? 0)) {
+          if (kind === "done") this.#unrelayed.delete(shardId);
+          else this.#unrelayed.set(shardId, publishers.index);
+        }
         for (const each of publishers.waiting) each();
       });
     });
+  }
+
+  /** Whether a message that each shard publishes itself could overtake an acknowledged one. If so, the relays are asked for again. */
+  hasUnrelayed(shardIds: readonly ShardId[]): boolean {
+    for (const [shardId, index] of this.#unrelayed) {
+      if (shardIds.includes(shardId)) this.afterRelay(shardId, index, () => undefined);
+      else this.#unrelayed.delete(shardId);
+    }
+    return this.#unrelayed.size > 0;
   }
 
   /** Waits until this node has applied the messages that its shard has committed, or has prepared as a part of a transaction. */
@@ -49,7 +65,7 @@ export class MessageWaits {
     this.#ask(keyspace().shard?.id ?? "", args, () => catchUp(done) || done());
   }
 
-  #ask(shardId: ShardId, args: readonly string[], done: () => void): void {
+  #ask(shardId: ShardId, args: readonly string[], done: (outcome: CallOutcome) => void): void {
     this.#options.calls.ask({ shardId, args, isRepeatable: true }, done);
   }
 }

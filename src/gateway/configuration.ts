@@ -5,9 +5,9 @@ import { isGatewayOption } from "../config/gateway-role.ts";
 import { findOption } from "../config/options.ts";
 import type { LocalContext } from "../engine/context.ts";
 import { isErrorReply, textsIn } from "../engine/slots/encoded-replies.ts";
-import { gatewayErrors } from "../resp/gateway-errors.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { CommandHost } from "./commands.ts";
+import { pairsOf } from "./protocol.ts";
 import { callServer } from "./server-calls.ts";
 
 /** The options of the gateway override those of the home's leader. */
@@ -48,8 +48,6 @@ export function runConfigSet(
   const { own = [], other = [] } = Object.groupBy(pairsOf(args.slice(2)), ([name]) =>
     isOwn(name) ? "own" : "other",
   );
-  const ofNode = other.find(([name]) => isOfOneNode(name));
-  if (ofNode !== undefined) return reply.error(gatewayErrors.nodeOption(ofNode[0]));
   const setOwn = (out: Reply): void => {
     const error = own.length === 0 ? null : config.set(own.flat());
     if (error === null) out.ok();
@@ -65,14 +63,4 @@ export function runConfigSet(
 function isOwn(name: string): boolean {
   const row = findOption(name);
   return row !== undefined && isGatewayOption(row);
-}
-
-/** Set through a gateway, it would change on the leader alone, and seem to change back at a failover. */
-function isOfOneNode(name: string): boolean {
-  const row = findOption(name);
-  return row !== undefined && row.scope !== "cluster" && row.name !== "requirepass";
-}
-
-function pairsOf(texts: readonly string[]): (readonly [string, string])[] {
-  return texts.flatMap((text, at) => (at % 2 === 0 ? [[text, texts[at + 1] ?? ""] as const] : []));
 }

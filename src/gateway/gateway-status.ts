@@ -5,13 +5,12 @@ import { memoryUsage } from "../server/metrics/memory-usage.ts";
 import type { Gateway } from "./gateway.ts";
 
 /** Whether clients may be sent here, and one line for people. */
-export function readinessOf({ isReady, links }: Gateway): {
+export function readinessOf({ isReady, links, missingShard: missing }: Gateway): {
   readonly isWell: boolean;
   readonly text: string;
 } {
-  const leaders = Array.from(links.watches.values(), ({ leader }) => leader?.address ?? "").join(", ");
-  if (isReady) return { isWell: true, text: `ready: it forwards commands to ${leaders}` };
-  const missing = links.watches.values().find(({ link }) => link === 0);
+  const leaders = Array.from(links.watches.values(), ({ leader }) => leader?.address ?? []).flat();
+  if (isReady) return { isWell: true, text: `ready: it forwards commands to ${leaders.join(", ")}` };
   if (missing !== undefined && missing.openLinks.length > 0)
     return {
       isWell: false,

@@ -175,9 +175,17 @@ export class Gateway {
     this.proxy.stop();
   }
 
-  /** It has a link to the leader of every shard. */
+  /** It has a link to the leader of its home, and of every shard with slots. */
   get isReady(): boolean {
-    return this.links.home !== null && this.links.watches.values().every(({ link }) => link !== 0);
+    return this.links.home !== null && this.missingShard === undefined;
+  }
+
+  /** A shard that keeps the gateway from being ready. */
+  get missingShard(): ShardWatch | undefined {
+    const { home, watches } = this.links;
+    const isNeeded = ({ id }: ShardWatch): boolean =>
+      id === home?.id || this.keyspace.shard?.table.ownsSlots(id) !== false;
+    return watches.values().find((watch) => watch.link === 0 && isNeeded(watch));
   }
 
   /** Commands whose replies are open. */

@@ -90,3 +90,8 @@ export interface UserView {
 export function encodedTexts(texts: readonly string[]): Uint8Array {
   return bytesOf(arrayReply(texts.map(bulkReply)));
 }
+
+/** The names and values that alternate in `texts`. */
+export function pairsOf(texts: readonly string[]): (readonly [string, string])[] {
+  return texts.flatMap((text, at) => (at % 2 === 0 ? [[text, texts[at + 1] ?? ""] as const] : []));
+}

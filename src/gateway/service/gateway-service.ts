@@ -15,6 +15,7 @@ import { errors } from "../../resp/errors.ts";
 import { gatewayErrors } from "../../resp/gateway-errors.ts";
 import type { MessageKind } from "../../server/messaging/applied-changes.ts";
 import type { Field } from "../../server/metrics/info-section.ts";
+import { hasRemoteShards } from "../../shard-state/sharded-cluster.ts";
 import { gatewayAddressOf, GatewaySession, type SessionEnvironment } from "./gateway-session.ts";
 import { MemberViews } from "./member-view.ts";
 import { MessageBacklog } from "./message-backlog.ts";
@@ -52,6 +53,7 @@ export class GatewayService {
   #dueMs = 0;
   #isPumpScheduled = false;
   #hasPublished = false;
+  #wasAlone = false;
   #isStopped = false;
 
   constructor(options: GatewayServiceOptions) {
@@ -116,6 +118,7 @@ export class GatewayService {
   /** To be called after entries have been applied, and when the member's role may have changed. Cheap. */
   poll(): void {
     const member = this.#currentMember();
+    if (member !== null) this.#followSharding(member);
     if (this.#timer === null && member !== null && hasGatewaySubscribers(member)) this.#keepRecording();
     if (this.#sessions.size === 0 || this.#isPumpScheduled) return;
     this.#isPumpScheduled = true;
@@ -193,6 +196,15 @@ export class GatewayService {
       this.#closeAll();
     }
     return member;
+  }
+
+  /** The gateways of a cluster that this shard has just joined need its first messages, before they have a link to it. */
+  #followSharding({ replica }: ClusterMember): void {
+    const { appliedIndex, keyspace } = replica.stateMachine;
+    const isAlone = !hasRemoteShards(keyspace.shard);
+    if (isAlone) this.#backlog.aloneIndex = appliedIndex;
+    else if (this.#wasAlone) this.#keepRecording();
+    this.#wasAlone = isAlone;
   }
 
   #closeAll(): void {

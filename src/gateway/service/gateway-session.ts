@@ -30,6 +30,7 @@ import type { Server } from "../../server/server.ts";
 import { refusalOfGatewayCall } from "../../shard-entries/gateway-rights.ts";
 import { isRefusedOnGateway } from "../commands.ts";
 import { encodedTexts, viewId } from "../protocol.ts";
+import { optionOfOneNodeIn, withoutSecrets } from "./configuration-calls.ts";
 import { GatewaySubscriptions } from "./gateway-subscriptions.ts";
 import { LocalCalls } from "./local-calls.ts";
 import { askOutcomes } from "./lost-outcomes.ts";
@@ -180,11 +181,10 @@ export class GatewaySession implements TargetSession {
         return this.#whenCurrent(request, () => yes);
       case "follow": {
         const index = parseSafeInteger(first) ?? -1;
-        this.changes.follow(
-          index < 0 ? member.replica.stateMachine.appliedIndex : index,
-          second === "all" ? "all" : "local",
-          answer,
-        );
+        const kinds = second === "all" ? "all" : "local";
+        const isNewShard = index === 0 && kinds === "local";
+        const start = index < 0 ? member.replica.stateMachine.appliedIndex : index;
+        this.changes.follow(isNewShard ? this.#environment.backlog.aloneIndex : start, kinds, answer);
         return this.#flushSoon();
       }
       case "unfollow":
@@ -281,7 +281,11 @@ export class GatewaySession implements TargetSession {
       dbIndex >= databaseCount
     )
       return this.#fail(requestId, gatewayErrors.onlyOnNodes(fullName));
-    this.#calls.begin(requestId, request, (bytes) => {
+    const ofOneNode = fullName === "config|set" ? optionOfOneNodeIn(args) : undefined;
+    if (ofOneNode !== undefined) return this.#fail(requestId, gatewayErrors.nodeOption(ofOneNode));
+    const readsOptions = fullName === "config|get";
+    this.#calls.begin(requestId, readsOptions ? { ...request, protocol: 2 } : request, (encoded) => {
+      const bytes = readsOptions ? withoutSecrets(encoded) : encoded;
       this.#flush();
       this.respondElsewhere({ kind: "reply", requestId, bytes });
     });

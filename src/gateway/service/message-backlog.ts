@@ -18,6 +18,8 @@ const messageOverheadBytes = 100;
 
 /** One for each node. */
 export class MessageBacklog {
+  /** Up to this entry the shard is known to have had no other shards, so its messages do not concern their gateways. */
+  aloneIndex: LogIndex = 0;
   #messages: BacklogMessage[] = [];
   /** How many of `#messages` are dropped already. */
   #droppedCount = 0;

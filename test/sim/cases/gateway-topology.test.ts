@@ -74,3 +74,24 @@ test("one shard becomes two, and the gateway's home shard is removed, while clie
   expect(talk.ask("GET kept", "PUBLISH later x", "PUBLISH early x")).toEqual(["1", "1", "0"]);
   expect([later.ask("PING"), later.takePushes()]).toEqual([["PONG"], ["[message, later, x]"]]);
 });
+
+test("a subscriber gets the first notifications of a shard that is added", () => {
+  const world = new GatewayWorld({ shards: 2, settings });
+  const [home, other] = world.shards;
+  for (const shard of world.shards) shard.formCluster();
+  const gateway = world.addGateway();
+  for (const shard of world.shards) untilOk(world, shard.leader, "CONFIG SET notify-keyspace-events KA");
+  world.talk(other.leader, "SET foo earlier", "DEL foo");
+  const subscriber = world.talk(gateway, "HELLO 3");
+  subscriber.subscribe("__keyspace@0__:foo");
+  untilOk(world, other.leader, `CLUSTER MEET ${home.leader.name} 6379`);
+  const [id] = world.talk(other.leader).ask("CLUSTER MYID");
+  untilOk(world, home.leader, `CLUSTER MIGRATESLOTS SLOTSRANGE 10000 16383 NODE ${id}`);
+  const { keyspace } = other.leader.process.node;
+  world.whole.runUntil("the migration", () => keyspace.shard.standingOf(16_383) === "served");
+  world.talk(gateway, "SET foo 1");
+  expect([subscriber.ask("PING"), subscriber.takePushes()]).toEqual([
+    ["PONG"],
+    ["[message, __keyspace@0__:foo, set]"],
+  ]);
+});

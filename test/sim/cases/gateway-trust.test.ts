@@ -89,6 +89,10 @@ test("not even an unrestricted user makes a gateway a node", () => {
     ["MONITOR"],
   ])
     expect(ask("boss", "call", ...args)).toStartWith("-ERR ");
+  expect(ask("boss", "call", "CONFIG", "GET", "cluster-password", "cluster-user", "requirepass")).toBe(
+    "*2\r\n$12\r\ncluster-user\r\n$4\r\nnode\r\n",
+  );
+  expect(ask("boss", "call", "CONFIG", "SET", "cluster-password", "known")).toStartWith("-ERR ");
   expect(send("boss", "raft.subscribers", "1")).toStartWith("-NOPERM ");
   expect(world.shards[0].leader.process.node.slots()).toHaveLength(3);
 });

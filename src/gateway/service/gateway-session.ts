@@ -56,6 +56,8 @@ export interface SessionEnvironment extends Pick<
   readonly closed: (session: GatewaySession) => void;
 }
 
+/** Of `response-timeout`; a gateway shows life twice in each. */
+const missedLifeShare = 0.75;
 const yes = ["1"];
 const no = ["0"];
 
@@ -125,6 +127,10 @@ export class GatewaySession implements TargetSession {
 
   breakLink(reason: string): void {
     this.link.breakSoon(reason);
+  }
+
+  dropIfSilent(): void {
+    this.link.checkSilence(missedLifeShare * this.#environment.config.get("response-timeout"));
   }
 
   /** Pushes the view if it has changed, and then the messages. As `PushedChanges.pump`. */

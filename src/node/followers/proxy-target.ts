@@ -83,6 +83,8 @@ export interface TargetSession extends ProxySession {
     refusalOf(item: ProxyRequest, found: FoundCommand): string | null;
     /** Ends the link, so that the gateway asks all replicas for the outcomes of its writes. */
     breakLink(reason: string): void;
+    /** Ends the link if the gateway has missed a sign of life. */
+    dropIfSilent(): void;
   };
 }
 
@@ -114,6 +116,11 @@ export class ProxyTarget {
   sessionClosed(session: TargetSession): void {
     this.#sessions.get(session)?.closeAll();
     this.#sessions.delete(session);
+  }
+
+  /** A coordinator has stopped working. If that is a gateway, its other commands end now. */
+  dropSilentGateways(): void {
+    for (const { gateway } of [...this.#sessions.keys()]) gateway?.dropIfSilent();
   }
 
   /** The held commands may be submitted now, or must be returned. */

@@ -138,7 +138,7 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
     ),
     section("raft_machine", "everything", () => machine(figures().machine())),
     ...raftSections(raft),
-    section("Gateways", "everything", () => sources.gateways?.() ?? null),
+    section("Gateways", "named", () => sources.gateways?.() ?? null),
     section("workload_history", "named", () => sources.history),
   ];
 }

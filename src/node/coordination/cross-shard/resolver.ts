@@ -21,11 +21,13 @@ import type { Unresolved } from "./status.ts";
 
 export type ResolverOptions = CoordinationOptions<
   "clock" | "config" | "logger",
-  "disposition" | "replica" | "wake"
+  "disposition" | "proxyTarget" | "replica" | "wake"
 >;
 
 const pollIntervalMs = 20;
 const busyMax = 64;
+/** Of `election-timeout`: a part is abandoned after this share, so that its keys are free before the timeout has passed. */
+const abandonedShare = 0.9;
 
 /** On the monotonic clock. */
 interface OpenTransaction {
@@ -72,12 +74,14 @@ export class Resolver {
     const { prepared, decisions } = transactions;
     const ids = [...prepared.keys(), ...decisions.keys()];
     this.#open = new Map(ids.map((id) => [id, this.#open.get(id) ?? { seenMs: nowMs, renewedMs: nowMs }]));
-    const oldBeforeMs = nowMs - config.get("election-timeout");
+    const oldBeforeMs = nowMs - abandonedShare * config.get("election-timeout");
     for (const [id, open] of this.#open) {
       if (transactions.takeRenewal(id)) open.renewedMs = nowMs;
       if (member.disposition !== "serve" || open.renewedMs > oldBeforeMs) continue;
       transactions.markAbandoned(id);
       if (this.#busy.has(id) || this.#busy.size >= busyMax) continue;
+      // Otherwise each blocked command of a gateway that hangs would reserve the key in turn.
+      member.proxyTarget.dropSilentGateways();
       const part = prepared.get(id);
       this.#busy.add(id);
       startTask(

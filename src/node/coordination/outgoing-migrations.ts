@@ -271,12 +271,17 @@ export class OutgoingMigrations {
     return false;
   }
 
-  #tell({ target }: OutgoingMigration, args: readonly string[], done: (answer: string | null) => void): void {
+  #tell(
+    { stage, target }: OutgoingMigration,
+    args: readonly string[],
+    done: (answer: string | null) => void,
+  ): void {
     const shard = this.#shard;
     assert(shard !== null, "one of several shards");
     // The target has left the cluster after deciding all its migrations, or is lost.
     if (shard.departed.has(target) || shard.lost.has(target)) return done("gone 0 ");
-    this.#options.calls.relay({ shardId: target, args, pool: this.#pool }, (answer) => {
+    const isUrgent = stage === "fenced";
+    this.#options.calls.relay({ shardId: target, args, isUrgent, pool: this.#pool }, (answer) => {
       done(answer?.kind === "bulk" ? answer.text : null);
     });
   }

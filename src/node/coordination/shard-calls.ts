@@ -53,8 +53,12 @@ export interface RelayCall {
   readonly nodes?: readonly ShardNode[];
   /** No other node is tried after an unknown outcome. */
   readonly isAtMostOnce?: boolean;
+  /** The first of several nodes gets two election timeouts at most, because clients are waiting and it may have died silently. */
+  readonly isUrgent?: boolean;
   readonly pool?: ConnectionPool;
 }
+
+const urgentElectionTimeouts = 2;
 
 type RelayDone = (reply: ReplyValue | null, failures: readonly CallOutcome[]) => void;
 
@@ -97,7 +101,12 @@ function* relay(
   const args = ["RAFT.RELAY", call.shardId, ...call.args];
   const failures: CallOutcome[] = [];
   for (const { address } of nodes) {
-    const nodeCall = { address: addressParts(address), args, pool: call.pool };
+    const isHurried = call.isUrgent === true && failures.length === 0 && nodes.length > 1;
+    const timeoutMs = Math.min(
+      caller.config.get("proxy-response-timeout"),
+      isHurried ? urgentElectionTimeouts * caller.config.get("election-timeout") : Infinity,
+    );
+    const nodeCall = { address: addressParts(address), args, timeoutMs, pool: call.pool };
     const answer = yield* callback<RemoteAnswer>((answered) => callNode(caller, nodeCall, answered));
     const reply = replyOf(answer);
     if (reply !== null && reply.kind !== "error") return done(reply, failures);

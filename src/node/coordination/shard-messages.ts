@@ -163,14 +163,17 @@ export class ShardMessages {
       ? [messagesCommand.name, shard.id, String(index), String(ordinal), ...sent.flatMap(numberedWords)]
       : [spreadCommand.name, ...sent.flatMap(({ channel, text }) => [channel, text])];
     outbox.calledMs = clock.monotonicMs();
-    calls.relay({ shardId: id, nodes, args, isAtMostOnce: !isNumbered, pool: this.#pool }, (answer) => {
-      outbox.calledMs = null;
-      outbox.isSilent = answer === null;
-      if (answer !== null || !isNumbered) outbox.messages.remove(sent);
-      if (outbox.isSilent) clock.after(retryMs, () => this.#send(id));
-      else this.#send(id);
-      this.poll();
-    });
+    calls.relay(
+      { shardId: id, nodes, args, isAtMostOnce: !isNumbered, isUrgent: isNumbered, pool: this.#pool },
+      (answer) => {
+        outbox.calledMs = null;
+        outbox.isSilent = answer === null;
+        if (answer !== null || !isNumbered) outbox.messages.remove(sent);
+        if (outbox.isSilent) clock.after(retryMs, () => this.#send(id));
+        else this.#send(id);
+        this.poll();
+      },
+    );
   }
 }
 

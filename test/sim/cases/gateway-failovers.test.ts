@@ -1,6 +1,7 @@
 // What the clients of a gateway see of failovers and outages.
 
 import { expect, test } from "bun:test";
+import { keySlot } from "../../../src/base/key-slot.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 import { idOf } from "./node-lives.ts";
 
@@ -121,6 +122,24 @@ test("a PUBLISH in a pipeline across shards does not overtake a message that has
   for (const heal of heals) heal();
   whole.run(2000);
   expect(subscriber.takePushes()).toEqual(["[message, news, 1]", "[message, news, 2]"]);
+});
+
+test("a fenced slot is served again soon when the leader of the migration's target loses its power", () => {
+  const world = new GatewayWorld({ shards: 2, settings: { "proxy-response-timeout": "10000" } }).form();
+  const { whole, shards } = world;
+  world.migrate("b", 1);
+  const talk = world.talk(world.addGateway(), "SET {a}k v");
+  const [id] = world.talk(shards[1].leader).ask("CLUSTER MYID");
+  const { outgoingMigrations } = shards[0].leader.process.node.keyspace.shard;
+  const isFenced = () => outgoingMigrations.values().some(({ stage }) => stage === "fenced");
+  const slot = keySlot("a");
+  world.talk(shards[0].leader).send(`CLUSTER MIGRATESLOTS SLOTSRANGE ${slot} ${slot} NODE ${id}`);
+  for (let count = 0; count < 20_000 && !isFenced(); count++) whole.run(0.02);
+  expect(isFenced()).toBe(true);
+  shards[1].leader.cutPower();
+  const startMs = whole.time.nowMs;
+  expect(talk.ask("MGET {a}k {b}k")).toEqual(["[v, (nil)]"]);
+  expect(whole.time.nowMs - startMs).toBeLessThan(leaderWaitMs);
 });
 
 for (const tracking of ["ON", "ON BCAST"])

@@ -27,9 +27,18 @@ export const gateways: readonly Mutant[] = [
     find: '["follow", String(index), this.kinds]',
     replace: '["follow", "-1", this.kinds]',
   }),
-  mutant("gateway-serves-revoked-user", "the login of a deleted user is valid for a new user of that name", {
-    file: "gateway/service/proven-users.ts",
-    find: "if (proof.creation !== user.creation && !this.#isValid(user, proof.presented)) return null;",
-    replace: "",
-  }),
+  mutant(
+    "gateway-serves-revoked-user",
+    "a gateway keeps the login of a deleted user, and nodes accept it for a new user of that name",
+    {
+      file: "gateway/logins.ts",
+      find: "const held = this.#tickets.get(name);",
+      replace: 'if (text === "") continue;\n      const held = this.#tickets.get(name);',
+    },
+    {
+      file: "gateway/service/proven-users.ts",
+      find: "if (proof.creation !== user.creation && !this.#isValid(user, proof.presented)) return null;",
+      replace: "",
+    },
+  ),
 ];

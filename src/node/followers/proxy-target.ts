@@ -59,7 +59,7 @@ export interface ProxyTargetOptions extends AdmittingLeader {
   /** The arguments with which the blocked command of that id would be resent. */
   readonly argsOfWaiter: (waiterId: number) => readonly string[];
   /** As `KeptReplies.keep`. */
-  readonly keep: (origin: PassedFrom, encoded: Uint8Array | null) => void;
+  readonly keep: (origin: PassedFrom, encoded: ByteRange | null) => void;
   /** As `KeptReplies.keepDropped`. */
   readonly keepDropped?: (origin: PassedFrom, rest: readonly string[]) => void;
   /** This node's term, or 0 if its cluster keeps no replies yet; its applied index; and the outcome of each of the writes. */
@@ -258,7 +258,7 @@ class ProxiedClient implements Requester {
     const isOpen = reply === null || isUnknownOutcome(reply);
     if (isOpen && reply !== null)
       this.#session.gateway?.breakLink("the outcome of a write is not known here");
-    this.#options.keep(origin, isOpen ? null : new Uint8Array(asBytes(reply)));
+    this.#options.keep(origin, isOpen ? null : reply);
   }
 
   #reportOutcomes({ requestId, args: given }: ProxyRequest): void {

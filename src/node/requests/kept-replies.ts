@@ -2,6 +2,7 @@
 // so that the forwarding node can ask any of them when the leader is lost (node/coordination/lost-writes.ts). They are no replicated state:
 // a replica that has not kept them all says so.
 
+import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
 import { returnedId } from "../../engine/call.ts";
 import type { Waiter } from "../../keyspace/waiters.ts";
@@ -120,10 +121,11 @@ export class KeptReplies {
     else if (waiterId !== returnedId) this.#waiting.set(waiterId, { origin, protocol: this.#open.protocol });
   }
 
-  /** This node has answered a write as the leader; null if its outcome is open. */
-  keep(origin: PassedFrom, encoded: Uint8Array | null): void {
-    if (this.#isRunning) return this.#addOne(origin, new Uint8Array(encoded ?? []), outcomeMarks.executed);
-    if (encoded !== null) this.#open.appendRaw(encoded);
+  /** This node has answered a write as the leader; null if its outcome is open. The reply is copied. */
+  keep(origin: PassedFrom, encoded: ByteRange | null): void {
+    if (this.#isRunning)
+      return this.#addOne(origin, new Uint8Array(encoded ? asBytes(encoded) : []), outcomeMarks.executed);
+    if (encoded !== null) this.#open.appendCopy(encoded);
     this.#append(origin);
   }
 

@@ -27,7 +27,7 @@ export type ResolverOptions = CoordinationOptions<
 const pollIntervalMs = 20;
 const busyMax = 64;
 /** Of `election-timeout`: a part is abandoned after this share, so that its keys are free before the timeout has passed. */
-const abandonedShare = 0.9;
+const abandonedShare = 0.8;
 
 /** On the monotonic clock. */
 interface OpenTransaction {

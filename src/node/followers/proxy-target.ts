@@ -97,6 +97,8 @@ const sentReply = {
 };
 
 export class ProxyTarget {
+  /** When the link of a gateway last ended, on the monotonic clock. */
+  gatewayLostMs = -Infinity;
   readonly #options: ProxyTargetOptions;
   readonly #sessions = new Map<TargetSession, SessionClients>();
 
@@ -114,11 +116,12 @@ export class ProxyTarget {
 
   /** The link is lost: its clients' answers go nowhere. */
   sessionClosed(session: TargetSession): void {
+    if (session.gateway !== undefined) this.gatewayLostMs = this.#options.monotonicMs();
     this.#sessions.get(session)?.closeAll();
     this.#sessions.delete(session);
   }
 
-  /** A coordinator has stopped working. If that is a gateway, its other commands end now. */
+  /** A coordinator is late. If that is a gateway, its other commands end now. */
   dropSilentGateways(): void {
     for (const { gateway } of [...this.#sessions.keys()]) gateway?.dropIfSilent();
   }

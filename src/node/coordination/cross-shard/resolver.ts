@@ -26,8 +26,8 @@ export type ResolverOptions = CoordinationOptions<
 
 const pollIntervalMs = 20;
 const busyMax = 64;
-/** Of `election-timeout`: a part is abandoned after this share, so that its keys are free before the timeout has passed. */
-const abandonedShare = 0.8;
+/** Once a gateway is lost, a part is abandoned after this share of `election-timeout`, so that its keys are free within that timeout. */
+const lostGatewayShare = 0.75;
 
 /** On the monotonic clock. */
 interface OpenTransaction {
@@ -74,14 +74,16 @@ export class Resolver {
     const { prepared, decisions } = transactions;
     const ids = [...prepared.keys(), ...decisions.keys()];
     this.#open = new Map(ids.map((id) => [id, this.#open.get(id) ?? { seenMs: nowMs, renewedMs: nowMs }]));
-    const oldBeforeMs = nowMs - abandonedShare * config.get("election-timeout");
+    const timeoutMs = config.get("election-timeout");
     for (const [id, open] of this.#open) {
       if (transactions.takeRenewal(id)) open.renewedMs = nowMs;
-      if (member.disposition !== "serve" || open.renewedMs > oldBeforeMs) continue;
-      transactions.markAbandoned(id);
-      if (this.#busy.has(id) || this.#busy.size >= busyMax) continue;
+      if (member.disposition !== "serve" || open.renewedMs > nowMs - lostGatewayShare * timeoutMs) continue;
       // Otherwise each blocked command of a gateway that hangs would reserve the key in turn.
       member.proxyTarget.dropSilentGateways();
+      const hasLostGateway = member.proxyTarget.gatewayLostMs > nowMs - 2 * timeoutMs;
+      if (!hasLostGateway && open.renewedMs > nowMs - timeoutMs) continue;
+      transactions.markAbandoned(id);
+      if (this.#busy.has(id) || this.#busy.size >= busyMax) continue;
       const part = prepared.get(id);
       this.#busy.add(id);
       startTask(

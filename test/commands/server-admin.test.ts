@@ -37,7 +37,7 @@ describe("INFO", () => {
     const raft = ["version", "general", "leaders", "log", "snapshot", "clients", "stats"].map(
       (name) => `raft_${name}`,
     );
-    expect(titlesOf(await info("everything"))).toEqual([...all, "raft_machine", ...raft, "Gateways"]);
+    expect(titlesOf(await info("everything"))).toEqual([...all, "raft_machine", ...raft]);
     expect(titlesOf(await info("raft"))).toEqual(raft);
     expect(titlesOf(await info("raft_log"))).toEqual(["raft_log"]);
     expect(titlesOf(await info("keyspace", "SERVER"))).toEqual(["Server", "Keyspace"]);

@@ -19,7 +19,9 @@ for (const signal of ["SIGKILL", "SIGSTOP"] as const)
     const lists = keysOf("jobs");
     const [other, worker] = await Promise.all(formed.nodes.map(({ port }) => place.connect(port)));
     const hasOnEachNode = async (line) =>
-      (await Promise.all(formed.nodes.map((node) => node.ask("INFO", "gateways")))).every((info) => line.test(info));
+      (await Promise.all(formed.nodes.map((node) => node.ask("INFO", "gateways")))).every((info) =>
+        line.test(info),
+      );
     for (let count = 0; count < gatewayCount; count++) {
       const gateway = await startGateway(place, formed.shards[0].nodes);
       const workers = await Promise.all(Array.from({ length: clientCount }, () => gateway.connect()));

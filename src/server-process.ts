@@ -63,7 +63,7 @@ export interface Served {
   readonly status: () => SupervisedStatus;
   /** Null without `metrics-port`. Throws ListenError. */
   readonly openWebPort: () => WebPort | null;
-  /** Is told of an error that nobody expected, before the exit. */
+  /** Called with an unexpected error, before the process exits. */
   readonly broken?: (error: unknown) => void;
 }
 
@@ -227,7 +227,7 @@ export class ServerProcess {
     }
   }
 
-  /** Whoever has sent this process into the background goes on. */
+  /** Lets the parent process of a daemon exit. */
   #releaseStarter(): void {
     const { listening } = this.#options;
     if (listening === null) return;
@@ -252,7 +252,7 @@ export class ServerProcess {
     );
   }
 
-  /** The file that is open goes on being written to when it cannot be opened anew. */
+  /** If the file cannot be reopened, logging continues in the open one. */
   #reopenLog(): void {
     try {
       this.#logFile.reopen();

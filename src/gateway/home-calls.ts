@@ -26,7 +26,7 @@ export class HomeCalls {
     this.#options = options;
   }
 
-  /** As `ClusterPort.catchUp`. A gateway without a leader does not make each command wait anew. */
+  /** As `ClusterPort.catchUp`. Once the leader has been missing for a while, it returns false at once. */
   catchUp(done: (hasCaughtUp: boolean) => void): boolean {
     const { clock, config, links } = this.#options;
     const waitMs = config.get("election-timeout") / 2;

@@ -29,7 +29,7 @@ export interface AppliedChangesOptions {
   readonly announce: () => void;
   /** Whether the entries being applied are from before this process started. Their messages are not delivered again. */
   readonly appliesPastEntries: () => boolean;
-  /** Is told of every message, also of those in past entries. */
+  /** Called for every message, including those of past entries. */
   readonly published: (channel: string, message: string, kind: MessageKind) => void;
 }
 

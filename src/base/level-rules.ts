@@ -225,6 +225,8 @@ export const ruleLevels = {
   servesGateways: 17,
   /** The blocked commands of a user are dropped when it is deleted, so that they cannot run as a later user of that name. */
   dropsWaitersOfDeletedUsers: 17,
+  /** A member can be a witness or a spare, and a shard tells the others how many witnesses it has. */
+  hasWitnesses: 17,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

@@ -303,7 +303,7 @@ function conflictIn(config: Config): string | null {
   const init = config.get("init");
   const expect = config.get("bootstrap-expect");
   const joinCount = config.get("join").length;
-  if (config.get("port") === 0 && config.get("unixsocket") !== "" && config.get("role") === "node")
+  if (config.get("port") === 0 && config.get("unixsocket") !== "" && config.get("role") !== "gateway")
     return "port 0 with a unixsocket disables TCP, but nodes need TCP: set a port, and bind 127.0.0.1";
   if (config.get("processes") > 1 && config.get("port") + config.get("tls-port") === 0)
     return "processes needs a fixed port: the nodes use consecutive ports starting there";
@@ -313,6 +313,12 @@ function conflictIn(config: Config): string | null {
     return "with bootstrap-expect the nodes choose the bootstrap node themselves: remove init";
   if (config.get("init") && !config.get("voting"))
     return "a node with voting no can only join a cluster: replace init with join";
+  if (config.get("role") === "witness" && (init || expect === 1))
+    return "a witness has no data, so it cannot bootstrap a cluster alone: give it join with the addresses of the data nodes";
+  if (config.get("role") === "witness" && !config.get("voting"))
+    return "a witness exists to vote: remove voting no";
+  if (config.get("voter-count") > 0 && config.get("voter-count") < expect)
+    return `voter-count ${config.get("voter-count")} is less than bootstrap-expect ${expect}: give both the number of voters`;
   if (expect > 1 && joinCount === 0)
     return "bootstrap-expect needs join, the addresses of the nodes to expect";
   if (expect > 0 && joinCount >= expect * 2)

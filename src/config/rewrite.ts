@@ -47,7 +47,7 @@ export function rewriteText(text: string, config: Config): string {
     (row) =>
       !written.has(row.name) &&
       // A gateway has some values of its cluster, and would refuse them at its next start.
-      (config.get("role") === "node" || isGatewayOption(row)) &&
+      (config.get("role") !== "gateway" || isGatewayOption(row)) &&
       config.text(row.name) !== canonicalDefault(row) &&
       (row.type !== "enum" || row.sameAs === undefined),
   );

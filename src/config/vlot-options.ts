@@ -42,10 +42,19 @@ export const vlotOptions = [
     {
       name: "role",
       type: "enum",
-      values: ["node", "gateway"],
+      values: ["node", "witness", "gateway"],
       default: "node",
       when: "start",
-      help: "node stores data as a member of a cluster. gateway stores nothing: it runs beside an application and forwards its commands to the cluster that join names, so that its connections survive the failure of any node.",
+      help: "node stores data as a member of a cluster. witness is a voter that stores only the end of the log, so that a small machine can be the third beside two data nodes; it redirects clients. gateway stores nothing: it runs beside an application and forwards its commands to the cluster that join names, so that its connections survive the failure of any node.",
+    },
+    {
+      name: "witness-log-size",
+      type: "memory",
+      min: 65_536,
+      max: 2 ** 40,
+      default: "1gb",
+      when: "start",
+      help: "How much of the log a witness keeps for a data node that is away. Beyond that, the writes are only on the other data nodes until it is back. The witness's files take at most twice this size.",
     },
     {
       name: "init",
@@ -58,7 +67,7 @@ export const vlotOptions = [
       name: "join",
       type: "addresses",
       when: "start",
-      help: "Nodes to join, or for a gateway to connect to, as comma-separated host:port. The port defaults to 6379, or with processes to this node's port. A node that already belongs to a cluster uses the list only to find the other nodes if all their addresses have changed, so keep the same value across restarts.",
+      help: "Nodes to join, or for a gateway to connect to, as comma-separated host:port. A name stands for all its addresses, and an address may be that of a load balancer. The port defaults to 6379, or with processes to this node's port. A node that already belongs to a cluster uses the list only to find the other nodes if all their addresses have changed, so keep the same value across restarts.",
     },
     {
       name: "bootstrap-expect",
@@ -75,6 +84,22 @@ export const vlotOptions = [
       default: "yes",
       when: "start",
       help: "no: the node joins as a non-voting replica, which serves reads, never leads, and does not count for commits or availability. It applies only when the node joins; change a member with RAFT.NODE PROMOTE and DEMOTE.",
+    },
+    {
+      name: "voter-count",
+      type: "integer",
+      min: 0,
+      max: 63,
+      default: "0",
+      scope: "cluster",
+      help: "Number of voters that the leader keeps. Further nodes become spares: they copy the log, and vote once a voter is removed or replaced. 0: every node that joins votes.",
+    },
+    {
+      name: "dead-member-timeout",
+      ...ranges.milliseconds,
+      default: "0",
+      scope: "cluster",
+      help: "With voter-count: a voter that has been silent for this many milliseconds is replaced by a spare with the same role. Without such a spare it stays a member. Choose more than a reboot takes. 0: never.",
     },
     {
       name: "leader-priority",

@@ -245,6 +245,8 @@ export interface LocalCommand extends CommandFacts {
    * called several times while no leader is reachable.
    */
   forward?(context: LocalContext, args: readonly string[]): Forwarded | null;
+  /** It uses this node's keys, or what the node learns by applying the log, so a witness refuses it. */
+  readonly needsData?: true | ((args: readonly string[]) => boolean);
   /** Whether the answer depends on users or cluster-wide settings: the node catches up with the leader first (`ClusterPort.catchUp`). */
   readsReplicated?(context: LocalContext, args: readonly string[]): boolean;
   /** The credentials that the call may present. A gateway has a server check them first. */

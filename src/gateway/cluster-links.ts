@@ -6,8 +6,11 @@ import { byteStringOf } from "../base/byte-strings.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { Config } from "../config/config.ts";
+import { type Address } from "../config/option.ts";
 import { textsIn } from "../engine/slots/encoded-replies.ts";
 import type { ChosenLinks } from "../node/coordination/remote-shard-proxy.ts";
+import { addressesOf, findSharedNames } from "../node/membership/join-addresses.ts";
+import { type Network } from "../peer/connection.ts";
 import type { ProxyResponse } from "../peer/proxy-codec.ts";
 import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
 import { noNode } from "../raft/types.ts";
@@ -21,6 +24,7 @@ export interface ClusterLinksOptions {
   readonly clock: Clock;
   readonly config: Config;
   readonly logger: Logger;
+  readonly network: Network;
   readonly links: () => RemoteShardLinks;
   /** A member has sent its first view on the link. */
   readonly opened: (link: number) => void;
@@ -32,6 +36,7 @@ export interface ClusterLinksOptions {
 
 /** In response timeouts; signs of life come twice in each. */
 const silenceFactor = 1.5;
+const resolveIntervalMs = 1000;
 
 /** One for each gateway. */
 export class ClusterLinks implements ChosenLinks {
@@ -46,6 +51,9 @@ export class ClusterLinks implements ChosenLinks {
   readonly #gone = new Set<ShardId>();
   #seeds: readonly number[] = [];
   #foreignId = "";
+  /** The addresses of the names in `join` that have several, and when to resolve those again. */
+  #furtherSeeds: readonly Address[] = [];
+  #resolveAtMs = 0;
 
   constructor(options: ClusterLinksOptions) {
     this.#options = options;
@@ -73,7 +81,7 @@ export class ClusterLinks implements ChosenLinks {
     const links = this.#options.links();
     for (const watch of this.watches.values()) watch.update();
     const needsSeeds = (this.home?.openLinks.length ?? 0) === 0;
-    const seeds = needsSeeds ? this.#options.config.get("join") : [];
+    const seeds = needsSeeds ? this.#seedAddresses() : [];
     this.#seeds = seeds.map((address) => links.numberOf({ clusterId: "", id: noNode, ...address }));
     for (const link of this.#seeds) links.open(link);
     for (const link of this.#watchOfLink.keys()) if (!links.has(link)) this.#watchOfLink.delete(link);
@@ -102,6 +110,18 @@ export class ClusterLinks implements ChosenLinks {
     if (watch !== undefined && this.watches.has(watch.id)) watch.update();
     this.requests.linkDown(link);
     this.#options.changed();
+  }
+
+  #seedAddresses(): readonly Address[] {
+    const { clock, config, network } = this.#options;
+    if (clock.monotonicMs() >= this.#resolveAtMs) {
+      this.#resolveAtMs = Infinity;
+      findSharedNames(network, config.get("join"), (names) => {
+        this.#furtherSeeds = addressesOf(names);
+        this.#resolveAtMs = clock.monotonicMs() + resolveIntervalMs;
+      });
+    }
+    return [...config.get("join"), ...this.#furtherSeeds];
   }
 
   #takeView(link: number, view: MemberView): void {

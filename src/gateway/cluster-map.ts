@@ -9,6 +9,7 @@ import { levelSettingOf } from "../shard-state/remote-levels.ts";
 import { Shard } from "../shard-state/shard.ts";
 import type { ShardId, SlotTable } from "../shard-state/slot-table.ts";
 import { slotCount } from "../shard-state/slots.ts";
+import { witnessSettingOf } from "../shard-state/witnesses.ts";
 import type { ShardState } from "./protocol.ts";
 import type { ShardWatch } from "./shard-watch.ts";
 
@@ -56,6 +57,7 @@ export class ClusterMap {
       shard.remoteShards.set(id, { asOf: 0, nodes });
       const level = state?.level ?? home.sharding?.others.find((other) => other.id === id)?.level ?? 0;
       this.keyspace.settings.set(levelSettingOf(id), String(level));
+      this.keyspace.settings.set(witnessSettingOf(id), String(state?.witnessCount ?? 0));
     }
     if ([...shard.remoteShards.keys()].join() !== before) shard.revision++;
   }

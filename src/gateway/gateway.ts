@@ -139,6 +139,7 @@ export class Gateway {
       chosenLinks: this.links,
       shard: () => this.keyspace.shard,
       pins: () => this.keyspace.pins,
+      settings: () => this.keyspace.settings,
       definitions: () => this.keyspace.definitions,
       level: () => gatewaysLevel,
       unheard: this.#unheard,

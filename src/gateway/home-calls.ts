@@ -4,6 +4,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Config } from "../config/config.ts";
 import type { ClientPort } from "../engine/ports/client-port.ts";
 import { integerIn, textsIn } from "../engine/slots/encoded-replies.ts";
+import { certainCopies } from "../shard-state/witnesses.ts";
 import type { ClusterLinks } from "./cluster-links.ts";
 
 export interface HomeCallsOptions {
@@ -61,7 +62,7 @@ export class HomeCalls {
   /** As `ClusterPort.waitForCopies`. If the leader does not tell the number, it is that of a majority. */
   waitForCopies(client: ClientPort, wanted: number, timeoutMs: number, done: (count: number) => void): void {
     const { config, links } = this.#options;
-    const certain = Math.floor((links.home?.nodes.length ?? 0) / 2);
+    const certain = certainCopies(links.home?.nodes.length ?? 0, links.home?.state?.witnessCount ?? 0);
     const args = ["call", "wait", String(wanted), String(timeoutMs)];
     const request = { link: links.homeLink, args, client, waitMs: config.get("leader-wait-timeout") };
     const cancel = links.requests.askLeader(request, ({ kind, reply }) => {

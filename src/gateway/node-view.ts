@@ -41,6 +41,8 @@ const withoutMembership = {
   nodeId: noNode,
   currentTerm: 0,
   leading: false,
+  isWitness: false,
+  stateForWitness: null,
   lastLeaderId: noNode,
   isLoading: false,
   isAwaitingCall: false,
@@ -70,6 +72,7 @@ const withoutMembership = {
   shardRefusal: onlyOnNodes,
   submitRead: onlyOnNodes,
   submitWrite: onlyOnNodes,
+  witnessRefusal: onlyOnNodes,
   writeRefusal: onlyOnNodes,
 } satisfies Partial<Completed>;
 

@@ -54,6 +54,8 @@ export interface MemberView {
 export interface ShardState {
   readonly index: LogIndex;
   readonly level: number;
+  /** They are not among the nodes of a view. */
+  readonly witnessCount: number;
   readonly limits: Limits;
   readonly pins: Pins;
   /** The cluster-wide options in effect, by name. */

@@ -5,10 +5,14 @@
 import { type LevelRules, rulesAt } from "../base/level-rules.ts";
 import type { Unblocking } from "../commands/waiting/unblock.ts";
 import type { ExecutionEvents } from "../engine/execution-events.ts";
+import { awaitedNodes } from "./witness/copies.ts";
+import { roleProblem } from "./witness/role-check.ts";
+import { Witness } from "./witness/witness.ts";
 import type { Transport } from "../peer/transport.ts";
 import type { Raft } from "../raft/raft.ts";
 import { levelOf, type Member, type Message, type NodeId, noNode } from "../raft/types.ts";
 import { errors } from "../resp/errors.ts";
+import { witnessErrors } from "../resp/witness-errors.ts";
 import type { SnapshotStore } from "../storage/snapshots/snapshot-store.ts";
 import { haltErrors } from "../resp/halt-errors.ts";
 import { Administration } from "./membership/administration.ts";
@@ -16,7 +20,7 @@ import type { Archiver } from "./archiving/archiver.ts";
 import { BlockedRequests } from "./requests/blocked-requests.ts";
 import type { Compactor } from "./snapshots/compactor.ts";
 import { CopyWaits } from "./requests/copy-waits.ts";
-import { followOptions, onLinksEncrypted, tlsPortOf, transportOptionsOf } from "./configured.ts";
+import { followOptions, isWitness, onLinksEncrypted, tlsPortOf, transportOptionsOf } from "./configured.ts";
 import { DataLoading, type LoadingStatus } from "./replica/data-loading.ts";
 import { describeMember } from "./membership/cluster-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
@@ -110,6 +114,8 @@ export class ClusterMember {
   readonly limits: LeaderLimits;
   readonly reports: MemberReports;
   readonly progress: ProgressWatch;
+  /** Null on a data node. */
+  readonly witness: Witness | null;
   disposition: MemberDisposition = "wait";
   closing: Closing = "no";
   readonly checkpoint: IdleCheckpoint;
@@ -135,7 +141,11 @@ export class ClusterMember {
     const room = new LogRoom(log, clock, logger);
     this.space = new DiskSpace({ ...options, member: this });
     this.#gate = new EntryGate({ ...options, space: this.space, member: this });
-    this.raft = startRaft(options, room, () => this.space.reportedGrowthBytes);
+    const fetched = (): void => this.#reactions.fetched();
+    this.witness = isWitness(config) ? new Witness({ ...options, member: this, fetched }) : null;
+    this.raft = startRaft(options, room, () =>
+      this.witness === null ? this.space.reportedGrowthBytes : Infinity,
+    );
     this.trace = new WriteTrace({
       ...options,
       id: nodeId,
@@ -256,6 +266,8 @@ export class ClusterMember {
     this.#stopped = true;
     this.ticks.stop();
     this.catchUp.stop();
+    this.witness?.stop();
+    this.#reactions.removalCheck.stop();
     this.#reactions.loading?.cancel();
     this.valueRepair.stop();
     this.exchange.stop();
@@ -305,6 +317,9 @@ export class ClusterMember {
   /** The error reply to a command that has waited for a leader as long as it may. */
   get waitRefusal(): string {
     if (this.replica.isThrottled) return errors.throttled;
+    if (this.disposition === "refuse") return witnessErrors.noData(this.whereToGo ?? null);
+    const awaited = awaitedNodes(this, this.#options);
+    if (awaited.length > 0) return witnessErrors.awaitsNodes(awaited);
     return this.haltError ?? (this.isReplaying ? errors.loading : errors.clusterDown);
   }
 
@@ -355,9 +370,14 @@ export class ClusterMember {
     return id === this.id ? tlsPortOf(this.#options.config) : this.transport.tlsPortOf(id);
   }
 
-  /** The leader of now; undefined while there is none, or none that is known as a member. */
+  /** The leader of now; undefined while there is none, none that is known as a member, or a witness, which serves nobody. */
   get leader(): Member | undefined {
-    return this.memberOf(this.raft.leaderId);
+    const leader = this.memberOf(this.raft.leaderId);
+    return leader?.isWitness === true ? undefined : leader;
+  }
+
+  get isLedByWitness(): boolean {
+    return this.memberOf(this.raft.leaderId)?.isWitness === true;
   }
 
   /**
@@ -474,14 +494,18 @@ export class ClusterMember {
   #currentDisposition(): MemberDisposition {
     if (this.raft.role === "leader") return this.#canServe ? "serve" : "wait";
     // Whoever was removed hears of no other leader: its clients have nothing to wait for.
-    if (this.leader === undefined) return this.raft.isRemoved ? "redirect" : "wait";
-    return "proxy";
+    if (this.leader === undefined && !this.raft.isRemoved) return "wait";
+    // A node finds the outcome of a forwarded write by applying the log, which a witness does not do.
+    if (this.witness !== null) return "refuse";
+    return this.leader === undefined ? "redirect" : "proxy";
   }
 
   #noticeMembers(): void {
     const { members } = this.raft.membership;
     if (members !== this.#members) {
       this.#members = members;
+      const problem = roleProblem(this.#options, members);
+      if (problem !== null) return this.#options.events.failed(problem);
       // First, as the hello of each link says where this node is.
       this.relocation.look();
       this.transport.setMembers(members);

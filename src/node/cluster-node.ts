@@ -3,11 +3,15 @@
 // The parts of `ClusterPort` are implemented in `ports/`.
 
 import type { PeerHello } from "../engine/ports/client-port.ts";
-import type { ClusterPort } from "../engine/ports/cluster-port.ts";
+import { type ClusterPort, type WitnessState } from "../engine/ports/cluster-port.ts";
 import type { Address } from "../config/option.ts";
 import type { HaltPort } from "../engine/ports/halt-port.ts";
+import { awaitedNodes, currentCopies } from "./witness/copies.ts";
+import { witnessStateOf } from "./witness/witness-state.ts";
+import { witnessErrors } from "../resp/witness-errors.ts";
+import { isWitness } from "./configured.ts";
 import type { Connection, ConnectionHandlers } from "../peer/connection.ts";
-import { type Member, type NodeId, noNode } from "../raft/types.ts";
+import { type Member, type NodeId, noNode, witnessCountOf } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import { addressFor, announcedIn, type ClientLink } from "../shard-state/client-address.ts";
 import { noPins, type Pins } from "../shard-state/pins.ts";
@@ -37,8 +41,8 @@ import type { Problem } from "../base/problems.ts";
 import { refusals } from "../peer/hello.ts";
 import { agreementOf } from "./agreement/agreement-status.ts";
 
-/** What becomes of a data command that comes in now; `refuse` while the node is no member. */
-export type Disposition = MemberDisposition | "refuse";
+/** What becomes of a data command that comes in now; `refuse` also while the node is no member. */
+export type Disposition = MemberDisposition;
 
 export class ClusterNode implements ClusterPort, StatusSource {
   readonly life: NodeLife;
@@ -110,7 +114,11 @@ export class ClusterNode implements ClusterPort, StatusSource {
 
   /** Answers a read from the data here, though this node does not lead; false when the leader has to be asked. */
   answerStale(request: Request): boolean | "later" {
-    return this.#member?.indexing.isBehindFor(request) === false && this.#member.staleReads.answer(request);
+    return (
+      this.#member?.witness === null &&
+      !this.#member.indexing.isBehindFor(request) &&
+      this.#member.staleReads.answer(request)
+    );
   }
 
   /** Entries and proxied requests of this node whose answers are open. */
@@ -146,15 +154,31 @@ export class ClusterNode implements ClusterPort, StatusSource {
   waitForCopies(who: object, wanted: number, timeoutMs: number, done: (count: number) => void): void {
     // How many have a write of another shard only that could tell: it is the majority, at once.
     const certain = this.remoteShards?.certainCopiesOf(who) ?? Infinity;
-    this.#present().copyWaits.add(who, Math.min(wanted, certain), timeoutMs, (count) =>
-      done(Math.min(count, certain)),
-    );
+    const member = this.#present();
+    const add = (countsSelf: boolean): void =>
+      member.copyWaits.add(who, { wanted: Math.min(wanted, certain), timeoutMs, countsSelf }, (count) =>
+        done(Math.min(count, certain)),
+      );
+    // With a witness, a majority may have no copy but the leader's.
+    const needsOwnCopy = wanted > 0 && member.disposition === "proxy" && witnessCountOf(member.members) > 0;
+    if (!needsOwnCopy || !member.catchUp.wait(add)) add(false);
+  }
+
+  get isWitness(): boolean {
+    return isWitness(this.#options.config);
+  }
+
+  /** The error reply of a witness to a local command that needs the data. */
+  witnessRefusal(link: ClientLink): string {
+    const leader = this.#member?.whereToGo;
+    return witnessErrors.noData(leader === undefined ? null : this.#seenFrom(leader, link));
   }
 
   /** The error reply to a data command while `disposition` is `redirect` or `refuse`. */
   refusal(call: SlottedCall, link: ClientLink): string {
     const leader = this.#member?.whereToGo ?? this.life.replacingLeader;
     if (leader === null) return this.#noClusterError() ?? errors.clusterDown;
+    if (this.isWitness && this.#options.config.get("standalone")) return this.witnessRefusal(link);
     const elsewhere = this.shardRefusal(call, link);
     if (elsewhere !== null) return elsewhere;
     return redirection(call, this.pins, this.#seenFrom(leader, link), this.#options.config);
@@ -191,10 +215,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return this.keyspace?.pins ?? noPins;
   }
 
-  /** Passes commands on to other shards; null while there are none. */
+  /** Passes commands on to other shards; null while there are none, and on a witness. */
   get remoteShards(): RemoteShardProxy | null {
     const member = this.#member;
-    return member === null || member.replica.stateMachine.keyspace.shard === null
+    return member === null || member.witness !== null || member.replica.stateMachine.keyspace.shard === null
       ? null
       : member.sharding.proxy;
   }
@@ -337,6 +361,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return this.crossShard !== null;
   }
 
+  get stateForWitness(): WitnessState | null {
+    return this.#member?.disposition === "serve" ? witnessStateOf(this.#member.replica.stateMachine) : null;
+  }
+
   get sharesSettings(): boolean {
     return this.#member !== null && this.#member.rules.sharesSettings;
   }
@@ -375,7 +403,14 @@ export class ClusterNode implements ClusterPort, StatusSource {
       this.#member,
       this.#options.clock.monotonicMs(),
     );
-    return this.life.opening === null ? status : { ...status, loading: this.life.opening.status };
+    const member = this.#member;
+    return {
+      ...status,
+      isWitness: this.isWitness,
+      currentCopies: member === null ? null : currentCopies(member, this.#options),
+      awaitedIds: member === null ? [] : awaitedNodes(member, this.#options).map(({ id }) => id),
+      loading: this.life.opening?.status ?? status.loading,
+    };
   }
 
   get problems(): readonly Problem[] {

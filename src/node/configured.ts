@@ -69,9 +69,25 @@ export function announcedOf(config: Config): Announced {
   };
 }
 
+/** A witness compacts its log so many times within `witness-log-size`, which keeps its files below twice that size. */
+const witnessCompactions = 16;
+
+/** Whether this process stores only the log. */
+export function isWitness(config: Config): boolean {
+  return config.get("role") === "witness";
+}
+
+/** The growth of the log after which it is compacted; 0 for never. */
+export function compactionBytesOf(config: Config): number {
+  const bytes = config.get("log-max-file-size");
+  return isWitness(config)
+    ? Math.min(bytes || Infinity, Math.floor(config.get("witness-log-size") / witnessCompactions))
+    : bytes;
+}
+
 /** Size of the log's segments, which go as a whole when the log is compacted: at least two make up what it may grow to. */
 export function segmentSizeOf(config: Config): number {
-  const logBytes = config.get("log-max-file-size");
+  const logBytes = compactionBytesOf(config);
   const configured = config.get("log-segment-size");
   const sizeBytes = logBytes === 0 ? configured : Math.min(configured, logBytes / 2);
   return Math.max(segmentSizeBytesMin, Math.floor(sizeBytes / 8) * 8);

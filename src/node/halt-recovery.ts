@@ -96,7 +96,7 @@ export class HaltRecovery implements HaltPort {
       this.#askLeader(["SNAPSHOT", String(member.id), String(halt.index)], () => undefined);
     else
       for (const other of member.members)
-        if (other.voting && other.id !== member.id) this.#handOverIfAhead(other);
+        if (other.voting && !other.isWitness && other.id !== member.id) this.#handOverIfAhead(other);
     const { leader } = member;
     if (halt.corruptKey !== undefined && leader !== undefined && leader.id !== member.id)
       this.#campaignIfAhead(leader);
@@ -201,8 +201,9 @@ export class HaltRecovery implements HaltPort {
 /** The error reply to a skip, given the states of all members; null when it may be appended. */
 export function skipRefusal(
   { index, position, isForced }: SkipRequest,
-  states: readonly MemberState[],
+  all: readonly MemberState[],
 ): string | null {
+  const states = all.filter(({ member }) => !member.isWitness);
   const nameWhere = (holds: (state: ApplyState | null) => boolean): string | null => {
     const member = states.find(({ state }) => holds(state))?.member;
     return member === undefined ? null : `node ${member.id} at ${formatAddress(member)}`;

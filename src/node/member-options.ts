@@ -65,5 +65,8 @@ export interface MemberEvents {
   failed(error: Error): void;
 }
 
-/** What a member can do with a data command now. In place of `proxy`, a client may be redirected (server/client-routing.ts). */
-export type MemberDisposition = "serve" | "proxy" | "redirect" | "wait";
+/**
+ * What a member can do with a data command now. In place of `proxy`, a client may be redirected (server/client-routing.ts). With
+ * `refuse`, not even a command without keys is forwarded.
+ */
+export type MemberDisposition = "serve" | "proxy" | "redirect" | "wait" | "refuse";

@@ -105,15 +105,17 @@ export function newCompactor(member: ClusterMember, options: ClusterMemberOption
     tiering: member.tiering,
     isReceiving: () => member.transport.snapshotReceiver.status !== null,
     neededIndex: () => member.exchange.neededIndex,
-    unarchivedIndex: () => member.archiver?.unarchivedIndex ?? Infinity,
+    backlogIndex: () => member.witness?.neededIndex ?? member.archiver?.unarchivedIndex ?? Infinity,
+    backlogBytesMax: () =>
+      options.config.get(member.witness === null ? "archive-backlog-size" : "witness-log-size"),
     failed: (error) => options.events.failed(error),
   });
 }
 
-/** Null without `archive-url`. */
+/** Null without `archive-url`, and on a witness. */
 export function newArchiver(member: ClusterMember, options: ClusterMemberOptions): Archiver | null {
   const { archive, events } = options;
-  if (archive === undefined) return null;
+  if (archive === undefined || member.witness !== null) return null;
   return new Archiver({ ...options, archive, member, failed: (error) => events.failed(error) });
 }
 

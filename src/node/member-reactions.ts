@@ -1,5 +1,8 @@
 // Passes events on to the parts of a cluster member, in a fixed order: entries were applied, a snapshot was loaded, time has passed.
 
+import { RemovalCheck } from "./membership/removal-check.ts";
+import { VoterCount } from "./membership/voter-count.ts";
+import { awaitedText } from "../resp/witness-errors.ts";
 import { CommitAnnouncer } from "./replica/commit-announcer.ts";
 import type { DataLoading } from "./replica/data-loading.ts";
 import type { LeaderLimits } from "./leader-limits.ts";
@@ -12,6 +15,7 @@ import { SlowDiskHandover } from "./replica/slow-disk-handover.ts";
 import { DeletedFiles } from "./space/deleted-files.ts";
 import { UndecodableValues } from "./replica/undecodable-values.ts";
 import { UsersInForce } from "./replica/users-in-force.ts";
+import { awaitedNodes } from "./witness/copies.ts";
 import type { LogIndex } from "../raft/types.ts";
 import { type DiskError, failureOf } from "../storage/disk/disk.ts";
 import type { StorageError } from "../storage/errors.ts";
@@ -29,6 +33,8 @@ export class MemberReactions {
   /** The loading of this node's own snapshot at its start; null if it has none. */
   loading: Loading | null = null;
   readonly leaderPriority: LeaderPriority;
+  readonly removalCheck: RemovalCheck;
+  readonly #voterCount: VoterCount;
   readonly #member: ClusterMember;
   readonly #options: MemberReactionsOptions;
   readonly #users: UsersInForce;
@@ -40,6 +46,8 @@ export class MemberReactions {
   #hasServed = false;
   /** Null unless the node has halted at its own snapshot. */
   #undecodable: UndecodableValues | null = null;
+  /** The last warning about the nodes that the cluster waits for. */
+  #awaitedText = "";
 
   constructor(member: ClusterMember, options: MemberReactionsOptions) {
     this.#member = member;
@@ -47,6 +55,8 @@ export class MemberReactions {
     this.#users = new UsersInForce({ ...options.files, ...options.events, logger: options.logger });
     this.#slowDiskHandover = new SlowDiskHandover({ ...options, replica: member.replica });
     this.leaderPriority = new LeaderPriority({ ...options, member });
+    this.removalCheck = new RemovalCheck({ ...options, member, removed: () => options.events.removed() });
+    this.#voterCount = new VoterCount({ ...options, member });
     this.#deletedFiles = new DeletedFiles({
       ...options,
       member,
@@ -81,6 +91,7 @@ export class MemberReactions {
 
   #continueFrom(state: LoadedState): void {
     this.#member.replica.stateMachine.restore(state);
+    this.#member.witness?.restored();
     this.#member.compactor.loaded();
     this.#member.tiering.poll();
     this.#followUsers();
@@ -115,6 +126,8 @@ export class MemberReactions {
     member.catchUp.applied();
     if (member.disposition === "wait") changed();
     member.space.applied();
+    // A witness compacts so often that it cannot wait for a tick.
+    if (member.witness !== null) return void (member.compactor.triggers.isLogLong && member.compactor.poll());
     limits.poll();
     member.sharding.poll();
     member.indexing.poll();
@@ -126,6 +139,7 @@ export class MemberReactions {
     const member = this.#member;
     // This node's own snapshot may still be loading, and would replace the newer one.
     this.loading?.cancel();
+    member.witness?.restored();
     member.valueRepair.restored();
     member.compactor.abandon();
     member.exchange.sources.stop();
@@ -142,7 +156,7 @@ export class MemberReactions {
   /** The periodic work of all parts except the replica. */
   tick(): void {
     const member = this.#member;
-    const { config, limits } = this.#options;
+    const { config } = this.#options;
     if (member.raft.canServe)
       for (const requester of member.blocked.takeGone()) member.replica.forget(requester);
     member.lag.update();
@@ -159,12 +173,10 @@ export class MemberReactions {
     this.#deletedFiles.poll();
     if (member.isStopped) return;
     member.space.tick();
-    limits.poll();
-    member.sharding.poll();
-    member.indexing.poll();
-    member.tiering.poll();
-    this.#slowDiskHandover.tick();
-    this.#lostSubscribers.poll();
+    if (member.witness === null) this.#tickWithData();
+    else member.witness.poll();
+    this.#warnOfAwaited();
+    this.removalCheck.tick();
     raiseLevel(member, this.#options);
     member.followerReads.checkTimeouts(config.get("proxy-response-timeout"));
     member.proxyOrigin.checkTimeouts(config.get("proxy-response-timeout"), config.get("leader-wait-timeout"));
@@ -174,7 +186,8 @@ export class MemberReactions {
     member.valueRepair.poll();
     if (this.#undecodable?.isDropped === true) this.#dropValues(this.#undecodable);
     member.ownSettings.poll();
-    this.leaderPriority.tick();
+    if (member.witness === null) this.leaderPriority.tick();
+    this.#voterCount.tick();
     member.compactor.tick();
     member.lending.tick();
     member.exchange.sources.poll();
@@ -183,9 +196,34 @@ export class MemberReactions {
     member.checkpoint.look();
   }
 
+  /** A witness has got the state of a data node. */
+  fetched(): void {
+    this.#followUsers();
+    this.#member.catchUp.applied();
+  }
+
+  #tickWithData(): void {
+    const member = this.#member;
+    this.#options.limits.poll();
+    member.sharding.poll();
+    member.indexing.poll();
+    member.tiering.poll();
+    this.#slowDiskHandover.tick();
+    this.#lostSubscribers.poll();
+  }
+
+  #warnOfAwaited(): void {
+    const awaited = awaitedNodes(this.#member, this.#options);
+    const text = awaited.length === 0 ? "" : awaitedText(awaited);
+    if (text !== "" && text !== this.#awaitedText)
+      this.#options.logger.warning(`The cluster cannot serve: ${text}; see vlot doctor`);
+    this.#awaitedText = text;
+  }
+
   #followUsers(): void {
-    const { followerReads, lag, raft, replica } = this.#member;
-    const isChanged = this.#users.follow(replica.stateMachine, this.#hasServed);
+    const { followerReads, lag, raft, replica, witness } = this.#member;
+    if (witness?.appliedIndex === 0) return;
+    const isChanged = this.#users.follow(witness ?? replica.stateMachine, this.#hasServed);
     if (!this.#hasServed && lag.hasCaughtUp) {
       const { shard } = replica.stateMachine.keyspace;
       this.#hasServed = shard === null || shard.table.ownsSlots(shard.id);

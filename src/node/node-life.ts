@@ -15,6 +15,8 @@
 // A node that leaves at its own client's request is uninitialized again, once its files are archived.
 
 import type { LifePort } from "../engine/ports/membership-port.ts";
+import { roleProblem } from "./witness/role-check.ts";
+import { witnessErrors } from "../resp/witness-errors.ts";
 import { LeaderHistory } from "./leader-history.ts";
 import { assert } from "../base/assert.ts";
 import { randomHex } from "../base/random.ts";
@@ -26,9 +28,10 @@ import type { DataDirectory, NodeFiles } from "../storage/data-directory.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";
 import type { Identity } from "../storage/notes/identity.ts";
-import { Bootstrap, bootstrapFields, type BootstrapState } from "./membership/bootstrap.ts";
+import { bootstrapFields, type BootstrapState } from "./membership/bootstrap-state.ts";
+import { Bootstrap } from "./membership/bootstrap.ts";
 import { ClusterMember } from "./cluster-member.ts";
-import { credentialsOf, firstSlotsOf } from "./configured.ts";
+import { credentialsOf, firstSlotsOf, isWitness } from "./configured.ts";
 import { DirectoryOpening } from "./directory-opening.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { rulesAt } from "../base/level-rules.ts";
@@ -198,6 +201,10 @@ export class NodeLife implements LifePort {
     const { files, damage, replacement } = directory;
     if (damage !== null || replacement !== null) return this.#startReplacement(directory);
     if (files !== null) {
+      const members =
+        (files.log.memberships().at(-1) ?? files.snapshots.newest?.membership)?.membership.members ?? [];
+      const problem = roleProblem({ config, files }, members);
+      if (problem !== null) throw problem;
       for (const { path: file, offset, reason } of files.recovery.cuts) {
         logger.warning(`Truncated the unacknowledged tail of ${file} at offset ${offset}: ${reason}`);
       }
@@ -227,7 +234,8 @@ export class NodeLife implements LifePort {
     const member = this.#member;
     member?.stopSeekingLeadership();
     if (member === null || member.raft.role !== "leader") return done();
-    if (member.members.filter(({ staysLearner }) => staysLearner !== true).length < 2) return done();
+    if (member.members.filter(({ isWitness, staysLearner }) => !staysLearner && !isWitness).length < 2)
+      return done();
     member.administration.transferLeadership(noNode, (error) => {
       if (error !== null)
         this.#options.logger.warning(
@@ -430,6 +438,7 @@ export class NodeLife implements LifePort {
   ): { readonly clusterId: string } | { readonly error: string } {
     if (this.#state !== "uninitialized") return { error: errors.clusterAlreadyMember };
     if (!this.#options.config.get("voting")) return { error: errors.nonVotingBootstrap };
+    if (isWitness(this.#options.config)) return { error: witnessErrors.bootstrap };
     const misplaced = placeProblem(this.#options);
     if (misplaced !== null) return { error: errorFor.dataNearby(misplaced.message) };
     return { clusterId: this.#bootstrapCluster(clusterId, slots) };
@@ -560,11 +569,16 @@ export class NodeLife implements LifePort {
       // A node that waits to be replaced belongs to a cluster, and must not take part in bootstrapping another.
       member: this.#member !== null || this.#opening !== null || this.#replacement !== null,
       isNonVoting: !this.#options.config.get("voting"),
+      isWitness: isWitness(this.#options.config),
       address: formatAddress(this.#options.advertised(null)),
       nonce: this.#nonce,
       clusterName: this.#options.config.get("cluster-name"),
       promisedTo: this.#directory?.founderPromise ?? "",
     };
+  }
+
+  meet(address: string, nonce: string): readonly string[] {
+    return this.#state === "uninitialized" ? (this.#bootstrap?.survey.introduce(address, nonce) ?? []) : [];
   }
 
   promiseFounder(address: string, gaveWay: readonly string[]): boolean {

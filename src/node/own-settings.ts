@@ -71,7 +71,13 @@ export class OwnSettings {
   /** To be called periodically. */
   poll(): void {
     const { clock, commands, member } = this.#options;
-    if (member.isStopped || member.isLoading || member.disposition === "wait") return;
+    if (
+      member.isStopped ||
+      member.isLoading ||
+      member.disposition === "wait" ||
+      member.disposition === "refuse"
+    )
+      return;
     if (!member.rules.sharesSettings || clock.monotonicMs() < this.#nextWriteMs) return;
     const { settings } = member.replica.stateMachine.keyspace;
     const differing = [...this.#wanted].filter(([name, text]) => (settings.get(name) ?? "") !== text);

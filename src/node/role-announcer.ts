@@ -5,7 +5,10 @@ import { type NodeId, noNode, type Role, type Term } from "../raft/types.ts";
 import type { Logger } from "../base/logger.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 
-type AnnouncingMember = Pick<ClusterMember, "lastLeaderId" | "raft" | "replica" | "transport" | "wake">;
+type AnnouncingMember = Pick<
+  ClusterMember,
+  "isLedByWitness" | "lastLeaderId" | "raft" | "replica" | "transport" | "wake"
+>;
 
 interface Announced {
   readonly role: Role | null;
@@ -46,7 +49,7 @@ export class RoleAnnouncer {
     member.transport.setStanding(isTermDurable ? { term: currentTerm, leaderId, isFull } : noStanding);
     if (isSame) return;
     member.wake();
-    if (leaderId !== noNode) member.lastLeaderId = leaderId;
+    if (leaderId !== noNode && !member.isLedByWitness) member.lastLeaderId = leaderId;
     const leader = leaderId === noNode ? "no leader" : `leader is node ${leaderId}`;
     this.#logger.notice(`Raft: ${role} in term ${currentTerm}, ${leader}`);
   }

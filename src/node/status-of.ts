@@ -15,7 +15,7 @@ import type {
 } from "./status.ts";
 import { describedName } from "../search/index-names.ts";
 import { refusals } from "../peer/hello.ts";
-import type { NodeId } from "../raft/types.ts";
+import { type NodeId, witnessCountOf } from "../raft/types.ts";
 
 /** What INFO tells of a member. */
 type ShownMember = Pick<
@@ -60,6 +60,8 @@ export function raftStatusOf(
     role: raft?.role ?? null,
     voting: member === null ? null : own?.voting === true,
     staysLearner: own?.staysLearner === true,
+    isSpare: own?.isSpare === true,
+    isWitness: own?.isWitness === true,
     priority: member === null ? 0 : priorityOf(member.replica.stateMachine.keyspace.settings, member.id),
     votedFor: raft?.votedFor ?? 0,
     leaderId: raft?.leaderId ?? 0,
@@ -70,6 +72,9 @@ export function raftStatusOf(
     outdatedShards: member?.sharding.definitions.outdatedCount ?? null,
     nodeCount: members.length,
     votingNodeCount: members.filter(({ voting }) => voting).length,
+    witnessCount: witnessCountOf(members),
+    currentCopies: null,
+    awaitedIds: [],
     peers: member === null ? [] : peersOf(member, nowMs),
     loading: member?.loadingStatus ?? null,
     halt: replica?.guard.halt ?? null,
@@ -153,30 +158,34 @@ function peersOf(member: ShownMember, nowMs: number): PeerStatus[] {
   const full = new Set(member.raft.peers().flatMap((peer) => (peer.full ? [peer.id] : [])));
   const heardAt = new Map(member.raft.peers().map(({ id, heardMs }) => [id, heardMs]));
   heardAt.set(member.raft.leaderId, member.raft.leaderHeardMs);
-  member.members.forEach(({ id, host, port, voting, staysLearner = false }, position) => {
-    if (id === member.id) return;
-    const link = member.transport.statistics(id);
-    const connectedMs = link?.lastConnectedMs ?? null;
-    const heardMs = heardAt.get(id) ?? -Infinity;
-    peers.push({
-      silentSeconds: heardMs === -Infinity ? -1 : Math.max(0, Math.floor((nowMs - heardMs) / 1000)),
-      position,
-      id,
-      host,
-      port,
-      tlsPort: member.tlsPortOf(id),
-      state: link?.state ?? "disconnected",
-      voting,
-      staysLearner,
-      priority: priorityOf(member.replica.stateMachine.keyspace.settings, id),
-      lastConnectedSeconds: connectedMs === null ? -1 : Math.floor((nowMs - connectedMs) / 1000),
-      connectErrors: link?.connectErrors ?? 0,
-      connects: link?.connectOks ?? 0,
-      matchIndex: member.raft.matchIndexOf(id),
-      isFull: full.has(id),
-      mismatch: mismatchOf(member, id),
-    });
-  });
+  member.members.forEach(
+    ({ id, host, port, voting, staysLearner = false, isSpare = false, isWitness = false }, position) => {
+      if (id === member.id) return;
+      const link = member.transport.statistics(id);
+      const connectedMs = link?.lastConnectedMs ?? null;
+      const heardMs = heardAt.get(id) ?? -Infinity;
+      peers.push({
+        silentSeconds: heardMs === -Infinity ? -1 : Math.max(0, Math.floor((nowMs - heardMs) / 1000)),
+        position,
+        id,
+        host,
+        port,
+        tlsPort: member.tlsPortOf(id),
+        state: link?.state ?? "disconnected",
+        voting,
+        staysLearner,
+        isSpare,
+        isWitness,
+        priority: priorityOf(member.replica.stateMachine.keyspace.settings, id),
+        lastConnectedSeconds: connectedMs === null ? -1 : Math.floor((nowMs - connectedMs) / 1000),
+        connectErrors: link?.connectErrors ?? 0,
+        connects: link?.connectOks ?? 0,
+        matchIndex: member.raft.matchIndexOf(id),
+        isFull: full.has(id),
+        mismatch: mismatchOf(member, id),
+      });
+    },
+  );
   return peers;
 }
 

@@ -57,6 +57,8 @@ export interface PeerStatus {
   readonly voting: boolean;
   /** It is a non-voting replica. */
   readonly staysLearner: boolean;
+  readonly isSpare: boolean;
+  readonly isWitness: boolean;
   readonly priority: number;
   /** Seconds since the link was last made, -1 when it never was. */
   readonly lastConnectedSeconds: number;
@@ -94,6 +96,8 @@ export interface RaftStatus {
   readonly voting: boolean | null;
   /** It is a non-voting replica. */
   readonly staysLearner: boolean;
+  readonly isSpare: boolean;
+  readonly isWitness: boolean;
   /** Its `leader-priority`, as the other members know it. */
   readonly priority: number;
   /** 0 for nobody. */
@@ -110,6 +114,11 @@ export interface RaftStatus {
   readonly holdsLevel: boolean;
   readonly nodeCount: number;
   readonly votingNodeCount: number;
+  /** Among the voters. */
+  readonly witnessCount: number;
+  /** As in witness/copies.ts. */
+  readonly currentCopies: number | null;
+  readonly awaitedIds: readonly NodeId[];
   /** Every member but this node. */
   readonly peers: readonly PeerStatus[];
   /** Null when this node has its data, or is to have none. */

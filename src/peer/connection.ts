@@ -50,6 +50,8 @@ export interface Network {
    * is called before this returns.
    */
   connect(host: string, port: number, timeoutMs: number, handlers: DialHandlers): Dial;
+  /** Calls `done` later with all addresses of a name; with none if it cannot be resolved within `timeoutMs`. Left out where a name has one. */
+  resolve?(name: string, timeoutMs: number, done: (addresses: readonly string[]) => void): void;
 }
 
 /** The `remoteAddress` of a connection that was reset before its address could be read. */

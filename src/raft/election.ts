@@ -113,6 +113,10 @@ export function handleRequestVote(state: RaftState, request: RequestVote): void 
 
 function wouldVote(state: RaftState, request: RequestVote): boolean {
   const isFree = !state.hearsLeader && !state.promise.binds(request.term, state.nowMs);
+  // A witness is to lead only if it has entries that this node lacks.
+  const { memberships } = state;
+  if (memberships.isWitness(request.from) && !memberships.selfIsWitness && isLogEqual(state, request))
+    return false;
   return isFree && request.term > state.currentTerm && isUpToDate(state, request);
 }
 
@@ -163,8 +167,8 @@ export function handleRequestVoteResponse(state: RaftState, response: RequestVot
 /** The leader of this term wants this node to succeed it, and knows that its log is complete (§3.10). */
 export function handleTimeoutNow(state: RaftState, request: TimeoutNow): void {
   if (request.term < state.currentTerm || state.role === "leader" || !state.mayCampaign) return;
-  // The leader does not know yet that this node is full or loading: it serves on, or finds another.
-  if (state.isFull || state.isLoading) return;
+  // The leader does not know yet that this node is full or loading: it serves on, or finds another. A witness cannot serve at all.
+  if ((state.isFull || state.isLoading) && !state.memberships.isWitness(request.from)) return;
   // Promised since to a leader that serves on, as nobody took over in time.
   const { releasedMs } = request;
   if (state.promise.binds(state.currentTerm + 1, state.nowMs, releasedMs)) return;

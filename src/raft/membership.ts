@@ -19,12 +19,14 @@ import { emptyMembership, hostLengthMax, isNodeId, levelOf } from "./types.ts";
 export type MembershipChange =
   | ({ readonly kind: "add-learner" } & Newcomer)
   | { readonly kind: "promote"; readonly id: NodeId }
-  /** Node `id` becomes a non-voting replica. */
-  | { readonly kind: "demote"; readonly id: NodeId }
+  /** Node `id` becomes a non-voting replica, or a spare. */
+  | { readonly kind: "demote"; readonly id: NodeId; readonly isSpare?: true }
+  /** Voter `id` goes, and the spare `by` becomes an ordinary learner. A second entry promotes it, as two voters must not change at once. */
+  | { readonly kind: "succeed"; readonly id: NodeId; readonly by: NodeId }
   /** A non-voting replica becomes an ordinary learner, which is promoted when it has caught up. */
   | { readonly kind: "allow-promotion"; readonly id: NodeId }
   | { readonly kind: "remove"; readonly id: NodeId }
-  /** Node `id` goes, node `by` comes as a learner, in one entry: no state between in which neither belongs. It inherits `staysLearner`. */
+  /** Node `id` goes, node `by` comes as a learner, in one entry: no state between in which neither belongs. It inherits `staysLearner` and `isSpare`. */
   | {
       readonly kind: "replace";
       readonly id: NodeId;
@@ -32,6 +34,7 @@ export type MembershipChange =
       readonly host: string;
       readonly port: number;
       readonly staysLearner?: true;
+      readonly isWitness?: true;
     }
   /**
    * Node `id` is reached elsewhere. A member that is listed there gets the address that `id` gives up: so two nodes that
@@ -47,12 +50,28 @@ import type { TimeReset } from "./types.ts"; `level` asks for, which is above th
 
 /**
  * Why a change makes no sense: the id is or was a member; it is none; it votes already; it is the last voter but not
- * the last member; the id, host or port is out of range.
+ * the last member; the id, host or port is out of range; most voters would be witnesses.
  */
-export type ChangeRefusal = "id-used" | "unknown-id" | "already-voter" | "last-voter" | "bad-member";
+export type ChangeRefusal =
+  "id-used" | "unknown-id" | "already-voter" | "last-voter" | "bad-member" | "witness-majority";
 
 /** The configuration after `change`. */
 export function changeMembership(before: Membership, change: MembershipChange): Membership | ChangeRefusal {
+  const after = changed(before, change);
+  if (typeof after === "string") return after;
+  // A witness that could never be promoted is refused when it asks to join.
+  const planned = "isWitness" in change ? after.members.filter(({ staysLearner }) => !staysLearner) : [];
+  const isUnsafe =
+    areMostWitnesses(after.members.filter(({ voting }) => voting)) || areMostWitnesses(planned);
+  return isUnsafe ? "witness-majority" : after;
+}
+
+/** Such voters could commit an entry that no data node has. */
+function areMostWitnesses(voters: readonly Member[]): boolean {
+  return 2 * voters.filter(({ isWitness }) => isWitness).length > voters.length;
+}
+
+function changed(before: Membership, change: MembershipChange): Membership | ChangeRefusal {
   const { skip: _, timeReset: __, ...current } = before;
   if (change.kind === "reset-time") return { ...current, timeReset: change.reset };
   if (change.kind === "skip") return { ...current, skip: change.command };
@@ -63,33 +82,49 @@ export function changeMembership(before: Membership, change: MembershipChange): 
   }
   const member = current.members.find((candidate) => candidate.id === change.id);
   if (member === undefined) return "unknown-id";
+  if (change.kind === "succeed") {
+    const rest = changed(current, { kind: "remove", id: change.id });
+    return typeof rest === "string" ? rest : changed(rest, { kind: "allow-promotion", id: change.by });
+  }
   if (change.kind === "remove" || change.kind === "replace") {
     const rest = { ...current, members: current.members.filter((candidate) => candidate !== member) };
-    const after = change.kind === "remove" ? rest : withLearner(rest, change.by, { ...member, ...change });
+    const { isWitness: _, isSpare: __, ...plain } = member;
+    const inherited =
+      "staysLearner" in change || !member.isSpare ? plain : { ...plain, isSpare: member.isSpare };
+    const after = change.kind === "remove" ? rest : withLearner(rest, change.by, { ...inherited, ...change });
     if (typeof after === "string") return after;
     const { members } = after;
     return members.length > 0 && !members.some((candidate) => candidate.voting) ? "last-voter" : after;
   }
   if (change.kind === "update-address") return withAddress(current, member, change);
   if (member.voting && change.kind !== "demote") return "already-voter";
-  const { id, host, port } = member;
-  const changed: Member =
+  const { id, host, port, isWitness } = member;
+  const same = { id, host, port, ...(isWitness && { isWitness }) };
+  const next: Member =
     change.kind === "demote"
-      ? { id, host, port, voting: false, staysLearner: true }
-      : { id, host, port, voting: change.kind === "promote" };
-  if (!isMember(changed)) return "bad-member";
-  const members = current.members.map((candidate) => (candidate === member ? changed : candidate));
+      ? { ...same, voting: false, staysLearner: true, ...(change.isSpare && { isSpare: true }) }
+      : { ...same, voting: change.kind === "promote" };
+  if (!isMember(next)) return "bad-member";
+  const members = current.members.map((candidate) => (candidate === member ? next : candidate));
   return members.some(({ voting }) => voting) ? { ...current, members } : "last-voter";
 }
 
 function withLearner(
   current: Membership,
   id: NodeId,
-  { host, port, staysLearner }: Omit<Newcomer, "id">,
+  { host, port, staysLearner, isSpare, isWitness }: Omit<Newcomer, "id">,
 ): Membership | ChangeRefusal {
   const { members, usedIds } = current;
   if (usedIds.includes(id)) return "id-used";
-  const learner: Member = { id, host, port, voting: false, ...(staysLearner && { staysLearner }) };
+  const learner: Member = {
+    id,
+    host,
+    port,
+    voting: false,
+    ...(staysLearner && { staysLearner }),
+    ...(isSpare && { isSpare }),
+    ...(isWitness && { isWitness }),
+  };
   if (!isMember(learner)) return "bad-member";
   return { ...current, members: [...members, learner], usedIds: [...usedIds, id] };
 }
@@ -150,6 +185,7 @@ function votersOf({ members }: Membership): Set<NodeId> {
 function isMember(member: Member): boolean {
   const { host, port } = member;
   if (member.voting && member.staysLearner === true) return false;
+  if (member.isSpare === true && member.staysLearner !== true) return false;
   if (host.length === 0 || host.length > hostLengthMax) return false;
   return isNodeId(member.id) && Number.isInteger(port) && port >= 1 && port <= 65535;
 }
@@ -164,6 +200,8 @@ export class MembershipHistory {
   /** The effective members: true for those that vote. */
   #votingById = new Map<NodeId, boolean>();
   #voterCount = 0;
+  /** True from the first configuration on that lists this node as a witness, also after its removal. */
+  selfIsWitness = false;
 
   constructor(selfId: NodeId, records: readonly MembershipRecord[]) {
     this.#selfId = selfId;
@@ -195,6 +233,11 @@ export class MembershipHistory {
 
   isVoter(id: NodeId): boolean {
     return this.#votingById.get(id) === true;
+  }
+
+  /** O(members). */
+  isWitness(id: NodeId): boolean {
+    return this.#effective.members.some((member) => member.id === id && member.isWitness === true);
   }
 
   get selfIsVoter(): boolean {
@@ -262,5 +305,6 @@ export class MembershipHistory {
     this.#effectiveIndex = newest?.index ?? 0;
     this.#votingById = new Map(this.#effective.members.map((member) => [member.id, member.voting]));
     this.#voterCount = this.#effective.members.filter((member) => member.voting).length;
+    this.selfIsWitness ||= this.isWitness(this.#selfId);
   }
 }

@@ -10,6 +10,7 @@ import type { LogIndex, Membership, NodeId } from "./types.ts";
 export interface PeerStatus {
   readonly id: NodeId;
   readonly voting: boolean;
+  readonly isWitness: boolean;
   /** Removed, and told so until one election timeout after the removal has committed: keep its link open so long. */
   readonly leaving: boolean;
   /** Its log takes no commands. */
@@ -71,6 +72,8 @@ export class Peers {
       if (known !== undefined) known.voting = voting;
       else if (id !== this.#selfId) this.#byId.set(id, new Progress(id, voting, nextIndex, nowMs));
     }
+    for (const { id, isWitness = false } of membership.members)
+      if (id !== this.#selfId) this.#byId.get(id)!.isWitness = isWitness;
     this.#nonVotingIds = membership.members.filter(({ staysLearner }) => staysLearner).map(({ id }) => id);
     this.#selfVotes = members.get(this.#selfId) === true;
     this.#regroup();
@@ -81,6 +84,7 @@ export class Peers {
     return this.#all.map((progress) => ({
       id: progress.id,
       voting: progress.voting,
+      isWitness: progress.isWitness,
       leaving: progress.leavingIndex > 0,
       full: progress.full,
       loading: progress.loading,
@@ -100,11 +104,12 @@ export class Peers {
 
   /**
    * The voter that is to lead next: one with room if there is any, then one that has answered since `sinceMs`, then one that is not
-   * loading, then one with much more disk space, then that whose log reaches furthest, then that which has answered last. Undefined if there is no other voter.
+   * loading, then one with much more disk space, then that whose log reaches furthest, then that which has answered last. Never a witness. Undefined if there is no other voter with data.
    */
   successor(sinceMs: number): Progress | undefined {
     let best: Progress | undefined;
-    for (const voter of this.#voters) if (best === undefined || isRather(voter, best, sinceMs)) best = voter;
+    for (const voter of this.#voters)
+      if (!voter.isWitness && (best === undefined || isRather(voter, best, sinceMs))) best = voter;
     return best;
   }
 

@@ -31,6 +31,7 @@ export class Progress {
   readonly id: NodeId;
   state: ProgressState = "probe";
   voting: boolean;
+  isWitness = false;
   /** Its log takes no commands, as it said last. */
   full = false;
   /** It could not serve soon as a leader, as it said last. */

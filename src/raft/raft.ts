@@ -56,7 +56,7 @@ export type ProposeRefusal =
 /** `change-pending`: another change, or the first entry of this leader's term, has not committed yet; try again. */
 export type MembershipRefusal = "not-leader" | "transferring" | "no-room" | "change-pending" | ChangeRefusal;
 /** `promised`: not to hold elections, for a moment (lease-grant.ts). */
-export type CampaignRefusal = "not-voter" | "no-room" | "promised";
+export type CampaignRefusal = "not-voter" | "witness" | "no-room" | "promised";
 
 /** `Ready` from the inside: the one object that is filled again and again. */
 interface ReadySlot extends Ready {
@@ -134,7 +134,7 @@ export class Raft {
   proposeMembership(change: MembershipChange, stampMs: number): Entry | MembershipRefusal {
     const state = this.#state;
     if (state.role !== "leader") return "not-leader";
-    if (state.transferTarget !== noNode) return "transferring";
+    if (state.transferTarget !== noNode || state.memberships.selfIsWitness) return "transferring";
     if (state.room === "none") return "no-room";
     // The first entry of the term must commit before: otherwise majorities of two changes by two leaders may not meet
     // (Ongaro, raft-dev 2015: "bug in single-server membership changes").
@@ -247,6 +247,7 @@ export class Raft {
     if (state.role === "leader") return null;
     if (!state.memberships.selfMayCampaign(state.commitIndex) || state.currentTerm >= termMax)
       return "not-voter";
+    if (state.memberships.selfIsWitness) return "witness";
     if (state.room === "none") return "no-room";
     if (state.promise.binds(state.currentTerm + 1, state.nowMs)) return "promised";
     startElection(state, { leadershipTransfer: true });

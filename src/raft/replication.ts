@@ -6,7 +6,8 @@
 // Heartbeats carry no entries and refer to the entry that the follower is known to have, so they always match; they may
 // take another connection and overtake the entries, and a leader busy with a slow follower still proves that it is alive.
 // A follower that needs what is compacted away gets a snapshot. Its bytes are the node's business: the core names it.
-// So does a full follower that lacks what the snapshot covers: the data may have shrunk, and the entries on the way there may never fit.
+// A witness has no data to send, so as a leader it leaves such a follower waiting.
+// A snapshot also goes to a full follower that lacks what the snapshot covers: the data may have shrunk, and the entries on the way there may never fit.
 
 import { assert } from "../base/assert.ts";
 import { changeMembership } from "./membership.ts";
@@ -18,6 +19,7 @@ import type { RaftState } from "./state.ts";
 import {
   abandonTransferWhenOverdue,
   continueTransfer,
+  handOverAsWitness,
   handOverWhenUnfit,
   stepAsideInVain,
   successorOf,
@@ -123,7 +125,7 @@ function sendEntries(state: RaftState, progress: Progress): void {
  * the others tell it too that it is gone.
  */
 function sendSnapshot(state: RaftState, progress: Progress): void {
-  if (progress.leavingIndex > 0) return;
+  if (progress.leavingIndex > 0 || state.memberships.selfIsWitness) return;
   // One that this node has taken in itself is in its place before any message of the same Ready leaves.
   const snapshot = state.log.snapshot ?? state.newestSnapshot();
   if (snapshot === null) return;
@@ -140,6 +142,7 @@ function sendSnapshot(state: RaftState, progress: Progress): void {
 /** Whether a full follower is to get the snapshot in the place of a command that the log still has. */
 function skipsEntries(state: RaftState, { full, matchIndex, nextIndex }: Progress): boolean {
   if (!full || nextIndex > matchIndex + 1 || nextIndex < state.log.firstIndex) return false;
+  if (state.memberships.selfIsWitness) return false;
   return (state.newestSnapshot()?.index ?? 0) > matchIndex && !isControlEntry(state, matchIndex + 1);
 }
 
@@ -252,6 +255,7 @@ function noteMatch(state: RaftState, progress: Progress, matchIndex: LogIndex): 
   else if (advanced) promoteLearner(state);
   tellCommit(state, progress, state.announcedIndex);
   if (state.transferTarget === progress.id) continueTransfer(state);
+  else if (state.memberships.selfIsWitness) handOverAsWitness(state);
 }
 
 function noteRejection(state: RaftState, progress: Progress, response: AppendEntriesResponse): void {
@@ -302,7 +306,7 @@ function leaveOffice(state: RaftState): void {
  */
 function promoteLearner(state: RaftState): void {
   if (state.transferTarget !== noNode || state.isMembershipPending || !state.hasCommittedInTerm) return;
-  if (state.room === "none") return;
+  if (state.room === "none" || state.memberships.selfIsWitness) return;
   for (const learner of state.peers.learners) {
     const isCaughtUp = learner.matchIndex + 1 >= state.commitIndex;
     const isInTouch = state.nowMs - learner.heardMs < state.tuning.electionTimeoutMs;
@@ -310,6 +314,7 @@ function promoteLearner(state: RaftState): void {
     const needsSnapshot = learner.matchIndex + 1 < state.log.firstIndex;
     if (!isCaughtUp || needsSnapshot || !isInTouch || learner.full) continue;
     const promoted = changeMembership(state.memberships.effective, { kind: "promote", id: learner.id });
+    if (promoted === "witness-majority") continue;
     if (typeof promoted !== "string") appendMembership(state, promoted, state.log.lastStampMs);
     return;
   }

@@ -255,12 +255,14 @@ export class RaftState {
   }
 
   /**
-   * Whether this leader takes no proposals, as another node shall lead: it was asked for that, or it is no member any more.
+   * Whether this leader takes no proposals, as another node shall lead: it was asked for that, it is a witness, or it is no member any more.
    * What it appended behind its own removal might commit without it, and nobody here would hear of that.
    */
   get isHandingOver(): boolean {
     if (this.role !== "leader") return false;
-    return this.transferTarget !== noNode || !this.memberships.isMember(this.id);
+    return (
+      this.transferTarget !== noNode || !this.memberships.isMember(this.id) || this.memberships.selfIsWitness
+    );
   }
 
   enterTerm(term: Term): void {

@@ -5,6 +5,9 @@
 // anyway it stops nothing for that: it serves reads until it hears of the new term, and for ever if there is nobody. One that
 // cannot even serve, because a majority is full and lacks what stands before its first entry, steps aside for those.
 // A leader that was elected while it is loading hands over in the same way, once a voter that is not loading has its entries.
+//
+// So does a witness, which is elected only for its entries. It does not wait for a commit, which may need a snapshot that it cannot send,
+// and takes a successor that is full or loading if there is no better one.
 
 import { releaseGrants } from "./lease.ts";
 import type { Progress } from "./progress.ts";
@@ -17,7 +20,8 @@ import { noNode } from "./types.ts";
  * Why no transfer begins; `unknown-id`: the target is no other voter, or there is none to choose; `target-full`: its log
  * takes no commands; `target-loading`: it could not serve soon.
  */
-export type TransferRefusal = "not-leader" | "transferring" | "unknown-id" | "target-full" | "target-loading";
+export type TransferRefusal =
+  "not-leader" | "transferring" | "unknown-id" | "target-full" | "target-loading" | "target-witness";
 
 /** The voter that is to lead after this leader. One that has missed two heartbeats may be gone. */
 export function successorOf({ peers, nowMs, heartbeatIntervalMs }: RaftState): Progress | undefined {
@@ -30,6 +34,7 @@ export function beginTransfer(state: RaftState, to: NodeId): TransferRefusal | n
   if (state.transferTarget !== noNode) return "transferring";
   const target = to === noNode ? successorOf(state) : state.peers.get(to);
   if (target === undefined || !target.voting) return "unknown-id";
+  if (target.isWitness) return "target-witness";
   if (target.full) return "target-full";
   if (target.loading) return "target-loading";
   state.transferTarget = target.id;
@@ -50,6 +55,7 @@ export function continueTransfer(state: RaftState): void {
 
 /** Lets another voter lead in the place of this leader, which is full or has yet to load its data; at most once an election timeout. */
 export function handOverWhenUnfit(state: RaftState): void {
+  if (state.memberships.selfIsWitness) return handOverAsWitness(state);
   // One that has served in its term stays: under the same load, the next leader would fall behind too.
   const isLoading = state.isLoading && state.appliedIndex < state.termStartIndex;
   if (!(state.isFull || isLoading) || state.transferTarget !== noNode || state.nowMs < state.handOverDueMs)
@@ -61,6 +67,14 @@ export function handOverWhenUnfit(state: RaftState): void {
   // One that does not answer could not be elected, or only to be missed.
   if (state.nowMs - successor.heardMs > 2 * state.heartbeatIntervalMs) return;
   state.handOverDueMs = state.nowMs + state.tuning.electionTimeoutMs;
+  tellToTakeOver(state, successor.id);
+}
+
+/** Hands over as soon as the best data node has the whole log; at most once a heartbeat. */
+export function handOverAsWitness(state: RaftState): void {
+  const successor = successorOf(state);
+  if (state.nowMs < state.handOverDueMs || successor?.matchIndex !== state.log.lastIndex) return;
+  state.handOverDueMs = state.nowMs + state.heartbeatIntervalMs;
   tellToTakeOver(state, successor.id);
 }
 

@@ -33,6 +33,15 @@ export interface Member {
   readonly voting: boolean;
   /** A non-voting replica: a learner that is not promoted when it has caught up. From feature level 13 on. */
   readonly staysLearner?: true;
+  /** With `staysLearner`: it is kept to take the place of a voter (node/membership/voter-count.ts). From feature level 17 on. */
+  readonly isSpare?: true;
+  /** It stores the log and has no data, so it leads only to pass its entries on. It keeps this role for life. From feature level 17 on. */
+  readonly isWitness?: true;
+}
+
+/** How many of the voters are witnesses. */
+export function witnessCountOf(members: readonly Member[]): number {
+  return members.filter(({ isWitness, voting }) => voting && isWitness).length;
 }
 
 /** False for a learner that has yet to catch up and be promoted, and for a node that is no member. */

@@ -37,7 +37,12 @@ export function leaveIfAsked({ clock, config, logger, node }: LeavingOptions, do
   const attempt = (): void => {
     if (isOver) return;
     const votersMin = Math.max(1, config.get("bootstrap-expect"));
-    if (node.slots().filter(({ myself, voting }) => voting && !myself).length < votersMin) {
+    const own = node.slots().find(({ myself }) => myself);
+    const others = node.slots().filter(({ myself }) => !myself);
+    const hasSuccessor = others.some(
+      ({ connected, isSpare, isWitness }) => connected && isSpare && isWitness === own?.isWitness,
+    );
+    if (others.filter(({ voting }) => voting).length + Number(hasSuccessor) < votersMin) {
       problem = `fewer than ${votersMin} voters would be left`;
       return end(false);
     }

@@ -19,6 +19,7 @@ export type RoutedNode = Pick<
   | "isAwaitingCall"
   | "isClosing"
   | "isForOwnSlot"
+  | "isWitness"
   | "keyspace"
   | "leading"
   | "limitRefusal"
@@ -33,5 +34,6 @@ export type RoutedNode = Pick<
   | "submitWrite"
   | "unblock"
   | "waitRefusal"
+  | "witnessRefusal"
   | "writeRefusal"
 >;

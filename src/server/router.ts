@@ -70,6 +70,7 @@ export class Router {
       return isIdle && this.#deny(client, found, sent);
     const refusal =
       restrictionOf(client, found) ??
+      this.#refusalOfWitness(client, found, sent) ??
       (isStandalone ? this.#routing.refusalOfPart(client, found, sent) : null);
     if (refusal !== null) return isIdle && this.#reject(client, sent, refusal);
 
@@ -102,6 +103,12 @@ export class Router {
   forget(client: Client): void {
     this.#data.forget(client);
     this.pause.forget(client);
+  }
+
+  #refusalOfWitness(client: Client, { command }: FoundCommand, sent: GivenArguments): string | null {
+    if (command.scope !== "local" || command.needsData === undefined || !this.#node.isWitness) return null;
+    const needsData = command.needsData === true || command.needsData(stringsOf(sent));
+    return needsData ? this.#node.witnessRefusal(client.link) : null;
   }
 
   /** Keeps a command for EXEC, unless it is clear already that it cannot be done. */

@@ -12,6 +12,7 @@ const facts = { group: "connection", flags: ["noscript", "loading", "stale"] } a
 const tracking = localCommand({
   ...facts,
   name: "client|tracking",
+  needsData: true,
   summary: "Enables or disables invalidation messages for client-side caching.",
   since: "6.0.0",
   complexity: "O(1); with `BCAST`, O(P log P) to check P prefixes for overlaps",

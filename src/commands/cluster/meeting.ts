@@ -24,6 +24,7 @@ const heartbeatsBehind = 2.5;
 const meet = localCommand({
   ...steeringFacts,
   name: "cluster|meet",
+  needsData: true,
   summary: "Joins another cluster, which owns different slots or has no keys, to form a sharded cluster.",
   history: [["4.0.0", "Takes the port of the cluster's bus."]],
   syntax: "ip port:int [cluster-bus-port:int]",

@@ -22,6 +22,12 @@ const nodes = localCommand({
     let text = "";
     for (const shard of shards)
       for (const node of shard.nodes) text += `${describeNode(context.cluster, shard, node)}\n`;
+    // Some clients fail on a list without the node that has answered. A master without slots gets no commands with keys.
+    const own = context.cluster
+      .slots(context.client.link)
+      .find(({ isWitness, myself }) => isWitness && myself);
+    if (own !== undefined)
+      text += `${describeNode(context.cluster, { id: shards[0]!.id, nodes: [own], slots: [] }, own)}\n`;
     context.reply.verbatim("txt", text);
   },
 });

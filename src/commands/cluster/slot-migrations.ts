@@ -156,6 +156,7 @@ const states: Readonly<Record<JobPhase, string>> = {
 const getSlotMigrations = localCommand({
   ...steeringFacts,
   name: "cluster|getslotmigrations",
+  needsData: true,
   summary: "Lists this shard's incoming and outgoing slot migrations, finished ones last.",
   since: "9.0.0",
   complexity: "O(N) with N migrations",

@@ -14,6 +14,7 @@ import { clusterFacts } from "./members.ts";
 const slotStats = localCommand({
   ...clusterFacts,
   name: "cluster|slot-stats",
+  needsData: true,
   summary:
     "Returns the number of keys and the traffic of slots, for a range of them or for those that rank first.",
   since: "8.2.0",

@@ -2,6 +2,7 @@
 // the node asked has applied, without a round through the cluster.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import { witnessErrors } from "../../resp/witness-errors.ts";
 import { encodingOf, referenceCount } from "../../values/value.ts";
 import { dumpOf } from "../../rdb/dump.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -35,7 +36,8 @@ const dumpFrameBytes = 11;
 const overData =
   (run: Tool["run"]): Tool["run"] =>
   (context, args) => {
-    if (context.cluster.isLoading) context.reply.error(errors.loading);
+    if (context.cluster.isWitness) context.reply.error(witnessErrors.noData(null));
+    else if (context.cluster.isLoading) context.reply.error(errors.loading);
     else run(context, args);
   };
 

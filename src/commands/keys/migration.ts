@@ -154,6 +154,7 @@ function isTaken(kind: string | undefined): boolean {
 
 const migrate = localCommand({
   name: "migrate",
+  needsData: true,
   summary: "Moves keys to another server.",
   since: "2.6.0",
   history: [

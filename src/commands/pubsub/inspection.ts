@@ -31,6 +31,7 @@ const facts = {
 const channels = localCommand({
   ...facts,
   name: "pubsub|channels",
+  needsData: true,
   summary: "Lists the channels that someone is subscribed to.",
   since: "2.8.0",
   complexity: "O(N) with N channels in use, each matched against the pattern",
@@ -43,6 +44,7 @@ const channels = localCommand({
 const numsub = localCommand({
   ...facts,
   name: "pubsub|numsub",
+  needsData: true,
   summary: "Counts the subscribers of channels; those of patterns do not count.",
   since: "2.8.0",
   complexity: "O(1) per channel named",
@@ -58,6 +60,7 @@ const numsub = localCommand({
 const numpat = localCommand({
   ...facts,
   name: "pubsub|numpat",
+  needsData: true,
   summary: "Counts the patterns that someone is subscribed to, each once.",
   since: "2.8.0",
   runInScript: fromCounts((reply, counts) => reply.integer(counts.count("pattern"))),
@@ -69,6 +72,7 @@ const numpat = localCommand({
 const shardchannels = localCommand({
   ...facts,
   name: "pubsub|shardchannels",
+  needsData: true,
   summary: "Lists the shard channels that someone is subscribed to.",
   since: "7.0.0",
   complexity: "O(N) with N shard channels in use, each matched against the pattern",
@@ -81,6 +85,7 @@ const shardchannels = localCommand({
 const shardnumsub = localCommand({
   ...facts,
   name: "pubsub|shardnumsub",
+  needsData: true,
   summary: "Counts the subscribers of shard channels.",
   since: "7.0.0",
   complexity: "O(1) per shard channel named",

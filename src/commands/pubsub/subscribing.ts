@@ -28,6 +28,8 @@ const subscribe = localCommand({
   since: "2.0.0",
   complexity: "O(1) per channel named",
   needsConnection: "for-messages",
+  // The channels of Sentinel's events, which every node publishes itself, begin with a sign.
+  needsData: ([, ...channels]) => !channels.every((name) => /^[+-]/.test(name)),
   syntax: "channel...",
   channels: "all",
   run(context, args) {
@@ -42,6 +44,7 @@ const psubscribe = localCommand({
   since: "2.0.0",
   complexity: "O(1) per pattern named; every later PUBLISH is matched against it",
   needsConnection: "for-messages",
+  needsData: true,
   syntax: "pattern...",
   channels: "patterns",
   run(context, args) {
@@ -56,6 +59,7 @@ const ssubscribe = localCommand({
   since: "7.0.0",
   complexity: "O(1) per shard channel named",
   needsConnection: "for-messages",
+  needsData: true,
   keys: [shardChannels],
   syntax: "shardchannel...",
   channels: "all",

@@ -12,12 +12,13 @@ const bootstrap = localCommand({
   summary:
     "Internal: reports this node's bootstrap state to another node, or grants that node a bootstrap vote.",
   internal: true,
-  syntax: "operation=<STATE | PROMISE <founder-address [address-that-gave-way...]>>",
+  syntax: "operation=<STATE | MEET <address nonce> | PROMISE <founder-address [address-that-gave-way...]>>",
   isAllowedForNodes: true,
   run({ reply, cluster, server }, args) {
     const word = args[1] as string;
-    if (isWord(word, "state") && args.length === 2) {
-      const fields = cluster.life.bootstrapFields();
+    const isMeeting = isWord(word, "meet") && args.length === 4;
+    if (isMeeting || (isWord(word, "state") && args.length === 2)) {
+      const fields = isMeeting ? cluster.life.meet(args[2]!, args[3]!) : cluster.life.bootstrapFields();
       reply.array(fields.length);
       for (const field of fields) reply.bulk(field);
     } else if (isWord(word, "promise") && args.length >= 3) {

@@ -27,6 +27,7 @@ export function batchIn(texts: readonly string[]): ChangeBatch {
 export const changesCommand = localCommand({
   ...raftFacts,
   name: "raft.changes",
+  needsData: true,
   since: "0.12.0",
   summary: "Internal: waits for changes of keys, for the clients of another shard.",
   internal: true,

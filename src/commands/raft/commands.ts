@@ -1,6 +1,7 @@
 // The family of RAFT.* commands.
 
 import { gatewayCommand } from "./gateway.ts";
+import { witnessCommands } from "./witness.ts";
 import type { Command } from "../../engine/command.ts";
 import { bootstrapCommands } from "./bootstrap.ts";
 import { haltCommands } from "./halt.ts";
@@ -19,4 +20,5 @@ export const raftCommands: readonly Command[] = [
   ...bootstrapCommands,
   ...haltCommands,
   slotSizesCommand,
+  ...witnessCommands,
 ];

@@ -10,7 +10,7 @@ import { outcomeLater } from "../outcome-later.ts";
 import { isWord, parseAddress, parseNodeId } from "./arguments.ts";
 import { raftFacts } from "./facts.ts";
 import { mayBeNode } from "./known-nodes.ts";
-import type { AddResult } from "../../engine/ports/membership-port.ts";
+import { type AddResult, type NewNode } from "../../engine/ports/membership-port.ts";
 
 const clusterIdLength = 32;
 
@@ -75,13 +75,13 @@ const node = localCommand({
     const stateError = port.stateError();
     if (stateError !== null) return reply.error(stateError);
     // These two have something to say to a node that does not lead, too.
-    if (isWord(word, "add") || isWord(word, "add-nonvoting")) return runAdd(context, args);
+    if (/^add(-nonvoting|-witness)?$/i.test(word)) return runAdd(context, args);
     if (isWord(word, "move")) return runMove(context, args);
     const error = port.leaderError(client.encryption !== null);
     if (error !== null) return reply.error(error);
     if (isWord(word, "remove")) runRemove(context, args);
     else if (isWord(word, "promote") || isWord(word, "demote")) runSetVoting(context, args);
-    else if (isWord(word, "replace") || isWord(word, "replace-nonvoting")) runReplace(context, args);
+    else if (/^replace(-nonvoting|-witness)?$/i.test(word)) runReplace(context, args);
     else reply.error(errors.nodeSupports);
   },
 });
@@ -102,9 +102,10 @@ function runAdd(context: LocalContext, args: readonly string[]): void {
   context.cluster.membership.addNode({ id, ...address, ...roleIn(args) }, placeLater(context.client));
 }
 
-/** A node with `voting no` asks by ADD-NONVOTING or REPLACE-NONVOTING, which older builds refuse. */
-function roleIn(args: readonly string[]): { readonly staysLearner?: true } {
-  return args[1]!.includes("-") ? { staysLearner: true } : {};
+/** A node with `voting no` asks by ADD-NONVOTING or REPLACE-NONVOTING, and a witness likewise. Older builds refuse these words. */
+function roleIn([, word = ""]: readonly string[]): Pick<NewNode, "isWitness" | "staysLearner"> {
+  if (/-witness$/i.test(word)) return { isWitness: true };
+  return word.includes("-") ? { staysLearner: true } : {};
 }
 
 function runSetVoting({ client, cluster: port, reply }: LocalContext, args: readonly string[]): void {

@@ -8,6 +8,7 @@ import { listenersCommand } from "../../shard-entries/subscriber-entries.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { isPledged } from "../../shard-state/sharded-cluster.ts";
 import { type Forwarded, type LocalCommand, localCommand } from "../../engine/command.ts";
+import { isWitnessSetting } from "../../shard-state/witnesses.ts";
 import { raftFacts } from "./facts.ts";
 import { mayBeNode } from "./known-nodes.ts";
 import { defineCommand, hasNewDefinitions } from "../../shard-entries/definition-entries.ts";
@@ -78,7 +79,10 @@ function isForOthers([name, word = "", ...rest]: readonly string[]): boolean {
     return rest.every((text, at) => at % 2 === 1 || sharedOption(text) !== undefined);
   if (name === settingsCommand.name)
     return (
-      word === "SET" && rest.every((text, at) => at % 2 === 1 || isAnnouncement(text) || isLevelSetting(text))
+      word === "SET" &&
+      rest.every(
+        (text, at) => at % 2 === 1 || isAnnouncement(text) || isLevelSetting(text) || isWitnessSetting(text),
+      )
     );
   // A node that is asked to migrate another shard's slot relays `begin` or `cancel` to that shard.
   if (name === migrationEntryCommand.name) return word === "begin" || word === "cancel" || isTargetWord(word);

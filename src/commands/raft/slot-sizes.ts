@@ -30,6 +30,7 @@ export interface SlotSizes {
 export const slotSizesCommand = localCommand({
   ...raftFacts,
   name: "raft.slotsizes",
+  needsData: true,
   summary: "Returns maxmemory, the bytes that belong to no key, and the bytes of each of the 16,384 slots.",
   since: "0.16.0",
   level: 16,

@@ -17,7 +17,7 @@ export function writeMaster(context: LocalContext, name: string, watched: Watche
     ["config-epoch", context.cluster.currentTerm],
     ["num-slaves", replicas.length],
     ["num-other-sentinels", sentinels.length],
-    ["quorum", majorityOf([master, ...replicas])],
+    ["quorum", majorityOf(watched.nodes)],
   ]);
 }
 

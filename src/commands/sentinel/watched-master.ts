@@ -4,7 +4,7 @@
 import type { Config } from "../../config/config.ts";
 import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { ClientLink } from "../../shard-state/client-address.ts";
-import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
+import { type ClusterNodeView, dataNodes } from "../../shard-state/views/node-view.ts";
 
 /** The master name in Redis' example configuration, which most deployments keep. */
 const usualName = "mymaster";
@@ -13,7 +13,8 @@ export interface WatchedMaster {
   readonly master: ClusterNodeView;
   /** This node knows no leader. It shows the last known one as master, as a Sentinel does until a failover ends. */
   readonly isLost: boolean;
-  /** All members but the master. */
+  readonly nodes: readonly ClusterNodeView[];
+  /** All data nodes but the master. */
   readonly replicas: readonly ClusterNodeView[];
   /** All members but this node. */
   readonly sentinels: readonly ClusterNodeView[];
@@ -32,7 +33,8 @@ export function watchedMaster(cluster: ClusterPort, link?: ClientLink): WatchedM
   return {
     master,
     isLost: leader === undefined,
-    replicas: nodes.filter((node) => node !== master),
+    nodes,
+    replicas: dataNodes(nodes).filter((node) => node !== master),
     sentinels: nodes.filter(({ myself }) => !myself),
   };
 }

@@ -80,6 +80,7 @@ function applyHandshakeOption(handshake: ReplicaHandshake, option: string, value
 const sync = localCommand({
   ...facts,
   name: "sync",
+  needsData: true,
   onGateway: "refused",
   summary: "Sends a Redis replica all data, and then every write.",
   since: "1.0.0",
@@ -94,6 +95,7 @@ const sync = localCommand({
 const partialSync = localCommand({
   ...facts,
   name: "psync",
+  needsData: true,
   onGateway: "refused",
   summary: "Sends a Redis replica all data or only what it has missed, and then every write.",
   since: "2.8.0",

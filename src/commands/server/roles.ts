@@ -6,7 +6,7 @@ import { errors } from "../../resp/errors.ts";
 import { type Command, type Declaration, localCommand, type LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import { memberOffset } from "../../engine/ports/redis-replicas.ts";
-import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
+import { type ClusterNodeView, dataNodes } from "../../shard-state/views/node-view.ts";
 
 const facts = { group: "server" } as const;
 
@@ -24,8 +24,10 @@ const role = localCommand({
     const ownIndex = nodes.find(({ myself }) => myself)?.matchIndex ?? 0;
     const streamOffset = cluster.keyspace?.replicationStream?.offset;
     const offset = streamOffset ?? ownIndex;
-    if (cluster.leading || isStandalone) {
-      const followers = isStandalone ? [] : nodes.filter(({ myself, connected }) => connected && !myself);
+    if ((cluster.leading || isStandalone) && !cluster.isWitness) {
+      const followers = isStandalone
+        ? []
+        : nodes.filter(({ myself, connected, isWitness }) => connected && !myself && !isWitness);
       const replicas = [
         ...followers.map(({ host, port, matchIndex }) => [
           host,
@@ -149,7 +151,7 @@ function failoverTarget({ client, cluster }: LocalContext, { target }: FailoverO
   const stateError = cluster.stateError();
   if (stateError !== null) return stateError;
   if (!cluster.leading) return errors.failoverOfReplica;
-  const others = cluster.slots(client.link).filter(({ myself }) => !myself);
+  const others = dataNodes(cluster.slots(client.link)).filter(({ myself }) => !myself);
   if (!others.some(({ connected }) => connected)) return errors.failoverWithoutReplicas;
   if (target === null) return 0;
   const chosen = others.find(({ host, port }) => host === target.host && port === target.port);

@@ -16,6 +16,7 @@ const facts = {
 const wait = localCommand({
   ...facts,
   name: "wait",
+  needsData: true,
   onGateway: "local",
   summary: "Waits until a number of other nodes have this connection's writes, and returns how many do.",
   since: "3.0.0",
@@ -30,6 +31,7 @@ const wait = localCommand({
 const waitAof = localCommand({
   ...facts,
   name: "waitaof",
+  needsData: true,
   onGateway: "local",
   summary:
     "Waits until this connection's writes are on the disks of this node and of a number of other nodes.",

@@ -13,6 +13,12 @@ import type { SnapshotsPort } from "./snapshots-port.ts";
 import type { CallsPort } from "./calls-port.ts";
 import type { ClusterNodeView } from "../../shard-state/views/node-view.ts";
 
+/** What a witness needs of the state after the entry at `index`, as JSON (node/witness/witness-state.ts). */
+export interface WitnessState {
+  readonly index: number;
+  readonly text: string;
+}
+
 /** The cluster as a command may see and steer it; implemented by the node. Error texts come without a dash. */
 export interface ClusterPort {
   readonly life: LifePort;
@@ -26,6 +32,9 @@ export interface ClusterPort {
   readonly nodeId: number;
   readonly currentTerm: number;
   readonly leading: boolean;
+  readonly isWitness: boolean;
+  /** Null unless this node leads and serves. O(users + slots). */
+  readonly stateForWitness: WitnessState | null;
   /** The leader of now, or the last one known to this process; 0 for none. */
   readonly lastLeaderId: number;
   /** This node is still loading its data, from its disk or from other nodes. */

@@ -49,6 +49,7 @@ export interface NewNode {
   readonly port: number;
   /** It is to be a non-voting replica. */
   readonly staysLearner?: true;
+  readonly isWitness?: true;
 }
 
 /** How a node without a cluster bootstraps or joins one. */
@@ -75,6 +76,8 @@ export interface LifePort {
   rejoin(done: (error: string | null) => void): void;
   /** This node's state, for nodes that search for a cluster or want to bootstrap one (RAFT.BOOTSTRAP STATE). */
   bootstrapFields(): readonly string[];
+  /** Another empty node names itself. Returns the addresses and nonces, in turn, of the empty nodes that this one has heard of. */
+  meet(address: string, nonce: string): readonly string[];
   /**
    * Asks for this node's bootstrap vote: whether it will join the cluster that the node at `address` bootstraps, and no other.
    * `gaveWay` are the addresses of nodes that have voted for a node with a lower address than their own.

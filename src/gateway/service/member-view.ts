@@ -5,6 +5,7 @@ import { options } from "../../config/options.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { indexKinds } from "../../keyspace/definitions.ts";
 import type { ClusterMember } from "../../node/cluster-member.ts";
+import { noNode, witnessCountOf } from "../../raft/types.ts";
 import { levelOfAllShards, levelOfShard } from "../../shard-state/remote-levels.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import type { MemberView, ShardState } from "../protocol.ts";
@@ -50,9 +51,9 @@ export class MemberViews {
       shardId,
       nodeId: id,
       term: raft.currentTerm,
-      leaderId: raft.leaderId,
+      leaderId: member.isLedByWitness ? noNode : raft.leaderId,
       nodes: members
-        .filter((each) => each.staysLearner !== true || each.id === raft.leaderId)
+        .filter((each) => !each.isWitness && (each.staysLearner !== true || each.id === raft.leaderId))
         .map((each) => ({ id: each.id, address: formatAddress(each), tlsPort: 0 })),
       electionTimeoutMs: this.#config.get("election-timeout"),
       responseTimeoutMs: this.#config.get("response-timeout"),
@@ -60,12 +61,13 @@ export class MemberViews {
     });
   }
 
-  #stateOf({ replica }: ClusterMember): ShardState {
+  #stateOf({ members, replica }: ClusterMember): ShardState {
     const { appliedIndex, keyspace } = replica.stateMachine;
     const { definitions, level, limits, pins, shard } = keyspace;
     return {
       index: appliedIndex,
       level,
+      witnessCount: witnessCountOf(members),
       limits,
       pins,
       options: sharedOptions.map(({ name }) => [name, this.#config.text(name)]),

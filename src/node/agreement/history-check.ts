@@ -95,6 +95,11 @@ export class HistoryCheck {
     return raft.leaderId === noNode && this.#neededIndex > raft.lastIndex ? this.#neededIndex : 0;
   }
 
+  /** Member `id` has stored the committed entries up to here, as far as this node has heard. */
+  securedIndexOf(id: NodeId): LogIndex {
+    return this.#others.get(id)?.securedIndex ?? 0;
+  }
+
   /** Whether member `id` has committed other entries than this node. */
   contradicts(id: NodeId): boolean {
     return this.#others.get(id)?.contradicts === true;

@@ -23,6 +23,7 @@ import type { ShardId } from "../../shard-state/slot-table.ts";
 import { ProxyOrigin, type ProxyOriginOptions } from "../followers/proxy-origin.ts";
 import type { Request, Requester } from "../requests/request.ts";
 import type { UnheardAnswers } from "../requests/unheard-answers.ts";
+import { certainCopies, witnessesOfShard } from "../../shard-state/witnesses.ts";
 import { LostWrites } from "./lost-writes.ts";
 import type { ShardEnvironment } from "./member.ts";
 
@@ -33,6 +34,7 @@ export interface RemoteShardProxyOptions extends Pick<ShardEnvironment, "clock" 
   /** Null while the cluster is the only shard. */
   readonly shard: () => Shard | null;
   readonly pins: () => Pins;
+  readonly settings: () => ReadonlyMap<string, string>;
   /** Of this node's cluster. */
   readonly level: () => number;
   /** The definitions in the applied state. */
@@ -275,7 +277,13 @@ export class RemoteShardProxy {
     const { remoteShards } = this.#options.shard() ?? { remoteShards: null };
     let copies = Infinity;
     for (const id of this.#writtenTo.get(client) ?? [])
-      copies = Math.min(copies, Math.floor((remoteShards?.get(id)?.nodes.length ?? 0) / 2));
+      copies = Math.min(
+        copies,
+        certainCopies(
+          remoteShards?.get(id)?.nodes.length ?? 0,
+          witnessesOfShard(this.#options.settings(), id),
+        ),
+      );
     return copies;
   }
 

@@ -4,16 +4,18 @@
 
 import { rulesAt } from "../../base/level-rules.ts";
 import { settingsArgs } from "../../commands/server/settings.ts";
+import { witnessCountOf } from "../../raft/types.ts";
 import { gossipArgs, shardCommand } from "../../shard-entries/shard-entries.ts";
 import { shardedClusterCommand } from "../../shard-entries/sharded-cluster-entries.ts";
 import { declareLostArgs } from "../../shard-entries/takeover-entries.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import { announcementPrefix } from "../../shard-state/client-address.ts";
-import { levelSettingOf } from "../../shard-state/remote-levels.ts";
+import { levelOfShard, levelSettingOf } from "../../shard-state/remote-levels.ts";
 import type { ShardGossip } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { noShardedCluster } from "../../shard-state/sharded-cluster.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
+import { witnessSettingOf } from "../../shard-state/witnesses.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import type { ShardCalls } from "./shard-calls.ts";
 
@@ -73,10 +75,12 @@ export class ShardGossiper {
     if (member.disposition !== "serve" || member.replica.stateMachine.isWithinEntry) return;
     const announced = announcementsOf(shard.id, member.replica.stateMachine.keyspace.settings);
     const tlsPorts = member.members.map(({ id }) => member.tlsPortOf(id));
-    const state = `${level} ${membershipIndex} ${shard.revision} ${shard.table.revision} ${tlsPorts.join()} ${announced.join()}`;
+    const ownState = `${level} ${membershipIndex} ${shard.revision} ${shard.table.revision} ${tlsPorts.join()} ${announced.join()}`;
     for (const id of shard.remoteShards.keys()) {
       const sent = this.#sent.get(id) ?? { state: "", gossip: new Map(), isBusy: false, retryMs: retryMsMin };
       this.#sent.set(id, sent);
+      const witnesses = witnessWords(member, id);
+      const state = `${ownState} ${witnesses.length}`;
       if (sent.state === state || sent.isBusy) continue;
       sent.isBusy = true;
       const gossip = [gossipOfMember(shard, member), ...gossipOfOthers(shard, id)].map((one) =>
@@ -105,8 +109,8 @@ export class ShardGossiper {
       if (rulesAt(level).gossipsLevel)
         gossip.push({
           about: levelSettingOf(shard.id),
-          content: String(level),
-          args: settingsArgs([levelSettingOf(shard.id), String(level)]),
+          content: [level, ...witnesses].join(" "),
+          args: settingsArgs([levelSettingOf(shard.id), String(level), ...witnesses]),
         });
       const unsent = gossip.filter(({ about, content }) => sent.gossip.get(about) !== content);
       this.#send(id, sent, unsent, (isDelivered) => {
@@ -136,6 +140,13 @@ export class ShardGossiper {
   }
 }
 
+/** The name and the text of the setting with this shard's number of witnesses; none if shard `to` would refuse it. */
+function witnessWords({ members, replica }: DescribedMember, to: ShardId): readonly string[] {
+  const { keyspace } = replica.stateMachine;
+  if (!keyspace.rules.hasWitnesses || !rulesAt(levelOfShard(keyspace, to)).hasWitnesses) return [];
+  return [witnessSettingOf(keyspace.shard!.id), String(witnessCountOf(members))];
+}
+
 /** Names and texts of the settings in which the shard's nodes announce addresses to clients. */
 function announcementsOf(id: ShardId, settings: ReadonlyMap<string, string>): readonly string[] {
   if (settings.size === 0) return [];
@@ -158,7 +169,7 @@ export function gossipOfMember(shard: Shard, member: DescribedMember): ShardGoss
   const { appliedIndex } = member.replica.stateMachine;
   // Other shards take half of these nodes for the copies that a write surely has (WAIT), and should not forward to a distant replica.
   const leaderFirst = members
-    .filter(({ id, staysLearner }) => staysLearner !== true || id === lastLeaderId)
+    .filter(({ id, isWitness, staysLearner }) => !isWitness && (staysLearner !== true || id === lastLeaderId))
     .sort((a, b) => Number(b.id === lastLeaderId) - Number(a.id === lastLeaderId));
   return {
     id: shard.id,

@@ -93,6 +93,7 @@ export class Sharding {
       links: { ...options, clusterId, nodeId, options: linkOptions, clusterLevel: () => 0 },
       shard: () => member.replica.stateMachine.keyspace.shard,
       pins: () => member.replica.stateMachine.keyspace.pins,
+      settings: () => member.replica.stateMachine.keyspace.settings,
       definitions: () => member.replica.stateMachine.definitions,
       level: () => member.level,
       unheard: member.unheard,

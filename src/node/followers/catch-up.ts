@@ -20,6 +20,8 @@ export interface CatchUpOptions {
   readonly member: Pick<FollowingMember, "raft" | "replica" | "transport"> & {
     readonly disposition: string;
     readonly haltError: string | null;
+    readonly isLedByWitness: boolean;
+    readonly witness: { readonly appliedIndex: number; want(index: number): void } | null;
   };
 }
 
@@ -78,6 +80,7 @@ export class CatchUp {
     if (question?.number !== answer.number || question.leaderId !== from) return;
     if (answer.index === 0) return this.linkLost(from);
     question.answer = answer;
+    this.#options.member.witness?.want(answer.index);
     this.changed();
     this.#options.member.replica.settle();
     this.applied();
@@ -86,14 +89,15 @@ export class CatchUp {
   /** More has been applied. */
   applied(): void {
     const index = this.#question?.answer?.index ?? Infinity;
-    if (this.#options.member.replica.stateMachine.appliedIndex >= index) this.#caughtUp();
+    const { replica, witness } = this.#options.member;
+    if ((witness ?? replica.stateMachine).appliedIndex >= index) this.#caughtUp();
   }
 
   /** Role, leader or log may have changed. */
   changed(): void {
     const { clock, member } = this.#options;
     const { leaderId } = member.raft;
-    if (leaderId !== noNode) this.#leaderLostMs = Infinity;
+    if (leaderId !== noNode && !member.isLedByWitness) this.#leaderLostMs = Infinity;
     else if (this.#leaderLostMs === Infinity) this.#leaderLostMs = clock.monotonicMs();
     const question = this.#question;
     if (question === null) return;

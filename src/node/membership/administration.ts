@@ -9,11 +9,21 @@ import { memberRolesLevel } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { vacancyCount } from "./voter-count.ts";
+import { currentCopies } from "../witness/copies.ts";
 import type { MembershipChange } from "../../raft/membership.ts";
 import type { CampaignRefusal, Raft } from "../../raft/raft.ts";
-import type { SkipDecision, LogIndex, Member, Newcomer, NodeId } from "../../raft/types.ts";
+import {
+  type LogIndex,
+  type Member,
+  type Newcomer,
+  type NodeId,
+  type SkipDecision,
+  witnessCountOf,
+} from "../../raft/types.ts";
 import { levelOf, nodeIdMax, noNode } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
+import { witnessErrors } from "../../resp/witness-errors.ts";
 import type { Log } from "../../storage/log/log.ts";
 import { ConfirmedAnswers } from "./confirmed-answers.ts";
 import { needOf, type Onlooker } from "./majority.ts";
@@ -31,6 +41,7 @@ export interface AdministeredMember extends Onlooker {
   readonly replica: ReplicaState & {
     readonly stateMachine: { readonly keyspace: Pick<Keyspace, "shard"> };
     readonly time: { nowMs(): number };
+    readonly log: Log;
   };
   /** Something was done to the core from outside: goes on from there. */
   settle(): void;
@@ -49,8 +60,11 @@ export interface AdministrationOptions {
 /** A voter may have lost its files when it was silent for so many election timeouts and another node asks for its place. */
 const silentTimeouts = 2;
 
+const asSpare = { staysLearner: true, isSpare: true } as const;
+
 const campaignRefusals: Readonly<Record<CampaignRefusal, string>> = {
   "not-voter": "this node is a learner (non-voting)",
+  witness: "this node is a witness",
   "no-room": "this node's disk is full",
   promised: "this node has granted the leader a read lease, which has not expired yet",
 };
@@ -83,11 +97,20 @@ export class Administration {
     if (sameAddress?.id === nodeId) {
       // One that has taken part already and asks to be added has lost what it vouched for: it must not come back as it was.
       if (this.#hasTakenPart(sameAddress)) return added(errors.nodeIdUsed);
+      if (sameAddress.isWitness !== newcomer.isWitness) return added(witnessErrors.otherRole(nodeId));
       return this.#answerUnchanged(added);
     }
     if (usedIds.includes(nodeId)) return added(errors.nodeIdUsed);
     if (sameAddress === undefined)
-      return this.#change({ ...newcomer, kind: "add-learner", id: nodeId }, added);
+      return this.#change(
+        {
+          ...(this.#isFull && !newcomer.staysLearner && asSpare),
+          ...newcomer,
+          kind: "add-learner",
+          id: nodeId,
+        },
+        added,
+      );
     if (this.#isAtItsAddress(sameAddress)) return added(errorFor.addressInUse(sameAddress.id));
     // It may only have been restarted. A learner has nothing yet that would be missed.
     if (sameAddress.voting && !this.#isSilent(sameAddress.id))
@@ -128,10 +151,7 @@ export class Administration {
   }
 
   #replace(id: NodeId, by: Newcomer, done: Done): void {
-    this.#change({ ...by, kind: "replace", id, by: by.id }, (error) => {
-      if (error === null) this.#tellRemoved(id);
-      done(error);
-    });
+    this.change({ ...by, kind: "replace", id, by: by.id }, done);
   }
 
   /**
@@ -142,6 +162,9 @@ export class Administration {
     const { raft } = this.#options.member;
     const { members, usedIds } = raft.membership;
     const placed = this.#placed(id, done);
+    // A removal that may yet be rolled back is nothing to act upon.
+    if (!members.some((member) => member.id === id) && raft.membershipIndex > raft.commitIndex)
+      return placed(errors.votingChangeInProgress);
     if (!members.some((member) => member.id === id))
       return usedIds.includes(id)
         ? placed(errors.nodeIdRemoved)
@@ -151,6 +174,12 @@ export class Administration {
     if (listedThere !== undefined && this.#isAtItsAddress(listedThere))
       return placed(errorFor.addressTaken(listedThere.id));
     this.#change({ kind: "update-address", id, host, port }, placed);
+  }
+
+  /** The cluster has its `voter-count`, with the learners that are about to vote. */
+  get #isFull(): boolean {
+    const { config, member } = this.#options;
+    return vacancyCount(member.raft.membership, config) <= 0;
   }
 
   #isAtItsAddress({ id }: Member): boolean {
@@ -174,8 +203,14 @@ export class Administration {
   }
 
   removeNode(id: NodeId, done: Done): void {
-    this.#change({ kind: "remove", id }, (error) => {
-      if (error === null) this.#tellRemoved(id);
+    this.change({ kind: "remove", id }, done);
+  }
+
+  /** Makes a change that names a member, and tells that member if it has been removed. */
+  change(change: MembershipChange & { readonly id: NodeId }, done: Done): void {
+    this.#change(change, (error) => {
+      const isGone = !this.#options.member.raft.membership.members.some(({ id }) => id === change.id);
+      if (error === null && isGone) this.#tellRemoved(change.id);
       done(error);
     });
   }
@@ -185,7 +220,10 @@ export class Administration {
     const { raft } = this.#options.member;
     const member = raft.membership.members.find((each) => each.id === id);
     if (member === undefined) return this.#answerConfirmed(errors.nodeIdUnknown, done);
-    if ((member.staysLearner === true) !== mayVote) return this.#answerUnchanged(done);
+    if (mayVote ? !member.staysLearner : member.staysLearner && !member.isSpare)
+      return this.#answerUnchanged(done);
+    if (mayVote && this.#isFull)
+      return done(witnessErrors.enoughVoters(this.#options.config.get("voter-count")));
     this.#change({ kind: mayVote ? "allow-promotion" : "demote", id }, done);
   }
 
@@ -277,11 +315,26 @@ export class Administration {
       const wanted = change.kind === "demote" ? "raft.node|demote" : "voting no";
       return done(errorFor.levelTooLow(wanted, memberRolesLevel, level));
     }
-    const losesVoter = change.kind === "remove" || change.kind === "replace" || change.kind === "demote";
+    if ("isWitness" in change && !rulesAt(level).hasWitnesses)
+      return done(errorFor.levelTooLow("role witness", ruleLevels.hasWitnesses, level));
+    const losesVoter =
+      change.kind === "remove" ||
+      change.kind === "replace" ||
+      change.kind === "demote" ||
+      change.kind === "succeed";
     if (member.raft.role === "leader" && losesVoter) {
       // It takes effect before it is committed: there would be no way back.
       const need = needOf(change.id, member);
       if (need !== null) return done(need);
+      const isLastCopy =
+        change.id === member.id &&
+        witnessCountOf(member.members) > 0 &&
+        currentCopies(member, this.#options) === 1;
+      if (
+        isLastCopy &&
+        member.members.some((each) => each.voting && !each.isWitness && each.id !== member.id)
+      )
+        return done(witnessErrors.lastCopy(change.id));
     }
     const result = member.raft.proposeMembership(change, clock.wallMs());
     if (result === "unknown-id") return this.#answerConfirmed(errors.nodeIdUnknown, done);
@@ -325,6 +378,7 @@ const changeRefusals = {
   "already-voter": errors.nodeIdUsed,
   "bad-member": errors.nodeAddressInvalid,
   "last-voter": errors.lastVoter,
+  "witness-majority": witnessErrors.majority,
 } as const;
 
 const transferRefusals = {
@@ -333,4 +387,5 @@ const transferRefusals = {
   "unknown-id": errors.nodeIdInvalid,
   "target-full": errorFor.logUnwritable("ENOSPC on the target node"),
   "target-loading": errors.transferTargetLoading,
+  "target-witness": witnessErrors.transferTarget,
 } as const;

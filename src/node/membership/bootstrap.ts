@@ -3,7 +3,7 @@
 //   · one is a member already: join its cluster (also what a node with a wiped disk does);
 //   · as many empty nodes as expected see each other: the one with the lowest address founds the cluster once all the
 //     others have promised to join it and nobody else; the rest find it a member in their next round.
-// A node need not be listed to be the founder, so a node that somebody has promised to join is asked as well.
+// A witness counts and promises, and is never the founder. bootstrap-survey.ts finds the nodes.
 //
 // Two clusters can never come of it, as long as the expected number is a majority of the nodes there are. A founder needs
 // the promise of all it counts, its own included, so two founders would share a node that promised itself to both. But
@@ -15,27 +15,14 @@
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Address } from "../../config/option.ts";
-import { formatAddress, parseAddress } from "../../config/parse-value.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import { replyOf } from "../requests/node-call.ts";
+import type { BootstrapState } from "./bootstrap-state.ts";
+import { BootstrapSurvey, type SeenNode } from "./bootstrap-survey.ts";
 import type { Network } from "../../peer/connection.ts";
-import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { callRemote } from "../requests/remote-call.ts";
 import type { RemoteAnswer } from "../requests/resp-client.ts";
 import type { Credentials } from "../../peer/hello.ts";
-
-/** What a node says of itself to one that wants to found or join. */
-export interface BootstrapState {
-  readonly member: boolean;
-  /** It has `voting no`: it neither bootstraps a cluster nor counts among the expected nodes. */
-  readonly isNonVoting?: boolean;
-  /** Where it is reached, `host:port`. */
-  readonly address: string;
-  /** Drawn at start: tells a node that it is talking to itself. */
-  readonly nonce: string;
-  /** Nodes of another name are not counted. */
-  readonly clusterName: string;
-  /** Address of the node that it has promised to join; "" when none. */
-  readonly promisedTo: string;
-}
 
 export interface BootstrapOptions {
   readonly network: Network;
@@ -53,12 +40,6 @@ export interface BootstrapOptions {
   readonly join: (addresses: readonly Address[]) => void;
 }
 
-/** What one of the listed addresses has answered. */
-interface SeenNode {
-  readonly address: Address;
-  readonly state: BootstrapState;
-}
-
 const roundPauseMs = 200;
 const callTimeoutMs = 1000;
 
@@ -69,11 +50,14 @@ export class Bootstrap {
   #stopped = false;
   #lastNotice = "";
   #lastWarning = "";
-  /** The last failure that was logged for each address. */
-  readonly #failures = new Map<string, string>();
+  readonly survey: BootstrapSurvey;
 
   constructor(options: BootstrapOptions) {
     this.#options = options;
+    this.survey = new BootstrapSurvey({
+      ...options,
+      call: (address, args, done) => this.#call(address, args, done),
+    });
     this.#timer = options.clock.after(0, () => this.#round());
   }
 
@@ -98,32 +82,7 @@ export class Bootstrap {
   }
 
   #round(): void {
-    this.#askStates(this.#options.addresses, (listed) => {
-      if (listed.some(({ state }) => state.member)) return this.#decide(listed);
-      this.#askStates(this.#unlistedCandidates(listed), (unlisted) => this.#decide([...listed, ...unlisted]));
-    });
-  }
-
-  /** The nodes that this one or a listed one has promised to join, and that are not listed themselves. */
-  #unlistedCandidates(listed: readonly SeenNode[]): Address[] {
-    const states = [this.#options.self(), ...listed.map(({ state }) => state)];
-    const candidates = new Set(states.map(({ promisedTo }) => promisedTo));
-    for (const { address } of states) candidates.delete(address);
-    for (const address of this.#options.addresses) candidates.delete(formatAddress(address));
-    return [...candidates].flatMap((text) => parseAddress(text, null) ?? []);
-  }
-
-  #askStates(addresses: readonly Address[], done: (found: readonly SeenNode[]) => void): void {
-    const found: SeenNode[] = [];
-    let open = addresses.length;
-    if (open === 0) return done(found);
-    for (const address of addresses) {
-      this.#call(address, ["RAFT.BOOTSTRAP", "STATE"], (value) => {
-        const state = stateOf(value);
-        if (state !== null) found.push({ address, state });
-        if (--open === 0) done(found);
-      });
-    }
+    this.survey.run((found) => this.#decide(found));
   }
 
   #decide(found: readonly SeenNode[]): void {
@@ -138,7 +97,9 @@ export class Bootstrap {
     }
     // A node may be listed under several addresses, and this one among them.
     const byNonce = new Map(
-      kin.filter(({ state }) => state.isNonVoting !== true).map((node) => [node.state.nonce, node]),
+      kin
+        .filter(({ address, state }) => state.isNonVoting !== true && !this.survey.isBalancer(address))
+        .map((node) => [node.state.nonce, node]),
     );
     byNonce.delete(self.nonce);
     const others = [...byNonce.values()];
@@ -148,13 +109,31 @@ export class Bootstrap {
     if (others.length + 1 < expect)
       return this.#wait(`${others.length + 1} of ${expect} expected nodes are reachable`);
     const states = others.map(({ state }) => state);
-    const [lowest] = states.map(({ address }) => address).toSorted();
+    const witnessCount = [self, ...states].filter(({ isWitness }) => isWitness === true).length;
+    if (2 * witnessCount > states.length + 1)
+      return this.#wait("most of the reachable nodes are witnesses; start more data nodes");
+    const [lowest] = states
+      .filter(({ isWitness }) => isWitness !== true)
+      .map(({ address }) => address)
+      .toSorted();
     if (lowest === self.address) return this.#wait("another node announces this node's address");
-    if (lowest !== undefined && lowest < self.address)
+    if (lowest !== undefined && (lowest < self.address || self.isWitness === true))
       return this.#wait(
         `the node that announces the lowest address, ${lowest}, is to create it; see its log`,
       );
-    const gaveWay = states.filter(hasGivenWay).map(({ address }) => address);
+    this.survey.checkComplete(found, (doubt) => {
+      if (doubt !== null) this.#wait(doubt);
+      else if (others.some(({ address }) => this.survey.isBalancer(address))) this.#again();
+      else this.#campaign(others);
+    });
+  }
+
+  #campaign(others: readonly SeenNode[]): void {
+    const self = this.#options.self();
+    const gaveWay = others
+      .map(({ state }) => state)
+      .filter(hasGivenWay)
+      .map(({ address }) => address);
     if (!this.promise(self.address, gaveWay)) {
       return this.#wait(
         `this node gave its bootstrap vote to ${self.promisedTo}, which may have created a cluster`,
@@ -166,7 +145,11 @@ export class Bootstrap {
 
   /** Of nodes with one address, none can be the lowest, and only one can be a member. */
   #warnOfSharedAddress(self: BootstrapState, found: readonly SeenNode[]): void {
-    const others = found.filter(({ state }) => state.nonce !== self.nonce);
+    // A node may have been reached at several addresses.
+    const others = found.filter(
+      ({ state }, at) =>
+        state.nonce !== self.nonce && found.findIndex((each) => each.state.nonce === state.nonce) === at,
+    );
     const states = [self, ...others.map(({ state }) => state)];
     const [shared] = states
       .filter((one) => states.some((other) => other.address === one.address && other.nonce !== one.nonce))
@@ -196,7 +179,8 @@ export class Bootstrap {
       else this.#options.found(offsetsMs);
     };
     for (const address of addresses) {
-      this.#call(address, ["RAFT.BOOTSTRAP", "PROMISE", founder, ...gaveWay], (value) => {
+      this.#call(address, ["RAFT.BOOTSTRAP", "PROMISE", founder, ...gaveWay], (answer) => {
+        const value = replyOf(answer);
         if (value?.kind !== "simple") refused = true;
         // From feature level 17 on, the time follows the OK.
         else offsetsMs.push((Number(value.text.slice(3)) || Infinity) - this.#options.clock.monotonicMs());
@@ -207,23 +191,12 @@ export class Bootstrap {
     settle();
   }
 
-  #call(address: Address, args: readonly string[], done: (value: ReplyValue | null) => void): void {
+  #call(address: Address, args: readonly string[], done: (answer: RemoteAnswer) => void): void {
     const { network, clock, credentials } = this.#options;
     const { host, port } = address;
     callRemote({ network, clock, credentials, args, host, port, timeoutMs: callTimeoutMs }, (answer) => {
-      if (this.#stopped) return;
-      if (args[1] === "STATE") this.#logFailure(formatAddress(address), answer);
-      done(answer.kind === "reply" ? answer.value : null);
+      if (!this.#stopped) done(answer);
     });
-  }
-
-  /** Says why a node cannot be asked, such as a certificate for another host or a wrong password. */
-  #logFailure(address: string, answer: RemoteAnswer): void {
-    const error = answer.kind === "reply" && answer.value.kind === "error" ? answer.value.text : "";
-    const failure = answer.kind === "reply" ? error : answer.reason;
-    if (failure !== "" && failure !== this.#failures.get(address))
-      this.#options.logger.notice(`Cannot ask ${address} whether it is in a cluster: ${failure}`);
-    this.#failures.set(address, failure);
   }
 
   #wait(notice: string): void {
@@ -235,27 +208,6 @@ export class Bootstrap {
   #again(): void {
     if (!this.#stopped) this.#timer = this.#options.clock.after(roundPauseMs, () => this.#round());
   }
-}
-
-/** The fields of RAFT.BOOTSTRAP STATE's answer, in this order. */
-export function bootstrapFields(state: BootstrapState): readonly string[] {
-  const { member, address, nonce, clusterName, promisedTo } = state;
-  const empty = state.isNonVoting === true ? "non-voting" : "empty";
-  return [member ? "member" : empty, address, nonce, clusterName, promisedTo];
-}
-
-function stateOf(value: ReplyValue | null): BootstrapState | null {
-  if (value?.kind !== "array" || value.items.length !== 5) return null;
-  const texts = value.items.map((item) => (item.kind === "bulk" ? item.text : ""));
-  const [standing = "", address = "", nonce = "", clusterName = "", promisedTo = ""] = texts;
-  return {
-    member: standing === "member",
-    isNonVoting: standing === "non-voting",
-    address,
-    nonce,
-    clusterName,
-    promisedTo,
-  };
 }
 
 /** Whether a node will never found: it has promised to join one with a lower address. */

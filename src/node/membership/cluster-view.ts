@@ -55,7 +55,7 @@ export function clusterNodeViews(
     ];
   }
   const nowMs = clock.monotonicMs();
-  const views = member.members.map(({ id, host, port, voting, staysLearner = false }) => {
+  const views = member.members.map(({ id, host, port, voting, staysLearner = false, isSpare, isWitness }) => {
     const myself = id === member.id;
     const link = member.transport.statistics(id);
     return {
@@ -65,11 +65,13 @@ export function clusterNodeViews(
       tlsPort: member.tlsPortOf(id),
       peerPort: port,
       announced: myself ? announcedOf(config) : announcedIn(settings, clusterId, id),
-      leader: id === member.raft.leaderId,
+      leader: id === member.raft.leaderId && !isWitness,
       myself,
       connected: myself || link?.state === "connected",
       voting,
       staysLearner,
+      ...(isSpare && { isSpare }),
+      ...(isWitness && { isWitness }),
       connectedForMs: nowMs - (link?.lastConnectedMs ?? nowMs),
       queuedBytes: link?.queuedBytes ?? 0,
       matchIndex: myself ? member.raft.stableIndex : member.raft.matchIndexOf(id),
@@ -78,12 +80,16 @@ export function clusterNodeViews(
   const first =
     views.find(({ leader }) => leader) ??
     views.find(({ id, connected }) => id === member.lastLeaderId && connected) ??
-    views.find(({ myself }) => myself);
+    views.find(({ isWitness, myself }) => myself && !isWitness) ??
+    views.find(({ connected, isWitness }) => connected && !isWitness) ??
+    views.find(({ isWitness }) => !isWitness);
   return views.sort((a, b) => Number(b === first) - Number(a === first));
 }
 
 /** A member as log lines name it. */
-export function describeMember({ id, host, port, voting, staysLearner }: Member): string {
-  const role = staysLearner === true ? " (non-voting)" : " (learner)";
-  return `${id} at ${formatAddress({ host, port })}${voting ? "" : role}`;
+export function describeMember(member: Member): string {
+  const { id, isSpare, isWitness, staysLearner, voting } = member;
+  const standing = isSpare ? "spare" : staysLearner ? "non-voting" : "learner";
+  const words = [...(isWitness ? ["witness"] : []), ...(voting ? [] : [standing])];
+  return `${id} at ${formatAddress(member)}${words.length === 0 ? "" : ` (${words.join(", ")})`}`;
 }

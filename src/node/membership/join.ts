@@ -3,10 +3,12 @@
 // Whether it asks for a new place or for that of a damaged node (replacement.ts) is said by the command that it sends.
 
 import type { Clock } from "../../base/clock.ts";
+import { ruleLevels } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
 import { memberRolesLevel } from "../../base/version.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { addressesOf, findSharedNames } from "./join-addresses.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { NodeId } from "../../raft/types.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
@@ -52,7 +54,6 @@ const redirectsMax = 5;
 const closeNoticeMs = 1000;
 /** How nodes of feature level 1 answer who tells its own. */
 const levelUnknown = errorFor.wrongArity("raft.node");
-const nonVotingUnknown = `this cluster does not support non-voting replicas yet: upgrade all its nodes, so that it reaches feature level ${memberRolesLevel}`;
 
 /** What an operator, or the start, wants of a node without cluster. */
 export interface JoinRequest {
@@ -73,6 +74,8 @@ export class Joiner {
   readonly #deadlineMs: number;
   #cancelled = false;
   #next = 0;
+  /** The further addresses of names, which are asked after the given ones; null until they are needed in this pass. */
+  #further: readonly Address[] | null = null;
   #redirects = 0;
   /** Whether some node of this pass answered in a way that makes another pass worthwhile. */
   #promising = false;
@@ -98,8 +101,13 @@ export class Joiner {
 
   #askNext(): void {
     if (this.#cancelled) return;
-    const { addresses, clock } = this.#options;
-    const address = addresses[this.#next];
+    const { addresses, clock, network } = this.#options;
+    if (this.#next === addresses.length && this.#further === null)
+      return findSharedNames(network, addresses, (names) => {
+        this.#further = addressesOf(names);
+        this.#askNext();
+      });
+    const address = addresses[this.#next] ?? this.#further?.[this.#next - addresses.length];
     if (address !== undefined) {
       this.#next++;
       this.#redirects = 0;
@@ -112,6 +120,7 @@ export class Joiner {
     }
     this.#tellWhatLasts(this.#reasons.join("; "));
     this.#next = 0;
+    this.#further = null;
     this.#promising = false;
     this.#reasons = [];
     this.#refusals = [];
@@ -154,9 +163,10 @@ export class Joiner {
       this.#options.redirected?.(leader);
       return this.#ask(leader);
     }
-    const isTooOld =
-      text.startsWith("ERR RAFT.NODE supports") && this.#options.request[1]?.endsWith("-NONVOTING") === true;
-    this.#note(address, isTooOld ? nonVotingUnknown : withAddressAdvice(text));
+    const unknownRole = text.startsWith("ERR RAFT.NODE supports")
+      ? this.#options.request[1]?.split("-")[1]
+      : undefined;
+    this.#note(address, unknownRole === undefined ? withAddressAdvice(text) : unsupported(unknownRole));
     this.#refusals.push(text);
     if (isPassing(text) || this.#mayHaveJustEnded(text)) this.#promising = true;
     this.#askNext();
@@ -187,6 +197,13 @@ export class Joiner {
   #note(address: Address, reason: string): void {
     this.#reasons.push(`${formatAddress(address)}: ${reason}`);
   }
+}
+
+/** `role` is as in the request. */
+function unsupported(role: string): string {
+  const [what, level] =
+    role === "WITNESS" ? ["witnesses", ruleLevels.hasWitnesses] : ["non-voting replicas", memberRolesLevel];
+  return `this cluster does not support ${what} yet: upgrade all its nodes, so that it reaches feature level ${level}`;
 }
 
 const addressInUseForm = /^ERR node (\d+) has this address/;

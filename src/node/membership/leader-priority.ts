@@ -73,7 +73,10 @@ export function preferredSuccessor(raft: Raft, settings: ReadonlyMap<string, str
   if (!rulesAt(levelOf(raft.membership)).hasMemberRoles) return noNode;
   const able = raft
     .peers()
-    .filter(({ voting, full, loading, state }) => voting && !full && !loading && state === "replicate")
+    .filter(
+      ({ voting, isWitness, full, loading, state }) =>
+        voting && !isWitness && !full && !loading && state === "replicate",
+    )
     .filter(({ heardMs }) => nowMs - heardMs <= 2 * raft.heartbeatIntervalMs)
     .toSorted(
       (one, other) => compareFitness(settings, one.id, other.id) || other.matchIndex - one.matchIndex,

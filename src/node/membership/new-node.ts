@@ -4,6 +4,7 @@ import type { Random } from "../../base/random.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { isWitness } from "../configured.ts";
 import { type NodeId, noNode } from "../../raft/types.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 import type { StorageError } from "../../storage/errors.ts";
@@ -39,7 +40,7 @@ export function placeRequest(
   { replacedId, clusterId = anyCluster }: Pick<JoinRequest, "clusterId" | "replacedId">,
 ): string[] {
   const place = [String(nodeId), formatAddress(self)];
-  const suffix = config.get("voting") ? "" : "-NONVOTING";
+  const suffix = isWitness(config) ? "-WITNESS" : config.get("voting") ? "" : "-NONVOTING";
   return replacedId === noNode
     ? ["RAFT.NODE", `ADD${suffix}`, ...place, config.get("cluster-name")]
     : ["RAFT.NODE", `REPLACE${suffix}`, String(replacedId), ...place, clusterId];

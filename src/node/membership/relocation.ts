@@ -74,6 +74,12 @@ export class Relocation {
     for (const joiner of this.#asked.values()) joiner.cancel();
   }
 
+  /** Where this node is reached now; null when it is no member any more. */
+  get address(): Address | null {
+    const listed = this.#listed;
+    return listed === null ? null : this.#options.advertised(listed);
+  }
+
   /** The address that this node announces, if the cluster has kept another member listed there; otherwise null. */
   get takenAddress(): string | null {
     const { clock, config, member } = this.#options;

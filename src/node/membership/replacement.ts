@@ -39,7 +39,7 @@ import type { DamagedNode, DataDirectory } from "../../storage/data-directory.ts
 import { StorageError } from "../../storage/errors.ts";
 import type { LostWrites, ReplacementNote } from "../../storage/notes/replacement-note.ts";
 import { drawNodeId } from "./administration.ts";
-import { credentialsOf, namedOthers } from "../configured.ts";
+import { credentialsOf, isWitness, namedOthers } from "../configured.ts";
 import { Joiner, type JoinResult } from "./join.ts";
 import type { Advertised } from "./relocation.ts";
 
@@ -154,7 +154,14 @@ export class Replacement {
         clock,
         logger,
         credentials: credentialsOf(config),
-        request: ["RAFT.NODE", "REPLACE", String(oldId), String(newId), formatAddress(address), clusterId],
+        request: [
+          "RAFT.NODE",
+          isWitness(config) ? "REPLACE-WITNESS" : "REPLACE",
+          String(oldId),
+          String(newId),
+          formatAddress(address),
+          clusterId,
+        ],
         featureLevel,
         nodeId: newId,
         addresses: this.#addresses(),

@@ -1,7 +1,8 @@
 // Whether a leader may declare keys lost from an entry on, and which commands may have been answered by then.
 //
 // A member that applies the entry without knowing of the decision has another state, and has to be replaced. That needs a majority of the
-// voters without it. So those that are known to have halted before the entry must be such a majority.
+// voters without it. So those that are known to have halted before the entry must be such a majority. A witness applies nothing,
+// and counts among them.
 
 import { type CommandPosition, isAfter, type LogIndex, type NodeId } from "../../raft/types.ts";
 import type { MemberState } from "../halt-recovery.ts";
@@ -23,10 +24,13 @@ export function answeredBeforeLoss(
   const all = { index: lastIndex + 1, position: 0 };
   const halted = states.filter(
     ({ member, state }) =>
-      member.id === leaderId || (state !== null && state.haltIndex !== 0 && state.appliedIndex < index),
+      member.id === leaderId ||
+      member.isWitness === true ||
+      (state !== null && state.haltIndex !== 0 && state.appliedIndex < index),
   );
   if (halted.length < states.length) return hasWaited && isMajority(halted, states) ? all : null;
   const last = halted
+    .filter(({ member }) => !member.isWitness)
     .map(({ state }) => ({ index: state!.answeredIndex, position: state!.answeredPosition }))
     .reduce((one, other) => (isAfter(one, other) ? one : other));
   return isAfter(last, all) ? all : last;

@@ -388,8 +388,14 @@ export class ValueRepair {
   }
 }
 
-function isHealthy({ state }: MemberState): boolean {
-  return state !== null && state.haltIndex === 0 && state.revision >= 0 && state.corruptCount === 0;
+function isHealthy({ member, state }: MemberState): boolean {
+  return (
+    !member.isWitness &&
+    state !== null &&
+    state.haltIndex === 0 &&
+    state.revision >= 0 &&
+    state.corruptCount === 0
+  );
 }
 
 function isLoading({ state }: MemberState): boolean {

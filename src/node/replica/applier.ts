@@ -1,22 +1,27 @@
 // Applies committed entries in log order, in time slices.
 
 import type { Clock } from "../../base/clock.ts";
-import { isAfter, type LogIndex } from "../../raft/types.ts";
-import type { EntryRunner } from "./entry-runner.ts";
-import type { Proposer } from "./proposer.ts";
-import type { Replica } from "./replica.ts";
-import type { CommandTable } from "../../engine/table.ts";
-import { EntryPrefetch } from "./entry-prefetch.ts";
 import { CorruptValueError, corruptValueText } from "../../base/corrupt-value.ts";
+import type { Config } from "../../config/config.ts";
+import type { CommandTable } from "../../engine/table.ts";
+import type { Raft } from "../../raft/raft.ts";
+import { isAfter, levelOf, type LogIndex } from "../../raft/types.ts";
 import { haltErrors } from "../../resp/halt-errors.ts";
+import { isWitness } from "../configured.ts";
 import { answerUnknown, answerWithError } from "../requests/refusals.ts";
 import { CommandFailure, type NamedCommand, withCorruptKey } from "./command-failure.ts";
 import { haltBefore, hasCorruptPages } from "./corrupt-entries.ts";
+import { EntryPrefetch } from "./entry-prefetch.ts";
+import type { EntryRunner } from "./entry-runner.ts";
+import type { Proposer } from "./proposer.ts";
+import type { Replica } from "./replica.ts";
 import type { EntryPlan } from "./state-machine.ts";
 
 export interface ApplierOptions {
   readonly clock: Clock;
   readonly commands: CommandTable;
+  readonly config: Config;
+  readonly raft: Pick<Raft, "committedMembership">;
   readonly runner: EntryRunner;
   readonly proposer: Proposer;
   /** Asks for another turn. */
@@ -33,10 +38,12 @@ export class Applier {
   readonly #replica: AppliedReplica;
   readonly #options: ApplierOptions;
   readonly #prefetch: EntryPrefetch;
+  readonly #isWitness: boolean;
 
   constructor(replica: AppliedReplica, options: ApplierOptions) {
     this.#replica = replica;
     this.#options = options;
+    this.#isWitness = isWitness(options.config);
     this.#prefetch = new EntryPrefetch({ ...options, log: replica.log, stateMachine: replica.stateMachine });
   }
 
@@ -55,6 +62,10 @@ export class Applier {
     const machine = this.#replica.stateMachine;
     let nowMs: number | null = null;
     try {
+      if (this.#isWitness) {
+        machine.passTo(this.#replica.log.entry(target), levelOf(this.#options.raft.committedMembership));
+        return clock.monotonicMs();
+      }
       while (machine.appliedIndex < target) {
         if (machine.isWithinEntry) runner.goOn(untilMs);
         else if (!this.#applyEntry(machine.appliedIndex + 1, untilMs)) break;

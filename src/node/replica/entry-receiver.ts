@@ -1,5 +1,6 @@
 // Decodes and checks the entries of an AppendEntries message before the Raft core sees them, and keeps those that the log has space for.
 
+import { isWitness } from "../configured.ts";
 import type { AppendEntries, Entry, LogIndex } from "../../raft/types.ts";
 import { paddedBytes } from "../../storage/log/record-writer.ts";
 import type { LogRoom } from "./log-room.ts";
@@ -8,7 +9,7 @@ import type { ReplicaOptions } from "./replica-options.ts";
 
 export interface EntryReceiverOptions extends Pick<
   ReplicaOptions,
-  "gate" | "holdsWrites" | "log" | "logger" | "raft" | "stateMachine"
+  "config" | "gate" | "holdsWrites" | "log" | "logger" | "raft" | "stateMachine"
 > {
   /** Asks about free space; null if the disk has failed. */
   readonly askRoom: (question: (room: LogRoom) => number) => number | null;
@@ -86,7 +87,10 @@ export class EntryReceiver {
     const allowed = entries.slice(0, count);
     const stored = room.storable(allowed, bytesOf(allowed.filter(isNew)));
     if (allowance === "full") room.refuse(firstBytes);
-    else this.isWaiting = stored === count && count < entries.length && !holdsWrites();
+    // The snapshot of a witness takes only a moment.
+    else
+      this.isWaiting =
+        stored === count && count < entries.length && (!holdsWrites() || isWitness(this.#options.config));
     return stored;
   }
 }

@@ -216,6 +216,14 @@ export class StateMachine {
     if (!mayPause) this.continueReset(never);
   }
 
+  /** For a witness: the entries up to this one count as applied, and none of their commands runs. O(1). */
+  passTo({ index, stampMs, term }: EntryHead, level: number): void {
+    this.#begunIndex = index;
+    this.stampMs = stampMs;
+    this.#keyspace.waiters.term = term;
+    this.#keyspace.level = level;
+  }
+
   get isResetting(): boolean {
     return this.#reset !== null;
   }

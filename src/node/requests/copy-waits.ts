@@ -2,13 +2,23 @@
 // each node has come; any other knows that a majority has what it was told is committed.
 
 import type { Clock } from "../../base/clock.ts";
-import type { LogIndex } from "../../raft/types.ts";
+import { type LogIndex, witnessCountOf } from "../../raft/types.ts";
 import type { Raft } from "../../raft/raft.ts";
+import { certainCopies } from "../../shard-state/witnesses.ts";
+
+export interface WantedCopies {
+  readonly wanted: number;
+  readonly timeoutMs: number;
+  /** This node is a follower with data, and knows the commit index that covers the client's writes. */
+  readonly countsSelf?: boolean;
+}
 
 interface CopyWait {
   /** Who waits: at most once at a time. */
   readonly who: object;
   readonly wanted: number;
+  /** This follower's own disk counts once it has the entry. */
+  readonly countsSelf: boolean;
   /** What is to be on their disks. */
   readonly index: LogIndex;
   readonly untilMs: number;
@@ -34,9 +44,13 @@ export class CopyWaits {
    * Tells `done` on how many other nodes everything is that is committed now, as soon as there are `wanted`, and after
    * `timeoutMs` (0: never) at the latest. A node that does not lead would never know of more: it answers at once.
    */
-  add(who: object, wanted: number, timeoutMs: number, done: (count: number) => void): void {
+  add(
+    who: object,
+    { wanted, timeoutMs, countsSelf = false }: WantedCopies,
+    done: (count: number) => void,
+  ): void {
     const untilMs = timeoutMs === 0 ? Infinity : this.#clock.monotonicMs() + timeoutMs;
-    this.#waits.push({ who, wanted, index: this.#raft.commitIndex, untilMs, done });
+    this.#waits.push({ who, wanted, countsSelf, index: this.#raft.commitIndex, untilMs, done });
     this.check();
   }
 
@@ -46,7 +60,9 @@ export class CopyWaits {
     const nowMs = this.#clock.monotonicMs();
     const isLeading = this.#raft.role === "leader";
     const copiesOf = this.#copyCounter();
-    this.#end(({ wanted, index, untilMs }) => !isLeading || copiesOf(index) >= wanted || untilMs <= nowMs);
+    const mayRise = ({ countsSelf, index }: CopyWait): boolean =>
+      isLeading || (countsSelf && this.#raft.stableIndex < index);
+    this.#end((wait) => !mayRise(wait) || copiesOf(wait) >= wait.wanted || wait.untilMs <= nowMs);
   }
 
   /** Answers `who` at once; false when it does not wait here. */
@@ -59,18 +75,19 @@ export class CopyWaits {
     if (over.length === 0) return false;
     this.#waits = this.#waits.filter((wait) => !isOver(wait));
     const copiesOf = this.#copyCounter();
-    for (const { index, done } of over) done(copiesOf(index));
+    for (const wait of over) wait.done(copiesOf(wait));
     return true;
   }
 
   /** Tells on how many other nodes an entry is at least, as things stand now. */
-  #copyCounter(): (index: LogIndex) => number {
-    const { commitIndex, membership, role } = this.#raft;
-    const certain = Math.floor(membership.members.filter(({ voting }) => voting).length / 2);
+  #copyCounter(): (wait: CopyWait) => number {
+    const { commitIndex, membership, role, stableIndex } = this.#raft;
+    const dataCount = membership.members.filter(({ isWitness, voting }) => voting && !isWitness).length;
+    const certain = certainCopies(dataCount, witnessCountOf(membership.members));
     const peers = role === "leader" ? this.#raft.peers() : [];
-    return (index) => {
-      let known = 0;
-      for (const { matchIndex } of peers) if (matchIndex >= index) known++;
+    return ({ countsSelf, index }) => {
+      let known = Number(countsSelf && role !== "leader" && stableIndex >= index);
+      for (const { isWitness, matchIndex } of peers) if (matchIndex >= index && !isWitness) known++;
       return Math.max(index <= commitIndex ? certain : 0, known);
     };
   }

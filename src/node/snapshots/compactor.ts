@@ -7,7 +7,7 @@
 //
 // Some of the log that it covers is kept: a quarter of that size, so that a follower which is a little behind still finds its
 // entries; and what a follower needs that is getting a snapshot now, or it would never catch up, up to twice that size.
-// What the archive lacks is kept too, up to `archive-backlog-size` on top of the limits below. All of that is kept only as far as
+// A backlog is kept too, on top of the limits below: what the archive lacks, or on a witness what a data node lacks. All of that is kept only as far as
 // the disk has space for it (disk-space.ts).
 //
 // Should more be written than the snapshots can keep up with, writes wait once the log is four times that size. So log
@@ -22,6 +22,7 @@ import { callback, type RunningTask, startTask, type Task } from "../../base/tas
 import type { Config } from "../../config/config.ts";
 import { checkpointChunks } from "../../keyspace/snapshots/checkpoint.ts";
 import { pausingChunks } from "../../keyspace/snapshots/snapshot.ts";
+import { isWitness } from "../configured.ts";
 import type { LogIndex, Term } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
@@ -48,8 +49,9 @@ export interface CompactorOptions {
   readonly tiering: Pick<Tiering, "scrub" | "snapshotReplaced">;
   /** The first entry that a follower still needs which is getting a snapshot; Infinity when there is none. */
   readonly neededIndex: () => LogIndex;
-  /** The first entry that may not be in the archive; Infinity without an archive. */
-  readonly unarchivedIndex: () => LogIndex;
+  /** The first entry of the backlog, Infinity without one, and how much of it is kept. */
+  readonly backlogIndex: () => LogIndex;
+  readonly backlogBytesMax: () => number;
   /** A snapshot of another node is arriving or being loaded. */
   readonly isReceiving: () => boolean;
   /** The disk failed in a way that no node may survive. */
@@ -109,7 +111,7 @@ export class Compactor {
   #doubted = "";
   #holdsWrites = false;
   #isFreeing = false;
-  /** The log may have entries that are kept only for the archive; and some of them are being removed. */
+  /** The log may have entries that are kept only as a backlog; and some of them are being removed. */
   #hasBacklog: boolean;
   #isDroppingBacklog = false;
   /** From then on, what followers need is dropped too; Infinity while the log does not lack space. */
@@ -119,7 +121,7 @@ export class Compactor {
   constructor(options: CompactorOptions) {
     this.#options = options;
     this.triggers = new SnapshotTriggers(options);
-    this.#hasBacklog = options.config.get("archive-url") !== "";
+    this.#hasBacklog = options.config.get("archive-url") !== "" || isWitness(options.config);
   }
 
   /** Null when none is being made. */
@@ -333,14 +335,15 @@ export class Compactor {
       logger.notice(
         `Compacting the log: creating a ${isCheckpoint ? "checkpoint" : "snapshot"} up to index ${index}`,
       );
-      this.#job = startTask(this.#make(making, isCheckpoint ? { ...head, kind: "checkpoint" } : head));
+      const kind = isWitness(this.#options.config) ? "witness" : isCheckpoint ? "checkpoint" : null;
+      this.#job = startTask(this.#make(making, kind === null ? head : { ...head, kind }));
     });
   }
 
   *#make(making: Making, head: SnapshotHead): Task<void> {
     const { clock, disk, replica } = this.#options;
     const { keyspace } = replica.stateMachine;
-    const chunks = head.kind === undefined ? pausingChunks(keyspace) : checkpointChunks(keyspace);
+    const chunks = head.kind === "checkpoint" ? checkpointChunks(keyspace) : pausingChunks(keyspace);
     let file: StateFile | null = null;
     try {
       file = yield* writeStateFile({ clock, disk, keyspace, path: making.path, head, chunks });
@@ -402,7 +405,7 @@ export class Compactor {
     const tookSeconds = (clock.monotonicMs() - making.sinceMs) / 1000;
     this.#last = { tookSeconds, atSeconds: Math.floor(clock.wallMs() / 1000) };
     logger.notice(
-      `Compacted the log: the ${files.snapshots.newest?.kind ?? "snapshot"} at index ${index} is ${megabytes(sizeBytes)} MB, ` +
+      `Compacted the log: the ${files.snapshots.newest?.kind === "checkpoint" ? "checkpoint" : "snapshot"} at index ${index} is ${megabytes(sizeBytes)} MB, ` +
         `${megabytes(freedBytes)} MB of log freed, took ${tookSeconds.toFixed(1)} s`,
     );
     this.#answer(index, null);
@@ -421,18 +424,18 @@ export class Compactor {
   }
 
   #firstWanted(coveredIndex: LogIndex, usualBytes: number): LogIndex {
-    const { config, replica, unarchivedIndex } = this.#options;
+    const { backlogBytesMax, backlogIndex, replica } = this.#options;
     const { log, isDiskFull } = replica;
     const usual = log.firstIndexWithin(coveredIndex, usualBytes);
     const forFollowers = this.#firstKeptForFollowers(coveredIndex, usual);
     // Whatever followers need: a new leader assumes that they lack everything.
-    this.#hasBacklog = unarchivedIndex() < usual && !isDiskFull && log.prepareError === null;
+    this.#hasBacklog = backlogIndex() < usual && !isDiskFull && log.prepareError === null;
     if (!this.#hasBacklog) return forFollowers;
-    const limit = log.firstIndexWithin(coveredIndex, config.get("archive-backlog-size"));
-    return Math.min(forFollowers, Math.max(unarchivedIndex(), limit));
+    const limit = log.firstIndexWithin(coveredIndex, backlogBytesMax());
+    return Math.min(forFollowers, Math.max(backlogIndex(), limit));
   }
 
-  /** Removes what was kept for the archive and is no longer needed, or what the disk has no space for, without waiting for the next snapshot. */
+  /** Removes what was kept as a backlog and is no longer needed, or what the disk has no space for, without waiting for the next snapshot. */
   #dropBacklog(): void {
     const { replica, space } = this.#options;
     const { log, stateMachine } = replica;

@@ -7,6 +7,7 @@ import type { Chunks } from "../../keyspace/snapshots/snapshot-writer.ts";
 import { tierName } from "../../storage/data-directory.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 import {
+  notASnapshot,
   type ReadFile,
   type SnapshotHead,
   type SnapshotReader,
@@ -80,6 +81,10 @@ export function storedSnapshot(
   losesCorruptValues: boolean = true,
 ): StateSource {
   const { head, path } = opened;
+  if (head.kind === "witness") {
+    opened.close();
+    throw notASnapshot(path, head);
+  }
   if (head.kind !== "checkpoint") return opened;
   const clock = { monotonicMs: () => 0, after: () => ({ cancel: () => undefined }) };
   let directory: TierDirectory | null = null;

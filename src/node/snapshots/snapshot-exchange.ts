@@ -11,6 +11,7 @@
 import { messageOf } from "../../base/message-of.ts";
 import { callback, startTask, type Task } from "../../base/task.ts";
 import { mergedChunks } from "../../keyspace/snapshots/difference.ts";
+import { isWitness } from "../configured.ts";
 import type { SnapshotHost, SnapshotId, SnapshotSink } from "../../peer/snapshots/snapshot-file.ts";
 import type { Transport } from "../../peer/transport.ts";
 import type { Raft } from "../../raft/raft.ts";
@@ -172,7 +173,9 @@ export class SnapshotExchange implements SnapshotHost {
     let path = "";
     try {
       const { kind, membership, owner, point } = reader.head;
-      if (kind === undefined) return null;
+      if (isWitness(this.#options.config) !== (kind === "witness"))
+        throw snapshotDamaged(received.path, 0, "it was made for a node with another role");
+      if (kind === undefined || kind === "witness") return null;
       // The disk may not have the space for two new snapshots.
       while (member.compactor.making !== null && member.space.fit < 2)
         yield* callback<void>((done) => clock.after(compactionPauseMs, done));

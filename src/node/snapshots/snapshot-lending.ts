@@ -13,7 +13,9 @@ import { type Random, randomHex } from "../../base/random.ts";
 import type { Logger } from "../../base/logger.ts";
 import { type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { CommandTable } from "../../engine/table.ts";
+import { type MemberDisposition } from "../member-options.ts";
 import { errors } from "../../resp/errors.ts";
+import { witnessErrors } from "../../resp/witness-errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError, type DiskFile } from "../../storage/disk/disk.ts";
 import type { SnapshotSize } from "../../storage/snapshots/snapshot-file.ts";
@@ -29,9 +31,10 @@ import { CorruptValueError } from "../../base/corrupt-value.ts";
 
 /** The member whose state is lent. */
 export interface LendingMember {
-  readonly disposition: "serve" | "proxy" | "redirect" | "wait";
+  readonly disposition: MemberDisposition;
   /** The error reply while it does not serve. */
   readonly waitRefusal: string;
+  readonly witness: object | null;
   readonly replica: Replica;
   readonly compactor: Compactor;
   readonly tiering: Pick<Tiering, "corruption" | "directory">;
@@ -90,6 +93,7 @@ export class SnapshotLending {
 
   /** Has a snapshot made that covers every write acknowledged before now, and lends it. */
   create(format: SnapshotFormat, done: Done): void {
+    if (this.#options.member.witness !== null) return done({ error: witnessErrors.noData(null) });
     if (this.#loans.size + this.#orders.length >= loansMax) return done({ error: errors.snapshotsLent });
     this.#orders.push({ format, done });
     if (this.#orders.length === 1) this.#begin();

@@ -1,21 +1,25 @@
 // What a leader sends to a follower whose next entry has left its log. It asks the follower for its revision, and writes the difference between
 // that and its own state (keyspace/snapshots/difference.ts). It sends the whole snapshot in force if the follower has no data, if the
-// difference is nearly as large, or if the follower could not use the last one.
+// difference is nearly as large, or if the follower could not use the last one. A witness gets only that snapshot's place in the log.
 
+import { rulesAt } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
 import { callback, type RunningTask, startTask, type Task } from "../../base/task.ts";
+import { applyStateOf } from "../../commands/raft/halt.ts";
 import type { Config } from "../../config/config.ts";
+import { databaseCount } from "../../keyspace/database-count.ts";
+import { Keyspace } from "../../keyspace/keyspace.ts";
 import { differenceChunks } from "../../keyspace/snapshots/difference.ts";
 import type { Chunks } from "../../keyspace/snapshots/snapshot-writer.ts";
+import { pausingChunks } from "../../keyspace/snapshots/snapshot.ts";
 import type { SnapshotSource } from "../../peer/snapshots/snapshot-file.ts";
 import type { Transport } from "../../peer/transport.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { levelOf, type LogIndex, type NodeId, type Term } from "../../raft/types.ts";
-import { rulesAt } from "../../base/level-rules.ts";
-import { applyStateOf } from "../../commands/raft/halt.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { type Disk, DiskError, failureOf } from "../../storage/disk/disk.ts";
 import { StorageError } from "../../storage/errors.ts";
+import type { SnapshotHead } from "../../storage/snapshots/snapshot-file.ts";
 import type { Replica } from "../replica/replica.ts";
 import { isBeforeSkip } from "../replica/skipped-commands.ts";
 import { type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
@@ -121,14 +125,57 @@ export class SnapshotSources {
   }
 
   *#prepare(to: NodeId, preparation: Preparation): Task<void> {
-    const revision = this.#needingWhole.has(to) ? 0 : yield* this.#revisionOf(to);
-    preparation.source =
-      (revision === 0 ? null : yield* this.#difference(to, revision, preparation)) ??
-      (yield* this.#whole(preparation));
+    const isForWitness = this.#options.member.raft
+      .peers()
+      .some(({ id, isWitness }) => id === to && isWitness);
+    preparation.source = yield* isForWitness
+      ? this.#withoutData(preparation)
+      : this.#withData(to, preparation);
     if (preparation.source === null) return void this.#preparations.delete(to);
     if (preparation.source.rejected === undefined) this.#needingWhole.delete(to);
     // Otherwise `take` is still running.
     if (preparation.task !== null) this.#options.prepared(to, preparation.term);
+  }
+
+  *#withData(to: NodeId, preparation: Preparation): Task<SnapshotSource | null> {
+    const revision = this.#needingWhole.has(to) ? 0 : yield* this.#revisionOf(to);
+    return (
+      (revision === 0 ? null : yield* this.#difference(to, revision, preparation)) ??
+      (yield* this.#whole(preparation))
+    );
+  }
+
+  *#withoutData(preparation: Preparation): Task<SnapshotSource | null> {
+    const { newest } = this.#options.files.snapshots;
+    if (newest === null) return null;
+    const { membership, owner, point } = newest;
+    const keyspace = new Keyspace(databaseCount);
+    preparation.index = point.index;
+    const source = yield* this.#written(
+      keyspace,
+      { point, membership, owner, kind: "witness" },
+      pausingChunks(keyspace),
+    );
+    if (typeof source !== "string") return { ...source, rejected: () => undefined };
+    this.#options.logger.warning(`A witness cannot get a snapshot: ${source}`);
+    yield* this.#pause(failurePauseMs);
+    return null;
+  }
+
+  /** A source in a file without a name, or why it could not be written. */
+  *#written(keyspace: Keyspace, head: SnapshotHead, chunks: Chunks): Task<SnapshotSource | string> {
+    const { clock, disk, files } = this.#options;
+    let path = "";
+    try {
+      path = files.snapshots.newPath(head.kind!);
+      const { size } = yield* writeStateFile({ clock, disk, keyspace, path, head, chunks });
+      return sourceOf({ point: head.point, size, file: disk.open(path) }, path);
+    } catch (error) {
+      if (!(error instanceof DiskError || error instanceof StorageError)) throw error;
+      return error.message;
+    } finally {
+      if (path !== "") failureOf(() => disk.remove(path));
+    }
   }
 
   /** Waits while the follower loads its own files. 0 if it cannot take a difference. */
@@ -148,7 +195,7 @@ export class SnapshotSources {
   }
 
   *#difference(to: NodeId, revision: number, preparation: Preparation): Task<SnapshotSource | null> {
-    const { clock, disk, files, logger, member } = this.#options;
+    const { files, logger, member } = this.#options;
     const { guard, stateMachine } = member.replica;
     while (stateMachine.isWithinEntry) yield* this.#pause(withinEntryPauseMs);
     const { appliedIndex, isLoaded, keyspace } = stateMachine;
@@ -156,35 +203,19 @@ export class SnapshotSources {
     const head = isUsable ? headOfState(member.replica, files) : null;
     if (head === null) return null;
     preparation.index = appliedIndex;
-    let path = "";
-    try {
-      path = files.snapshots.newPath("difference");
-      const chunks = upTo(
-        keyspace.dataBytes * differenceShareMax + otherStateBytes,
-        differenceChunks(keyspace, revision),
-      );
-      const { size } = yield* writeStateFile({
-        clock,
-        disk,
-        keyspace,
-        path,
-        head: { ...head, kind: "difference" },
-        chunks,
-      });
-      logger.notice(
-        `Node ${to} has the state of revision ${revision}, and gets only the keys that have changed since`,
-      );
-      return {
-        ...sourceOf({ point: head.point, size, file: disk.open(path) }, path),
-        rejected: () => this.#needingWhole.add(to),
-      };
-    } catch (error) {
-      if (!(error instanceof DiskError || error instanceof StorageError)) throw error;
-      logger.verbose(`Node ${to} gets no difference: ${error.message}`);
+    const chunks = upTo(
+      keyspace.dataBytes * differenceShareMax + otherStateBytes,
+      differenceChunks(keyspace, revision),
+    );
+    const source = yield* this.#written(keyspace, { ...head, kind: "difference" }, chunks);
+    if (typeof source === "string") {
+      logger.verbose(`Node ${to} gets no difference: ${source}`);
       return null;
-    } finally {
-      if (path !== "") failureOf(() => disk.remove(path));
     }
+    logger.notice(
+      `Node ${to} has the state of revision ${revision}, and gets only the keys that have changed since`,
+    );
+    return { ...source, rejected: () => this.#needingWhole.add(to) };
   }
 
   *#whole(preparation: Preparation): Task<SnapshotSource | null> {

@@ -12,6 +12,7 @@
 // When disk space is short, disk-space.ts asks for further ones.
 
 import type { Config } from "../../config/config.ts";
+import { compactionBytesOf } from "../configured.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -57,10 +58,7 @@ export class SnapshotTriggers {
   get enoughBytes(): number {
     const { config, files } = this.#options;
     const { kind, sizeBytes = 0 } = files.snapshots.newest ?? {};
-    return Math.max(
-      config.get("log-max-file-size"),
-      sizeBytes * (kind === "checkpoint" ? checkpointFactor : 1),
-    );
+    return Math.max(compactionBytesOf(config), sizeBytes * (kind === "checkpoint" ? checkpointFactor : 1));
   }
 
   /** What was written since the last snapshot, in such sizes. */
@@ -84,7 +82,7 @@ export class SnapshotTriggers {
     const { keyspace } = replica.stateMachine;
     const { newest } = files.snapshots;
     if (!this.#isOn || newest === null) return false;
-    const bytesMin = config.get("log-max-file-size");
+    const bytesMin = compactionBytesOf(config);
     const { dataBytes, tier } = keyspace;
     if (this.#dataBytes - dataBytes > Math.max(bytesMin, dataBytes)) return true;
     if (newest.kind !== "checkpoint")
@@ -126,7 +124,7 @@ export class SnapshotTriggers {
   }
 
   get #isOn(): boolean {
-    return this.#options.config.get("log-max-file-size") > 0;
+    return compactionBytesOf(this.#options.config) > 0;
   }
 
   get #coveredIndex(): LogIndex {

@@ -65,6 +65,18 @@ export class BunNetwork implements Network {
   connect(host: string, port: number, timeoutMs: number, handlers: DialHandlers): Dial {
     return new BunDial(this.#clock, this.#names, { host, port, timeoutMs, exit: this.#exit() }, handlers);
   }
+
+  resolve(name: string, timeoutMs: number, done: (addresses: readonly string[]) => void): void {
+    let isOver = false;
+    const end = (answer: Addresses): void => {
+      if (isOver) return;
+      isOver = true;
+      timer.cancel();
+      done(typeof answer === "string" ? [] : answer);
+    };
+    const timer = this.#clock.after(timeoutMs, () => end([]));
+    this.#names.lookUp(name).then(end).catch(rethrow);
+  }
 }
 
 interface Target {

@@ -14,7 +14,10 @@ import { type SubscriberCounts, subscriptionKinds } from "../../keyspace/subscri
 
 export interface SubscriberReportsOptions {
   readonly clock: Clock;
-  readonly cluster: Pick<ClusterPort, "afterRelay" | "calls" | "keyspace" | "nodeId" | "stateError">;
+  readonly cluster: Pick<
+    ClusterPort,
+    "afterRelay" | "calls" | "isWitness" | "keyspace" | "nodeId" | "stateError"
+  >;
   readonly subscriptions: SubscriptionsPort;
 }
 
@@ -87,8 +90,8 @@ export class SubscriberReports {
 
   /** Null while this node cannot report. */
   get #current(): SubscriberCounts | null {
-    const { keyspace } = this.#options.cluster;
-    return this.#isStopped || keyspace === null || !keyspace.rules.countsSubscribers
+    const { isWitness, keyspace } = this.#options.cluster;
+    return this.#isStopped || isWitness || keyspace === null || !keyspace.rules.countsSubscribers
       ? null
       : keyspace.subscribers;
   }

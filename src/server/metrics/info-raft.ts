@@ -53,6 +53,8 @@ function general(status: RaftStatus): readonly Field[] {
     ["raft_role", status.role ?? "(none)"],
     ["raft_is_voting", status.voting === null ? "-" : yesNo(status.voting)],
     ["raft_is_promotable", yesNo(!status.staysLearner)],
+    ["raft_is_spare", yesNo(status.isSpare)],
+    ["raft_is_witness", yesNo(status.isWitness)],
     ["raft_leader_priority", status.priority],
     ["raft_voted_for", orMinusOne(status.votedFor)],
     ["raft_leader_id", orMinusOne(status.leaderId)],
@@ -68,8 +70,16 @@ function general(status: RaftStatus): readonly Field[] {
     ...agreementFields(status),
     ["raft_num_nodes", status.nodeCount],
     ["raft_num_voting_nodes", status.votingNodeCount],
+    ...copyFields(status),
     ...status.peers.map((peer): Field => [`raft_node${peer.position}`, describePeer(peer)]),
   ];
+}
+
+function copyFields({ awaitedIds, currentCopies, witnessCount }: RaftStatus): readonly Field[] {
+  const fields: Field[] = [["raft_num_witnesses", witnessCount]];
+  if (currentCopies !== null) fields.push(["raft_current_copies", currentCopies]);
+  if (awaitedIds.length > 0) fields.push(["raft_awaited_nodes", awaitedIds.join(",")]);
+  return fields;
 }
 
 function haltFields({ halt }: RaftStatus): readonly Field[] {
@@ -117,6 +127,8 @@ function describePeer(peer: PeerStatus): string {
     `last_conn_secs=${peer.lastConnectedSeconds},conn_errors=${peer.connectErrors},conn_oks=${peer.connects}` +
     (peer.tlsPort === 0 ? "" : `,tls_port=${peer.tlsPort}`) +
     (peer.staysLearner ? ",promotable=no" : "") +
+    (peer.isSpare ? ",spare=yes" : "") +
+    (peer.isWitness ? ",witness=yes" : "") +
     (peer.priority === 0 ? "" : `,priority=${peer.priority}`) +
     (peer.isFull ? ",full=yes" : "") +
     (peer.mismatch === null ? "" : `,mismatch=${peer.mismatch}`)

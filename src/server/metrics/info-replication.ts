@@ -25,7 +25,10 @@ export function replicationFields(
   const addressOf = (peer: PeerStatus): Address => nodes.find(({ id }) => id === peer.id) ?? peer;
   const offsetAt = (index: number): number => memberOffset(index, raft.log.lastAppliedIndex, stream?.offset);
   const offset = offsetAt(raft.log.lastAppliedIndex);
-  const followers = raft.role === "leader" ? raft.peers.filter(({ state }) => state === "connected") : [];
+  const followers =
+    raft.role === "leader" && !raft.isWitness
+      ? raft.peers.filter(({ isWitness, state }) => state === "connected" && !isWitness)
+      : [];
   const lines = [
     ...followers.map(
       (peer) =>
@@ -43,8 +46,8 @@ export function replicationFields(
     ...history(raft, offset, figures),
     ["connected_redis_replicas", redisReplicas.length],
   ];
-  if (raft.role === "leader") return [["role", "master"], ...common];
-  const leader = raft.peers.find((peer) => peer.id === raft.leaderId);
+  if (raft.role === "leader" && !raft.isWitness) return [["role", "master"], ...common];
+  const leader = raft.peers.find((peer) => peer.id === raft.leaderId && !peer.isWitness);
   const { host, port } = leader === undefined ? { host: "", port: 0 } : addressOf(leader);
   const isUp = leader?.state === "connected";
   return [
@@ -57,7 +60,7 @@ export function replicationFields(
     ["slave_read_repl_offset", offsetAt(raft.log.currentIndex)],
     ["slave_repl_offset", offset],
     // By 0 Redis says that a replica must not become master.
-    ["slave_priority", raft.voting === true ? 100 : 0],
+    ["slave_priority", raft.voting === true && !raft.isWitness ? 100 : 0],
     ["slave_read_only", 1],
     ["replica_announced", 1],
     ...common,

@@ -21,6 +21,9 @@ export interface ClusterNodeView {
   readonly voting: boolean;
   /** It is a non-voting replica. */
   readonly staysLearner: boolean;
+  readonly isSpare?: true | undefined;
+  /** It has no data, and clients are not told of it. */
+  readonly isWitness?: true | undefined;
   /** How long the link to the node has been open, and how many bytes wait to be sent on it. */
   readonly connectedForMs: number;
   readonly queuedBytes: number;
@@ -33,6 +36,11 @@ export interface ViewedCluster {
   readonly clusterId: string;
   readonly keyspace: { readonly shard: Shard | null; readonly settings: ReadonlyMap<string, string> } | null;
   slots(link?: ClientLink): readonly ClusterNodeView[];
+}
+
+/** Those of `nodes` that clients may be sent to. */
+export function dataNodes(nodes: readonly ClusterNodeView[]): readonly ClusterNodeView[] {
+  return nodes.filter(({ isWitness }) => !isWitness);
 }
 
 const nodeIdHexDigits = 8;

@@ -4,7 +4,7 @@
 import { announcedIn, type ClientLink } from "../client-address.ts";
 import { addressParts } from "../remote-shard.ts";
 import { slotCount, type SlotRange } from "../slots.ts";
-import { type ClusterNodeView, nameIn, type ViewedCluster, viewFor } from "./node-view.ts";
+import { type ClusterNodeView, dataNodes, nameIn, type ViewedCluster, viewFor } from "./node-view.ts";
 
 export interface ShardView {
   /** 32 characters, of which the names of its nodes are made. */
@@ -23,7 +23,7 @@ export function shardsAround(
   const { keyspace } = cluster;
   const shard = keyspace?.shard ?? null;
   if (keyspace === null || shard === null)
-    return [{ id: cluster.clusterId, nodes: members, slots: [{ first: 0, last: slotCount - 1 }] }];
+    return [{ id: cluster.clusterId, nodes: dataNodes(members), slots: [{ first: 0, last: slotCount - 1 }] }];
   const slotsOf = (id: string): readonly SlotRange[] =>
     joined(shard.table.runs().filter(({ owner }) => owner === id));
   const others = [...shard.remoteShards].map(([id, { nodes }]) => ({
@@ -36,7 +36,7 @@ export function shardsAround(
     }),
     slots: slotsOf(id),
   }));
-  return [{ id: shard.id, nodes: members, slots: slotsOf(shard.id) }, ...others];
+  return [{ id: shard.id, nodes: dataNodes(members), slots: slotsOf(shard.id) }, ...others];
 }
 
 /** Name of the node that leads a shard, as far as is known; "" for an unknown shard. */

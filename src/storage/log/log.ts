@@ -187,7 +187,7 @@ export class Log implements LogView {
   }
 
   /** Its segments; valid until the log changes. */
-  get row(): Pick<SegmentRow, "commandRoomBytes" | "fileBytesUpTo" | "segments"> {
+  get row(): Pick<SegmentRow, "commandRoomBytes" | "fileBytesUpTo" | "pointAt" | "segments"> {
     return this.#row;
   }
 

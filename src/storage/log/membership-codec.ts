@@ -3,6 +3,7 @@
 // other do not know the third element either. An entry that skips a command, from level 9 on, has a fourth:
 // `[high half of the index, low half, position]`. For a loss, from level 17 on, that continues with the last answered command in the same
 // form, and `[[database, part of the name, …], …]`. A non-voting replica, from level 13 on, has `true` as its fifth element.
+// A spare or a witness, from level 17 on, has that flag in any case, and then whether it is a spare and whether it is a witness.
 // An entry that resets the time, from level 17 on, has the old time as text and a flag after the level instead.
 //
 // The bytes may come from a peer, and msgpackr's decoder understands far more than this (extensions, typed arrays,
@@ -32,9 +33,7 @@ const unpackr = new Unpackr({ useRecords: false });
 
 /** The body of a record that carries `membership`; the caller's to keep. */
 export function encodeMembership(membership: Membership): Uint8Array {
-  const members = membership.members.map(({ id, host, port, voting, staysLearner }) =>
-    staysLearner === true ? [id, host, port, voting, true] : [id, host, port, voting],
-  );
+  const members = membership.members.map(fieldsOf);
   const level = levelOf(membership);
   const { skip, timeReset } = membership;
   if (timeReset !== undefined)
@@ -66,6 +65,12 @@ export function decodeMembership(body: Uint8Array): Membership | null {
   }
   const skip = skipOf(rawSkip);
   return skip === null ? null : { members, usedIds: rawIds, level, skip };
+}
+
+function fieldsOf({ id, host, port, voting, staysLearner, isSpare, isWitness }: Member): unknown[] {
+  const fields = [id, host, port, voting];
+  if (isSpare || isWitness) return [...fields, ...[staysLearner, isSpare, isWitness].map(Boolean)];
+  return staysLearner ? [...fields, true] : fields;
 }
 
 function numbersOf({ index, position }: CommandPosition): number[] {
@@ -100,12 +105,26 @@ function timeResetOf([text, keepsTtls]: readonly unknown[]): TimeReset | null {
 }
 
 function memberOf(raw: unknown): Member | null {
-  if (!Array.isArray(raw) || (raw.length !== 4 && !(raw.length === 5 && raw[4] === true))) return null;
-  const [id, host, port, voting]: unknown[] = raw;
+  if (!Array.isArray(raw) || ![4, 5, 7].includes(raw.length)) return null;
+  const [id, host, port, voting, ...flags]: unknown[] = raw;
+  if (
+    !flags.every((flag) => typeof flag === "boolean") ||
+    (flags.length > 0 && !flags.slice(-2).includes(true))
+  )
+    return null;
+  const [staysLearner, isSpare, isWitness] = flags;
   if (!isNodeId(id) || typeof host !== "string" || typeof port !== "number" || typeof voting !== "boolean")
     return null;
   if (host.length > hostLengthMax || !Number.isInteger(port) || port < 0 || port > 65535) return null;
-  return raw.length === 5 ? { id, host, port, voting, staysLearner: true } : { id, host, port, voting };
+  return {
+    id,
+    host,
+    port,
+    voting,
+    ...(staysLearner === true && { staysLearner }),
+    ...(isSpare === true && { isSpare }),
+    ...(isWitness === true && { isWitness }),
+  };
 }
 
 /** Whether `bytes` are exactly one value of our subset of msgpack. */

@@ -22,7 +22,8 @@
 // checksum vouches for the whole. Nothing in the file belongs to the node that made it: any other takes it as it is.
 //
 // Format 2 came with feature level 16. Its kinds are of use to one node only: a checkpoint (keyspace/snapshots/references.ts), the manifest of
-// a checkpoint (storage/tier/manifest.ts), and a difference to a follower's state (keyspace/snapshots/difference.ts).
+// a checkpoint (storage/tier/manifest.ts), and a difference to a follower's state (keyspace/snapshots/difference.ts). Level 17 adds the
+// snapshot of a witness, which marks a place in the log and has no keys.
 
 import { assert } from "../../base/assert.ts";
 import { bufferOf, bytesOf } from "../../base/byte-strings.ts";
@@ -37,7 +38,7 @@ import { getUint53, setUint53 } from "../uint53.ts";
 const magic = bytesOf("vlotsnap");
 const formatVersion = 1;
 const kindsVersion = 2;
-const kinds = ["checkpoint", "manifest", "difference"] as const;
+const kinds = ["checkpoint", "manifest", "difference", "witness"] as const;
 const kindChunkBytes = 9;
 const headerBytes = 128;
 const ownerOffset = 52;
@@ -229,7 +230,6 @@ export class SnapshotReader {
       if (!isWhole || Bun.hash.crc32(header.subarray(0, crcOffset)) !== this.#chainCrc)
         throw this.#damaged(0, "its header is invalid");
       const version = view.getUint32(8, true);
-      if (version === kindsVersion && !mayBeOfAnyKind) throw notASnapshot(path);
       if (version !== formatVersion && version !== kindsVersion) throw newerFormat(path, 0, version);
       this.#checksum = Bun.hash.crc32(header);
       const point = {
@@ -245,6 +245,7 @@ export class SnapshotReader {
         owner: readOwner(header, ownerOffset),
         ...(version === kindsVersion && this.#readKind()),
       };
+      if (version === kindsVersion && !mayBeOfAnyKind) throw notASnapshot(path, this.head);
     } catch (error) {
       this.#file.close();
       throw error;
@@ -346,7 +347,14 @@ export class SnapshotReader {
   }
 }
 
-function notASnapshot(path: string): StorageError {
+/** The error for a file of format 2 where the data are needed as a whole. */
+export function notASnapshot(path: string, { kind }: SnapshotHead): StorageError {
+  if (kind === "witness")
+    return new StorageError(
+      "FOREIGN_FILE",
+      path,
+      `${path} belongs to a witness, which has no data. Use the files of a data node.`,
+    );
   return new StorageError(
     "FOREIGN_FILE",
     path,

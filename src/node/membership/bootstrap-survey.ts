@@ -1,0 +1,213 @@
+// Finds the nodes that `join` leads to, for bootstrap.ts. An entry may be the address of one node, a name for several addresses, or the
+// address of a load balancer. A node that answers tells its own address, at which it is asked from then on, and the nodes that it knows.
+//
+// With a list of addresses, `bootstrap-expect` is a majority of the list. Otherwise the number of nodes is not known in advance, so before a
+// node bootstraps a cluster it makes sure that it has not overlooked another group of nodes, or a cluster:
+//
+//   a name             most of its addresses must answer
+//   a load balancer    many further connections must lead to no new node, and most of them to some node
+
+import type { Logger } from "../../base/logger.ts";
+import type { Address } from "../../config/option.ts";
+import { formatAddress, parseAddress } from "../../config/parse-value.ts";
+import type { Network } from "../../peer/connection.ts";
+import type { ReplyValue } from "../../resp/reply-parser.ts";
+import type { RemoteAnswer } from "../requests/resp-client.ts";
+import { type BootstrapState, bootstrapStateOf } from "./bootstrap-state.ts";
+import { addressesOf, findSharedNames, type SharedName } from "./join-addresses.ts";
+
+export interface SurveyOptions {
+  readonly network: Network;
+  readonly logger: Logger;
+  readonly addresses: readonly Address[];
+  readonly self: () => BootstrapState;
+  /** `done` is not called once the node has stopped looking. */
+  readonly call: (address: Address, args: readonly string[], done: (answer: RemoteAnswer) => void) => void;
+}
+
+/** What an address has answered. */
+export interface SeenNode {
+  readonly address: Address;
+  readonly state: BootstrapState;
+}
+
+/** A balancer that picks among four nodes at random misses one of them in so many connections once in a million times. */
+const sampleCount = 48;
+const samplesAtOnce = 8;
+const knownMax = 128;
+
+/** One for each search for a cluster. */
+export class BootstrapSurvey {
+  readonly #options: SurveyOptions;
+  /** The nonces of the nodes that have been heard of, by their own addresses. A node that does not answer there is forgotten. */
+  readonly #known = new Map<string, string>();
+  /** Entries of `join` at which a node with another address has answered, and those addresses. */
+  readonly #indirect = new Map<string, Set<string>>();
+  /** The last failure that was logged for each address. */
+  readonly #failures = new Map<string, string>();
+  #names: readonly SharedName[] = [];
+  /** The nodes beside which the last sample has shown no other. */
+  #sampledBeside = "";
+
+  constructor(options: SurveyOptions) {
+    this.#options = options;
+  }
+
+  /** Asks every address once. */
+  run(done: (found: readonly SeenNode[]) => void): void {
+    const { addresses, network } = this.#options;
+    findSharedNames(network, addresses, (names) => {
+      this.#names = names;
+      this.#askStates([...addresses, ...addressesOf(names)], (listed) => {
+        if (
+          listed.some(({ state }) => state.member && state.clusterName === this.#options.self().clusterName)
+        )
+          return done(listed);
+        for (const node of listed) this.#learn(node);
+        this.#askUnlisted(listed, (unlisted) => this.#exchange([...listed, ...unlisted], done));
+      });
+    });
+  }
+
+  /** Whether consecutive connections to this address may reach different nodes. */
+  isBalancer(address: Address): boolean {
+    const isName = this.#names.some(({ name }) => formatAddress(name) === formatAddress(address));
+    return isName || (this.#indirect.get(formatAddress(address))?.size ?? 0) > 1;
+  }
+
+  /** A node with this address and nonce has called. Returns the addresses and nonces that this node knows, in turn. */
+  introduce(address: string, nonce: string): readonly string[] {
+    this.#remember(address, nonce);
+    return [...this.#known].flat();
+  }
+
+  /** `done` gets the reason why there may be more nodes than `found`, the result of the last `run`; or null. */
+  checkComplete(found: readonly SeenNode[], done: (doubt: string | null) => void): void {
+    const answered = new Set(found.map(({ address }) => formatAddress(address)));
+    const isMostAnswered = (all: readonly Address[]): boolean =>
+      2 * all.filter((each) => answered.has(formatAddress(each))).length > all.length;
+    const silent = this.#names.find(({ families }) => !families.some(isMostAnswered));
+    if (silent !== undefined) return done(`no more than half of the addresses of ${silent.name.host} answer`);
+    const nonces = new Set([this.#options.self().nonce, ...found.map(({ state }) => state.nonce)]);
+    const beside = [...nonces, ...this.#indirect.keys()].sort().join();
+    const indirect = this.#options.addresses.filter((each) => this.#indirect.has(formatAddress(each)));
+    if (beside === this.#sampledBeside) return done(null);
+    this.#sample(indirect, sampleCount, [], (samples) => {
+      const isNews = samples.some(
+        ({ state }) =>
+          !nonces.has(state.nonce) ||
+          (state.member && state.clusterName === this.#options.self().clusterName),
+      );
+      if (isNews) return done("an address in --join leads to further nodes");
+      const answerCount = (address: Address): number =>
+        samples.filter((each) => each.address === address).length;
+      const failing = indirect.find((each) => this.isBalancer(each) && 2 * answerCount(each) <= sampleCount);
+      if (failing !== undefined) return done(`most connections to ${formatAddress(failing)} fail`);
+      this.#sampledBeside = beside;
+      done(null);
+    });
+  }
+
+  #sample(
+    addresses: readonly Address[],
+    leftCount: number,
+    samples: SeenNode[],
+    done: (samples: readonly SeenNode[]) => void,
+  ): void {
+    if (leftCount <= 0 || addresses.length === 0) return done(samples);
+    this.#askStates(
+      addresses.flatMap((each) => Array.from({ length: samplesAtOnce }, () => each)),
+      (found) => {
+        for (const node of found) this.#learn(node);
+        this.#sample(addresses, leftCount - samplesAtOnce, [...samples, ...found], done);
+      },
+    );
+  }
+
+  #learn({ address, state }: SeenNode): void {
+    const dialed = formatAddress(address);
+    const isListed = this.#options.addresses.includes(address);
+    if (state.address === dialed && !this.#indirect.has(dialed)) return;
+    if (isListed)
+      this.#indirect.set(dialed, (this.#indirect.get(dialed) ?? new Set<string>()).add(state.address));
+    this.#remember(state.address, state.nonce);
+  }
+
+  #remember(address: string, nonce: string): void {
+    const fits = this.#known.size < knownMax || this.#known.has(address);
+    if (fits && parseAddress(address, null) !== null) this.#known.set(address, nonce);
+  }
+
+  /** The known nodes, and those that this one or a listed one has promised to join: a node need not be listed to bootstrap the cluster. */
+  #askUnlisted(listed: readonly SeenNode[], done: (found: readonly SeenNode[]) => void): void {
+    const self = this.#options.self();
+    const states = [self, ...listed.map(({ state }) => state)];
+    const candidates = new Set(states.map(({ promisedTo }) => promisedTo));
+    for (const { address } of states) candidates.delete(address);
+    const known = new Map(this.#known);
+    const wanted = new Set([...candidates, ...known.keys()]);
+    wanted.delete(self.address);
+    for (const address of [...this.#options.addresses, ...addressesOf(this.#names)])
+      wanted.delete(formatAddress(address));
+    const addresses = [...wanted].flatMap((text) => parseAddress(text, null) ?? []);
+    this.#askStates(addresses, (answers) => {
+      // An address that a node has announced by mistake, such as a loopback address, may lead to an unrelated one.
+      const found = answers.filter(
+        ({ address, state }) =>
+          candidates.has(formatAddress(address)) || known.get(formatAddress(address)) === state.nonce,
+      );
+      for (const [text, nonce] of known)
+        if (
+          wanted.has(text) &&
+          this.#known.get(text) === nonce &&
+          !found.some(({ state }) => state.nonce === nonce)
+        )
+          this.#known.delete(text);
+      done(found);
+    });
+  }
+
+  /** Tells the others of this node, and hears whom they know: a balancer may lead one node to the same other each time. */
+  #exchange(found: readonly SeenNode[], done: (found: readonly SeenNode[]) => void): void {
+    const self = this.#options.self();
+    const others = found.filter(
+      ({ state }) => state.nonce !== self.nonce && state.clusterName === self.clusterName && !state.member,
+    );
+    let open = others.length;
+    if (this.#known.size === 0 || open === 0) return done(found);
+    for (const { address } of others)
+      this.#options.call(address, ["RAFT.BOOTSTRAP", "MEET", self.address, self.nonce], (answer) => {
+        const texts = textsOf(answer.kind === "reply" ? answer.value : null);
+        for (let at = 0; at + 1 < texts.length; at += 2)
+          if (!this.#known.has(texts[at]!)) this.#remember(texts[at]!, texts[at + 1]!);
+        if (--open === 0) done(found);
+      });
+  }
+
+  #askStates(addresses: readonly Address[], done: (found: readonly SeenNode[]) => void): void {
+    const found: SeenNode[] = [];
+    let open = addresses.length;
+    if (open === 0) return done(found);
+    for (const address of addresses)
+      this.#options.call(address, ["RAFT.BOOTSTRAP", "STATE"], (answer) => {
+        this.#logFailure(formatAddress(address), answer);
+        const state = bootstrapStateOf(textsOf(answer.kind === "reply" ? answer.value : null));
+        if (state !== null) found.push({ address, state });
+        if (--open === 0) done(found);
+      });
+  }
+
+  /** Says why a node cannot be asked, such as a certificate for another host or a wrong password. */
+  #logFailure(address: string, answer: RemoteAnswer): void {
+    const error = answer.kind === "reply" && answer.value.kind === "error" ? answer.value.text : "";
+    const failure = answer.kind === "reply" ? error : answer.reason;
+    if (failure !== "" && failure !== this.#failures.get(address))
+      this.#options.logger.notice(`Cannot ask ${address} whether it is in a cluster: ${failure}`);
+    // A balancer with one dead node behind it would fail and succeed in turns.
+    if (failure !== "" || !this.#indirect.has(address)) this.#failures.set(address, failure);
+  }
+}
+
+function textsOf(value: ReplyValue | null): readonly string[] {
+  return value?.kind === "array" ? value.items.map((item) => (item.kind === "bulk" ? item.text : "")) : [];
+}

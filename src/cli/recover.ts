@@ -127,6 +127,8 @@ function failAt(index: number, problem: string): number {
 function refusalOf(node: CheckedNode, toIndex: number | null, hasAddress: boolean): string | null {
   const lastIndex = lastOf(node).index;
   if (lastIndex === 0) return "there is no data";
+  const own = node.membership?.membership.members.find(({ id }) => id === node.identity?.nodeId);
+  if (own?.isWitness === true) return "there is only a witness, without data,";
   if (toIndex !== null) {
     const firstIndex = Math.max(1, node.snapshot?.point.index ?? 0);
     return toIndex >= firstIndex && toIndex <= lastIndex
@@ -162,6 +164,11 @@ function warningsOf(node: CheckedNode, toIndex: number | null): string[] {
     ...(members.some(({ id, staysLearner }) => id === identity?.nodeId && staysLearner === true)
       ? [
           "This node is a non-voting replica: no write waited for it, so it may lack acknowledged writes. Prefer a voter if one is left.",
+        ]
+      : []),
+    ...(others.some(({ isWitness }) => isWitness === true)
+      ? [
+          "The witness may have such writes. If it can be started, try that first: it passes them on to this node.",
         ]
       : []),
     openCount > 0

@@ -4,8 +4,9 @@
 
 import { type LevelRules, rulesAt } from "../base/level-rules.ts";
 import type { Unblocking } from "../commands/waiting/unblock.ts";
+import { isWitness } from "../config/witness-role.ts";
 import type { ExecutionEvents } from "../engine/execution-events.ts";
-import { awaitedNodes } from "./witness/copies.ts";
+import { awaitedNodes } from "./membership/copies.ts";
 import { roleProblem } from "./witness/role-check.ts";
 import { Witness } from "./witness/witness.ts";
 import type { Transport } from "../peer/transport.ts";
@@ -20,7 +21,7 @@ import type { Archiver } from "./archiving/archiver.ts";
 import { BlockedRequests } from "./requests/blocked-requests.ts";
 import type { Compactor } from "./snapshots/compactor.ts";
 import { CopyWaits } from "./requests/copy-waits.ts";
-import { followOptions, isWitness, onLinksEncrypted, tlsPortOf, transportOptionsOf } from "./configured.ts";
+import { followOptions, onLinksEncrypted, tlsPortOf, transportOptionsOf } from "./configured.ts";
 import { DataLoading, type LoadingStatus } from "./replica/data-loading.ts";
 import { describeMember } from "./membership/cluster-view.ts";
 import { formatAddress } from "../config/parse-value.ts";
@@ -317,7 +318,8 @@ export class ClusterMember {
   /** The error reply to a command that has waited for a leader as long as it may. */
   get waitRefusal(): string {
     if (this.replica.isThrottled) return errors.throttled;
-    if (this.disposition === "refuse") return witnessErrors.noData(this.whereToGo ?? null);
+    if (this.disposition === "refuse")
+      return witnessErrors.noData(this.whereToGo === undefined ? null : formatAddress(this.whereToGo));
     const awaited = awaitedNodes(this, this.#options);
     if (awaited.length > 0) return witnessErrors.awaitsNodes(awaited);
     return this.haltError ?? (this.isReplaying ? errors.loading : errors.clusterDown);

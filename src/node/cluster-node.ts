@@ -2,14 +2,15 @@
 // a member is in `node-life.ts`, the work of a member in `cluster-member.ts`, and Raft's rules are in `raft/`.
 // The parts of `ClusterPort` are implemented in `ports/`.
 
+import { formatAddress } from "../config/parse-value.ts";
+import { isWitness } from "../config/witness-role.ts";
 import type { PeerHello } from "../engine/ports/client-port.ts";
 import { type ClusterPort, type WitnessState } from "../engine/ports/cluster-port.ts";
 import type { Address } from "../config/option.ts";
 import type { HaltPort } from "../engine/ports/halt-port.ts";
-import { awaitedNodes, currentCopies } from "./witness/copies.ts";
+import { awaitedNodes, currentCopies } from "./membership/copies.ts";
 import { witnessStateOf } from "./witness/witness-state.ts";
 import { witnessErrors } from "../resp/witness-errors.ts";
-import { isWitness } from "./configured.ts";
 import type { Connection, ConnectionHandlers } from "../peer/connection.ts";
 import { type Member, type NodeId, noNode, witnessCountOf } from "../raft/types.ts";
 import { errorFor, errors } from "../resp/errors.ts";
@@ -171,7 +172,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   /** The error reply of a witness to a local command that needs the data. */
   witnessRefusal(link: ClientLink): string {
     const leader = this.#member?.whereToGo;
-    return witnessErrors.noData(leader === undefined ? null : this.#seenFrom(leader, link));
+    return witnessErrors.noData(leader === undefined ? null : formatAddress(this.#seenFrom(leader, link)));
   }
 
   /** The error reply to a data command while `disposition` is `redirect` or `refuse`. */

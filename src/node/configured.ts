@@ -3,6 +3,7 @@
 import { type Config, linkEncryptionOf } from "../config/config.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
+import { compactionBytesOf } from "../config/witness-role.ts";
 import { defaultTransportOptions, type TransportOptions } from "../peer/transport-options.ts";
 import type { RaftTuning } from "../raft/options.ts";
 import type { Limits } from "../keyspace/limits.ts";
@@ -67,22 +68,6 @@ export function announcedOf(config: Config): Announced {
     port: config.get("cluster-announce-client-port"),
     tlsPort: config.get("cluster-announce-client-tls-port"),
   };
-}
-
-/** A witness compacts its log so many times within `witness-log-size`, which keeps its files below twice that size. */
-const witnessCompactions = 16;
-
-/** Whether this process stores only the log. */
-export function isWitness(config: Config): boolean {
-  return config.get("role") === "witness";
-}
-
-/** The growth of the log after which it is compacted; 0 for never. */
-export function compactionBytesOf(config: Config): number {
-  const bytes = config.get("log-max-file-size");
-  return isWitness(config)
-    ? Math.min(bytes || Infinity, Math.floor(config.get("witness-log-size") / witnessCompactions))
-    : bytes;
 }
 
 /** Size of the log's segments, which go as a whole when the log is compacted: at least two make up what it may grow to. */

@@ -1,5 +1,6 @@
 // Passes events on to the parts of a cluster member, in a fixed order: entries were applied, a snapshot was loaded, time has passed.
 
+import { awaitedNodes } from "./membership/copies.ts";
 import { RemovalCheck } from "./membership/removal-check.ts";
 import { VoterCount } from "./membership/voter-count.ts";
 import { awaitedText } from "../resp/witness-errors.ts";
@@ -15,7 +16,6 @@ import { SlowDiskHandover } from "./replica/slow-disk-handover.ts";
 import { DeletedFiles } from "./space/deleted-files.ts";
 import { UndecodableValues } from "./replica/undecodable-values.ts";
 import { UsersInForce } from "./replica/users-in-force.ts";
-import { awaitedNodes } from "./witness/copies.ts";
 import type { LogIndex } from "../raft/types.ts";
 import { type DiskError, failureOf } from "../storage/disk/disk.ts";
 import type { StorageError } from "../storage/errors.ts";
@@ -139,8 +139,8 @@ export class MemberReactions {
     const member = this.#member;
     // This node's own snapshot may still be loading, and would replace the newer one.
     this.loading?.cancel();
-    member.witness?.restored();
     member.valueRepair.restored();
+    member.witness?.restored();
     member.compactor.abandon();
     member.exchange.sources.stop();
     member.lending.restart();

@@ -14,6 +14,7 @@
 // A member whose disk has been restored goes to `replacing` while it runs, or to `diverged`, from where the operator sends it there.
 // A node that leaves at its own client's request is uninitialized again, once its files are archived.
 
+import { isWitness } from "../config/witness-role.ts";
 import type { LifePort } from "../engine/ports/membership-port.ts";
 import { roleProblem } from "./witness/role-check.ts";
 import { witnessErrors } from "../resp/witness-errors.ts";
@@ -31,7 +32,7 @@ import type { Identity } from "../storage/notes/identity.ts";
 import { bootstrapFields, type BootstrapState } from "./membership/bootstrap-state.ts";
 import { Bootstrap } from "./membership/bootstrap.ts";
 import { ClusterMember } from "./cluster-member.ts";
-import { credentialsOf, firstSlotsOf, isWitness } from "./configured.ts";
+import { credentialsOf, firstSlotsOf } from "./configured.ts";
 import { DirectoryOpening } from "./directory-opening.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { rulesAt } from "../base/level-rules.ts";
@@ -234,8 +235,7 @@ export class NodeLife implements LifePort {
     const member = this.#member;
     member?.stopSeekingLeadership();
     if (member === null || member.raft.role !== "leader") return done();
-    if (member.members.filter(({ isWitness, staysLearner }) => !staysLearner && !isWitness).length < 2)
-      return done();
+    if (member.members.filter((each) => !each.staysLearner && !each.isWitness).length < 2) return done();
     member.administration.transferLeadership(noNode, (error) => {
       if (error !== null)
         this.#options.logger.warning(

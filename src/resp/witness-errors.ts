@@ -1,13 +1,14 @@
 // The error replies about witnesses and spares.
 
-import type { Address } from "../config/option.ts";
-import { formatAddress } from "../config/parse-value.ts";
-
-type Node = Address & { readonly id: number };
+/** `address` is `host:port`. */
+interface Node {
+  readonly id: number;
+  readonly address: string;
+}
 
 export const witnessErrors = {
-  noData: (leader: Address | null): string =>
-    `ERR this node is a witness and has no data: connect to a data node${leader === null ? "" : `, such as ${formatAddress(leader)}`}`,
+  noData: (leader: string | null): string =>
+    `ERR this node is a witness and has no data: connect to a data node${leader === null ? "" : `, such as ${leader}`}`,
   awaitsNodes: (nodes: readonly Node[]): string => `CLUSTERDOWN No raft leader: ${awaitedText(nodes)}`,
   bootstrap: "ERR this node is a witness, so it can only join a cluster",
   majority: "ERR most of the voters would be witnesses: add a data node or remove a witness first",
@@ -21,6 +22,6 @@ export const witnessErrors = {
 
 /** Says that one of `nodes` has to come back. */
 export function awaitedText(nodes: readonly Node[]): string {
-  const names = nodes.map((node) => `node ${node.id} at ${formatAddress(node)}`);
+  const names = nodes.map((node) => `node ${node.id} at ${node.address}`);
   return `waiting for ${names.join(" or ")}, which has writes that the witness no longer holds`;
 }

@@ -129,8 +129,8 @@ export const protections: readonly Protection[] = [
     edits: [
       {
         file: "node/cluster-member.ts",
-        find: "return this.memberOf(this.raft.leaderId);",
-        replace: 'return this.memberOf(this.raft.role === "leader" ? this.id : noNode);',
+        find: "const leader = this.memberOf(this.raft.leaderId);",
+        replace: 'const leader = this.memberOf(this.raft.role === "leader" ? this.id : noNode);',
       },
     ],
   },
@@ -339,8 +339,8 @@ export const protections: readonly Protection[] = [
     edits: [
       {
         file: "node/cluster-member.ts",
-        find: 'this.raft.isRemoved ? "redirect" : "wait"',
-        replace: '"wait"',
+        find: "this.leader === undefined && !this.raft.isRemoved",
+        replace: "this.leader === undefined",
       },
     ],
   },

@@ -9,8 +9,7 @@ import { memberRolesLevel } from "../../base/version.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { vacancyCount } from "./voter-count.ts";
-import { currentCopies } from "../witness/copies.ts";
+import { currentCopies } from "./copies.ts";
 import type { MembershipChange } from "../../raft/membership.ts";
 import type { CampaignRefusal, Raft } from "../../raft/raft.ts";
 import {
@@ -26,7 +25,7 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { witnessErrors } from "../../resp/witness-errors.ts";
 import type { Log } from "../../storage/log/log.ts";
 import { ConfirmedAnswers } from "./confirmed-answers.ts";
-import { needOf, type Onlooker } from "./majority.ts";
+import { needOf, type Onlooker, vacancyCount } from "./majority.ts";
 import type { Done } from "../requests/request.ts";
 import { preferredSuccessor, type ReplicaState } from "./leader-priority.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";

@@ -1,7 +1,9 @@
 // Whether the voters that a member reaches are a majority, now or without one of them: what can only be done with one is
-// refused with the numbers.
+// refused with the numbers. And whether the voters are as many as `voter-count` asks for.
 
-import type { Member, NodeId } from "../../raft/types.ts";
+import { rulesAt } from "../../base/level-rules.ts";
+import { type Config } from "../../config/config.ts";
+import { levelOf, type Member, type Membership, type NodeId } from "../../raft/types.ts";
 import { noNode } from "../../raft/types.ts";
 import { errorFor } from "../../resp/errors.ts";
 import type { Transport } from "../../peer/transport.ts";
@@ -33,4 +35,11 @@ function votersBut(id: NodeId, member: Onlooker): { readonly here: number; reado
     (voter) => voter.id === member.id || member.transport.statistics(voter.id)?.state === "connected",
   );
   return { here: here.length, voters: voters.length };
+}
+
+/** How many more members may vote. Learners count as voters. Infinity without `voter-count`, and below its feature level. */
+export function vacancyCount(membership: Membership, config: Config): number {
+  const count = config.get("voter-count");
+  if (count === 0 || !rulesAt(levelOf(membership)).hasWitnesses) return Infinity;
+  return count - membership.members.filter(({ staysLearner }) => !staysLearner).length;
 }

@@ -4,7 +4,7 @@ import type { Random } from "../../base/random.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
-import { isWitness } from "../configured.ts";
+import { isWitness } from "../../config/witness-role.ts";
 import { type NodeId, noNode } from "../../raft/types.ts";
 import type { Disk } from "../../storage/disk/disk.ts";
 import type { StorageError } from "../../storage/errors.ts";

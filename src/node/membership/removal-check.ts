@@ -3,9 +3,9 @@
 
 import { formatAddress } from "../../config/parse-value.ts";
 import type { Logger } from "../../base/logger.ts";
+import type { MovedMember, Relocation } from "./relocation.ts";
 import { noNode } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
-import type { ClusterMember } from "../cluster-member.ts";
 import { credentialsOf, namedOthers } from "../configured.ts";
 import type { CallingNode } from "../requests/node-call.ts";
 import { Joiner } from "./join.ts";
@@ -13,7 +13,7 @@ import { Joiner } from "./join.ts";
 export interface RemovalCheckOptions extends CallingNode {
   readonly logger: Logger;
   readonly files: { readonly identity: { readonly clusterId: string } };
-  readonly member: Pick<ClusterMember, "id" | "members" | "raft" | "relocation">;
+  readonly member: MovedMember & { readonly relocation: Pick<Relocation, "address"> };
   readonly removed: () => void;
 }
 

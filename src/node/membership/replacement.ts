@@ -32,6 +32,7 @@ import type { Random } from "../../base/random.ts";
 import type { Config } from "../../config/config.ts";
 import type { Address } from "../../config/option.ts";
 import { formatAddress } from "../../config/parse-value.ts";
+import { isWitness } from "../../config/witness-role.ts";
 import type { Network } from "../../peer/connection.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { errors } from "../../resp/errors.ts";
@@ -39,7 +40,7 @@ import type { DamagedNode, DataDirectory } from "../../storage/data-directory.ts
 import { StorageError } from "../../storage/errors.ts";
 import type { LostWrites, ReplacementNote } from "../../storage/notes/replacement-note.ts";
 import { drawNodeId } from "./administration.ts";
-import { credentialsOf, isWitness, namedOthers } from "../configured.ts";
+import { credentialsOf, namedOthers } from "../configured.ts";
 import { Joiner, type JoinResult } from "./join.ts";
 import type { Advertised } from "./relocation.ts";
 

@@ -11,23 +11,25 @@
 // failure of the successor would stop the cluster.
 
 import type { Clock } from "../../base/clock.ts";
-import { rulesAt } from "../../base/level-rules.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
+import { type Administration } from "./administration.ts";
+import { isCurrent, isDataVoter, type Leader } from "./copies.ts";
+import { vacancyCount } from "./majority.ts";
 import type { MembershipChange } from "../../raft/membership.ts";
-import { levelOf, type Member, type Membership, type NodeId, witnessCountOf } from "../../raft/types.ts";
-import type { ClusterMember } from "../cluster-member.ts";
-import { isCurrent, isDataVoter } from "../witness/copies.ts";
+import { type Member, type Membership, type NodeId, witnessCountOf } from "../../raft/types.ts";
 import { describeMember } from "./cluster-view.ts";
 
 export interface VoterCountOptions {
   readonly clock: Clock;
   readonly config: Config;
   readonly logger: Logger;
-  readonly member: Pick<
-    ClusterMember,
-    "administration" | "disposition" | "raft" | "replica" | "ticks" | "wake"
-  >;
+  readonly member: Leader & {
+    readonly administration: Pick<Administration, "change">;
+    readonly disposition: string;
+    readonly ticks: { readonly isCatchingUp: boolean };
+    wake(): void;
+  };
 }
 
 /** Another member, as the leader sees it. */
@@ -49,13 +51,6 @@ interface Step {
 
 /** In election timeouts, whatever `dead-member-timeout` says: a member that misses a few heartbeats is not dead. */
 const deadTimeoutsMin = 2;
-
-/** How many more members may vote. Learners count as voters. Infinity without `voter-count`, and below its feature level. */
-export function vacancyCount(membership: Membership, config: Config): number {
-  const count = config.get("voter-count");
-  if (count === 0 || !rulesAt(levelOf(membership)).hasWitnesses) return Infinity;
-  return count - membership.members.filter(({ staysLearner }) => !staysLearner).length;
-}
 
 /** One for each member. */
 export class VoterCount {
@@ -109,7 +104,7 @@ export class VoterCount {
       if (peer === undefined) return [];
       const silentMs = clock.monotonicMs() - peer.heardMs;
       const isReady = isCurrent(peer, member, this.#options) && !peer.full && !peer.loading;
-      return { ...each, silentMs, isDead: silentMs >= timeoutMs, isReady };
+      return [{ ...each, silentMs, isDead: silentMs >= timeoutMs, isReady }];
     });
   }
 

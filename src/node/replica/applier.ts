@@ -3,11 +3,11 @@
 import type { Clock } from "../../base/clock.ts";
 import { CorruptValueError, corruptValueText } from "../../base/corrupt-value.ts";
 import type { Config } from "../../config/config.ts";
+import { isWitness } from "../../config/witness-role.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { isAfter, levelOf, type LogIndex } from "../../raft/types.ts";
 import { haltErrors } from "../../resp/halt-errors.ts";
-import { isWitness } from "../configured.ts";
 import { answerUnknown, answerWithError } from "../requests/refusals.ts";
 import { CommandFailure, type NamedCommand, withCorruptKey } from "./command-failure.ts";
 import { haltBefore, hasCorruptPages } from "./corrupt-entries.ts";

@@ -1,6 +1,6 @@
 // Decodes and checks the entries of an AppendEntries message before the Raft core sees them, and keeps those that the log has space for.
 
-import { isWitness } from "../configured.ts";
+import { isWitness } from "../../config/witness-role.ts";
 import type { AppendEntries, Entry, LogIndex } from "../../raft/types.ts";
 import { paddedBytes } from "../../storage/log/record-writer.ts";
 import type { LogRoom } from "./log-room.ts";

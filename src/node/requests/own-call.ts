@@ -3,7 +3,6 @@
 import { assert } from "../../base/assert.ts";
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import type { CommandTable } from "../../engine/table.ts";
-import { type MemberDisposition } from "../member-options.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";
 import { type Done, Request, type Requester } from "./request.ts";
@@ -42,7 +41,7 @@ export class OwnCall implements Requester {
 
 /** What these commands need of the node. */
 export interface CommandTaker {
-  readonly disposition: MemberDisposition;
+  readonly disposition: "serve" | "proxy" | "redirect" | "wait" | "refuse";
   waitRefusal(): string;
   writeRefusal(request: Request): string | null;
   submitRead(request: Request): void;
@@ -53,7 +52,7 @@ export interface CommandTaker {
 
 /** What these commands need of a member. */
 export interface LeadingMember {
-  readonly disposition: MemberDisposition;
+  readonly disposition: "serve" | "proxy" | "redirect" | "wait" | "refuse";
   readonly waitRefusal: string;
   readonly replica: Pick<CommandTaker, "submitRead" | "submitWrite">;
   writeRefusal(request: Request): string | null;

@@ -10,8 +10,8 @@
 
 import { messageOf } from "../../base/message-of.ts";
 import { callback, startTask, type Task } from "../../base/task.ts";
+import { isWitness } from "../../config/witness-role.ts";
 import { mergedChunks } from "../../keyspace/snapshots/difference.ts";
-import { isWitness } from "../configured.ts";
 import type { SnapshotHost, SnapshotId, SnapshotSink } from "../../peer/snapshots/snapshot-file.ts";
 import type { Transport } from "../../peer/transport.ts";
 import type { Raft } from "../../raft/raft.ts";

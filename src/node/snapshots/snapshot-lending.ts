@@ -13,7 +13,6 @@ import { type Random, randomHex } from "../../base/random.ts";
 import type { Logger } from "../../base/logger.ts";
 import { type RunningTask, startTask, type Task } from "../../base/task.ts";
 import type { CommandTable } from "../../engine/table.ts";
-import { type MemberDisposition } from "../member-options.ts";
 import { errors } from "../../resp/errors.ts";
 import { witnessErrors } from "../../resp/witness-errors.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
@@ -31,7 +30,7 @@ import { CorruptValueError } from "../../base/corrupt-value.ts";
 
 /** The member whose state is lent. */
 export interface LendingMember {
-  readonly disposition: MemberDisposition;
+  readonly disposition: "serve" | "proxy" | "redirect" | "wait" | "refuse";
   /** The error reply while it does not serve. */
   readonly waitRefusal: string;
   readonly witness: object | null;

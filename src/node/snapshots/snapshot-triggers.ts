@@ -12,7 +12,7 @@
 // When disk space is short, disk-space.ts asks for further ones.
 
 import type { Config } from "../../config/config.ts";
-import { compactionBytesOf } from "../configured.ts";
+import { compactionBytesOf } from "../../config/witness-role.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { Replica } from "../replica/replica.ts";

@@ -2,10 +2,10 @@
 // node that was started as a witness would drop its data.
 
 import type { Config } from "../../config/config.ts";
+import { isWitness } from "../../config/witness-role.ts";
 import type { Member } from "../../raft/types.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
 import { StorageError } from "../../storage/errors.ts";
-import { isWitness } from "../configured.ts";
 
 interface StartedNode {
   readonly config: Config;

@@ -8,13 +8,13 @@
 
 import type { Logger } from "../../base/logger.ts";
 import { Definitions } from "../../keyspace/definitions.ts";
+import { isDataVoter } from "../membership/copies.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import { SharedSettings } from "../replica/shared-settings.ts";
 import { ConnectionPool } from "../requests/connection-pool.ts";
 import { type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
-import { isDataVoter } from "./copies.ts";
 import { takeWitnessState } from "./witness-state.ts";
 
 export interface WitnessOptions extends CallingNode {

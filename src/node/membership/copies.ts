@@ -2,13 +2,15 @@
 
 import type { Clock } from "../../base/clock.ts";
 import type { Config } from "../../config/config.ts";
+import { formatAddress } from "../../config/parse-value.ts";
+import type { Onlooker } from "./majority.ts";
 import type { PeerStatus } from "../../raft/peers.ts";
 import type { Raft } from "../../raft/raft.ts";
-import type { Member } from "../../raft/types.ts";
+import type { Member, NodeId } from "../../raft/types.ts";
 import type { Log } from "../../storage/log/log.ts";
-import type { ClusterMember } from "../cluster-member.ts";
 
-interface Leader {
+/** The member that judges the others. */
+export interface Leader {
   readonly raft: Raft;
   readonly replica: { readonly log: Log; readonly time: { nowMs(): number } };
 }
@@ -45,12 +47,18 @@ export function currentCopies(leader: Leader, environment: Environment): number 
  * any other state. The witness knows that at once. A data node concludes it when it is stalled.
  */
 export function awaitedNodes(
-  member: Pick<ClusterMember, "id" | "isLedByWitness" | "members" | "progress" | "raft" | "transport">,
+  member: Onlooker & {
+    readonly raft: Raft;
+    readonly isLedByWitness: boolean;
+    readonly progress: { readonly stalledMs: number };
+  },
   environment: Environment,
-): readonly Member[] {
+): readonly { readonly id: NodeId; readonly address: string }[] {
   if (!member.isLedByWitness) return [];
   const { raft, transport } = member;
-  const others = member.members.filter((each) => isDataVoter(each) && each.id !== member.id);
+  const others = member.members
+    .filter((each) => isDataVoter(each) && each.id !== member.id)
+    .map((each) => ({ id: each.id, address: formatAddress(each) }));
   if (raft.role !== "leader") {
     const isStuck = raft.lastIndex < raft.leaderCommit && member.progress.stalledMs > 0;
     return isStuck ? others.filter(({ id }) => transport.statistics(id)?.state !== "connected") : [];

@@ -5,7 +5,7 @@
 // node bootstraps a cluster it makes sure that it has not overlooked another group of nodes, or a cluster:
 //
 //   a name             most of its addresses must answer
-//   a load balancer    many further connections must lead to no new node, and most of them to some node
+//   a load balancer    many further connections must lead to no new node. If some fail, so few may that no other group can pass this test too
 
 import type { Logger } from "../../base/logger.ts";
 import type { Address } from "../../config/option.ts";
@@ -33,7 +33,10 @@ export interface SeenNode {
 
 /** A balancer that picks among four nodes at random misses one of them in so many connections once in a million times. */
 const sampleCount = 48;
-const samplesAtOnce = 8;
+const samplesAtOnce = 24;
+/** If half of all connections succeed, so many of so many do less than once in a billion times. */
+const largeSampleCount = 240;
+const answeredShareMin = 0.7;
 const knownMax = 128;
 
 /** One for each search for a cluster. */
@@ -45,6 +48,8 @@ export class BootstrapSurvey {
   readonly #indirect = new Map<string, Set<string>>();
   /** The last failure that was logged for each address. */
   readonly #failures = new Map<string, string>();
+  /** Addresses and nonces of the nodes that have answered in the last round. Only these are passed on, so that a dead node is forgotten. */
+  #present: readonly string[] = [];
   #names: readonly SharedName[] = [];
   /** The nodes beside which the last sample has shown no other. */
   #sampledBeside = "";
@@ -58,13 +63,14 @@ export class BootstrapSurvey {
     const { addresses, network } = this.#options;
     findSharedNames(network, addresses, (names) => {
       this.#names = names;
-      this.#askStates([...addresses, ...addressesOf(names)], (listed) => {
-        if (
-          listed.some(({ state }) => state.member && state.clusterName === this.#options.self().clusterName)
-        )
-          return done(listed);
-        for (const node of listed) this.#learn(node);
-        this.#askUnlisted(listed, (unlisted) => this.#exchange([...listed, ...unlisted], done));
+      const listed = [...addresses, ...addressesOf(names)];
+      this.#askListedAndKnown(listed, (found) => {
+        if (found.some(({ state }) => this.#isOwnCluster(state))) return done(found);
+        for (const node of found) this.#learn(node);
+        this.#present = [...new Map(found.map(({ state }) => [state.address, state.nonce]))].flat();
+        this.#askStates(this.#candidatesBeside(listed, found), (more) =>
+          this.#exchange([...found, ...more], done),
+        );
       });
     });
   }
@@ -75,10 +81,10 @@ export class BootstrapSurvey {
     return isName || (this.#indirect.get(formatAddress(address))?.size ?? 0) > 1;
   }
 
-  /** A node with this address and nonce has called. Returns the addresses and nonces that this node knows, in turn. */
+  /** A node with this address and nonce has called. Returns the addresses and nonces of those that have answered here, in turn. */
   introduce(address: string, nonce: string): readonly string[] {
     this.#remember(address, nonce);
-    return [...this.#known].flat();
+    return this.#present;
   }
 
   /** `done` gets the reason why there may be more nodes than `found`, the result of the last `run`; or null. */
@@ -89,23 +95,26 @@ export class BootstrapSurvey {
     const silent = this.#names.find(({ families }) => !families.some(isMostAnswered));
     if (silent !== undefined) return done(`no more than half of the addresses of ${silent.name.host} answer`);
     const nonces = new Set([this.#options.self().nonce, ...found.map(({ state }) => state.nonce)]);
+    if ([...this.#known.values()].some((nonce) => !nonces.has(nonce)))
+      return done("further nodes are being asked");
     const beside = [...nonces, ...this.#indirect.keys()].sort().join();
-    const indirect = this.#options.addresses.filter((each) => this.#indirect.has(formatAddress(each)));
     if (beside === this.#sampledBeside) return done(null);
-    this.#sample(indirect, sampleCount, [], (samples) => {
-      const isNews = samples.some(
-        ({ state }) =>
-          !nonces.has(state.nonce) ||
-          (state.member && state.clusterName === this.#options.self().clusterName),
-      );
-      if (isNews) return done("an address in --join leads to further nodes");
-      const answerCount = (address: Address): number =>
-        samples.filter((each) => each.address === address).length;
-      const failing = indirect.find((each) => this.isBalancer(each) && 2 * answerCount(each) <= sampleCount);
-      if (failing !== undefined) return done(`most connections to ${formatAddress(failing)} fail`);
-      this.#sampledBeside = beside;
-      done(null);
+    const indirect = this.#options.addresses.filter((each) => this.#indirect.has(formatAddress(each)));
+    this.#sample(indirect, sampleCount, [], (first) => {
+      const failing = indirect.filter((each) => this.isBalancer(each) && countAt(each, first) < sampleCount);
+      this.#sample(failing, largeSampleCount, [], (second) => {
+        if ([...first, ...second].some(({ state }) => !nonces.has(state.nonce) || this.#isOwnCluster(state)))
+          return done("further nodes are being asked");
+        const weak = failing.find((each) => countAt(each, second) < answeredShareMin * largeSampleCount);
+        if (weak !== undefined) return done(`too many connections to ${formatAddress(weak)} fail`);
+        this.#sampledBeside = beside;
+        done(null);
+      });
     });
+  }
+
+  #isOwnCluster({ clusterName, member }: BootstrapState): boolean {
+    return member && clusterName === this.#options.self().clusterName;
   }
 
   #sample(
@@ -138,33 +147,31 @@ export class BootstrapSurvey {
     if (fits && parseAddress(address, null) !== null) this.#known.set(address, nonce);
   }
 
-  /** The known nodes, and those that this one or a listed one has promised to join: a node need not be listed to bootstrap the cluster. */
-  #askUnlisted(listed: readonly SeenNode[], done: (found: readonly SeenNode[]) => void): void {
-    const self = this.#options.self();
-    const states = [self, ...listed.map(({ state }) => state)];
-    const candidates = new Set(states.map(({ promisedTo }) => promisedTo));
-    for (const { address } of states) candidates.delete(address);
+  #askListedAndKnown(listed: readonly Address[], done: (found: readonly SeenNode[]) => void): void {
     const known = new Map(this.#known);
-    const wanted = new Set([...candidates, ...known.keys()]);
-    wanted.delete(self.address);
-    for (const address of [...this.#options.addresses, ...addressesOf(this.#names)])
-      wanted.delete(formatAddress(address));
-    const addresses = [...wanted].flatMap((text) => parseAddress(text, null) ?? []);
-    this.#askStates(addresses, (answers) => {
+    const skipped = new Set([this.#options.self().address, ...listed.map(formatAddress)]);
+    const unlisted = [...known.keys()]
+      .filter((text) => !skipped.has(text))
+      .map((text) => parseAddress(text, null)!);
+    this.#askStates([...listed, ...unlisted], (answers) => {
       // An address that a node has announced by mistake, such as a loopback address, may lead to an unrelated one.
       const found = answers.filter(
-        ({ address, state }) =>
-          candidates.has(formatAddress(address)) || known.get(formatAddress(address)) === state.nonce,
+        ({ address, state }) => listed.includes(address) || known.get(formatAddress(address)) === state.nonce,
       );
       for (const [text, nonce] of known)
-        if (
-          wanted.has(text) &&
-          this.#known.get(text) === nonce &&
-          !found.some(({ state }) => state.nonce === nonce)
-        )
+        if (this.#known.get(text) === nonce && !found.some(({ state }) => state.nonce === nonce))
           this.#known.delete(text);
       done(found);
     });
+  }
+
+  /** The nodes that this one or a found one has promised to join, and that have not been asked: they may have bootstrapped the cluster. */
+  #candidatesBeside(listed: readonly Address[], found: readonly SeenNode[]): Address[] {
+    const states = [this.#options.self(), ...found.map(({ state }) => state)];
+    const candidates = new Set(states.map(({ promisedTo }) => promisedTo));
+    for (const { address } of states) candidates.delete(address);
+    for (const address of listed) candidates.delete(formatAddress(address));
+    return [...candidates].flatMap((text) => parseAddress(text, null) ?? []);
   }
 
   /** Tells the others of this node, and hears whom they know: a balancer may lead one node to the same other each time. */
@@ -206,6 +213,10 @@ export class BootstrapSurvey {
     // A balancer with one dead node behind it would fail and succeed in turns.
     if (failure !== "" || !this.#indirect.has(address)) this.#failures.set(address, failure);
   }
+}
+
+function countAt(address: Address, samples: readonly SeenNode[]): number {
+  return samples.filter((each) => each.address === address).length;
 }
 
 function textsOf(value: ReplyValue | null): readonly string[] {

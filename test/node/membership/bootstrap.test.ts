@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { Bootstrap, bootstrapFields, type BootstrapState } from "../../../src/node/membership/bootstrap.ts";
+import { bootstrapFields, type BootstrapState } from "../../../src/node/membership/bootstrap-state.ts";
+import { Bootstrap } from "../../../src/node/membership/bootstrap.ts";
 import { plainStation } from "../../sim/world/virtual-network.ts";
 import { VirtualClock } from "../../sim/world/virtual-time.ts";
 import { bulk, ok, ScriptedNetwork } from "../scripted-node.ts";

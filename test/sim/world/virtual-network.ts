@@ -13,7 +13,7 @@ import type { Connection, Dial, DialHandlers, Network } from "../../../src/peer/
 import { frameType } from "../../../src/peer/frame.ts";
 import { Trace } from "./trace.ts";
 import { type EndHandlers, VirtualEnd } from "./virtual-stream.ts";
-import type { Timed, VirtualTime } from "./virtual-time.ts";
+import { VirtualClock, type Timed, type VirtualTime } from "./virtual-time.ts";
 
 /** A process on a machine, as the network sees it. */
 export interface Station extends Timed {
@@ -110,6 +110,10 @@ export class VirtualNetwork {
   frameTrace: FrameTap | null = null;
   clientTap: ClientTap | null = null;
   linkTap: LinkTap | null = null;
+  /** Addresses that lead to one of several machines, which the function picks for each caller and connection. */
+  readonly balancers = new Map<string, (caller: string) => string>();
+  /** Names with several addresses. A connection to the name reaches the first of them that is on. */
+  readonly sharedNames = new Map<string, readonly string[]>();
   duplicates = 0;
   /** All that was lost so far is there by then. */
   lostUntilMs = 0;
@@ -246,8 +250,24 @@ export class VirtualNetwork {
     return {
       // Clients of a test call machines by their names.
       connect: (address, _port, timeoutMs, handlers) =>
-        this.#dial(station, station.isClient ? address : this.machineAt(address), timeoutMs, handlers),
+        this.#dial(
+          station,
+          station.isClient ? address : this.machineAt(this.#behind(address, station)),
+          timeoutMs,
+          handlers,
+        ),
+      ...(this.sharedNames.size > 0 && {
+        resolve: (name, _timeoutMs, done) =>
+          void new VirtualClock(this.time, station).after(1, () =>
+            done(this.sharedNames.get(name) ?? [name]),
+          ),
+      }),
     };
+  }
+
+  #behind(address: string, caller: Station): string {
+    const first = this.sharedNames.get(address)?.find((each) => this.#listening.has(each));
+    return first ?? this.balancers.get(address)?.(caller.name) ?? address;
   }
 
   // ── What streams ask ────────────────────────────────────────────────────────────────────────────────────────────

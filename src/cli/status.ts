@@ -2,13 +2,25 @@
 
 import type { Environment } from "../base/environment.ts";
 import { archiveIn, archiveLines, archiveSummary, type ArchiveSummary } from "../health/archive-view.ts";
+import { copiesIn, copyProblems, type CopiesView } from "../health/copy-rules.ts";
 import { gatewayLinksIn, type GatewayView, gatewayViews, linkProblemOf } from "../health/gateway-view.ts";
-import { type NodeView, roleIn, roleWithPriority } from "../health/node-view.ts";
+import {
+  kindIn,
+  listedKind,
+  memberAt,
+  type MemberKind,
+  membersIn,
+  type NamedMember,
+  roleIn,
+  roleText,
+} from "../health/member-roles.ts";
+import type { NodeView } from "../health/node-view.ts";
 import { bytesText, durationText } from "../health/phrases.ts";
 import type { MigrationView, WholeView } from "../health/shards-poller.ts";
 import { shardSummaries, type ShardSummary } from "../health/summaries.ts";
 import { countOfSlots, parseSlots } from "../shard-state/slots.ts";
 import { type NodeReport, otherAddresses, reportOf } from "./ask-node.ts";
+import { isEncrypting } from "./encryption.ts";
 import { addressArgument } from "./flags.ts";
 import { polledCluster } from "./polled-cluster.ts";
 import { formatAddress } from "../config/parse-value.ts";
@@ -33,7 +45,7 @@ type SharedField =
   | "problem";
 
 /** A node as `vlot status --json` shows it. Numbers are null when the node gives no answer. */
-export interface NodeStatus extends Pick<NodeView, SharedField> {
+export interface NodeStatus extends Pick<NodeView, SharedField>, MemberKind, CopiesView {
   readonly commitIndex: number | null;
   /** What its build can do (base/version.ts). */
   readonly featureLevel: number | null;
@@ -56,13 +68,14 @@ export async function status(args: readonly string[], env: Environment): Promise
   const { address: start, flags, login, watch } = watched;
   const nodes = await statusOf(start, login);
   const isAnswering = (nodes[0]?.id ?? null) !== null || nodes[0]?.problem === null;
+  watch.bypassWitness(nodes);
   const whole = isAnswering ? await watch.pollIfSeveral() : null;
   if (whole !== null) return statusOfShards(whole, login, flags.has("json"));
   const archive = archiveSummary([{ nodes }]);
   console.log(
     flags.has("json")
       ? JSON.stringify({ nodes, archive, gateways: gatewayViews(nodes) }, null, 2)
-      : textOf(nodes, archive),
+      : textOf([nodes], archive),
   );
   return isHealthy(nodes) ? 0 : 1;
 }
@@ -90,7 +103,7 @@ async function statusOfShards(
     console.log(
       JSON.stringify({ nodes, shards: shown, moves, archive, gateways: gatewayViews(nodes) }, null, 2),
     );
-  } else console.log([...shardLines({ shards, moves }), "", textOf(nodes, archive)].join("\n"));
+  } else console.log([...shardLines({ shards, moves }), "", textOf(statuses, archive)].join("\n"));
   const isServed = cluster.findings.every(({ severity }) => severity !== "down");
   return isServed && statuses.every(isHealthy) ? 0 : 1;
 }
@@ -112,7 +125,8 @@ export function nodeStatuses(reports: readonly NodeReport[]): readonly NodeStatu
   const members = reports.map((report) => asMember(report, reports));
   const leader = members.find(({ fields }) => fields.get("raft_role") === "leader");
   const leaderIndex = leader === undefined ? null : numberOf(leader, "raft_current_index");
-  return members.map((report) => nodeStatus(report, leaderIndex));
+  const listed = members.flatMap(({ fields }) => membersIn(fields, isEncrypting()));
+  return members.map((report) => nodeStatus(report, leaderIndex, listed));
 }
 
 /** The report, unless its node is not a member of the cluster that the first node which knows other members is in. */
@@ -127,18 +141,26 @@ function asMember(report: NodeReport, reports: readonly NodeReport[]): NodeRepor
   return { ...report, problem: `${who} is at this address: see vlot doctor`, fields: new Map() };
 }
 
-function nodeStatus(report: NodeReport, leaderIndex: number | null): NodeStatus {
+/** `listed` are the members as all nodes list them. */
+function nodeStatus(
+  report: NodeReport,
+  leaderIndex: number | null,
+  listed: readonly NamedMember[],
+): NodeStatus {
   const { address, problem, fields } = report;
   const index = numberOf(report, "raft_current_index");
   const state = fields.get("raft_state") ?? "unreachable";
   // Builds of level 1 do not tell theirs.
   const levelIn = (field: string): number | null =>
     problem === null ? (numberOf(report, field) ?? 1) : null;
-  const role = roleIn((field) => fields.get(field) ?? "") || state;
+  const text = (field: string): string => fields.get(field) ?? "";
+  const role = roleIn(text) || state;
   return {
     address: formatAddress(address),
     id: numberOf(report, "raft_node_id"),
     role: state === "up" ? role : state,
+    ...(problem === null ? kindIn(text) : listedKind(memberAt(listed, address))),
+    ...copiesIn(text, listed),
     priority: numberOf(report, "raft_leader_priority") ?? 0,
     term: numberOf(report, "raft_current_term"),
     index,
@@ -148,7 +170,7 @@ function nodeStatus(report: NodeReport, leaderIndex: number | null): NodeStatus 
     featureLevel: levelIn("raft_feature_level"),
     clusterLevel: levelIn("raft_cluster_feature_level"),
     holdsLevel: fields.get("raft_feature_level_held") === "yes",
-    archive: archiveIn((field) => fields.get(field) ?? ""),
+    archive: archiveIn(text),
     gateways: gatewayLinksIn(fields),
     problem:
       fields.get("raft_halted") === "yes"
@@ -171,13 +193,15 @@ function numberOf(report: NodeReport, field: string): number | null {
   return text === undefined ? null : Number(text);
 }
 
-function textOf(nodes: readonly NodeStatus[], archive: ArchiveSummary | null): string {
+/** The table of all nodes, and the notes below it. */
+export function textOf(shards: readonly (readonly NodeStatus[])[], archive: ArchiveSummary | null): string {
+  const nodes = shards.flat();
   const rows = [
     ["NODE", "ADDRESS", "ROLE", "TERM", "INDEX", "COMMIT", "APPLIED", "LAG", ""],
     ...nodes.map((node) => [
       cellOf(node.id),
       node.address,
-      roleWithPriority(node),
+      roleText(node),
       cellOf(node.term),
       cellOf(node.index),
       cellOf(node.commitIndex),
@@ -188,6 +212,7 @@ function textOf(nodes: readonly NodeStatus[], archive: ArchiveSummary | null): s
   ];
   return [
     ...tableOf(rows),
+    ...shards.flatMap(copyProblems).flatMap(({ text, advice }) => [text, advice].map(printable)),
     ...mixedNote(nodes),
     ...heldNote(nodes),
     ...archiveLines(archive),
@@ -250,11 +275,13 @@ export function shardLines({ shards, moves }: Pick<WholeView, "shards" | "moves"
 }
 
 function leaderlessText({ answering, hasMajority, others }: ShardSummary): string {
+  if (others.some(({ isLeadingWitness }) => isLeadingWitness)) return "NO DATA NODE";
   return hasMajority ? "NONE YET" : `NO MAJORITY (${answering} of ${others.length})`;
 }
 
-function otherText({ address, lag, problem, role }: NodeView): string {
-  if (problem !== null) return `${address} (${problem})`;
+function otherText({ address, isSpare, isWitness, lag, problem, role }: NodeView): string {
+  const kind = `${isSpare ? "spare, " : ""}${isWitness ? "witness, " : ""}`;
+  if (problem !== null) return `${address} (${kind}${problem})`;
   if (role !== "follower") return `${address} (${role})`;
   return lag === null || lag === 0 ? address : `${address} (lag ${lag})`;
 }

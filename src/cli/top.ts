@@ -2,7 +2,8 @@
 
 import type { Environment } from "../base/environment.ts";
 import { systemClock } from "../platform/system-clock.ts";
-import { type NodeView, roleWithPriority } from "../health/node-view.ts";
+import { roleText } from "../health/member-roles.ts";
+import type { NodeView } from "../health/node-view.ts";
 import { bytesText, durationText } from "../health/phrases.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 import { numberFlag } from "./flags.ts";
@@ -84,7 +85,7 @@ type Column = readonly [title: string, of: (node: NodeView) => string];
 
 const columns: readonly Column[] = [
   ["NODE", ({ address }) => address],
-  ["ROLE", roleWithPriority],
+  ["ROLE", roleText],
   ["COMMANDS/S", ({ commandsPerSecond }) => cellOf(commandsPerSecond, (value) => String(Math.round(value)))],
   ["CLIENTS", ({ clients }) => cellOf(clients)],
   ["LAG", ({ lag }) => cellOf(lag)],

@@ -78,9 +78,9 @@ function gapsRecorded({ address, archiveUrl }: NodeView, { gaps }: ArchiveView):
   ];
 }
 
-/** About the nodes of all shards. URLs are compared only if the user may read options. */
+/** About the nodes of all shards. A witness has no archive. URLs are compared only if the user may read options. */
 export function differentArchives(nodes: readonly NodeView[]): readonly Finding[] {
-  const answering = nodes.filter(({ problem }) => problem === null);
+  const answering = nodes.filter(({ problem, isWitness }) => problem === null && !isWitness);
   const archiving = answering.filter(({ archive }) => archive !== null);
   if (archiving.length === 0) return [];
   const findings: Finding[] = [];

@@ -9,6 +9,7 @@ import type { Finding } from "./finding.ts";
 import { findingsIn } from "./findings.ts";
 import { notNodeProblem } from "./gateway-view.ts";
 import { InfoSections, partsOf } from "./info-fields.ts";
+import { listedKind, memberAt, membersIn, type NamedMember } from "./member-roles.ts";
 import { type NodeAnswer, type NodeView, nodeView, numberOf } from "./node-view.ts";
 import { optionsIn, textOf } from "./reply-values.ts";
 
@@ -75,7 +76,7 @@ export class ClusterPoller {
   async poll(members: readonly Address[] = []): Promise<ClusterView> {
     const known = [...[...this.#answers.values()].map(({ address }) => address), ...members];
     const first = await this.#answerOf(members[0] ?? this.#options.start);
-    const named = this.#membersIn(first);
+    const named = first.peers;
     const others = new Map<string, Address>();
     // If the first node does not answer, the addresses of the last poll are used.
     for (const address of [
@@ -96,7 +97,19 @@ export class ClusterPoller {
       ...asked.map((answer) => ofMember(answer, named, first)),
       ...hidden.map(() => ofMember(first, hidden, first)),
     ];
-    return this.#compare(answers);
+    return this.#compare(first.problem === null ? answers : await this.#withWitnesses(answers));
+  }
+
+  /** Adds the witnesses that these nodes list. The caller of `poll` does not know them, because CLUSTER SHARDS leaves them out. */
+  async #withWitnesses(answers: readonly NodeAnswer[]): Promise<readonly NodeAnswer[]> {
+    const lister = answers.find(({ peers }) => peers.length > 0);
+    if (lister === undefined) return answers;
+    const asked = new Set(answers.map(({ address }) => formatAddress(address)));
+    const missing = lister.peers.filter(
+      ({ address, kind }) => kind.isWitness && !asked.has(formatAddress(address)),
+    );
+    const more = await Promise.all(missing.map(({ address }) => this.#answerOf(address)));
+    return [...answers, ...more.map((answer) => ofMember(answer, missing, lister))];
   }
 
   #compare(answers: readonly NodeAnswer[]): ClusterView {
@@ -104,30 +117,25 @@ export class ClusterPoller {
     const leaderIndex = leader === undefined ? null : numberOf(leader.info.get("raft_current_index"));
     const before = new Map(this.#answers);
     this.#answers.clear();
-    const members = answers.flatMap((answer) => this.#membersIn(answer));
+    const members = answers.flatMap(({ peers }) => peers);
     const nodes = answers.map((answer) => {
       const name = formatAddress(answer.address);
       this.#answers.set(name, answer);
       const view = nodeView(answer, before.get(name), leaderIndex);
       if (answer.problem === null) return view;
-      const member = members.find(({ address }) => formatAddress(address) === name);
+      const member = memberAt(members, answer.address);
       const id = member?.id ?? null;
       // The node refuses INFO, but the other nodes report whether it leads.
       const leads = answer.isRefusal && answers.some(({ info }) => info.get("raft_leader_id") === String(id));
-      return {
-        ...view,
-        id,
-        isVoter: member?.isVoter ?? true,
-        isNonVoting: member?.isNonVoting ?? false,
-        role: leads ? "leader" : view.role,
-      };
+      const kind = listedKind(member);
+      return { ...view, ...kind, id, role: leads && !kind.isWitness ? "leader" : view.role };
     });
     nodes.sort((a, b) => Number(b.role === "leader") - Number(a.role === "leader"));
     return { nodes, findings: findingsIn(nodes, answers), elections: electionsIn(answers, nodes) };
   }
 
   async #answerOf(address: Address): Promise<NodeAnswer> {
-    const { ask, clock, readsSettings } = this.#options;
+    const { ask, clock, isEncrypted, readsSettings } = this.#options;
     const [askedAtMs, askedWallMs] = [clock.monotonicMs(), clock.wallMs()];
     const reply = await ask(address, question);
     const info = new InfoSections(textOf(reply));
@@ -137,35 +145,9 @@ export class ClusterPoller {
     // The user may lack the permission.
     const settings = config?.kind === "array" ? optionsIn(config) : null;
     const isRefusal = reply.kind === "error";
-    return { address, problem, isRefusal, info, settings, askedAtMs, askedWallMs, answeredAtMs };
+    const peers = membersIn(info.section("raft_general"), isEncrypted);
+    return { address, problem, isRefusal, info, peers, settings, askedAtMs, askedWallMs, answeredAtMs };
   }
-
-  /** The other members that a node names, with their ids. */
-  #membersIn({ info }: NodeAnswer): NamedMember[] {
-    const members: NamedMember[] = [];
-    for (const [name, value] of info.section("raft_general")) {
-      if (!/^raft_node\d+$/.test(name)) continue;
-      const parts = partsOf(value);
-      const host = parts.get("addr");
-      const port = (this.#options.isEncrypted ? parts.get("tls_port") : undefined) ?? parts.get("port");
-      if (host !== undefined && port !== undefined)
-        members.push({
-          address: { host, port: Number(port) },
-          id: Number(parts.get("id")),
-          isVoter: parts.get("voting") !== "no",
-          isNonVoting: parts.get("promotable") === "no",
-        });
-    }
-    return members;
-  }
-}
-
-/** A member as another node lists it. */
-interface NamedMember {
-  readonly address: Address;
-  readonly id: number;
-  readonly isVoter: boolean;
-  readonly isNonVoting: boolean;
 }
 
 /** The answer from the address of a member that `lister` has named; none, if it is another node's. */
@@ -176,7 +158,7 @@ function ofMember(answer: NodeAnswer, members: readonly NamedMember[], lister: N
   const who = answer.problem === null ? strangerIn(field, lister.info.get("raft_dbid"), ids) : null;
   if (there.length === 0 || who === null) return answer;
   const problem = `${who} is at this address instead of node ${there[0]?.id}`;
-  return { ...answer, problem, isRefusal: false, info: new InfoSections(""), settings: null };
+  return { ...answer, problem, isRefusal: false, info: new InfoSections(""), peers: [], settings: null };
 }
 
 /**

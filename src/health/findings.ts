@@ -2,6 +2,7 @@
 // understand at once. A rule examines one moment, and relies on what the nodes report about themselves.
 
 import { archiveProblems } from "./archive-rules.ts";
+import { awaitedAmong, copyProblems } from "./copy-rules.ts";
 import { type Finding, worstFirst } from "./finding.ts";
 import {
   evenVoters,
@@ -16,6 +17,7 @@ import { nodeRules, turnsClientsAway } from "./node-rules.ts";
 import type { LongWaitView, NodeAnswer, NodeView } from "./node-view.ts";
 import { clusterErrorsShown, differentOptions } from "./option-rules.ts";
 import { addressesOf, cliAddress, durationText } from "./phrases.ts";
+import { spareProblems } from "./spare-rules.ts";
 import { agreementFindings } from "./agreement-rules.ts";
 
 /** The worst first. `answers` are those from which `nodes` were made. */
@@ -37,7 +39,9 @@ type ClusterRule = (nodes: readonly NodeView[]) => readonly Finding[];
 const clusterRules: readonly ClusterRule[] = [
   haltedNodes,
   leaderMissing,
+  copyProblems,
   (nodes) => nodesAway(nodes, (node) => busyHint([node])),
+  spareProblems,
   nodesRefusing,
   mixedVersions,
   levelHeld,
@@ -57,6 +61,8 @@ export const recoverAdvice = "If their disks are gone for good, see vlot recover
 /** Without a leader nothing is written, and nothing read. */
 function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   if (nodes.some(({ role }) => role === "leader")) return [];
+  // copy-rules.ts reports a witness that leads.
+  if (nodes.some(({ isLeadingWitness }) => isLeadingWitness) || awaitedAmong(nodes).length > 0) return [];
   // Such a node knows no members, and has a finding of its own.
   if (nodes.length === 1 && nodes[0]!.role === "diverged") return [];
   const members = nodes.filter(({ role, isNonVoting }) => role !== "uninitialized" && !isNonVoting);
@@ -150,6 +156,8 @@ function mixedVersions(nodes: readonly NodeView[]): readonly Finding[] {
 const lagMax = 20_000;
 
 function followersBehind(nodes: readonly NodeView[]): readonly Finding[] {
+  // The data nodes are not slow: the witness lacks the entries that they need.
+  if (awaitedAmong(nodes).length > 0) return [];
   const isNeeded = lacksMajority(nodes, (node) => !node.isAway && !isBehind(node));
   return nodes
     .filter((node) => isBehind(node) && !node.isNonVoting)

@@ -10,7 +10,9 @@ import type { HaltView, NodeView } from "./node-view.ts";
 export function commandToSkip(nodes: readonly NodeView[]): HaltView | null {
   const halts = nodes.flatMap(({ halt }) => halt ?? []);
   const last = halts.sort((a, b) => a.index - b.index || a.position - b.position).at(-1);
-  return last === undefined || nodes.some(({ appliedIndex }) => (appliedIndex ?? 0) >= last.index)
+  // A witness advances its applied index without executing commands.
+  const dataNodes = nodes.filter(({ isWitness }) => !isWitness);
+  return last === undefined || dataNodes.some(({ appliedIndex }) => (appliedIndex ?? 0) >= last.index)
     ? null
     : last;
 }

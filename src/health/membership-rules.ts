@@ -4,6 +4,7 @@ import { formatAddress } from "../config/parse-value.ts";
 import type { Finding } from "./finding.ts";
 import type { NodeAnswer, NodeView } from "./node-view.ts";
 import { addressesOf, cliAddress } from "./phrases.ts";
+import { sharedNumber } from "./spare-rules.ts";
 
 /** Voters whose answers are missing. `busyHint` adds to the advice about one of them. */
 export function nodesAway(
@@ -13,14 +14,14 @@ export function nodesAway(
   const leader = nodes.find(({ role }) => role === "leader");
   if (leader === undefined) return [];
   const voters = nodes.filter(({ isVoter }) => isVoter);
-  const spare = voters.filter(({ isAway }) => !isAway).length - (Math.floor(voters.length / 2) + 1);
-  const outlook =
-    spare > 0 ? "The cluster can tolerate one more failure." : "If one more node fails, writes fail.";
+  const running = voters.filter(({ isAway }) => !isAway);
+  const margin = running.length - (Math.floor(voters.length / 2) + 1);
+  const outlook = outlookOf(margin, running.filter(({ isWitness }) => !isWitness).length);
   return nodes
     .filter(({ isAway, isNonVoting }) => isAway && !isNonVoting)
     .map((node) => ({
       severity: "risk",
-      text: `${node.address} does not answer (${node.problem}). ${spare < 0 ? "Fewer than a majority of the nodes answer." : outlook}`,
+      text: `${node.isWitness ? "The witness " : ""}${node.address} does not answer (${node.problem}). ${outlook}`,
       advice:
         `Restart the node; it catches up automatically. If its disk is lost, replace it with a new node.${busyHint(node)}` +
         (node.problem === "connection closed"
@@ -33,16 +34,25 @@ export function nodesAway(
     }));
 }
 
-/** Non-voting replicas that do not answer, or are far behind. Writes do not wait for them. */
+/** `margin` is the number of running voters beyond a majority. */
+function outlookOf(margin: number, dataVoterCount: number): string {
+  if (margin < 0) return "Fewer than a majority of the nodes answer.";
+  if (margin === 0) return "If one more node fails, writes fail.";
+  return dataVoterCount > 1
+    ? "The cluster can tolerate one more failure."
+    : "If the last data node fails, writes fail.";
+}
+
+/** Non-voting replicas and spares that do not answer, or are far behind. Writes do not wait for them. */
 export function nonVotingReplicas(
   nodes: readonly NodeView[],
   isBehind: (node: NodeView) => boolean,
 ): readonly Finding[] {
   return nodes
     .filter((node) => node.isNonVoting && (node.isAway || isBehind(node)))
-    .map(({ address, isAway, lag, problem }) => ({
+    .map(({ address, isAway, isSpare, lag, problem }) => ({
       severity: "risk",
-      text: `The non-voting replica ${address} ${isAway ? `does not answer (${problem})` : `is ${lag} log entries behind`}. Writes do not depend on it, but a recovery from it would lose what it has not received.`,
+      text: `The ${isSpare ? "spare" : "non-voting replica"} ${address} ${isAway ? `does not answer (${problem})` : `is ${lag} log entries behind`}. Writes do not depend on it, but ${isSpare ? "it cannot replace a voter now" : "a recovery from it would lose what it has not received"}.`,
       advice: isAway
         ? "Restart the node; it catches up automatically. If it is permanently gone, remove it with RAFT.NODE REMOVE, or it keeps the feature level from rising."
         : "Check the node's disk and CPU, and the bandwidth between it and the leader.",
@@ -54,7 +64,7 @@ export function nonVotingReplicas(
 export function leaderNotPreferred(nodes: readonly NodeView[]): readonly Finding[] {
   const leader = nodes.find(({ role, problem }) => role === "leader" && problem === null);
   const preferred = nodes.find(
-    ({ isVoter, priority }) => isVoter && priority > (leader?.priority ?? Infinity),
+    ({ isVoter, isWitness, priority }) => isVoter && !isWitness && priority > (leader?.priority ?? Infinity),
   );
   if (leader === undefined || preferred === undefined) return [];
   return [
@@ -74,6 +84,8 @@ export function evenVoters(all: readonly NodeView[]): readonly Finding[] {
   const count = nodes.filter(({ isVoter }) => isVoter).length;
   // A node that is joining is about to make the number odd.
   if (count === 0 || count % 2 === 1 || count < nodes.length || nodes.some(({ isAway }) => isAway)) return [];
+  const isLimited = nodes.some((node) => sharedNumber(node, "voter-count") === count);
+  const add = isLimited ? `Set voter-count to ${count + 1}. Unless there is a spare, add` : "Add";
   return [
     {
       severity: count === 2 ? "risk" : "hint",
@@ -81,7 +93,7 @@ export function evenVoters(all: readonly NodeView[]): readonly Finding[] {
         count === 2
           ? "There are two voters: if either fails, reads and writes stop."
           : `There are ${count} voters, which tolerate no more failures than ${count - 1} voters.`,
-      advice: `Add a node by starting it with --join ${nodes[0]?.address}${count === 2 ? "" : ", or remove one"}.`,
+      advice: `${add} a node by starting it with --join ${nodes[0]?.address}${count === 2 ? "" : ", or remove one"}.`,
       command: "",
     },
   ];

@@ -59,6 +59,13 @@ const plainRedirectsMin = 20;
 function plainClientsRedirected({ node, number }: Subject): Finding | null {
   const count = number("recent_plain_client_redirects") ?? 0;
   if (count < plainRedirectsMin) return null;
+  if (node.isWitness)
+    return {
+      severity: "hint",
+      text: `The witness ${node.address} has redirected ${count} commands to the leader in the last two minutes. A witness serves no clients.`,
+      advice: "Remove its address from the clients and load balancers.",
+      command: "",
+    };
   return {
     severity: "hint",
     text: `${node.address} has redirected ${count} commands to the leader in the last two minutes. A plain client does not follow MOVED, and stays stuck on a follower.`,
@@ -75,7 +82,7 @@ function diskFull(subject: Subject): Finding | null {
   return {
     severity: leads ? "down" : "risk",
     text: `The disk of ${node.address} is full, so the node cannot append to its log. ${leads ? "It is the leader, so writes fail." : "Writes continue while a majority has free space."}`,
-    advice: `Free ${spaceToFree(subject)} on that node${leads ? "" : ", or delete keys"}; it resumes automatically.`,
+    advice: `Free ${spaceToFree(subject)} on that node${leads || node.isWitness ? "" : ", or delete keys"}; it resumes automatically.`,
     command: "df -h",
   };
 }
@@ -86,6 +93,13 @@ function growthRefused(subject: Subject): Finding | null {
   const consequence = refuses
     ? "Commands that add data are refused; reads and deletions work."
     : "Commands that add data are refused once that is so on a majority of the nodes.";
+  if (text("raft_disk_nearly_full") === "yes" && node.isWitness)
+    return {
+      severity: "risk",
+      text: `The disk of the witness ${node.address} is nearly full. ${consequence}`,
+      advice: `Free ${spaceToFree(subject)} on that node, or lower witness-log-size.`,
+      command: "df -h",
+    };
   if (text("raft_disk_nearly_full") === "yes")
     return {
       severity: refuses ? "down" : "risk",
@@ -144,6 +158,7 @@ function slowSyncs({ node }: Subject): Finding | null {
 
 function memoryNearlyFull({ node, text }: Subject): Finding | null {
   const { memoryBytes, memoryMaxBytes, address } = node;
+  if (node.isWitness) return null;
   if (memoryBytes === null || !memoryMaxBytes || memoryBytes <= 0.9 * memoryMaxBytes) return null;
   const policy = text("maxmemory_policy");
   return {
@@ -198,7 +213,7 @@ function indexesSuspended({ node, number, text }: Subject): Finding | null {
 
 function unlimitedInContainer({ node, number }: Subject): Finding | null {
   const limitBytes = number("machine_memory_limit_bytes");
-  if (limitBytes === null || node.memoryMaxBytes !== 0 || node.tier !== null) return null;
+  if (limitBytes === null || node.memoryMaxBytes !== 0 || node.tier !== null || node.isWitness) return null;
   return {
     severity: "hint",
     text: `${node.address} has a cgroup memory limit of ${bytesText(limitBytes)} (from a container or systemd, for example) but no maxmemory: the kernel will kill the node if it exceeds the limit.`,

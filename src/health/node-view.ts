@@ -6,8 +6,10 @@ import type { Address } from "../config/option.ts";
 import { options } from "../config/options.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import { archiveIn, type ArchiveView } from "./archive-view.ts";
+import { copiesIn, type CopiesView } from "./copy-rules.ts";
 import { type GatewayLink, gatewayLinksIn } from "./gateway-view.ts";
 import { type InfoFields, InfoSections, partsOf } from "./info-fields.ts";
+import { kindIn, type MemberKind, type NamedMember, roleIn } from "./member-roles.ts";
 import { prefixesIn, type PrefixView } from "./prefix-rules.ts";
 import { tierIn, type TierView } from "./tier-view.ts";
 
@@ -19,6 +21,8 @@ export interface NodeAnswer {
   /** The node runs, but has answered with an error. */
   readonly isRefusal: boolean;
   readonly info: InfoSections;
+  /** The other members that it lists. */
+  readonly peers: readonly NamedMember[];
   /** The options from CONFIG GET; null if they were not requested, or the node has refused. */
   readonly settings: ReadonlyMap<string, string> | null;
   /** On the asking side: when the question left and when the answer was there, the monotonic clock and the time of day. */
@@ -45,19 +49,15 @@ export interface SlowSyncsView {
 }
 
 /** Numbers are null if the node does not report them. */
-export interface NodeView {
+export interface NodeView extends MemberKind, CopiesView {
   readonly address: string;
   readonly problem: string | null;
   /** The node does not answer at all. */
   readonly isAway: boolean;
   /** For a node that does not answer, as the other nodes report it. */
   readonly id: number | null;
-  /** `leader`, `follower`, `candidate`, `pre-candidate`, `learner`, `non-voting`, a state such as `loading`, or `unreachable`. */
+  /** `leader`, `follower`, `candidate`, `pre-candidate`, `witness`, `learner`, `non-voting`, `spare`, a state such as `loading`, or `unreachable`. */
   readonly role: string;
-  /** For a node that does not answer, as the other nodes report it. */
-  readonly isVoter: boolean;
-  /** A non-voting replica. For a node that does not answer, as the other nodes report it. */
-  readonly isNonVoting: boolean;
   /** Its `leader-priority`. */
   readonly priority: number;
   /** Its option `processes`; null when its options are not known. */
@@ -128,8 +128,8 @@ export function nodeView(
     isAway: problem !== null && !isRefusal,
     id: number("raft_node_id"),
     role: state === "up" ? role : state,
-    isVoter: info.get("raft_is_voting") !== "no" && state !== "uninitialized",
-    isNonVoting: role === nonVotingRole,
+    ...kindIn((field) => info.get(field)),
+    ...copiesIn((field) => info.get(field), answer.peers),
     priority: number("raft_leader_priority") ?? 0,
     processes: numberOf(answer.settings?.get("processes") ?? ""),
     version: info.get("vlot_version"),
@@ -162,19 +162,6 @@ export function nodeView(
     archive: archiveIn((field) => info.get(field)),
     archiveUrl: bytesOf(answer.settings?.get("archive-url") ?? "").toString("utf8") || null,
   };
-}
-
-const nonVotingRole = "non-voting";
-
-/** The role of a member by its INFO, as people are shown it; "" if it tells none. */
-export function roleIn(field: (name: string) => string): string {
-  if (field("raft_is_promotable") === "no") return nonVotingRole;
-  return field("raft_is_voting") === "no" ? "learner" : field("raft_role");
-}
-
-/** The role, with the node's `leader-priority` if it has one. */
-export function roleWithPriority({ role, priority }: Pick<NodeView, "priority" | "role">): string {
-  return priority === 0 ? role : `${role} (priority ${priority})`;
 }
 
 function slowSyncsIn(text: string): SlowSyncsView | null {

@@ -52,7 +52,8 @@ export function differentPasswordNeeds(nodes: readonly NodeView[]): readonly Fin
 /** Nodes that applications take for a standalone Redis, but that have no `standalone yes`. Builds before 0.17 do not know the option. */
 export function clusterErrorsShown(answers: readonly NodeAnswer[]): readonly Finding[] {
   const isConcerned = answers.some(
-    ({ settings }) =>
+    ({ info, settings }) =>
+      info.get("raft_is_witness") !== "yes" &&
       settings?.get("follower-mode") === "standalone" &&
       settings.get("standalone") === "no" &&
       settings.get("cluster-enabled") === "no",
@@ -83,10 +84,20 @@ const sameEverywhere = [
   "max-uncommitted-size",
 ] as const;
 
+/** Those of them that also matter on a witness, which has no data and serves no clients. */
+const sameOnWitnesses: readonly string[] = [
+  "election-timeout",
+  "request-timeout",
+  "log-fsync",
+  "tls-cluster",
+];
+
 /** About the nodes of one shard. */
 export function differentOptions(answers: readonly NodeAnswer[]): readonly Finding[] {
+  const ofDataNodes = answers.filter(({ info }) => info.get("raft_is_witness") !== "yes");
   return sameEverywhere.flatMap((name) => {
-    const withValue = answers.filter(({ settings }) => settings?.has(name));
+    const compared = sameOnWitnesses.includes(name) ? answers : ofDataNodes;
+    const withValue = compared.filter(({ settings }) => settings?.has(name));
     const values = Map.groupBy(withValue, ({ settings }) => settings!.get(name)!);
     if (values.size < 2) return [];
     const [[common = ""] = []] = [...values].sort(([, a], [, b]) => b.length - a.length);

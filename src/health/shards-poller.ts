@@ -1,7 +1,7 @@
 // Polls a cluster of one or more shards: each shard as a cluster by itself, and the slot migrations between them.
 
 import type { Address } from "../config/option.ts";
-import { formatAddress } from "../config/parse-value.ts";
+import { formatAddress, parseAddress } from "../config/parse-value.ts";
 import {
   formatSlots,
   hasSlot,
@@ -65,10 +65,13 @@ export class ShardsPoller {
   readonly #watches = new Map<string, ClusterPoller>();
   /** Nodes that have been seen, in case the first one does not answer. */
   #known: readonly Address[] = [];
+  /** The nodes that are asked first for the list of shards. */
+  #listers: readonly Address[];
   #contestedBefore: ReadonlySet<string> = new Set();
 
   constructor(options: ClusterPollerOptions) {
     this.#options = options;
+    this.#listers = [options.start];
     this.#alone = new ClusterPoller(options);
   }
 
@@ -77,6 +80,8 @@ export class ShardsPoller {
     const several = await this.pollIfSeveral();
     if (several !== null) return several;
     const seen = await this.#alone.poll();
+    const listed = this.bypassWitness(seen.nodes) ? await this.pollIfSeveral() : null;
+    if (listed !== null) return listed;
     const findings = [
       ...seen.findings,
       ...missingShards(seen.nodes, 1),
@@ -86,6 +91,19 @@ export class ShardsPoller {
     ];
     const view = { ...seen, findings: worstFirst(findings) };
     return { cluster: view, shards: [{ ...view, id: "", slots: formatSlots(allSlots) }], moves: [] };
+  }
+
+  /**
+   * A witness does not know the other shards. If the first node is one, the data nodes among `nodes`, its shard's members, are asked
+   * for the list from now on. Returns whether that is so.
+   */
+  bypassWitness(nodes: readonly Pick<NodeView, "address" | "isWitness" | "problem">[]): boolean {
+    const start = formatAddress(this.#options.start);
+    if (!nodes.some(({ address, isWitness }) => address === start && isWitness)) return false;
+    this.#listers = nodes.flatMap(({ address, isWitness, problem }) =>
+      isWitness || problem !== null ? [] : (parseAddress(address, null) ?? []),
+    );
+    return true;
   }
 
   /** Null for a cluster of one shard, or if no node lists the shards. */
@@ -122,8 +140,8 @@ export class ShardsPoller {
 
   /** The list of shards from the first node that gives one. */
   async #places(): Promise<readonly ShardPlace[]> {
-    const { ask, isEncrypted, start } = this.#options;
-    for (const address of [start, ...this.#known]) {
+    const { ask, isEncrypted } = this.#options;
+    for (const address of [...this.#listers, ...this.#known]) {
       const reply = await ask(address, ["CLUSTER", "SHARDS"]);
       const places = reply.kind === "unreachable" ? null : shardPlacesIn(reply, isEncrypted);
       if (places !== null) return places;

@@ -11,6 +11,8 @@ const clock = { ...steady, after: () => ({ cancel: () => undefined }), endOfTurn
 export interface MadeUpNode {
   readonly info?: Readonly<Record<string, string | number>>;
   readonly settings?: Readonly<Record<string, string>>;
+  /** What the other nodes add to its `raft_nodeN` line, such as `,witness=yes`. */
+  readonly listed?: string;
   readonly isAway?: boolean;
   /** The error that it gives to everything. */
   readonly refusal?: string;
@@ -26,7 +28,13 @@ export async function seen(nodes: readonly MadeUpNode[]): Promise<ClusterView> {
   return view!;
 }
 
-/** The same of a cluster that is as each of `moments` says, one after the other, and is looked at each time. */
+/** The findings about these nodes, each on one line. */
+export async function findingsOf(nodes: readonly MadeUpNode[]): Promise<string[]> {
+  const { findings } = await seen(nodes);
+  return findings.map(({ severity, text, advice, command }) => [severity, text, advice, command].join(" | "));
+}
+
+/** As `seen`, of a cluster that is as each of `moments` says, one after the other, and is looked at each time. */
 export async function seenInTurn(...moments: readonly (readonly MadeUpNode[])[]): Promise<ClusterView[]> {
   let nodes: readonly MadeUpNode[] = [];
   const watch = new ClusterPoller({
@@ -56,7 +64,9 @@ function answerOf(
 
 function infoOf(nodes: readonly MadeUpNode[], at: number): string {
   const leaders = (nodes[at]?.leaders ?? []).map((change, nth) => `raft_leader${nth}:${change}`);
-  const peers = nodes.map((_, peer) => `raft_node${peer}:id=${peer + 1},addr=10.0.0.1,port=${peer + 1}`);
+  const peers = nodes.map(
+    ({ listed = "" }, peer) => `raft_node${peer}:id=${peer + 1},addr=10.0.0.1,port=${peer + 1}${listed}`,
+  );
   const fields = {
     server_time_usec: nowMs * 1000,
     vlot_version: "1.0",
@@ -78,3 +88,15 @@ function infoOf(nodes: readonly MadeUpNode[], at: number): string {
 }
 
 export const well: MadeUpNode = {};
+
+export const witness: MadeUpNode = { info: { raft_is_witness: "yes" }, listed: ",witness=yes" };
+
+export const spare: MadeUpNode = {
+  info: { raft_is_voting: "no", raft_is_promotable: "no", raft_is_spare: "yes" },
+  listed: ",voting=no,promotable=no,spare=yes",
+};
+
+/** `node` with further fields of INFO. */
+export function reporting(node: MadeUpNode, info: MadeUpNode["info"]): MadeUpNode {
+  return { ...node, info: { ...node.info, ...info } };
+}

@@ -1,12 +1,7 @@
 // What doctor says of the members of a cluster, and of a cluster that it cannot ask.
 
 import { expect, test } from "bun:test";
-import { seen, well } from "./made-up-cluster.ts";
-
-const findingsOf = async (nodes) =>
-  (await seen(nodes)).findings.map(({ severity, text, advice, command }) =>
-    [severity, text, advice, command].join(" | "),
-  );
+import { findingsOf, well } from "./made-up-cluster.ts";
 
 test("two voters are a risk, four a hint, and neither while a node is joining", async () => {
   expect(await findingsOf([well, well])).toEqual([expect.stringMatching(/^risk \| There are two voters/)]);

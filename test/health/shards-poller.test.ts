@@ -19,6 +19,8 @@ interface MadeUpShard {
   readonly slots: readonly number[];
   /** The first leads if a majority of them is there. */
   readonly ports: readonly number[];
+  /** The port of its witness, which knows no other shards. */
+  readonly witness?: number;
   readonly away?: readonly number[];
   /** What it says of its own slots, if the others know it otherwise. */
   readonly claimed?: readonly number[];
@@ -36,9 +38,11 @@ function answerOf(shards: readonly MadeUpShard[], port: number, args: readonly s
   const own = shards.find(({ ports }) => ports.includes(port))!;
   if (args[1] === "SHARDS")
     return reply(
-      shards.map(({ id, slots: known, claimed, ports }) => {
+      (port === own.witness ? [own] : shards).map(({ id, slots: known, claimed, ports, witness }) => {
         const slots = (id === own.id && claimed) || known;
-        const nodes = ports.map((at) => ["id", name(id, at), "port", at, "ip", "10.0.0.1"]);
+        const nodes = ports
+          .filter((at) => at !== witness)
+          .map((at) => ["id", name(id, at), "port", at, "ip", "10.0.0.1"]);
         return ["slots", slots, "nodes", nodes];
       }),
     );
@@ -58,9 +62,13 @@ function answerOf(shards: readonly MadeUpShard[], port: number, args: readonly s
       ]),
     );
   const leads = port === own.ports[0] && (own.away?.length ?? 0) * 2 < own.ports.length;
-  const peers = own.ports.map((at, nth) => `raft_node${nth}:id=${at},addr=10.0.0.1,port=${at}`);
+  const peers = own.ports.map(
+    (at, nth) =>
+      `raft_node${nth}:id=${at},addr=10.0.0.1,port=${at}${at === own.witness ? ",witness=yes" : ""}`,
+  );
   const fields = [
     `raft_state:up\r\nraft_node_id:${port}\r\nraft_role:${leads ? "leader" : "follower"}\r\nraft_is_voting:yes`,
+    `raft_is_witness:${port === own.witness ? "yes" : "no"}`,
     `raft_current_index:${leads ? 100 : 90}\r\nused_memory:1048576`,
   ];
   return reply(
@@ -157,4 +165,20 @@ test("two shards that claim one slot are found at the second look, and a shard w
     "The shards of 10.0.0.1:1 and 10.0.0.1:2 both claim the slots 0-8000: a key can have two values.",
     idle,
   ]);
+});
+
+test("a witness is found although CLUSTER SHARDS leaves it out and the shard's first node is down", async () => {
+  const { shards } = await look([
+    { id: "a", slots: [0, 8191], ports: [1] },
+    { id: "b", slots: [8192, 16_383], ports: [4, 5, 6], witness: 6, away: [4] },
+  ]);
+  expect(shards[1]!.nodes.map(({ role }) => role)).toEqual(["unreachable", "follower", "witness"]);
+});
+
+test("all shards are found from a witness", async () => {
+  const { shards } = await look([
+    { id: "a", slots: [0, 8191], ports: [1, 2, 3], witness: 1 },
+    { id: "b", slots: [8192, 16_383], ports: [4] },
+  ]);
+  expect(shards.map(({ nodes }) => nodes.length)).toEqual([3, 1]);
 });

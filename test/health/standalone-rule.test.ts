@@ -1,8 +1,12 @@
 import { expect, test } from "bun:test";
+import { InfoSections } from "../../src/health/info-fields.ts";
 import { clusterErrorsShown } from "../../src/health/option-rules.ts";
 
 function adviceFor(...options) {
-  const answers = options.map((each) => ({ settings: new Map(Object.entries(each)) }));
+  const answers = options.map((each) => ({
+    info: new InfoSections(""),
+    settings: new Map(Object.entries(each)),
+  }));
   return clusterErrorsShown(answers).map(({ advice }) => advice);
 }
 

@@ -1,0 +1,108 @@
+// Findings about the copies of a shard's data. A witness votes but has no copy, so a majority can run with one copy, or with none.
+
+import { formatAddress } from "../config/parse-value.ts";
+import type { Finding } from "./finding.ts";
+import type { MemberKind, NamedMember } from "./member-roles.ts";
+import { addressesOf } from "./phrases.ts";
+
+/** What a node reports about the copies. */
+export interface CopiesView {
+  /** The data voters that keep up with the log. Null on all nodes but a leader that has data. */
+  readonly currentCopies: number | null;
+  /** It is a witness that has won an election, and has not transferred leadership to a data node yet. */
+  readonly isLeadingWitness: boolean;
+  /** While a witness leads and no data voter can catch up from it: the data nodes of which one must return. */
+  readonly awaitedNodes: readonly AwaitedNode[];
+}
+
+interface AwaitedNode {
+  readonly id: number;
+  /** Null if the reporting node does not list that member. */
+  readonly address: string | null;
+}
+
+interface Member extends CopiesView, MemberKind {
+  readonly address: string;
+  readonly role: string;
+}
+
+/** `field` returns "" for a missing field of INFO. `peers` are the members that the same node lists. */
+export function copiesIn(field: (name: string) => string, peers: readonly NamedMember[]): CopiesView {
+  const copies = field("raft_current_copies");
+  const awaitedIds = field("raft_awaited_nodes").split(",").filter(Boolean).map(Number);
+  return {
+    currentCopies: copies === "" ? null : Number(copies),
+    isLeadingWitness: field("raft_is_witness") === "yes" && field("raft_role") === "leader",
+    awaitedNodes: awaitedIds.map((id) => {
+      const peer = peers.find((each) => each.id === id);
+      return { id, address: peer === undefined ? null : formatAddress(peer.address) };
+    }),
+  };
+}
+
+/** About the nodes of one shard; at most one finding. */
+export function copyProblems(nodes: readonly Member[]): readonly Finding[] {
+  const leader = nodes.find(({ role }) => role === "leader");
+  if (leader !== undefined) return onlyCopy(leader, nodes);
+  const awaited = awaitedAmong(nodes);
+  if (awaited.length > 0) return [dataNodeAwaited(awaited)];
+  const witness = nodes.find(({ isLeadingWitness }) => isLeadingWitness);
+  return witness === undefined ? [] : [handoverPending(witness)];
+}
+
+/** The data nodes for which the shard waits. Only the witness that leads knows them exactly. */
+export function awaitedAmong(nodes: readonly Member[]): readonly AwaitedNode[] {
+  if (nodes.some(({ role }) => role === "leader")) return [];
+  const reporter =
+    nodes.find(({ isLeadingWitness }) => isLeadingWitness) ??
+    nodes.find(({ awaitedNodes }) => awaitedNodes.length > 0);
+  return reporter?.awaitedNodes ?? [];
+}
+
+function onlyCopy(leader: Member, nodes: readonly Member[]): readonly Finding[] {
+  const voters = nodes.filter((node) => node.isVoter && node !== leader);
+  if (leader.currentCopies !== 1 || voters.length === 0) return [];
+  const outdated = voters.filter(({ isWitness }) => !isWitness);
+  const fact = `Only one copy of the data is current, on ${leader.address}.`;
+  if (outdated.length === 0)
+    return [
+      {
+        severity: "risk",
+        text: `${fact} No other voter has data: if that node fails, reads and writes stop, and if its disk is lost, the data are lost.`,
+        advice: `Add a data node by starting it with --join ${leader.address}. If voter-count is set, it must allow another voter.`,
+        command: "",
+      },
+    ];
+  const kept =
+    outdated.length < voters.length
+      ? " A witness keeps the missing log entries only up to witness-log-size. Beyond that, the newer writes depend on this one disk."
+      : "";
+  return [
+    {
+      severity: "risk",
+      text: `${fact} If that node fails, reads and writes stop until it returns or another data node has caught up.`,
+      advice: `Start or reconnect ${addressesOf(outdated)}, or wait until ${outdated.length === 1 ? "it has" : "one of them has"} caught up. Do not stop ${leader.address} before that.${kept}`,
+      command: "",
+    },
+  ];
+}
+
+function dataNodeAwaited(awaited: readonly AwaitedNode[]): Finding {
+  const names = awaited.map(({ id, address }) => `node ${id}${address === null ? "" : ` (${address})`}`);
+  return {
+    severity: "down",
+    text: `Reads and writes fail: the cluster waits for ${names.join(" or ")}. No reachable data node has the current data, and the witness no longer has the log entries that they lack.`,
+    advice: `Start ${awaited.length === 1 ? "that node" : "one of those nodes"} with its data directory, or restore network connectivity; the cluster then continues without losing data. Do not remove or replace the node. If its disk is gone for good, see vlot recover --help: a recovery from another data node loses the writes that it lacks.`,
+    command: "systemctl start vlot",
+  };
+}
+
+function handoverPending({ address }: Member): Finding {
+  return {
+    severity: "down",
+    text: `Reads and writes wait: the witness ${address} has the newest log entries, and leads until a data node has received them.`,
+    advice:
+      "This usually takes a few seconds. If it persists, start the data nodes that are down, and check the logs and disks of those that run.",
+    command: "",
+  };
+}

@@ -3,8 +3,10 @@
 import { expect, test } from "bun:test";
 import { headlineOf } from "../../../src/health/summaries.ts";
 import { textOf } from "../../../src/web/console/page/dom.ts";
+import { nodeTable } from "../../../src/web/console/page/node-table.ts";
 import { findingsView, headlineView } from "../../../src/web/console/page/overview.ts";
-import { type MadeUpNode, nowMs, seen, well } from "../../health/made-up-cluster.ts";
+import { wordingOf } from "../../../src/web/console/page/questions.ts";
+import { type MadeUpNode, nowMs, seen, spare, well, witness } from "../../health/made-up-cluster.ts";
 
 /** The top of the page, for a cluster of these nodes. */
 async function read(...nodes: readonly MadeUpNode[]): Promise<string> {
@@ -54,4 +56,19 @@ test("a follower that is too slow: that writes wait for it, and why", async () =
     "90.0 ms",
     "Restart the nodes that are down",
   );
+});
+
+test("witnesses and spares: their roles, also while they do not answer", async () => {
+  const { nodes } = await seen([well, witness, spare, { ...witness, isAway: true }]);
+  const table = textOf(nodeTable({ view: { nodes, may: { removeNodes: true } }, change: () => undefined }));
+  expectWords(table, "10.0.0.1:2", "witness", "10.0.0.1:3", "spare", "10.0.0.1:4", "not running (witness)");
+});
+
+test("changes of a cluster with a witness and voter-count: what follows", async () => {
+  const { nodes } = await seen([{ settings: { "voter-count": "3" } }, well, witness]);
+  const asked = (kind: string, at: number) => wordingOf({ kind, node: nodes[at] }, { nodes }).text.join(" ");
+  expect(asked("remove", 1)).toContain("only one voter would have a copy");
+  expect(asked("remove", 2)).not.toContain("a copy");
+  expect(asked("replace", 2)).toContain("--role witness");
+  expect(asked("add", 0)).toContain("waits as a spare");
 });

@@ -214,17 +214,18 @@ class ConsolePage {
         chartsView(this.#moments),
         h("div", { class: "lists" }, [
           h("div", null, gatewaysView(view), slowCommandsView(view), electionsView(view)),
-          h(
-            "div",
-            null,
-            this.#keys === null || view.shardNumber !== view.ownShardNumber
-              ? null
-              : largestKeysView(this.#keys),
-          ),
+          h("div", null, this.#keys === null || !hasKeysHere(view) ? null : largestKeysView(this.#keys)),
         ]),
       ]),
     ];
   }
+}
+
+/** Whether the node that serves the page has the keys of the shard that is shown. */
+function hasKeysHere({ shardNumber, ownShardNumber, nodes, here }: ConsoleView): boolean {
+  return (
+    shardNumber === ownShardNumber && !nodes.some(({ address, isWitness }) => address === here && isWitness)
+  );
 }
 
 /** Null where nobody has logged in. */

@@ -75,8 +75,18 @@ export function hasLeader({ nodes }: ConsoleView): boolean {
   return nodes.some(({ role }) => role === "leader");
 }
 
-function roleText({ role, priority, problem, isAway }: NodeView): string {
-  if (problem === null) return priority === 0 ? role : `${role} (priority ${priority})`;
+function roleText(node: NodeView): string {
+  const { role, priority, problem, isSpare, isWitness } = node;
+  const state = problem === null ? role : problemText(node);
+  const details = [
+    ...(isSpare && state !== "spare" ? ["spare"] : []),
+    ...(isWitness && state !== "witness" ? ["witness"] : []),
+    ...(priority === 0 ? [] : [`priority ${priority}`]),
+  ];
+  return details.length === 0 ? state : `${state} (${details.join(", ")})`;
+}
+
+function problemText({ role, problem, isAway }: NodeView): string {
   if (!isAway) return `${role === "leader" ? "leader, " : ""}state unknown`;
   return problem === "ECONNREFUSED" ? "not running" : `does not answer: ${problem}`;
 }

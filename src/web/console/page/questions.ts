@@ -124,7 +124,9 @@ export function wordingOf(question: Exclude<Question, { kind: "change" }>, view:
         title: `Make ${question.node.address} the leader?`,
         text: [
           `${leader} transfers leadership once the new leader has all log entries, and becomes a follower. Writes pause meanwhile, usually for less than a tenth of a second.`,
-          ...(view.nodes.some(({ isVoter, priority }) => isVoter && priority > question.node.priority)
+          ...(view.nodes.some(
+            ({ isVoter, isWitness, priority }) => isVoter && !isWitness && priority > question.node.priority,
+          )
             ? ["A node with a higher leader-priority will take leadership back within seconds."]
             : []),
         ],
@@ -137,7 +139,8 @@ export function wordingOf(question: Exclude<Question, { kind: "change" }>, view:
           removalText(question.node),
           question.node.isNonVoting
             ? "It does not vote, so the cluster tolerates as many failures as before."
-            : sparesText(count - 1),
+            : toleranceText(count - 1),
+          ...copiesLeftText(question.node, view),
         ],
         button: "Remove",
         isGrave: true,
@@ -146,8 +149,8 @@ export function wordingOf(question: Exclude<Question, { kind: "change" }>, view:
       return {
         title: `Replace ${question.node.address}?`,
         text: [
-          `The new node copies all data from the cluster. ${question.node.address} is then removed and cannot rejoin.`,
-          "First start vlot on the new machine, with an empty directory.",
+          `The new node copies ${question.node.isWitness ? "the log" : "all data"} from the cluster. ${question.node.address} is then removed and cannot rejoin.`,
+          `First start vlot on the new machine, with an empty directory${question.node.isWitness ? " and --role witness" : ""}.`,
         ],
         button: "Replace",
         wantsNode: true,
@@ -156,10 +159,7 @@ export function wordingOf(question: Exclude<Question, { kind: "change" }>, view:
     case "add":
       return {
         title: "Add a node?",
-        text: [
-          `The new node joins as a learner, copies all data, and then becomes a voter. ${sparesText(count + 1)}`,
-          "First start vlot on the new machine, with an empty directory.",
-        ],
+        text: [additionText(count, view), "First start vlot on the new machine, with an empty directory."],
         button: "Add",
         wantsNode: true,
       };
@@ -195,8 +195,26 @@ function removalText({ role, problem }: NodeView): string {
   return `${first} Its data stays in its directory.`;
 }
 
+/** A warning if the removal leaves witnesses with fewer than two data nodes. */
+function copiesLeftText(removed: NodeView, { nodes }: ConsoleView): readonly string[] {
+  const left = nodes.filter(({ isVoter, address }) => isVoter && address !== removed.address);
+  const copies = left.filter(({ isWitness }) => !isWitness).length;
+  if (!removed.isVoter || removed.isWitness || copies > 1 || copies === left.length) return [];
+  return [
+    `A witness has no data, so ${copies === 0 ? "no voter" : "only one voter"} would have a copy of the data.`,
+  ];
+}
+
+/** What becomes of a node that joins `count` voters. */
+function additionText(count: number, { nodes }: ConsoleView): string {
+  const wanted = Number(nodes.find(({ role }) => role === "leader")?.sharedOptions?.["voter-count"] ?? 0);
+  if (wanted > 0 && count >= wanted)
+    return `The new node copies all data, and waits as a spare, because voter-count is ${wanted}.`;
+  return `The new node joins as a learner, copies all data, and then becomes a voter. ${toleranceText(count + 1)}`;
+}
+
 /** How many nodes may fail among so many. */
-function sparesText(count: number): string {
+function toleranceText(count: number): string {
   if (count === 0) return "This is the last node: removing it shuts down the cluster.";
   const spare = Math.floor((count - 1) / 2);
   const nodes = count === 1 ? "1 node is" : `${count} nodes are`;

@@ -62,6 +62,7 @@ export function shardTable(
   );
 }
 
-function leaderText({ leader, hasMajority }: ShardSummary): string {
+function leaderText({ leader, hasMajority, others }: ShardSummary): string {
+  if (others.some(({ isLeadingWitness }) => isLeadingWitness)) return leader ?? "no data node";
   return leader ?? (hasMajority ? "none yet" : "no majority");
 }

@@ -23,18 +23,27 @@ groups:
           summary: "No node of shard {{ $labels.shard }} of {{ $labels.job }} answers."
 
       - alert: VlotNoLeader
-        # The second line is for nodes that belong to no shard yet.
+        # The second line is for nodes that belong to no shard yet. The third leaves a shard to VlotWaitingForDataNode.
         expr: |
-          max by (job, shard) (vlot_raft_leader * on (job, instance) group_left (shard) vlot_raft_info) == 0
-          or on (job) max by (job) (vlot_raft_leader) == 0
+          (max by (job, shard) (vlot_raft_leader * on (job, instance) group_left (shard) vlot_raft_info) == 0
+          or on (job) max by (job) (vlot_raft_leader) == 0)
+          unless on (job, shard) (vlot_raft_info and on (job, instance) vlot_raft_awaited_nodes > 0)
         for: 10s
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.job }} cannot accept writes{{ with $labels.shard }} in shard {{ . }}{{ end }}: there is no leader."
           description: A majority of the nodes must be running and able to reach each other. `vlot status` shows which nodes are down.
 
+      - alert: VlotWaitingForDataNode
+        expr: group by (job, shard) (vlot_raft_info and on (job, instance) vlot_raft_awaited_nodes > 0)
+        for: 10s
+        labels: { severity: page }
+        annotations:
+          summary: "Shard {{ $labels.shard }} of {{ $labels.job }} serves nothing: no reachable data node has the current data."
+          description: "`vlot doctor` names the node that must return. Start it with its data directory."
+
       - alert: VlotSlotsNotServed
-        expr: min by (job) (redis_cluster_slots_assigned and on (job, instance) vlot_raft_has_leader == 1) < 16384
+        expr: min by (job) (redis_cluster_slots_assigned and on (job, instance) vlot_raft_has_leader == 1 unless on (job, instance) vlot_raft_witness == 1) < 16384
         for: 1m
         labels: { severity: page }
         annotations:
@@ -82,15 +91,23 @@ groups:
           description: The cluster continues while a majority is running. See the node's log for why it stopped.
 
       - alert: VlotMajorityAtRisk
-        # Each leader reports on its own shard.
+        # Each leader reports on its own shard. Spares and other non-voting members do not count.
         expr: |
-          sum by (job, instance) (vlot_raft_peer_connected) <= on (job, instance) floor(vlot_raft_voting_nodes / 2)
+          sum by (job, instance) (vlot_raft_peer_connected unless vlot_raft_peer_voting == 0) <= on (job, instance) floor(vlot_raft_voting_nodes / 2)
           and on (job, instance) vlot_raft_leader == 1
           and on (job, instance) vlot_raft_voting_nodes > 2
         for: 5m
         labels: { severity: page }
         annotations:
           summary: "The shard that {{ $labels.instance }} leads cannot tolerate another failure: if one more node stops, writes fail."
+
+      - alert: VlotOneCurrentCopy
+        expr: vlot_raft_current_copies == 1 and on (job, instance) vlot_raft_voting_nodes > 1
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} has the only current copy of its shard's data: if it fails, reads and writes stop."
+          description: "`vlot doctor` names the data nodes that are down or behind."
 
       - alert: VlotDiskFull
         expr: vlot_raft_disk_full == 1
@@ -138,7 +155,10 @@ groups:
 
       - alert: VlotMemoryNearlyFull
         # A cache that evicts any key is meant to be full.
-        expr: redis_memory_used_bytes > 0.9 * (redis_memory_max_bytes > 0) unless on (job, instance) redis_instance_info{maxmemory_policy=~"allkeys-.*"}
+        expr: |
+          redis_memory_used_bytes > 0.9 * (redis_memory_max_bytes > 0)
+          unless on (job, instance) redis_instance_info{maxmemory_policy=~"allkeys-.*"}
+          unless on (job, instance) vlot_raft_witness == 1
         for: 5m
         labels: { severity: ticket }
         annotations:

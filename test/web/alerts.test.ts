@@ -21,6 +21,9 @@ function metricsOf(instance) {
     vlot_raft_leader: Number(leads),
     vlot_raft_has_leader: 1,
     vlot_raft_halted: 0,
+    vlot_raft_witness: 0,
+    vlot_raft_awaited_nodes: 0,
+    ...(leads && { vlot_raft_current_copies: 2 }),
     vlot_raft_voting_nodes: 3,
     'vlot_raft_peer_connected{address="x"}': 1,
     'vlot_raft_peer_connected{address="y"}': 1,
@@ -78,6 +81,33 @@ const cases = [
     "a follower is down",
     { b3: "down", b1: { 'vlot_raft_peer_connected{address="y"}': 0 } },
     [...nodesDown("b3"), ["VlotMajorityAtRisk", { instance: "b1" }]],
+  ],
+  [
+    "a spare does not count as a voter",
+    {
+      b1: {
+        'vlot_raft_peer_connected{address="y"}': 0,
+        'vlot_raft_peer_connected{address="z"}': 1,
+        'vlot_raft_peer_voting{address="z"}': 0,
+      },
+    },
+    [["VlotMajorityAtRisk", { instance: "b1" }]],
+  ],
+  [
+    "a witness has no slots, and needs no maxmemory",
+    { a3: { vlot_raft_witness: 1, redis_cluster_slots_assigned: 0, redis_memory_used_bytes: 95 } },
+    [],
+  ],
+  [
+    "one copy is current",
+    { a1: { vlot_raft_current_copies: 1 } },
+    [["VlotOneCurrentCopy", { instance: "a1" }]],
+  ],
+  ["a single node has one copy", { a1: { vlot_raft_current_copies: 1, vlot_raft_voting_nodes: 1 } }, []],
+  [
+    "a witness waits for a data node",
+    { b1: "down", b3: { vlot_raft_witness: 1, vlot_raft_awaited_nodes: 1 } },
+    [["VlotWaitingForDataNode", { shard: "b" }], ...nodesDown("b1")],
   ],
   ["slots have no owner", { a1: { redis_cluster_slots_assigned: 8192 } }, [["VlotSlotsNotServed", {}]]],
   ["a node has halted", { a2: { vlot_raft_halted: 1 } }, [["VlotHalted", { instance: "a2" }]]],

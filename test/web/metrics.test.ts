@@ -1,7 +1,9 @@
 import { expect, test } from "bun:test";
 import { InfoSections } from "../../src/health/info-fields.ts";
 import { MetricText } from "../../src/web/metrics/metric-text.ts";
+import { addRaftMetrics } from "../../src/web/metrics/raft-metrics.ts";
 import { addRedisMetrics } from "../../src/web/metrics/redis-metrics.ts";
+import { FakeCluster } from "../server/fake-cluster.ts";
 
 test("MetricText keeps what users write within its label", () => {
   const text = new MetricText();
@@ -30,4 +32,28 @@ test("addRedisMetrics() shows what INFO has under the names of redis_exporter, a
   expect(samples).toContain('redis_db_avg_ttl_seconds{db="db3"} 1.5');
   expect(text.text).not.toContain("connected_clients");
   expect(text.text).not.toContain("NaN");
+});
+
+function raftSamples(changes) {
+  const text = new MetricText();
+  const usual = { isWitness: false, isSpare: false, witnessCount: 1, currentCopies: null, awaitedIds: [] };
+  const status = new FakeCluster().raftStatus();
+  addRaftMetrics(
+    text,
+    { ...status, log: { ...status.log, syncSteps: [] }, role: "leader", ...usual, ...changes },
+    0,
+  );
+  return text.text.split("\n");
+}
+
+test("addRaftMetrics() shows the current copies, and does not count a witness as the leader", () => {
+  expect(raftSamples({ currentCopies: 1 })).toEqual(
+    expect.arrayContaining(["vlot_raft_leader 1", "vlot_raft_current_copies 1", "vlot_raft_witnesses 1"]),
+  );
+  const ofWitness = raftSamples({ isWitness: true, awaitedIds: [4, 5] });
+  expect(ofWitness).toEqual(
+    expect.arrayContaining(["vlot_raft_leader 0", "vlot_raft_witness 1", "vlot_raft_awaited_nodes 2"]),
+  );
+  expect(ofWitness.join()).not.toContain("current_copies");
+  expect(raftSamples({ role: "follower", isSpare: true })).toContain("vlot_raft_spare 1");
 });

@@ -7,13 +7,25 @@ import type { MetricText } from "./metric-text.ts";
 type Row = readonly [name: string, help: string, value: (status: RaftStatus) => number];
 
 const rows: readonly Row[] = [
-  ["leader", "1 on the leader.", ({ role }) => flag(role === "leader")],
+  [
+    "leader",
+    "1 on the leader, unless it is a witness.",
+    ({ role, isWitness }) => flag(role === "leader" && !isWitness),
+  ],
   ["has_leader", "1 while the node knows a leader.", ({ leaderId }) => flag(leaderId !== 0)],
   ["voting", "1 on a voter, 0 on a learner.", ({ voting }) => flag(voting === true)],
+  ["witness", "1 on a witness, which stores the log and has no data.", ({ isWitness }) => flag(isWitness)],
+  ["spare", "1 on a spare, which waits to replace a voter.", ({ isSpare }) => flag(isSpare)],
   ["term", "The current term: it grows with each election.", ({ currentTerm }) => currentTerm],
   ["leader_changes_total", "Successful elections that this node has seen.", ({ leaders }) => leaders.count],
   ["nodes", "Members of the cluster.", ({ nodeCount }) => nodeCount],
   ["voting_nodes", "Members that vote.", ({ votingNodeCount }) => votingNodeCount],
+  ["witnesses", "Witnesses that vote.", ({ witnessCount }) => witnessCount],
+  [
+    "awaited_nodes",
+    "Data nodes of which one must return before the shard serves again.",
+    ({ awaitedIds }) => awaitedIds.length,
+  ],
   ["last_index", "Index of the last entry in the node's log.", ({ log }) => log.currentIndex],
   ["commit_index", "Index of the last entry known to be committed.", ({ log }) => log.commitIndex],
   ["applied_index", "Index of the last applied entry.", ({ log }) => log.lastAppliedIndex],
@@ -66,6 +78,10 @@ export function addRaftMetrics(text: MetricText, status: RaftStatus, nowSeconds:
     const help = "Seconds since this process last made a snapshot.";
     text.single(`${prefix}snapshot_age_seconds`, help, nowSeconds - madeAtSeconds);
   }
+  if (status.currentCopies !== null) {
+    const help = "Data voters that keep up with this leader's log, including the leader.";
+    text.single(`${prefix}current_copies`, help, status.currentCopies);
+  }
   text.begin(`${prefix}problem`, "1 while the node has that problem; vlot doctor explains it.");
   for (const problem of Object.keys(problems) as Problem[])
     text.sample(`${prefix}problem`, flag(status.agreement.problems.includes(problem)), { problem });
@@ -95,6 +111,7 @@ function addPeers(text: MetricText, { peers, role, log }: RaftStatus): void {
     "1 while the node is connected to that member.",
     ({ state }) => flag(state === "connected"),
   );
+  text.each(members, `${prefix}peer_voting`, "1 if that member votes.", ({ voting }) => flag(voting));
   if (role !== "leader") return;
   text.each(members, `${prefix}peer_lag_entries`, "Entries that are not on that member's disk yet.", (peer) =>
     Math.max(0, log.currentIndex - peer.matchIndex),

@@ -59,7 +59,10 @@ groups:
           description: "`vlot doctor` names the command, and `vlot skip` skips it."
 
       - alert: VlotNodeCannotServe
-        expr: vlot_raft_problem{problem!="wrong-clock"} == 1
+        # Nodes that wait for a data node are stalled, and have an alert of their own.
+        expr: |
+          vlot_raft_problem{problem!="wrong-clock"} == 1
+          unless (vlot_raft_problem{problem="stalled"} and on (job, instance) vlot_raft_awaited_nodes > 0)
         for: 1m
         labels: { severity: page }
         annotations:

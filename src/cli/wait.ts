@@ -51,6 +51,9 @@ export async function wait(args: readonly string[], env: Environment): Promise<n
 async function problemOf(report: NodeReport, login: Credentials | null): Promise<string | null> {
   const { address, fields, problem } = report;
   if (problem !== null) return problem;
+  const awaited = fields.get("raft_awaited_nodes");
+  if (awaited !== undefined)
+    return `the cluster waits for the data node ${awaited.replaceAll(",", " or ")}: see vlot doctor`;
   const leaderId = Number(fields.get("raft_leader_id") ?? -1);
   if (!(leaderId > 0)) return `the node is ${fields.get("raft_state") ?? "silent"} and knows no leader`;
   const answer = await askNode(address, login, question);

@@ -106,7 +106,10 @@ const cases = [
   ["a single node has one copy", { a1: { vlot_raft_current_copies: 1, vlot_raft_voting_nodes: 1 } }, []],
   [
     "a witness waits for a data node",
-    { b1: "down", b3: { vlot_raft_witness: 1, vlot_raft_awaited_nodes: 1 } },
+    {
+      b1: "down",
+      b3: { vlot_raft_witness: 1, vlot_raft_awaited_nodes: 1, 'vlot_raft_problem{problem="stalled"}': 1 },
+    },
     [["VlotWaitingForDataNode", { shard: "b" }], ...nodesDown("b1")],
   ],
   ["slots have no owner", { a1: { redis_cluster_slots_assigned: 8192 } }, [["VlotSlotsNotServed", {}]]],

@@ -353,6 +353,11 @@ function statusOf(cluster: FakeCluster): RaftStatus {
     leaders: { changes: [], count: 0 },
     nodeCount: 2,
     votingNodeCount: 2,
+    isWitness: false,
+    isSpare: false,
+    witnessCount: 0,
+    currentCopies: null,
+    awaitedIds: [],
     peers: [
       {
         position: 1,

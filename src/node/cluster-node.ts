@@ -284,7 +284,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   }
 
   get leading(): boolean {
-    return this.#member?.raft.role === "leader";
+    return this.#member?.raft.role === "leader" && this.#member.witness === null;
   }
 
   get lastLeaderId(): NodeId {

@@ -5,7 +5,10 @@ import type { OptionValue } from "../config/options.ts";
 import { problems } from "../base/problems.ts";
 
 /** What it takes to judge a node. */
-export type JudgedNode = Pick<ClusterPort, "hasCaughtUp" | "leaderError" | "problems" | "stateError">;
+export type JudgedNode = Pick<
+  ClusterPort,
+  "hasCaughtUp" | "isWitness" | "leaderError" | "problems" | "stateError"
+>;
 
 export interface Verdict {
   readonly isWell: boolean;
@@ -29,6 +32,8 @@ export function readiness(node: JudgedNode, followerMode: OptionValue<"follower-
   if (!node.hasCaughtUp)
     return { isWell: false, text: "not ready: this node is catching up with the leader" };
   const leader = error.slice(error.lastIndexOf(" ") + 1);
+  if (node.isWitness)
+    return { isWell: true, text: `ready: this node is a witness of ${leader}, and serves no clients` };
   const does = followerMode === "redirect" ? "redirects to" : "forwards commands to";
   return { isWell: true, text: `ready: this node is a follower and ${does} ${leader}` };
 }

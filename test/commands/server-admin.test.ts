@@ -85,8 +85,8 @@ describe("INFO", () => {
 
   test("raft has every field of RedisRaft and some more, RAFT.INFO the same without prefix", async () => {
     const fields =
-      `raft_version raft_git_sha1 raft_dbid raft_node_id raft_state raft_role raft_is_voting raft_is_promotable raft_leader_priority raft_voted_for raft_leader_id
-      raft_current_term raft_leader_changes raft_feature_level raft_cluster_feature_level raft_feature_level_held raft_halted raft_problems raft_stalled_ms raft_clock_skew_ms raft_time_ahead_ms raft_num_nodes raft_num_voting_nodes raft_node1 raft_log_entries raft_current_index raft_commit_index
+      `raft_version raft_git_sha1 raft_dbid raft_node_id raft_state raft_role raft_is_voting raft_is_promotable raft_is_spare raft_is_witness raft_leader_priority raft_voted_for raft_leader_id
+      raft_current_term raft_leader_changes raft_feature_level raft_cluster_feature_level raft_feature_level_held raft_halted raft_problems raft_stalled_ms raft_clock_skew_ms raft_time_ahead_ms raft_num_nodes raft_num_voting_nodes raft_num_witnesses raft_node1 raft_log_entries raft_current_index raft_commit_index
       raft_last_applied_index raft_file_size raft_disk_full raft_disk_nearly_full raft_disk_refuses_growth
       raft_disk_missing_bytes raft_disk_reserve_bytes raft_cache_memory_size raft_cache_entries
       raft_client_attached_entries

@@ -77,7 +77,12 @@ withRedis(
           const isCrossShard = crossShardCommands.some(({ name }) => name === fullName);
           const level = ["raft.tokens", "raft.relayed", "raft.query"].includes(fullName)
             ? guaranteesLevel
-            : (command.level ?? (isCrossShard ? crossShardLevel : fullName === "raft.requirepass" ? 17 : 0));
+            : (command.level ??
+              (isCrossShard
+                ? crossShardLevel
+                : ["raft.requirepass", "raft.witness"].includes(fullName)
+                  ? 17
+                  : 0));
           const since = level > 10 ? `0.${level}.0` : "0.1.0";
           expect([fullName, command.group, command.since]).toEqual([fullName, "raft", since]);
           continue;

@@ -75,13 +75,13 @@ const node = localCommand({
     const stateError = port.stateError();
     if (stateError !== null) return reply.error(stateError);
     // These two have something to say to a node that does not lead, too.
-    if (/^add(-nonvoting|-witness)?$/i.test(word)) return runAdd(context, args);
+    if (asksForPlace(word, "add")) return runAdd(context, args);
     if (isWord(word, "move")) return runMove(context, args);
     const error = port.leaderError(client.encryption !== null);
     if (error !== null) return reply.error(error);
     if (isWord(word, "remove")) runRemove(context, args);
     else if (isWord(word, "promote") || isWord(word, "demote")) runSetVoting(context, args);
-    else if (/^replace(-nonvoting|-witness)?$/i.test(word)) runReplace(context, args);
+    else if (asksForPlace(word, "replace")) runReplace(context, args);
     else reply.error(errors.nodeSupports);
   },
 });
@@ -103,8 +103,12 @@ function runAdd(context: LocalContext, args: readonly string[]): void {
 }
 
 /** A node with `voting no` asks by ADD-NONVOTING or REPLACE-NONVOTING, and a witness likewise. Older builds refuse these words. */
+function asksForPlace(word: string, verb: string): boolean {
+  return isWord(word, `${verb}-nonvoting`) || isWord(word, `${verb}-witness`);
+}
+
 function roleIn([, word = ""]: readonly string[]): Pick<NewNode, "isWitness" | "staysLearner"> {
-  if (/-witness$/i.test(word)) return { isWitness: true };
+  if (/-w/i.test(word)) return { isWitness: true };
   return word.includes("-") ? { staysLearner: true } : {};
 }
 

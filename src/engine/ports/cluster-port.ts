@@ -31,6 +31,7 @@ export interface ClusterPort {
   /** 0 before INIT and JOIN. */
   readonly nodeId: number;
   readonly currentTerm: number;
+  /** Never true on a witness, which serves no client. */
   readonly leading: boolean;
   readonly isWitness: boolean;
   /** Null unless this node leads and serves. O(users + slots). */

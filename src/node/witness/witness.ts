@@ -10,6 +10,7 @@ import type { Logger } from "../../base/logger.ts";
 import { Definitions } from "../../keyspace/definitions.ts";
 import { isDataVoter } from "../membership/copies.ts";
 import type { LogIndex } from "../../raft/types.ts";
+import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import { SharedSettings } from "../replica/shared-settings.ts";
@@ -43,6 +44,7 @@ export class Witness {
   readonly #pool = new ConnectionPool();
   #text = "";
   #digest = "";
+  #lastRefusal = "";
   /** A client waits for the state after this entry. */
   #wantedIndex: LogIndex = 0;
   #askedId = 0;
@@ -107,6 +109,12 @@ export class Witness {
   }
 
   #answered(reply: ReplyValue | null): void {
+    const refusal = reply?.kind === "error" && reply.text !== errors.notLeader ? reply.text : "";
+    if (refusal !== "" && refusal !== this.#lastRefusal)
+      this.#options.logger.warning(
+        `This witness cannot fetch the users and settings from the leader, and keeps the old ones: ${refusal}`,
+      );
+    this.#lastRefusal = refusal;
     const [index, digest, text] = reply?.kind === "array" ? reply.items : [];
     if (index?.kind !== "integer" || digest?.kind !== "bulk" || text?.kind !== "bulk") return;
     // A leader that has been replaced may still answer.

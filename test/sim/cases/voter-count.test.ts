@@ -1,0 +1,123 @@
+// Each change that a leader makes for `voter-count` and `dead-member-timeout`, and those that it must not make.
+
+import { expect, test } from "bun:test";
+import { textOf } from "../world/virtual-client.ts";
+import { VirtualWorld } from "../world/virtual-world.ts";
+
+const deadMs = 2000;
+
+/** Machines n1, n2, … join in this order. `roles` has the settings of those that are no plain data nodes. */
+function formed(machines, roles = {}, settings = {}) {
+  const world = new VirtualWorld({
+    ...{ seed: 5, machines, settingsOf: (name) => roles[name] ?? {} },
+    settings: { "voter-count": "3", "dead-member-timeout": String(deadMs), ...settings },
+  });
+  world.machines[0].start();
+  world.expectCall("n1", ["RAFT.CLUSTER", "INIT"], /^OK /);
+  for (const machine of world.machines.slice(1)) join(world, machine);
+  return world;
+}
+
+function join(world, machine = world.addMachine()) {
+  machine.start();
+  world.expectCall(machine.name, ["RAFT.CLUSTER", "JOIN", "n1:6379"], /^OK$/);
+  return machine;
+}
+
+/** The leader's members, as one text. */
+function membersOf(world) {
+  const standingOf = ({ isSpare, staysLearner, voting }) =>
+    voting ? "" : isSpare ? ":spare" : staysLearner ? ":replica" : ":learner";
+  return world.leader?.process.node.member.members.map((each) => each.host + standingOf(each)).join(" ");
+}
+
+/** The members become these, and stay so. */
+function expectMembers(world, expected) {
+  world.runUntil(`the members are ${expected}`, () => membersOf(world) === expected);
+  world.run(3 * deadMs + 6000);
+  expect(membersOf(world)).toBe(expected);
+}
+
+const idOf = (world, name) => String(world.machine(name).process.node.nodeId);
+const witness = { role: "witness" };
+
+test("a spare replaces a dead voter after the timeout, and the voter leaves when it returns", () => {
+  const world = formed(4);
+  expectMembers(world, "n1 n2 n3 n4:spare");
+  world.machine("n2").cutPower();
+  world.run(deadMs / 2);
+  expect(membersOf(world)).toBe("n1 n2 n3 n4:spare");
+  world.runUntil("the replacement", () => membersOf(world) === "n1 n3 n4", deadMs + 5000);
+  world.machine("n2").start();
+  world.runUntil("n2 has left", () => world.machine("n2").hasLeft);
+});
+
+test("a dead voter stays until a spare of its role has joined", () => {
+  const world = formed(4, { n3: witness, n5: witness });
+  world.machine("n3").kill();
+  expectMembers(world, "n1 n2 n3 n4:spare");
+  join(world);
+  expectMembers(world, "n1 n2 n4:spare n5");
+});
+
+test("a spare that is a witness replaces no data node, and fills no vacancy beside another witness", () => {
+  const world = formed(4, { n3: witness, n4: witness });
+  const id = idOf(world, "n2");
+  world.machine("n2").kill();
+  expectMembers(world, "n1 n2 n3 n4:spare");
+  world.expectCall("n1", ["RAFT.NODE", "REMOVE", id], /^OK$/);
+  expectMembers(world, "n1 n3 n4:spare");
+});
+
+test("without dead-member-timeout a spare only fills the place of a removed voter", () => {
+  const world = formed(4, {}, { "dead-member-timeout": "0" });
+  const id = idOf(world, "n2");
+  world.machine("n2").kill();
+  expectMembers(world, "n1 n2 n3 n4:spare");
+  world.expectCall("n1", ["RAFT.NODE", "REMOVE", id], /^OK$/);
+  expectMembers(world, "n1 n3 n4");
+});
+
+test("the voters follow a change of voter-count, and PROMOTE does not exceed it", () => {
+  const world = formed(5, {}, { "voter-count": "0" });
+  expectMembers(world, "n1 n2 n3 n4 n5");
+  world.expectCall("n1", ["CONFIG", "SET", "voter-count", "3"], /^OK$/);
+  expectMembers(world, "n1 n2 n3 n4:spare n5:spare");
+  expect(textOf(world.call("n1", ["RAFT.NODE", "PROMOTE", idOf(world, "n4")]))).toContain("voter-count of 3");
+  world.expectCall("n1", ["RAFT.NODE", "DEMOTE", idOf(world, "n4")], /^OK$/);
+  world.expectCall("n1", ["CONFIG", "SET", "voter-count", "5"], /^OK$/);
+  expectMembers(world, "n1 n2 n3 n4:replica n5");
+});
+
+test("a dead spare is removed, and a dead non-voting replica only for one that has joined since", () => {
+  const replica = { voting: "no" };
+  const world = formed(7, { n5: replica, n6: replica, n7: replica, n8: replica });
+  world.run(1000);
+  for (const name of ["n4", "n5", "n6"]) world.machine(name).kill();
+  expectMembers(world, "n1 n2 n3 n5:replica n6:replica n7:replica");
+  join(world);
+  expectMembers(world, "n1 n2 n3 n6:replica n7:replica n8:replica");
+});
+
+test("voter-count has no effect below its feature level", () => {
+  expectMembers(formed(4, {}, { "max-feature-level": "16" }), "n1 n2 n3 n4");
+});
+
+test("a removed node that knows none of the members learns of its removal through join", () => {
+  const world = formed(3, {}, { "dead-member-timeout": "600" });
+  world.machine("n3").kill();
+  for (const [gone, expected] of [
+    [null, "n1 n2 n4"],
+    ["n2", "n1 n4 n5"],
+    ["n1", "n4 n5 n6"],
+  ]) {
+    join(world);
+    if (gone !== null) world.machine(gone).kill();
+    expectMembers(world, expected);
+  }
+  const term = world.leader.process.node.currentTerm;
+  world.machine("n3").reconfigure({ join: "n5:6379" });
+  world.machine("n3").start();
+  world.runUntil("n3 has left", () => world.machine("n3").hasLeft);
+  expect(world.leader.process.node.currentTerm).toBe(term);
+});

@@ -1,0 +1,142 @@
+// The commands of docs/two-machines.md and the cloud-init file of docs/virtual-machines.md, as they stand on those pages. Only host names,
+// ports, directories and timeouts differ.
+
+import { expect } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { readPages } from "../../docs/pages.ts";
+import { freePorts } from "../../support/free-ports.ts";
+import { LoadBalancer } from "../../support/load-balancer.ts";
+import { long } from "../../support/long-tests.ts";
+import { runVlot } from "../../support/run-vlot.ts";
+import { scenario } from "../../support/scenario.ts";
+import { until } from "../../support/until.ts";
+import { VlotProcess } from "../../support/vlot-process.ts";
+import { untilField, untilServes, untilVoters } from "../../support/witness-site.ts";
+
+const pages = readPages();
+
+function blockOf(page, firstLine) {
+  return pages.find(({ path }) => path === page).blocks.find(({ lines }) => lines[0] === firstLine).lines;
+}
+
+/** The variables and the arguments of each `vlot` in the block for the machines `where`, with the `replacements` of some words. */
+function commandsOf(page, where, replacements) {
+  const [, exports, ...commands] = blockOf(page, `# On your own machines: ${where}`);
+  const [keyword, ...variables] = exports.split(" ");
+  expect([keyword, ...new Set(commands.map((line) => line.split(" ")[0]))]).toEqual(["export", "vlot"]);
+  const replaced = (line) => line.replace(/[^ ,]+/g, (word) => replacements[word] ?? word);
+  return {
+    env: Object.fromEntries(variables.map((variable) => variable.split("="))),
+    commands: commands.map((line) => replaced(line).split(" ").slice(1)),
+  };
+}
+
+/** Runs the commands that check the cluster. The last one lists exactly these nodes. */
+async function expectListed(place, { env, commands }, nodes) {
+  const [wait, status] = commands;
+  expect(await runVlot(place, wait, env)).toMatchObject({ status: 0 });
+  await untilVoters(nodes);
+  const result = await runVlot(place, status, env);
+  expect(result).toMatchObject({ status: 0 });
+  const rows = [...result.output.matchAll(/(127\.0\.0\.1:\d+) +(leader|follower|witness|spare|learner)/g)];
+  expect(rows.map(([, address]) => address).sort()).toEqual(nodes.map(({ address }) => address).sort());
+  return rows.map((row) => row[2]).sort();
+}
+
+async function twoMachines(place) {
+  const page = "docs/two-machines.md";
+  const ports = Object.fromEntries(["m1", "m2", "m3", "w1"].map((name) => [name, freePorts(1)[0]]));
+  const hosts = Object.fromEntries(Object.entries(ports).map(([name, port]) => [name, `127.0.0.1:${port}`]));
+  async function start(name, where) {
+    const { env, commands } = commandsOf(page, where, { ...hosts, "/var/lib/vlot": join(place.folder, name) });
+    const password = env.VLOT_REQUIREPASS;
+    const node = new VlotProcess(place, { name, port: ports[name], flags: commands[0], env, password });
+    await node.start();
+    return node;
+  }
+  const nodes = await Promise.all([
+    start("m1", "on m1 and m2"),
+    start("m2", "on m1 and m2"),
+    start("w1", "on w1"),
+  ]);
+  return { nodes, start, check: commandsOf(page, "anywhere", hosts) };
+}
+
+scenario("two machines and a witness are set up as their page says", async (place) => {
+  const { nodes, check } = await twoMachines(place);
+  const [m1, m2, witness] = nodes;
+  expect(await expectListed(place, check, nodes)).toEqual(["follower", "leader", "witness"]);
+  expect(await m1.ask("SET", "key", "value")).toBe("OK");
+  expect(await m2.ask("GET", "key")).toBe("value");
+  expect(await witness.ask("GET", "key")).toStartWith("-ERR this node is a witness and has no data");
+});
+
+long(scenario)("the witness is replaced by a data node as its page says", async (place) => {
+  const { nodes, start, check } = await twoMachines(place);
+  const [m1, m2, witness] = nodes;
+  await untilVoters(nodes);
+  expect(await m1.ask("SET", "key", "value")).toBe("OK");
+  const m3 = await start("m3", "on m3");
+  const leader = await untilVoters([...nodes, m3]);
+  expect(await leader.ask("RAFT.NODE", "REMOVE", await witness.field("node_id"))).toBe("OK");
+  expect(await witness.exited).toBe(0);
+  expect(await expectListed(place, check, [m1, m2, m3])).toEqual(["follower", "follower", "leader"]);
+  expect(await m3.ask("GET", "key")).toBe("value");
+});
+
+function identicalMachines(place) {
+  const page = "docs/virtual-machines.md";
+  const userData = Bun.YAML.parse(blockOf(page, "#cloud-config").join("\n"));
+  const [{ path, content }] = userData.write_files;
+  expect(path).toBe("/etc/vlot/vlot.conf");
+  const balancer = new LoadBalancer(place);
+  const configFile = join(place.folder, "vlot.conf");
+  writeFileSync(configFile, content.replace("vlot.internal:6379", balancer.address));
+  const password = /^requirepass (.+)$/m.exec(content)[1];
+  async function start(name) {
+    const [port, metricsPort] = freePorts(2);
+    const flags = ["--metrics-port", String(metricsPort)];
+    const node = new VlotProcess(place, { name, port, configFile, flags, password });
+    const statusOf = async (name) => (await fetch(`http://127.0.0.1:${metricsPort}/${name}`)).status;
+    await node.start();
+    await until("the health check", async () => (await statusOf("livez")) === 200);
+    balancer.targetPorts.add(port);
+    return Object.assign(node, { statusOf });
+  }
+  return { balancer, start, check: commandsOf(page, "anywhere", { "vlot.internal:6379": balancer.address }) };
+}
+
+scenario("three machines with the same cloud-init file form a cluster", async (place) => {
+  const { start, check } = identicalMachines(place);
+  const nodes = await Promise.all(["a", "b"].map(start));
+  expect(await nodes[0].statusOf("readyz")).toBe(503);
+  nodes.push(await start("c"));
+  expect(await expectListed(place, check, nodes)).toEqual(["follower", "follower", "leader"]);
+  expect(await nodes[0].ask("SET", "key", "value")).toBe("OK");
+  expect(await nodes[1].ask("GET", "key")).toBe("value");
+});
+
+long(scenario)("a machine from the cloud-init file is replaced as its page says", async (place) => {
+  const { balancer, start, check } = identicalMachines(place);
+  const nodes = await Promise.all(["a", "b", "c"].map(start));
+  const old = await untilVoters(nodes);
+  await untilServes(old);
+  expect(await old.ask("SET", "key", "value")).toBe("OK");
+  expect(await old.ask("CONFIG", "SET", "dead-member-timeout", "2000")).toBe("OK");
+  const spare = await start("d");
+  await untilField(spare, "is_spare", "yes");
+  await old.kill();
+  balancer.targetPorts.delete(old.port);
+  const remaining = [...nodes.filter((node) => node !== old), spare];
+  await untilVoters(remaining);
+  expect(await expectListed(place, check, remaining)).toEqual(["follower", "follower", "leader"]);
+  expect(await spare.ask("GET", "key")).toBe("value");
+  old.launch();
+  await until("the replaced node to exit", () => !old.isRunning);
+  expect(old.ending).toBe(0);
+
+  expect(await spare.ask("CONFIG", "SET", "dead-member-timeout", "0")).toBe("OK");
+  expect(await spare.ask("CONFIG", "SET", "voter-count", "0")).toBe("OK");
+  await untilVoters([...remaining, await start("e")]);
+});

@@ -1,0 +1,35 @@
+// Two data nodes and a witness, when the data nodes fail one after the other.
+
+import { expect } from "bun:test";
+import { scenario } from "../../support/scenario.ts";
+import { until } from "../../support/until.ts";
+import { expectKeys, untilField, untilServes, WitnessSite, writeKeys } from "../../support/witness-site.ts";
+
+const flags = ["--election-timeout", "500", "--leader-wait-timeout", "100"];
+
+scenario("a data node gets the writes that it has missed from the witness", async (place) => {
+  const site = await WitnessSite.form(place, { flags });
+  const keys = { count: 200, valueBytes: 1000 };
+  const { survivor } = await site.failOver((node) => writeKeys(node, keys));
+  await untilServes(survivor);
+  await expectKeys(survivor, keys);
+  expect(await survivor.ask("SET", "later", "value")).toBe("OK");
+});
+
+scenario("the cluster waits for the node with the writes that the witness has dropped", async (place) => {
+  const site = await WitnessSite.form(place, { flags, witnessFlags: ["--witness-log-size", "64kb"] });
+  const keys = { count: 160, valueBytes: 1000 };
+  const { lost, lostId, survivor } = await site.failOver((node) => writeKeys(node, keys));
+  const awaited = `waiting for node ${lostId} at ${lost.address}`;
+  for (const node of [site.witness, survivor]) {
+    await untilField(node, "awaited_nodes", lostId);
+    await until(`the warning of ${node.name}`, () => node.log.includes(`cannot serve: ${awaited}`));
+    expect(await node.ask("INFO", "raft")).toContain(`raft_awaited_nodes:${lostId}\r\n`);
+    expect(await node.ask("GET", "key:0")).toStartWith(`-CLUSTERDOWN No raft leader: ${awaited}`);
+  }
+  await lost.start();
+  const { leader } = await site.whole();
+  await untilServes(leader);
+  await expectKeys(leader, keys);
+  for (const node of site.nodes) await untilField(node, "awaited_nodes", "");
+});

@@ -3,7 +3,7 @@
 import { type Config, linkEncryptionOf } from "../config/config.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
-import { compactionBytesOf } from "../config/witness-role.ts";
+import { compactionBytesOf, isWitness, segmentBytesMaxOf } from "../config/witness-role.ts";
 import { defaultTransportOptions, type TransportOptions } from "../peer/transport-options.ts";
 import type { RaftTuning } from "../raft/options.ts";
 import type { Limits } from "../keyspace/limits.ts";
@@ -39,6 +39,7 @@ export function transportOptionsOf(config: Config, advertisedAddress: string | n
     tlsPort: tlsPortOf(config),
     clusterName: config.get("cluster-name"),
     claimDelayMs: claimDelayMsOf(config),
+    freesBulkInput: isWitness(config),
   };
 }
 
@@ -73,7 +74,7 @@ export function announcedOf(config: Config): Announced {
 /** Size of the log's segments, which go as a whole when the log is compacted: at least two make up what it may grow to. */
 export function segmentSizeOf(config: Config): number {
   const logBytes = compactionBytesOf(config);
-  const configured = config.get("log-segment-size");
+  const configured = Math.min(config.get("log-segment-size"), segmentBytesMaxOf(config));
   const sizeBytes = logBytes === 0 ? configured : Math.min(configured, logBytes / 2);
   return Math.max(segmentSizeBytesMin, Math.floor(sizeBytes / 8) * 8);
 }

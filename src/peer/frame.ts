@@ -14,7 +14,7 @@
 // log bytes that a queued frame only points to: should they have changed before they left, the receiver refuses the frame.
 
 import { crc32 } from "../base/crc32.ts";
-import { freeBytes } from "../base/free-bytes.ts";
+import { freeBytes, freedBytesMin } from "../base/free-bytes.ts";
 import { headerBytesMax, packHeader, unpackHeader } from "./header-codec.ts";
 import type { HeaderField } from "./header-codec.ts";
 
@@ -113,6 +113,7 @@ const largeFrameBytes = 16 * 1024 * 1024;
  */
 export class FrameParser {
   readonly #frameBytesMax: number;
+  readonly #freesInput: boolean;
   readonly #frame = new Frame();
   /** What has not been looked at yet is `[#offset, #chunk.length)`. */
   #chunk: Uint8Array = noBytes;
@@ -130,9 +131,10 @@ export class FrameParser {
     return this.#assembly === null ? 0 : this.#collected;
   }
 
-  /** `frameBytesMax` bounds a whole frame. */
-  constructor(frameBytesMax: number) {
+  /** `frameBytesMax` bounds a whole frame. With `freesInput`, chunks and frames are freed once they are used up, and leave no garbage. */
+  constructor(frameBytesMax: number, freesInput: boolean = false) {
     this.#frameBytesMax = frameBytesMax;
+    this.#freesInput = freesInput;
   }
 
   /** Gives the next bytes. Must follow a `next` that answered null; `chunk` is used until the next such answer, and may be changed. */
@@ -178,7 +180,7 @@ export class FrameParser {
     if (this.error !== null) return null;
     if (!this.#collect(sizeBytes)) return this.#starve();
     const bytes = this.#assembly!.subarray(0, sizeBytes);
-    if (sizeBytes >= largeFrameBytes) this.#spent = this.#assembly;
+    if (sizeBytes >= (this.#freesInput ? freedBytesMin : largeFrameBytes)) this.#spent = this.#assembly;
     this.#assembly = null;
     return this.#decode(bytes);
   }
@@ -194,6 +196,7 @@ export class FrameParser {
       const grownBytes = isLarge ? sizeBytes : Math.min(sizeBytes, Math.max(assemblyBytesMin, 8 * collected));
       const grown = new Uint8Array(grownBytes);
       grown.set(this.#assembly!.subarray(0, this.#collected));
+      this.#free(this.#assembly!);
       this.#assembly = grown;
     }
     this.#assembly!.set(this.#chunk.subarray(this.#offset, this.#offset + count), this.#collected);
@@ -204,9 +207,14 @@ export class FrameParser {
 
   /** Lets go of the chunk, which has been used up. */
   #starve(): null {
+    this.#free(this.#chunk);
     this.#chunk = noBytes;
     this.#offset = 0;
     return null;
+  }
+
+  #free(bytes: Uint8Array): void {
+    if (this.#freesInput && bytes.length >= freedBytesMin) freeBytes(bytes);
   }
 
   /** Size of the frame whose prefix is at `offset`; sets `error` when it cannot be one of ours. */

@@ -56,7 +56,8 @@ export class IncomingLink implements LinkOwner, ProxySession {
     this.#links = links;
     const { frameBytesMax } = options;
     const trace = links.traceOf(hello.from);
-    this.link = new Link(connection, { clock, frameBytesMax, heartbeats, trace }, this);
+    const freesInput = options.freesBulkInput && hello.channel === "bulk";
+    this.link = new Link(connection, { clock, frameBytesMax, freesInput, heartbeats, trace }, this);
     this.sender = new ProxySender(this.link, frameType.proxyResponses, clock, options);
   }
 

@@ -30,6 +30,8 @@ const largeFrameBytes = 1024 * 1024;
 export interface LinkMeans {
   readonly clock: Clock;
   readonly frameBytesMax: number;
+  /** As for `FrameParser`. */
+  readonly freesInput?: boolean;
   /** Speaks for this node while it is busy. */
   readonly heartbeats?: HeartbeatThread | undefined;
   /** Its part for this link, where that cannot speak on the connection itself. */
@@ -59,7 +61,7 @@ export class Link implements ConnectionHandlers {
     this.#connection = connection;
     this.#clock = clock;
     this.#owner = owner;
-    this.#parser = new FrameParser(frameBytesMax);
+    this.#parser = new FrameParser(frameBytesMax, means.freesInput);
     this.#queue = new SendQueue(connection);
     this.#lastHeardMs = clock.monotonicMs();
     this.#trace = trace;

@@ -40,6 +40,8 @@ export interface TransportOptions {
   snapshotChunkBytesMax: number;
   /** The largest frame taken in or sent. It must hold the largest entry. Applies to links opened later. */
   frameBytesMax: number;
+  /** Received entries are freed as soon as they are stored, without waiting for the garbage collector. Applies to links opened later. */
+  freesBulkInput: boolean;
 }
 
 export const defaultTransportOptions: Readonly<TransportOptions> = {
@@ -59,6 +61,7 @@ export const defaultTransportOptions: Readonly<TransportOptions> = {
   snapshotChunkBytesMax: 64 * 1024,
   // The longest record body (storage/log/record.ts), and room for what a frame says besides.
   frameBytesMax: (1024 + 129) * 1024 * 1024,
+  freesBulkInput: false,
 };
 
 /** Everything a link needs from outside. */

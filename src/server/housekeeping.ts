@@ -14,7 +14,7 @@ import type { Server } from "./server.ts";
 const housekeepingMs = 250;
 /** The interval while the node is idle: each round wakes the process and opens files, which then takes 0.5 ms. */
 const restMs = 5000;
-/** An idle node releases its mapped files if more than this is resident. It needs 20 MB to work. */
+/** An idle node or a witness releases its mapped files if more than this is resident. It needs 20 MB to work. */
 const idleFileBytesMax = 32 * 1024 * 1024;
 /** In a larger process mapped files matter little, and measuring them makes the system scan all pages: 60 ms for 4 GB. */
 const largeProcessBytes = 512 * 1024 * 1024;
@@ -87,7 +87,7 @@ export class Housekeeping {
     Spares.dropUnused();
     this.#readsBeforeIdle = statistics.readsProcessed;
     if (rss - files >= largeProcessBytes) mappedFiles.keepProgram();
-    else if (this.#isIdle && files > idleFileBytesMax) mappedFiles.release();
+    else if ((this.#isIdle || cluster.isWitness) && files > idleFileBytesMax) mappedFiles.release();
   }
 
   /** No client has done anything for a while, and none has to be closed later. */

@@ -153,3 +153,22 @@ describe("FrameParser", () => {
     expect(heapStats().extraMemorySize - before).toBeLessThan(8 * mebibyte);
   });
 });
+
+test.each([10_000, 150_000, mebibyte])(
+  "a parser that frees its input does so after use, with chunks of %d",
+  (chunkBytes) => {
+    const bodies = [1, 2, 3].map((byte) => new Uint8Array(100_000).fill(byte));
+    const bytes = Buffer.concat(bodies.flatMap((body) => encodeFrame(frameType.appendEntries, [], [body])));
+    const parser = new FrameParser(mebibyte, true);
+    const [copies, views] = [[], []];
+    for (let offset = 0; offset < bytes.length; offset += chunkBytes) {
+      parser.push(new Uint8Array(bytes.subarray(offset, offset + chunkBytes)));
+      for (let frame = parser.next(); frame !== null; frame = parser.next()) {
+        copies.push(new Uint8Array(frame.body));
+        views.push(frame.body);
+      }
+    }
+    expect(copies).toEqual(bodies);
+    expect(views.map(({ length }) => length)).toEqual([0, 0, 0]);
+  },
+);

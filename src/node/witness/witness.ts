@@ -12,6 +12,7 @@ import { isDataVoter } from "../membership/copies.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
+import type { NodeFiles } from "../../storage/data-directory.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import { SharedSettings } from "../replica/shared-settings.ts";
 import { ConnectionPool } from "../requests/connection-pool.ts";
@@ -20,7 +21,7 @@ import { takeWitnessState } from "./witness-state.ts";
 
 export interface WitnessOptions extends CallingNode {
   readonly logger: Logger;
-  readonly files: { readonly identity: { readonly clusterId: string } };
+  readonly files: Pick<NodeFiles, "identity" | "log">;
   /** Not used during construction. */
   readonly member: Pick<
     ClusterMember,
@@ -32,6 +33,7 @@ export interface WitnessOptions extends CallingNode {
 
 /** Between two fetches while the log grows. A login does not wait for it. */
 const fetchIntervalMs = 500;
+const residentLogBytesMax = 4 * 1024 * 1024;
 
 /** One for each member that is a witness. */
 export class Witness {
@@ -55,6 +57,7 @@ export class Witness {
   constructor(options: WitnessOptions) {
     this.#options = options;
     this.#settings = new SharedSettings(options.config, options.logger);
+    options.files.log.row.limitPages(residentLogBytesMax);
   }
 
   /** The first entry that some data voter may lack. */

@@ -37,7 +37,7 @@ import { type RecoveredLog, type RecoveryReport, recoverLog } from "./recovery.t
 import { deletedAfter, makeSegment } from "./segment-files.ts";
 import { SegmentNaming } from "./segment-naming.ts";
 import { fittingCount, limitedSize } from "./segment-room.ts";
-import { SegmentRow } from "./segment-row.ts";
+import type { SegmentRow } from "./segment-row.ts";
 import {
   checkedSegmentSize,
   commandBytes,
@@ -187,7 +187,7 @@ export class Log implements LogView {
   }
 
   /** Its segments; valid until the log changes. */
-  get row(): Pick<SegmentRow, "commandRoomBytes" | "fileBytesUpTo" | "pointAt" | "segments"> {
+  get row(): Pick<SegmentRow, "commandRoomBytes" | "fileBytesUpTo" | "limitPages" | "pointAt" | "segments"> {
     return this.#row;
   }
 
@@ -497,7 +497,7 @@ export class Log implements LogView {
       for (const { path } of segments) this.#disk.remove(path);
       const place = { disk: this.#disk, directory: this.directory, owner: this.#owner };
       const path = makeSegment(place, point, Math.min(this.segmentLimitBytes, firstSegmentSizeBytes));
-      this.#row = new SegmentRow([new Segment(this.#disk.open(path), this.#owner)]);
+      this.#row = this.#row.replacedBy(new Segment(this.#disk.open(path), this.#owner));
       for (const { file } of segments) this.#dropped.add(file);
     } catch (error) {
       throw this.#poison(error);

@@ -46,7 +46,8 @@ export class RecordWriter {
   /** Writes as many of the sealed `entries` from position `from` on as the active segment holds; returns the position of the next. */
   write(entries: readonly Entry[], from: number, row: SegmentRow, durableIndex: LogIndex): number {
     const segment = row.active;
-    let offset = segment.endOffset;
+    const startOffset = segment.endOffset;
+    let offset = startOffset;
     let to = from;
     for (; to < entries.length; to++) {
       const record = this.#records[to] as Uint8Array;
@@ -62,6 +63,7 @@ export class RecordWriter {
       const entry = entries[i] as Entry;
       row.note(entry, entry.membership);
     }
+    row.noteTouched(segment.endOffset - startOffset);
     return to;
   }
 

@@ -109,6 +109,8 @@ function* judged(judge: LogJudge, segments: readonly Segment[]): Sliced<Verdict[
     const verdict = yield* next === undefined ? judge.last(segment) : judge.full(segment, next);
     if (verdict.kind === "unusable") throw verdict.error;
     verdicts.push(verdict);
+    // Otherwise the whole log would be resident at once.
+    if (next !== undefined) segment.releasePages();
   }
   return verdicts;
 }

@@ -27,6 +27,8 @@ export class SegmentRow {
   #active: Segment;
   #lastIndex: LogIndex;
   #lastStampMs: number;
+  #touchedBytes = 0;
+  #touchedBytesMax = Infinity;
 
   /** Takes over `segments`, in the order of the log; `note` has to be called for each entry in them. */
   constructor(segments: Segment[]) {
@@ -164,6 +166,7 @@ export class SegmentRow {
       const last = Math.min(to, segment.lastIndex);
       for (let at = index; at <= last; at++) this.#verify(segment, at);
       views.push(segment.bytes.subarray(segment.offsetOf(index), segment.endOf(last)));
+      this.noteTouched(segment.endOf(last) - segment.offsetOf(index));
       index = last + 1;
     }
     return views;
@@ -223,9 +226,27 @@ export class SegmentRow {
   /** Lets go of the pages of one full segment, or all that was ever read of the log would count as this process's memory. 1 to 3 ms. */
   releaseOne(): void {
     const segment = this.#segments.find(({ wasRead }) => wasRead);
-    if (segment === undefined || segment === this.#active) return;
-    segment.wasRead = false;
-    segment.file.releaseViews();
+    if (segment !== undefined && segment !== this.#active) segment.releasePages();
+  }
+
+  /** From now on, the pages of all segments are released whenever `bytes` of records have been written, or handed out by `records`. */
+  limitPages(bytes: number): void {
+    this.#touchedBytesMax = bytes;
+  }
+
+  /** Counts towards that limit. */
+  noteTouched(bytes: number): void {
+    this.#touchedBytes += bytes;
+    if (this.#touchedBytes < this.#touchedBytesMax) return;
+    this.#touchedBytes = 0;
+    for (const segment of this.#segments) segment.releasePages();
+  }
+
+  /** A row of this one segment, with the same limit. */
+  replacedBy(segment: Segment): SegmentRow {
+    const row = new SegmentRow([segment]);
+    row.limitPages(this.#touchedBytesMax);
+    return row;
   }
 
   /** Forgets the entries after `index`, which the segments no longer hold. */

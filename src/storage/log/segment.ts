@@ -204,6 +204,12 @@ export class Segment {
     return firstWhere(this.firstIndex, this.lastIndex + 1, (index) => this.endOf(index) > offset) - 1;
   }
 
+  /** What has been read through the mapping no longer counts as this process's memory. */
+  releasePages(): void {
+    this.wasRead = false;
+    this.file.releaseViews();
+  }
+
   /** Takes the next record in, which has been written at the end and takes `sizeBytes`. */
   push(sizeBytes: number): void {
     if (this.#count === this.#offsets.length) {

@@ -11,6 +11,7 @@ import { StateLoader } from "../node/replica/state-loader.ts";
 import { isStoreUrl } from "../object-store/open-store.ts";
 import { type CheckedNode, checkDirectory, type CheckReport } from "../storage/check/check-directory.ts";
 import type { Finding, Severity } from "../storage/check/check-finding.ts";
+import { verifyChecksums } from "../storage/check/check-snapshots.ts";
 import { nodeName } from "../storage/data-directory.ts";
 import { DiskError } from "../storage/disk/disk.ts";
 import { explainedMessage } from "../storage/disk/explanation.ts";
@@ -91,7 +92,8 @@ function isBackupFolder({ kind, path }: CheckReport): boolean {
 }
 
 /** Builds the keyspace with the loader of a node, and drops it. Returns the finding if values are corrupt. */
-function loadAsNode(reader: SnapshotReader): StorageError | null {
+function loadAsNode(reader: SnapshotReader): StorageError | null | void {
+  if (reader.head.kind === "witness") return verifyChecksums(reader);
   const loader = new StateLoader(storedSnapshot(new ReadOnlyDisk(), reader));
   while (loader.step());
   const { lostKeys } = loader.keyspace;
@@ -124,6 +126,8 @@ function nodeLines({ identity, hardState, snapshot, log, membership }: CheckedNo
   if (identity !== null) {
     const { nodeId, clusterId, address } = identity;
     lines.push(`node ${nodeId} of cluster ${clusterId}, at ${formatAddress(address)}`);
+    if (membership?.membership.members.some(({ id, isWitness }) => id === nodeId && isWitness))
+      lines.push("a witness: it has the end of the log, and no data");
   }
   if (hardState !== null) {
     const { currentTerm, votedFor, securedIndex } = hardState;
@@ -143,8 +147,9 @@ function nodeLines({ identity, hardState, snapshot, log, membership }: CheckedNo
     lines.push(`log: ${entries}, in ${counted(segmentCount, "segment", "segments")} of ${sizeBytes} bytes`);
   }
   if (membership !== null) {
-    const members = membership.membership.members.map(({ id, host, port, voting }) => {
-      return `${id} at ${formatAddress({ host, port })}${voting ? "" : " (not voting)"}`;
+    const members = membership.membership.members.map(({ id, host, isWitness, port, voting }) => {
+      const notes = [...(isWitness ? ["witness"] : []), ...(voting ? [] : ["not voting"])];
+      return `${id} at ${formatAddress({ host, port })}${notes.length === 0 ? "" : ` (${notes.join(", ")})`}`;
     });
     const since = membership.index === 0 ? "since bootstrap" : `since index ${membership.index}`;
     lines.push(`members, ${since}: ${members.length === 0 ? "none" : members.join(", ")}`);

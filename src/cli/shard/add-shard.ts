@@ -29,12 +29,13 @@ const fixedOptionNames = ["cluster-password", "cluster-enabled"];
 /** Returns the exit status. Throws ShardError. */
 export async function addShard(
   session: ShardSession,
-  nodes: readonly Address[],
+  given: readonly Address[],
   options: AddOptions,
 ): Promise<number> {
   const shards = await shardsToPlanFor(session, options.isDryRun);
   const model = shards.find(({ slots }) => slots.length > 0)!;
-  await checkNewNodes(session, nodes, model.leader);
+  await checkNewNodes(session, given, model.leader);
+  const nodes = await witnessesLast(session, given);
   const begunId = await shardBegunBy(session, nodes, shards);
   const prefixes = await prefixesToPin(session, shards);
   const names = nodes.map(formatAddress).join(", ");
@@ -92,6 +93,15 @@ async function checkNewNodes(
         `the ${name} of ${formatAddress(node)} differs from that of ${formatAddress(member)}`,
       );
   }
+}
+
+/** Only a data node can bootstrap the shard, and a witness cannot join before enough data nodes have. */
+async function witnessesLast(session: ShardSession, nodes: readonly Address[]): Promise<readonly Address[]> {
+  const infos = await Promise.all(nodes.map((node) => session.retried(() => infoOf(session, node))));
+  const witnesses = nodes.filter((_, at) => infos[at]!.get("raft_is_witness") === "yes");
+  if (2 * witnesses.length > nodes.length)
+    throw new ShardError("most of the new nodes are witnesses, which have no data: name more data nodes");
+  return [...nodes.filter((node) => !witnesses.includes(node)), ...witnesses];
 }
 
 /** The id of the shard that some of the nodes have formed already; null if all are new. */

@@ -37,12 +37,16 @@ export async function removeShard(session: ShardSession, named: Address, isDryRu
   }
   session.avoid(shards, shard.id);
   await transferSlots(session, memory, (now) => planDrain(now, shard.id, memory));
+  if (info?.get("raft_is_witness") === "yes")
+    console.log(
+      `The witness is removed first, and exits. After an interruption, name one of ${names} instead.`,
+    );
   await removeNodes(session, shard, info?.get("raft_node_id") ?? "");
   console.log(`The shard is removed. Its nodes belong to no cluster now, and can be stopped: ${names}.`);
   return 0;
 }
 
-/** Nodes that do not answer are removed first, while the others have a majority. */
+/** Nodes that do not answer are removed first, while the others have a majority; then witnesses, which must not outnumber the data nodes. */
 async function removeNodes(
   session: ShardSession,
   { id, nodes }: LedShard,
@@ -56,7 +60,8 @@ async function removeNodes(
   await session.retried(async () => {
     const { leader } = (await session.shards()).find((shard) => shard.id === id)!;
     const members = await session.text(leader, ["INFO", "raft"]);
-    for (const [, nodeId = ""] of members.matchAll(/^raft_node\d+:id=(\d+),/gm))
+    const lines = [...members.matchAll(/^raft_node\d+:id=(\d+),.*/gm)];
+    for (const [, nodeId = ""] of lines.sort((one, other) => removalRank(one) - removalRank(other)))
       if (!infos.some((info) => info?.get("raft_node_id") === nodeId))
         await session.ask(leader, ["RAFT.NODE", "REMOVE", nodeId], notYet);
   });
@@ -66,4 +71,9 @@ async function removeNodes(
     if ((await session.places()).some((place) => place.id === id))
       throw new ShardError("the other shards have not heard that the shard has left", true);
   });
+}
+
+/** By a member's line in INFO. */
+function removalRank([line]: RegExpMatchArray): number {
+  return Number(line.includes(",witness=yes") && line.includes(",state=connected"));
 }

@@ -34,6 +34,7 @@ import { shardScripts } from "./parts/shard-scripts.ts";
 import { snapshotCost } from "./parts/snapshot-cost.ts";
 import { tierCapacity } from "./parts/tier-capacity.ts";
 import { tierSpeed } from "./parts/tier-speed.ts";
+import { witness } from "./parts/witness.ts";
 
 const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>> = {
   applications,
@@ -57,6 +58,7 @@ const measures: Readonly<Record<Section, (options: Options) => Promise<Report>>>
   "redis-replica": redisReplica,
   "distant-replica": distantReplica,
   gateway,
+  witness,
   http: httpApi,
   json: jsonFields,
   "search-availability": searchAvailability,

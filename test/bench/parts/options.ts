@@ -42,6 +42,8 @@ export const sections = {
     "write latency with a non-voting replica 100 ms away; status 1 when it is a quarter more",
   gateway:
     "the leader's CPU time, the latency, the pause at a failover and the memory with a gateway; status 1 when a limit is missed",
+  witness:
+    "a witness's CPU time beside a follower's, and the throughput beside three nodes; status 1 when a limit is missed",
   http: "the HTTP API beside a bare Bun.serve handler",
   json: "CPU time of JSON.SET and JSON.GET of one field beside HSET and HGET; status 1 when it is twice as much",
   vectors:

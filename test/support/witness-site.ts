@@ -71,7 +71,8 @@ export function untilField(node, name, value) {
 
 /** Waits until this node leads and answers reads. */
 export async function untilServes(node) {
-  const serves = async () => (await node.field("role")) === "leader" && (await node.ask("GET", "none")) === null;
+  const serves = async () =>
+    (await node.field("role")) === "leader" && (await node.ask("GET", "none")) === null;
   await until(`${node.name} to serve`, serves);
 }
 

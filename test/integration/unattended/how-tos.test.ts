@@ -49,7 +49,10 @@ async function twoMachines(place) {
   const ports = Object.fromEntries(["m1", "m2", "m3", "w1"].map((name) => [name, freePorts(1)[0]]));
   const hosts = Object.fromEntries(Object.entries(ports).map(([name, port]) => [name, `127.0.0.1:${port}`]));
   async function start(name, where) {
-    const { env, commands } = commandsOf(page, where, { ...hosts, "/var/lib/vlot": join(place.folder, name) });
+    const { env, commands } = commandsOf(page, where, {
+      ...hosts,
+      "/var/lib/vlot": join(place.folder, name),
+    });
     const password = env.VLOT_REQUIREPASS;
     const node = new VlotProcess(place, { name, port: ports[name], flags: commands[0], env, password });
     await node.start();
@@ -98,27 +101,27 @@ function identicalMachines(place) {
     const [port, metricsPort] = freePorts(2);
     const flags = ["--metrics-port", String(metricsPort)];
     const node = new VlotProcess(place, { name, port, configFile, flags, password });
-    const statusOf = async (name) => (await fetch(`http://127.0.0.1:${metricsPort}/${name}`)).status;
+    const statusOf = async (probe) => (await fetch(`http://127.0.0.1:${metricsPort}/${probe}`)).status;
     await node.start();
     await until("the health check", async () => (await statusOf("livez")) === 200);
     balancer.targetPorts.add(port);
     return Object.assign(node, { statusOf });
   }
-  return { balancer, start, check: commandsOf(page, "anywhere", { "vlot.internal:6379": balancer.address }) };
+  return { balancer, start, checkAt: ({ address }) => commandsOf(page, "anywhere", { "10.0.0.1": address }) };
 }
 
 scenario("three machines with the same cloud-init file form a cluster", async (place) => {
-  const { start, check } = identicalMachines(place);
+  const { start, checkAt } = identicalMachines(place);
   const nodes = await Promise.all(["a", "b"].map(start));
   expect(await nodes[0].statusOf("readyz")).toBe(503);
   nodes.push(await start("c"));
-  expect(await expectListed(place, check, nodes)).toEqual(["follower", "follower", "leader"]);
+  expect(await expectListed(place, checkAt(nodes[0]), nodes)).toEqual(["follower", "follower", "leader"]);
   expect(await nodes[0].ask("SET", "key", "value")).toBe("OK");
   expect(await nodes[1].ask("GET", "key")).toBe("value");
 });
 
 long(scenario)("a machine from the cloud-init file is replaced as its page says", async (place) => {
-  const { balancer, start, check } = identicalMachines(place);
+  const { balancer, start, checkAt } = identicalMachines(place);
   const nodes = await Promise.all(["a", "b", "c"].map(start));
   const old = await untilVoters(nodes);
   await untilServes(old);
@@ -130,7 +133,7 @@ long(scenario)("a machine from the cloud-init file is replaced as its page says"
   balancer.targetPorts.delete(old.port);
   const remaining = [...nodes.filter((node) => node !== old), spare];
   await untilVoters(remaining);
-  expect(await expectListed(place, check, remaining)).toEqual(["follower", "follower", "leader"]);
+  expect(await expectListed(place, checkAt(spare), remaining)).toEqual(["follower", "follower", "leader"]);
   expect(await spare.ask("GET", "key")).toBe("value");
   old.launch();
   await until("the replaced node to exit", () => !old.isRunning);

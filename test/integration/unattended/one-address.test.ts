@@ -96,35 +96,38 @@ long(scenario)("all machines are replaced twice, and a gateway's clients get no 
   await counters.verify();
 });
 
-long(scenario)("a dead witness is replaced by a witness, and a dead data node by a data node", async (place) => {
-  const group = new Group(place);
-  const [a, b, witness] = await Promise.all([group.start(), group.start(), group.start(asWitness)]);
-  await untilVoters([a, b, witness]);
-  const counters = new ExactCounters(place, await startGateway(place, [group.balancer]));
-  const dataSpare = await group.start();
-  await untilField(dataSpare, "is_spare", "yes");
-  await witness.kill();
-  // The leader removes a dead spare after the same timeout. By then it has found the witness dead too.
-  const marker = await group.start();
-  await untilField(marker, "is_spare", "yes");
-  await untilField(a, "num_nodes", "5");
-  await marker.kill();
-  await untilField(a, "num_nodes", "4");
-  expect(await a.field("num_witnesses")).toBe("1");
-  expect(await dataSpare.field("is_spare")).toBe("yes");
+long(scenario)(
+  "a dead witness is replaced by a witness, and a dead data node by a data node",
+  async (place) => {
+    const group = new Group(place);
+    const [a, b, witness] = await Promise.all([group.start(), group.start(), group.start(asWitness)]);
+    await untilVoters([a, b, witness]);
+    const counters = new ExactCounters(place, await startGateway(place, [group.balancer]));
+    const dataSpare = await group.start();
+    await untilField(dataSpare, "is_spare", "yes");
+    await witness.kill();
+    // The leader removes a dead spare after the same timeout. By then it has found the witness dead too.
+    const marker = await group.start();
+    await untilField(marker, "is_spare", "yes");
+    await untilField(a, "num_nodes", "5");
+    await marker.kill();
+    await untilField(a, "num_nodes", "4");
+    expect(await a.field("num_witnesses")).toBe("1");
+    expect(await dataSpare.field("is_spare")).toBe("yes");
 
-  const successor = await group.start(asWitness);
-  await untilVoters([a, b, successor]);
-  expect(await dataSpare.field("is_spare")).toBe("yes");
-  await group.bringBack(witness);
+    const successor = await group.start(asWitness);
+    await untilVoters([a, b, successor]);
+    expect(await dataSpare.field("is_spare")).toBe("yes");
+    await group.bringBack(witness);
 
-  const witnessSpare = await group.start(asWitness);
-  await untilField(witnessSpare, "is_spare", "yes");
-  await a.kill();
-  await untilVoters([b, successor, dataSpare]);
-  expect(await witnessSpare.field("is_spare")).toBe("yes");
-  await counters.verify();
-});
+    const witnessSpare = await group.start(asWitness);
+    await untilField(witnessSpare, "is_spare", "yes");
+    await a.kill();
+    await untilVoters([b, successor, dataSpare]);
+    expect(await witnessSpare.field("is_spare")).toBe("yes");
+    await counters.verify();
+  },
+);
 
 long(scenario)("six empty nodes with bootstrap-expect 3 form one cluster", async (place) => {
   await untilOneCluster(await new Group(place).startMany(6));

@@ -8,7 +8,14 @@ import { runVlot } from "../../support/run-vlot.ts";
 import { scenario } from "../../support/scenario.ts";
 import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
-import { asWitness, expectKeys, untilField, untilServes, WitnessSite, writeKeys } from "../../support/witness-site.ts";
+import {
+  asWitness,
+  expectKeys,
+  untilField,
+  untilServes,
+  WitnessSite,
+  writeKeys,
+} from "../../support/witness-site.ts";
 
 const keys = { count: 100, valueBytes: 1000 };
 
@@ -26,7 +33,12 @@ long(scenario)("clients are never sent to a witness, and WAIT does not count it"
   const { leader, follower } = await site.whole();
   await untilServes(leader);
   const client = await leader.connect();
-  const waits = [["SET", "key", "1"], ["WAIT", "1", "0"], ["WAIT", "2", "100"], ["WAITAOF", "1", "2", "100"]];
+  const waits = [
+    ["SET", "key", "1"],
+    ["WAIT", "1", "0"],
+    ["WAIT", "2", "100"],
+    ["WAITAOF", "1", "2", "100"],
+  ];
   expect(await client.askAll(waits)).toEqual(["OK", 1, 1, [1, 1]]);
 
   const moved = `-MOVED 12539 ${leader.address}`;
@@ -50,22 +62,33 @@ long(scenario)("clients are never sent to a witness, and WAIT does not count it"
   }
 
   await follower.stop();
-  expect(await client.askAll([["SET", "key", "2"], ["WAIT", "1", "100"]])).toEqual(["OK", 0]);
+  expect(
+    await client.askAll([
+      ["SET", "key", "2"],
+      ["WAIT", "1", "100"],
+    ]),
+  ).toEqual(["OK", 0]);
 });
 
 long(scenario)("changes that would leave the data without a voter are refused", async (place) => {
   const site = await WitnessSite.form(place);
   const { leader, follower } = await site.whole();
-  const [leaderId, followerId, witnessId] = await Promise.all([leader, follower, site.witness].map((node) => node.field("node_id")));
-  expect(await leader.ask("RAFT.TRANSFER_LEADER", witnessId)).toStartWith("-ERR the target node is a witness");
+  const [leaderId, followerId, witnessId] = await Promise.all(
+    [leader, follower, site.witness].map((node) => node.field("node_id")),
+  );
+  expect(await leader.ask("RAFT.TRANSFER_LEADER", witnessId)).toStartWith(
+    "-ERR the target node is a witness",
+  );
   const [second, third] = await Promise.all(["w2", "w3"].map((name) => startNode(place, name, asWitness)));
   expect(await second.ask("RAFT.CLUSTER", "INIT")).toStartWith("-ERR this node is a witness");
   expect(await second.ask("RAFT.CLUSTER", "JOIN", leader.address)).toBe("OK");
   await untilField(leader, "num_voting_nodes", "4");
   const majority = "most of the voters would be witnesses";
-  expect(await third.ask("RAFT.CLUSTER", "JOIN", leader.address)).toContain(majority);
+  expect(await third.ask("RAFT.CLUSTER", "JOIN", leader.address)).toStartWith("-ERR");
+  await until("the reason in the log", () => third.log.includes(majority));
   expect(await leader.ask("SET", "key", "1")).toBe("OK");
-  for (const verb of ["REMOVE", "DEMOTE"]) expect(await leader.ask("RAFT.NODE", verb, followerId)).toContain(majority);
+  for (const verb of ["REMOVE", "DEMOTE"])
+    expect(await leader.ask("RAFT.NODE", verb, followerId)).toContain(majority);
   expect(await leader.ask("RAFT.NODE", "REMOVE", await second.field("node_id"))).toBe("OK");
 
   await follower.stop();
@@ -81,10 +104,10 @@ long(scenario)("a cluster at feature level 16 refuses a witness, and says why", 
   const { nodes } = await Cluster.form(place, 2, { flags: ["--max-feature-level", "16"] });
   const refusal = /role witness.* feature level 17/;
   const asked = await startNode(place, "asked", asWitness);
-  expect(await asked.ask("RAFT.CLUSTER", "JOIN", nodes[0].address)).toMatch(refusal);
+  expect(await asked.ask("RAFT.CLUSTER", "JOIN", nodes[0].address)).toStartWith("-ERR");
   const joining = new VlotProcess(place, { name: "joining", port: freePorts(1)[0] });
   joining.launch([...asWitness, "--join", nodes[0].address]);
-  await until("the reason in the log", () => refusal.test(joining.log));
+  await until("the reason in the log", () => [asked, joining].every(({ log }) => refusal.test(log)));
   expect(await nodes[0].field("num_nodes")).toBe("2");
 });
 
@@ -130,9 +153,13 @@ long(scenario)("the subcommands never take a witness for a copy of the data", as
   await witness.stop();
   const naming = expect.stringContaining("witness");
   // The word is also in the directory's name.
-  const run = async (...args) => JSON.parse(JSON.stringify(await runVlot(place, args)).replaceAll(witness.directory, "DIR"));
+  const run = async (...args) =>
+    JSON.parse(JSON.stringify(await runVlot(place, args)).replaceAll(witness.directory, "DIR"));
   expect(await run("check", witness.directory)).toMatchObject({ status: 0, output: naming });
-  expect(await run("log", witness.directory, "--key", "last")).toMatchObject({ status: 0, output: expect.stringContaining("last") });
+  expect(await run("log", witness.directory, "--key", "last")).toMatchObject({
+    status: 0,
+    output: expect.stringContaining("last"),
+  });
   for (const args of [
     ["recover", "--dir", witness.directory, "--force-new-cluster", "--yes"],
     ["restore", witness.directory, "--dir", "nothing"],

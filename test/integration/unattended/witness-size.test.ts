@@ -26,7 +26,8 @@ function directoryBytes(path) {
 
 long(scenario)("a witness stays small beside much data, also while a data node is away", async (place) => {
   const site = await WitnessSite.form(place, {
-    flags: ["--log-segment-size", "64mb", "--election-timeout", "5000"],
+    // Snapshots of the data nodes would take most of the test's time.
+    flags: ["--log-segment-size", "64mb", "--log-max-file-size", "0", "--election-timeout", "5000"],
     witnessFlags: ["--witness-log-size", String(logSizeBytes)],
   });
   const { witness } = site;
@@ -55,17 +56,30 @@ long(scenario)("a witness stays small beside much data, also while a data node i
   await witness.kill();
   await witness.start();
   await untilServes(leader);
-  await fillTo(0.9);
+  await fillTo(0.85);
   await follower.start();
-  await fillTo(1);
+  await fillTo(0.9);
   await follower.untilApplied(Number(await leader.field("commit_index")));
-  await site.whole();
-  expect(await leader.ask("DBSIZE")).toBe(keyCount);
   await until("the witness to drop its backlog", () => directoryBytes(witness.directory) < logSizeBytes / 2);
+
+  // It leads, and sends a backlog.
+  await follower.stop();
+  await fillTo(1);
+  await leader.kill();
+  await follower.start();
+  await until("the data node to lead", async () => (await follower.field("role")) === "leader", {
+    progress: () => follower.field("last_applied_index"),
+  });
+  await follower.untilApplied(Number(await follower.field("current_index")));
+  expect(await follower.ask("DBSIZE")).toBe(keyCount);
   residentBytes.push(peakResidentBytes(witness));
 
-  const [before, after, disk, logSize] = [...residentBytes, diskBytes, logSizeBytes].map((bytes) => Math.round(bytes / 1e6));
-  console.log(`witness: peak RSS ${before} MB, ${after} MB after its restart; ${disk} MB on disk for ${logSize} MB of log`);
+  const [before, after, disk, logSize] = [...residentBytes, diskBytes, logSizeBytes].map((bytes) =>
+    Math.round(bytes / 1e6),
+  );
+  console.log(
+    `witness: peak RSS ${before} MB, ${after} MB after its restart; ${disk} MB on disk for ${logSize} MB of log`,
+  );
   expect(Math.max(...residentBytes)).toBeLessThan(residentBytesMax);
   expect(diskBytes).toBeGreaterThan(logSizeBytes);
   expect(diskBytes).toBeLessThanOrEqual(2 * logSizeBytes);

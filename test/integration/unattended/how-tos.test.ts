@@ -126,9 +126,9 @@ long(scenario)("a machine from the cloud-init file is replaced as its page says"
   const old = await untilVoters(nodes);
   await untilServes(old);
   expect(await old.ask("SET", "key", "value")).toBe("OK");
-  expect(await old.ask("CONFIG", "SET", "dead-member-timeout", "2000")).toBe("OK");
   const spare = await start("d");
   await untilField(spare, "is_spare", "yes");
+  expect(await old.ask("CONFIG", "SET", "dead-member-timeout", "5000")).toBe("OK");
   await old.kill();
   balancer.targetPorts.delete(old.port);
   const remaining = [...nodes.filter((node) => node !== old), spare];

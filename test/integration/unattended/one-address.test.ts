@@ -11,13 +11,16 @@ import { until } from "../../support/until.ts";
 import { VlotProcess } from "../../support/vlot-process.ts";
 import { asWitness, untilField, untilServes, untilVoters } from "../../support/witness-site.ts";
 
-const deadTimeoutMs = 1500;
+/** A spare that starts on a busy machine must answer within this time, or it is removed. */
+const replacing = { deadTimeoutMs: 5000 };
 
 class Group {
   #place;
   #count = 0;
+  #deadTimeoutMs;
 
-  constructor(place) {
+  constructor(place, { deadTimeoutMs = 0 } = {}) {
+    this.#deadTimeoutMs = deadTimeoutMs;
     this.#place = place;
     this.balancer = new LoadBalancer(place);
   }
@@ -26,7 +29,14 @@ class Group {
   async start(ownFlags = []) {
     const flags = [
       ...["--join", this.balancer.address, "--bootstrap-expect", "3", "--voter-count", "3"],
-      ...["--dead-member-timeout", String(deadTimeoutMs), "--election-timeout", "500", "--standalone", "yes"],
+      ...[
+        "--dead-member-timeout",
+        String(this.#deadTimeoutMs),
+        "--election-timeout",
+        "500",
+        "--standalone",
+        "yes",
+      ],
       ...ownFlags,
     ];
     const node = new VlotProcess(this.#place, { name: `m${++this.#count}`, port: freePorts(1)[0], flags });
@@ -66,7 +76,7 @@ async function untilOneCluster(nodes) {
 }
 
 long(scenario)("all machines are replaced twice, and a gateway's clients get no error", async (place) => {
-  const group = new Group(place);
+  const group = new Group(place, replacing);
   const voters = await group.startMany(3);
   await untilVoters(voters);
   const counters = new ExactCounters(place, await startGateway(place, [group.balancer]));
@@ -99,7 +109,7 @@ long(scenario)("all machines are replaced twice, and a gateway's clients get no 
 long(scenario)(
   "a dead witness is replaced by a witness, and a dead data node by a data node",
   async (place) => {
-    const group = new Group(place);
+    const group = new Group(place, replacing);
     const [a, b, witness] = await Promise.all([group.start(), group.start(), group.start(asWitness)]);
     await untilVoters([a, b, witness]);
     const counters = new ExactCounters(place, await startGateway(place, [group.balancer]));

@@ -25,6 +25,7 @@ import { bytesOf } from "../../base/byte-strings.ts";
 import type { Entry, LogIndex } from "../../raft/types.ts";
 import { type DiskFile, zeros } from "../disk/disk.ts";
 import { newerFormat, rejoinAdvice, StorageError } from "../errors.ts";
+import { RecordOffsets } from "./record-offsets.ts";
 import { checkOwner, type Owner, readOwner, writeOwner } from "../owner.ts";
 import { type ChainPoint, chainPointAt } from "./record.ts";
 import { getUint53, setUint53 } from "../uint53.ts";
@@ -147,8 +148,7 @@ export class Segment {
   writtenOffset = segmentHeaderBytes;
   /** Something was read through the mapping since its pages were last let go of. */
   wasRead = true;
-  #offsets = new Uint32Array(256);
-  #count = 0;
+  readonly #offsets = new RecordOffsets();
 
   /** Takes the file over, which may have yet to be given `path`. Throws StorageError when the header is bad or not `owner`'s. */
   constructor(file: DiskFile, owner: Owner, path: string = file.path) {
@@ -165,16 +165,16 @@ export class Segment {
   }
 
   get lastIndex(): LogIndex {
-    return this.firstIndex + this.#count - 1;
+    return this.firstIndex + this.#offsets.count - 1;
   }
 
   get isEmpty(): boolean {
-    return this.#count === 0;
+    return this.#offsets.count === 0;
   }
 
   /** 0 without records. */
   get meanRecordBytes(): number {
-    return (this.endOffset - segmentHeaderBytes) / Math.max(1, this.#count);
+    return (this.endOffset - segmentHeaderBytes) / Math.max(1, this.#offsets.count);
   }
 
   /** Bytes free for records. */
@@ -182,14 +182,14 @@ export class Segment {
     return this.sizeBytes - this.endOffset;
   }
 
-  /** Where the record of `index` begins. O(1). */
+  /** Where the record of `index` begins. */
   offsetOf(index: LogIndex): number {
     const position = index - this.firstIndex;
-    assert(position >= 0 && position < this.#count, "an index that this segment holds");
-    return this.#offsets[position] as number;
+    assert(position >= 0 && position < this.#offsets.count, "an index that this segment holds");
+    return this.#offsets.at(position);
   }
 
-  /** Where the record of `index` ends. O(1). */
+  /** Where the record of `index` ends. */
   endOf(index: LogIndex): number {
     return index === this.lastIndex ? this.endOffset : this.offsetOf(index + 1);
   }
@@ -212,12 +212,7 @@ export class Segment {
 
   /** Takes the next record in, which has been written at the end and takes `sizeBytes`. */
   push(sizeBytes: number): void {
-    if (this.#count === this.#offsets.length) {
-      const grown = new Uint32Array(this.#count * 2);
-      grown.set(this.#offsets);
-      this.#offsets = grown;
-    }
-    this.#offsets[this.#count++] = this.endOffset;
+    this.#offsets.push(this.endOffset, sizeBytes);
     this.endOffset += sizeBytes;
   }
 
@@ -239,7 +234,7 @@ export class Segment {
   truncateAfter(index: LogIndex): void {
     if (index < this.lastIndex) {
       this.endOffset = this.offsetOf(index + 1);
-      this.#count = index - this.firstIndex + 1;
+      this.#offsets.truncate(index - this.firstIndex + 1);
     }
     this.clearTail();
   }

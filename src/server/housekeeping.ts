@@ -92,6 +92,8 @@ export class Housekeeping {
 
   /** No client has done anything for a while, and none has to be closed later. */
   get #mayIdle(): boolean {
+    // Checking its log makes much of a witness's executable resident.
+    if (this.#options.cluster.isWitness && this.#options.cluster.isLoading) return false;
     if (!this.#server.statistics.isQuiet || this.#options.config.get("timeout") > 0) return false;
     for (const client of this.#server.clients)
       if (client.outputBytes > 0 || client.connection.isGuest) return false;

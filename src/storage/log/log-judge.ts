@@ -24,6 +24,7 @@
 // leaves, and it is cut. An orderly stop and an idle node note the secured index (data-directory.ts), which closes the
 // window: it is open for about a second after the last write.
 
+import { recordGarbage } from "../../base/command-garbage.ts";
 import { dirname } from "node:path";
 import type { Sliced } from "../../base/slices.ts";
 import type { LogIndex, Membership } from "../../raft/types.ts";
@@ -80,6 +81,8 @@ export type RecordHeard = (point: ChainPoint, membership: Membership | null) => 
 
 /** A walk yields after each megabyte. */
 const sliceBits = 20;
+/** The views and objects that checking a record makes. Uncollected, those of 13 million small records added 130 MB at a start. */
+const garbagePerRecordBytes = 256;
 
 /** Judges the segments of one log, to be handed to it in their order. It pushes the good records into each. */
 export class LogJudge {
@@ -163,6 +166,7 @@ export class LogJudge {
       const isMembership = kindAt(view, offset) === "membership";
       segment.push(recordSizeBytes(bodyBytesAt(view, offset)));
       this.#heard(previous, isMembership ? entryAt(bytes, view, offset).membership : null);
+      recordGarbage(garbagePerRecordBytes);
       if (segment.endOffset >>> sliceBits !== offset >>> sliceBits) yield;
     }
     return null;

@@ -465,7 +465,7 @@ function isSameEntry(one: Entry, other: Entry): boolean {
 }
 
 function isSameMembership(one: Membership | null, other: Membership | null): boolean {
-  return JSON.stringify(one) === JSON.stringify(other);
+  return Bun.deepEquals(one, other);
 }
 
 function isSameRecord(one: Uint8Array, other: Uint8Array): boolean {

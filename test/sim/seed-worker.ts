@@ -5,8 +5,8 @@ import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
 import { messageOf } from "../../src/base/message-of.ts";
 import { runRandomMoves } from "../shard-state/random-moves.ts";
 import { runRandomMerges } from "../shard-state/random-merges.ts";
-import { resultWithout, runSeed, type SeedResult } from "./history.ts";
-import { runMachineSeed } from "./machines/machine-history.ts";
+import { resultWithout, runSeed, runWitnessSeed, type SeedResult } from "./history.ts";
+import { runMachineSeed, runReplacementSeed, runWitnessMachineSeed } from "./machines/machine-history.ts";
 import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
 import { runGatewaySeed } from "./gateways/gateway-history.ts";
 import { runCorruptionSeed } from "./corruption-history.ts";
@@ -16,13 +16,16 @@ import { runCorruptionSeed } from "./corruption-history.ts";
  * together (random-merges.ts there).
  */
 export type HistoryKind =
-  "cluster" | "machines" | "shards" | "crossShard" | "corruption" | "gateways" | "logs" | "shardedClusters";
+  "cluster" | "machines" | "witnesses" | "witnessMachines" | "replacements" | "shards" | "crossShard" | "corruption" | "gateways" | "logs" | "shardedClusters";
 
 const runs: Readonly<
   Record<HistoryKind, (...args: Parameters<typeof runSeed>) => SeedResult | Promise<SeedResult>>
 > = {
   cluster: runSeed,
   machines: runMachineSeed,
+  witnesses: runWitnessSeed,
+  witnessMachines: runWitnessMachineSeed,
+  replacements: runReplacementSeed,
   shards: runShardedSeed,
   crossShard: runCrossShardSeed,
   corruption: runCorruptionSeed,

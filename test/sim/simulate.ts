@@ -9,6 +9,8 @@
 //
 // `--shards` runs histories of several shards, between which slots move; `--cross-shard` the same with transactions over them.
 // `--machines` runs histories in which disks are cloned, restored and wiped, and clocks are wrong by a year.
+// `--witnesses` runs two or four data nodes with a witness, also with `--machines`.
+// `--replacements` runs histories in which `voter-count` replaces machines that are destroyed or partitioned.
 // `--corruption` runs clusters of one or two nodes with corrupt values.
 // `--gateways` runs histories whose clients connect to gateways, and must not notice the faults of servers.
 // `--beyond` adds faults that are beyond what is promised (fault-kinds.ts). `--jobs` is the number of processes, by default one a core; `--lines` how much text of a failing history to print.
@@ -19,8 +21,8 @@ import { parseArgs } from "node:util";
 import { agedCounters } from "./aged-cluster.ts";
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
 import { runGatewaySeed } from "./gateways/gateway-history.ts";
-import { runSeed } from "./history.ts";
-import { runMachineSeed } from "./machines/machine-history.ts";
+import { runSeed, runWitnessSeed } from "./history.ts";
+import { runMachineSeed, runReplacementSeed, runWitnessMachineSeed } from "./machines/machine-history.ts";
 import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
 import { huntMutants } from "./mutants/mutant-hunt.ts";
 import { runSeeds } from "./seed-pool.ts";
@@ -46,6 +48,8 @@ const { values } = parseArgs({
     beyond: { type: "boolean", default: false },
     shards: { type: "boolean", default: false },
     machines: { type: "boolean", default: false },
+    witnesses: { type: "boolean", default: false },
+    replacements: { type: "boolean", default: false },
     "cross-shard": { type: "boolean", default: false },
     corruption: { type: "boolean", default: false },
     gateways: { type: "boolean", default: false },
@@ -53,12 +57,17 @@ const { values } = parseArgs({
     only: { type: "string", multiple: true },
   },
 });
-const oneCluster = values.machines ? "machines" : values.corruption ? "corruption" : "cluster";
+const withWitness = values.machines ? "witnessMachines" : "witnesses";
+const withoutWitness = values.machines ? "machines" : values.corruption ? "corruption" : "cluster";
+const oneCluster = values.replacements ? "replacements" : values.witnesses ? withWitness : withoutWitness;
 const withoutGateways = values["cross-shard"] ? "crossShard" : values.shards ? "shards" : oneCluster;
 const histories = values.gateways ? "gateways" : withoutGateways;
 const flags = {
   cluster: "",
   machines: " --machines",
+  witnesses: " --witnesses",
+  witnessMachines: " --witnesses --machines",
+  replacements: " --replacements",
   corruption: " --corruption",
   gateways: " --gateways",
   shards: " --shards",
@@ -81,6 +90,9 @@ async function simulateOne(only: number): Promise<number> {
   const run = {
     cluster: runSeed,
     machines: runMachineSeed,
+    witnesses: runWitnessSeed,
+    witnessMachines: runWitnessMachineSeed,
+    replacements: runReplacementSeed,
     corruption: runCorruptionSeed,
     gateways: runGatewaySeed,
     shards: runShardedSeed,

@@ -12,6 +12,8 @@ import type { Settings } from "./world/virtual-process.ts";
 
 export interface Swarm {
   readonly machines: number;
+  /** The name of the machine with `role witness`, if there is one. */
+  readonly witness?: string;
   readonly settings: Settings;
   /** Machines whose followers pass commands on. */
   readonly proxies: ReadonlySet<string>;
@@ -92,7 +94,16 @@ export function drawSwarm(seed: number, kinds: readonly FaultKind[] = faultKinds
   };
 }
 
+/** The same with two or four data nodes and a witness, which needs the newest feature level. */
+export function withWitness(swarm: Swarm, seed: number): Swarm {
+  const draw = new Draw(seed + witnessDraws);
+  const machines = draw.of([3, 3, 5]);
+  const settings = { ...swarm.settings, "witness-log-size": draw.of(["64kb", "1gb"]) };
+  return { ...swarm, machines, witness: `n${machines}`, settings, isUpgraded: false };
+}
+
 /** Draws of their own, behind all seeds. */
+const witnessDraws = 2 ** 42;
 const leaseDraws = 2 ** 40;
 const machinesMax = 12;
 const slowDisksEvery = 5;

@@ -98,7 +98,7 @@ export function diskFaults(context: FaultContext): Readonly<Record<DiskFaultKind
 
 function lose(context: FaultContext, damage: (machine: VirtualMachine) => boolean): boolean {
   const machine = candidate(context);
-  if (machine === undefined || !context.budget.hasRoom) return false;
+  if (machine === undefined || !context.budget.allowsLoss(machine)) return false;
   if (!damage(machine)) return false;
   context.budget.lose(machine, nodeIdOf(machine));
   findSoon(context, machine);
@@ -107,7 +107,7 @@ function lose(context: FaultContext, damage: (machine: VirtualMachine) => boolea
 
 function wipe(context: FaultContext): boolean {
   const machine = candidate(context);
-  if (machine === undefined || !context.budget.hasRoom) return false;
+  if (machine === undefined || !context.budget.allowsLoss(machine)) return false;
   context.budget.lose(machine, nodeIdOf(machine));
   machine.cutPower();
   machine.wipe();
@@ -217,6 +217,7 @@ function failing(context: FaultContext, code: string, arm: (machine: VirtualMach
 
 function fill(context: FaultContext, machine: VirtualMachine): void {
   const { disk } = machine;
+  if (!context.budget.allowsFilling(machine)) return;
   disk.freeBytes = context.random.below(freeBytesMax);
   context.lasting(() => (disk.freeBytes = Number.MAX_SAFE_INTEGER));
 }

@@ -1,6 +1,9 @@
 // How much may be lost for good at the same time. Raft promises nothing once a majority of the disks that vouched for an
 // entry have forgotten it: so of the voters only a minority may have lost what they held, until each has been removed
 // from the cluster and has come back as another node. What passes (crashes, partitions, pauses) has no budget.
+//
+// A witness counts as a copy only for the entries that it keeps. So a data node may lose its disk only while another one can catch up from
+// the witness's log, and meanwhile the witness's disk does not fill.
 
 import type { Operator } from "../operator.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
@@ -17,8 +20,36 @@ export class FaultBudget {
     this.#operator = operator;
   }
 
-  /** Whether a voter more may lose what it holds now. */
-  get hasRoom(): boolean {
+  /** Whether `machine` may lose what it holds now. */
+  allowsLoss(machine: VirtualMachine): boolean {
+    return this.#hasRoom && this.#world.machines.every((each) => this.#sparesCopy(each, machine));
+  }
+
+  /** Whether the disk of `machine` may run out of space now. */
+  allowsFilling(machine: VirtualMachine): boolean {
+    return !machine.isWitness || this.#lost.size === 0;
+  }
+
+  /** False if `witness` is one, and has dropped entries that only `loser` has, or may soon do so. */
+  #sparesCopy(witness: VirtualMachine, loser: VirtualMachine): boolean {
+    if (!witness.isWitness || witness.hasLeft) return true;
+    const { disk, process } = witness;
+    const log = process?.node.member?.replica.log;
+    const keptBytes = disk.freeBytes < 2 ** 40 ? 0 : (process?.config.get("witness-log-size") ?? 0) / 2;
+    const committedIndex = this.#world.leader!.process!.node.member!.raft.commitIndex;
+    return this.#world.running.some((machine) => {
+      const raft = machine.process!.node.member?.raft;
+      if (machine === loser || machine.isWitness || this.#lost.has(machine) || raft === undefined) return false;
+      if (!raft.membership.members.some(({ id, voting }) => id === raft.id && voting)) return false;
+      if (witness === loser) return true;
+      const index = Math.min(raft.commitIndex, raft.stableIndex);
+      if (log === undefined || index < log.firstIndex - 1 || log.lastIndex < committedIndex)
+        return index >= committedIndex;
+      return log.sizeBytesAfter(Math.min(index, log.lastIndex)) < keptBytes;
+    });
+  }
+
+  get #hasRoom(): boolean {
     // While members change, majorities are those of two configurations.
     if (!this.#operator.isIdle || !this.#hasSoundLeader) return false;
     const counts = this.#world.running.map(({ process }) => process?.node.raftStatus().votingNodeCount ?? 0);

@@ -83,7 +83,8 @@ export class SmallDisks {
     for (const { disk } of this.#small.keys()) disk.capacityBytes = Infinity;
   }
 
-  #limit(machine: VirtualMachine, { world }: FaultContext): void {
+  #limit(machine: VirtualMachine, { budget, world }: FaultContext): void {
+    if (!budget.allowsFilling(machine)) return;
     const { disk, process } = machine;
     const { member, nodeId, state } = process!.node;
     if (member === null || state !== "up" || process!.isStandingStill || disk.freeBytes < 2 ** 40) return;

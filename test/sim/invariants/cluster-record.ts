@@ -30,7 +30,7 @@ export class ClusterRecord {
 
   constructor(commands: CommandTable) {
     this.reference = new ReferenceState(commands);
-    this.invariants = new ClusterInvariants((id, index, term) => this.#isOnDisk(id, index, term));
+    this.invariants = new ClusterInvariants((id, index, term) => this.isOnDisk(id, index, term));
   }
 
   get snapshotsMade(): number {
@@ -80,7 +80,7 @@ export class ClusterRecord {
   }
 
   /** Whether the entry is on the disk of node `id`, or would be had nobody damaged or replaced that. */
-  #isOnDisk(id: NodeId, index: LogIndex, term: Term): boolean {
+  isOnDisk(id: NodeId, index: LogIndex, term: Term): boolean {
     const node = this.nodes.get(id);
     if (this.damaged.has(id)) return true;
     return node !== undefined && (!node.syncs || node.keeps(index, term));
@@ -89,6 +89,6 @@ export class ClusterRecord {
   /** The same of the committed entry at `index`, read anew: O(log). */
   keeps(id: NodeId, index: LogIndex): boolean {
     this.nodes.get(id)?.durableLog.forget();
-    return this.#isOnDisk(id, index, this.invariants.committedTermAt(index));
+    return this.isOnDisk(id, index, this.invariants.committedTermAt(index));
   }
 }

@@ -20,6 +20,7 @@ const tierPath = `${dataPath}/node/tier`;
 export interface SnapshotWatchOptions {
   readonly name: string;
   readonly id: NodeId;
+  readonly isWitness: boolean;
   readonly disk: MemoryDisk;
   readonly cluster: ClusterRecord;
 }
@@ -53,7 +54,9 @@ export class SnapshotWatch {
   }
 
   #lookAt({ path, point, ...head }: StoredSnapshot): void {
-    const { name, id, cluster } = this.#options;
+    const { name, id, isWitness, cluster } = this.#options;
+    if (isWitness !== (head.kind === "witness"))
+      throw new Violation(21, `${name} relies on ${path}, which was made for a node with another role`);
     if (point.index <= this.#coveredIndex && path !== this.#path)
       throw new Violation(
         9,
@@ -62,7 +65,9 @@ export class SnapshotWatch {
     cluster.invariants.compacted(snapshotPointOf({ point, ...head }));
     cluster.log.note(point.index, point.term, point.crc, name);
     const loaded = this.#load(path);
-    if (loaded !== null) cluster.reference.compareSnapshot(loaded, name);
+    if (loaded !== null && !isWitness) cluster.reference.compareSnapshot(loaded, name);
+    else if (loaded?.keyspace.databases.some(({ size }) => size > 0) === true)
+      throw new Violation(21, `${name} is a witness and has keys in ${path}`);
     cluster.noteSnapshot(id, point.index, head.owner.nodeId);
     this.#path = path;
     this.#manifest = head.manifest;
@@ -88,7 +93,8 @@ export class SnapshotWatch {
 
 /** The state in the snapshot or checkpoint at `path`. Throws StorageError, or DiskError. */
 export function loadedFrom(disk: Disk, path: string): LoadedState {
-  const loader = new StateLoader(storedSnapshot(disk, new SnapshotReader(disk, path, true), false));
+  const reader = new SnapshotReader(disk, path, true);
+  const loader = new StateLoader(reader.head.kind === "witness" ? reader : storedSnapshot(disk, reader, false));
   while (loader.step());
   return loader.result;
 }

@@ -24,6 +24,7 @@ export const promises = {
   18: "Liveness: once the faults end, the cluster works again",
   19: "Stability: a leader in touch with a healthy majority stays",
   20: "Determinism: one seed, one history",
+  21: "Witnesses: no keys, no majority, and entries are kept for the data voters that lack them",
 } as const;
 
 export type PromiseNumber = keyof typeof promises;

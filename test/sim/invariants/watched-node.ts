@@ -22,12 +22,14 @@ import { DurableHardState, type DurableState } from "./durable-hard-state.ts";
 import { DurableLog } from "./durable-log.ts";
 import { SnapshotWatch } from "./snapshot-watch.ts";
 import { Violation } from "./violation.ts";
+import { checkWitnessCount, WitnessWatch } from "./witness-watch.ts";
 
 const nodeDirectory = "/data/node";
 
 export class WatchedNode {
   readonly name: string;
   readonly id: NodeId;
+  readonly isWitness: boolean;
   readonly member: ClusterMember;
   readonly cluster: ClusterRecord;
   readonly disk: MemoryDisk;
@@ -37,6 +39,7 @@ export class WatchedNode {
   hardStateAtEnd: DurableState | null = null;
   readonly #process: VirtualProcess;
   readonly #snapshots: SnapshotWatch;
+  readonly #witness: WitnessWatch | null;
   /** Of the entries seen, and of what the first one follows. */
   readonly #checksums = new Map<LogIndex, number>();
   #firstIndex: LogIndex;
@@ -68,7 +71,9 @@ export class WatchedNode {
     this.disk = machine.disk;
     this.durableLog = new DurableLog(machine.disk, `${nodeDirectory}/log`);
     this.hardState = new DurableHardState(machine.disk, `${nodeDirectory}/hard-state`);
-    this.#snapshots = new SnapshotWatch({ name: this.name, id: this.id, disk: machine.disk, cluster });
+    this.isWitness = machine.isWitness;
+    this.#witness = this.isWitness ? new WitnessWatch(this, process.config.get("witness-log-size")) : null;
+    this.#snapshots = new SnapshotWatch(this);
     const { log } = member.replica;
     this.#firstIndex = log.firstIndex;
     this.#lastIndex = log.firstIndex - 1;
@@ -167,6 +172,7 @@ export class WatchedNode {
     // In the middle of handling a Ready the core is ahead of the log.
     if (raft.lastIndex !== log.lastIndex) return;
     this.#snapshots.look(this.member);
+    this.#witness?.look();
     const hasNewEntries =
       log.lastIndex !== this.#lastIndex ||
       log.firstIndex !== this.#firstIndex ||
@@ -199,6 +205,7 @@ export class WatchedNode {
     else if (kept < lastIndex) this.#lookAtTruncation(kept);
     for (let index = Math.max(kept, startIndex) + 1; index <= log.lastIndex; index++)
       this.#lookAtEntry(log, index);
+    if (kept >= startIndex && log.firstIndex > this.#firstIndex) this.#witness?.dropped(startIndex);
     this.#firstIndex = log.firstIndex;
     this.#lastIndex = log.lastIndex;
     this.#lastTerm = log.termAt(log.lastIndex);
@@ -240,6 +247,7 @@ export class WatchedNode {
     const crc = log.crcAt(index);
     this.#checksums.set(index, crc);
     this.cluster.log.note(index, term, crc, this.name);
+    this.#witness?.appended(index);
   }
 
   #lookAtConfigurations(log: Log): void {
@@ -252,6 +260,7 @@ export class WatchedNode {
       if (record === undefined) break;
       const isNext = covered !== undefined && covered.index < record.index;
       this.cluster.invariants.configured(records[at - 1] ?? (isNext ? covered : undefined), record);
+      checkWitnessCount(record.membership.members, this.name);
       this.#membershipsSeen = record.index;
     }
   }
@@ -340,7 +349,7 @@ export class WatchedNode {
     if (this.#process.hasDamagedTier || (tier !== null && this.cluster.damaged.has(this.id))) return;
     // Otherwise the walk would write pages, and could meet a power cut outside the node's steps.
     if (tier !== null) tier.pages.limitBytes = Infinity;
-    reference.compare(stateMachine, this.name);
+    if (!this.isWitness) reference.compare(stateMachine, this.name);
     this.#appliedIndex = appliedIndex;
   }
 }

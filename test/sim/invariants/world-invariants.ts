@@ -10,6 +10,7 @@
 //    steps  ──► WatchedNode ──┬─► ClusterInvariants (src/raft): 1, 2, 4, 5, 7, 9, 10
 //    frames ──► MessageWatch ─┤   KnownLog: 3    ReferenceState: 7, 8, 9    Stability: 19
 //    bytes of clients ──► ClientWatch: 7, 11     DurableLog, DurableHardState: 2, 7, 12    SnapshotWatch: 9
+//                                                WitnessWatch: 21
 //
 // It costs as much as has changed since the last look, and nothing that happens depends on it.
 
@@ -182,8 +183,10 @@ export class WorldInvariants implements StepObserver {
       const { stateMachine } = member.replica;
       if (member.memberOf(node.id) === undefined || names?.includes(name) === false) continue;
       node.look();
-      cluster.reference.compareAtRest(stateMachine, name);
-      this.#checkReplay(node);
+      if (!node.isWitness) {
+        cluster.reference.compareAtRest(stateMachine, name);
+        this.#checkReplay(node);
+      }
       this.#checkKept(node);
     }
   }

@@ -91,7 +91,8 @@ export class MachineEvents {
       .map((name) => `${name}:${virtualPort}`)
       .join(",");
     return originals.map((original, at) => {
-      const clone = this.#world.newMachine({ name: names[at], settings: { init: "no", join, ...settings } });
+      const role = original.isWitness ? "witness" : "node";
+      const clone = this.#world.newMachine({ name: names[at], settings: { init: "no", join, role, ...settings } });
       clone.putBack(original.disk);
       this.clones.add(clone);
       // Then only the other members can tell it that the original runs.

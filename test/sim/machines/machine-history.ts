@@ -6,6 +6,8 @@
 //   - No key expires early while at most one clock is wrong.
 //   - The cluster repairs itself, except after lost writes, a second cluster with keys, and a majority of wrong clocks.
 //   - If it has not, `vlot doctor`, `vlot status` and /readyz say so, and doctor's commands repair it. If it has, they report nothing.
+//
+// The cluster may have a witness. With `replacesMachines`, replacements.ts takes the place of those events, and no write may be lost.
 
 import { SeededRandom } from "../../../src/base/random.ts";
 import { stateDigest } from "../../../src/keyspace/snapshots/snapshot.ts";
@@ -15,7 +17,7 @@ import { FaultInjector } from "../faults/fault-injector.ts";
 import { networkFaultKinds, processFaultKinds } from "../faults/fault-kinds.ts";
 import { describeFailure, resultWithout } from "../history.ts";
 import { Operator } from "../operator.ts";
-import { drawSwarm } from "../swarm.ts";
+import { drawSwarm, withWitness } from "../swarm.ts";
 import { Supervisor } from "../world/supervisor.ts";
 import { textOf } from "../world/virtual-client.ts";
 import { virtualPort } from "../world/virtual-process.ts";
@@ -24,6 +26,7 @@ import { VirtualWorld } from "../world/virtual-world.ts";
 import { ListLoad } from "./list-load.ts";
 import { anyTimeEvents, MachineEvents, recordState, singleEvents } from "./machine-events.ts";
 import { doctor, follow, isReady, isStatusHealthy } from "./operator-view.ts";
+import { Replacements, replacementsMax } from "./replacements.ts";
 
 const otherFaults = [
   ...networkFaultKinds.filter((kind) => kind !== "foreign-node"),
@@ -42,8 +45,8 @@ const otherFaults = [
 const faultsLast = 14;
 const repairMsMax = 30_000;
 
-export async function runMachineSeed(seed, { traceLinesMax = 0 } = {}) {
-  const history = new MachineHistory(seed, traceLinesMax);
+export async function runMachineSeed(seed, options = {}) {
+  const history = new MachineHistory(seed, options);
   let failure = null;
   try {
     await history.run();
@@ -53,46 +56,49 @@ export async function runMachineSeed(seed, { traceLinesMax = 0 } = {}) {
   return { ...resultWithout(seed, failure), ...history.figures };
 }
 
+export function runWitnessMachineSeed(seed, options = {}) {
+  return runMachineSeed(seed, { ...options, hasWitness: true });
+}
+
+/** Every second one has a witness. */
+export function runReplacementSeed(seed, options = {}) {
+  return runMachineSeed(seed, { ...options, hasWitness: seed % 2 === 0, replacesMachines: true });
+}
+
 class MachineHistory {
   #world;
   #context;
   #single;
   #load = null;
   #events = null;
+  #replacements = null;
+  #replacesMachines;
   #clusterId = "";
   /** Machines that may have forgotten which entries were committed. */
   #powerCut = new Set();
 
-  constructor(seed, traceLinesMax) {
+  constructor(seed, { traceLinesMax = 0, hasWitness = false, replacesMachines = false }) {
     const random = new SeededRandom(seed + 2 ** 41);
-    const swarm = {
-      ...drawSwarm(seed, otherFaults),
-      machines: [1, 2, 3, 3, 3, 3, 3, 3, 5, 5][random.below(10)],
-    };
-    const names = Array.from({ length: swarm.machines }, (_, at) => `n${at + 1}`);
-    const join = [...names, ...names.map((name) => `${name}b`)]
-      .map((name) => `${name}:${virtualPort}`)
-      .join(",");
-    const hasIds = random.below(3) === 0;
+    const sizes = replacesMachines ? [3, 3, 5] : [1, 2, 3, 3, 3, 3, 3, 3, 5, 5];
+    const drawn = { ...drawSwarm(seed, otherFaults), machines: sizes[random.below(sizes.length)] };
+    const swarm = hasWitness ? withWitness(drawn, seed) : drawn;
+    const settingsOf = drawMachineSettings(swarm, random, replacesMachines);
+    this.#replacesMachines = replacesMachines;
     const world = new VirtualWorld({
       ...{
         seed,
         traceLinesMax,
         machines: swarm.machines,
         tearsSectors: swarm.tearsSectors,
-        isWatched: false,
+        // Replacements keep Raft's invariants. Most of them are judged by their outcome alone, which shows that it suffices.
+        isWatched: replacesMachines && seed % 3 === 0,
       },
       settings: {
         ...swarm.settings,
         repair: "yes",
         "cluster-name": random.below(2) === 0 ? "" : "production",
       },
-      settingsOf: (name) => ({
-        // With `init`, a node uses `join` only after a move.
-        ...{ init: name === "n1" ? "yes" : "no", join },
-        ...(hasIds && names.includes(name) ? { id: name.slice(1) } : {}),
-        "follower-proxy": swarm.proxies.has(name) ? "yes" : "no",
-      }),
+      settingsOf,
       failed: (machine, error) => this.#failed(machine, error),
     });
 
@@ -132,7 +138,8 @@ class MachineHistory {
     world.network.character = swarm.network;
     for (const machine of world.machines) machine.diskSpeed = swarm.diskSpeed;
     this.#events = new MachineEvents(this.#context, this.#load);
-    this.#letFaultsStrike();
+    if (this.#replacesMachines) this.#replaceMachines();
+    else this.#letFaultsStrike();
 
     this.#runUntilWell();
     // So long after their calls and reports have changed, the nodes have their verdicts.
@@ -176,6 +183,21 @@ class MachineHistory {
     if (stayed !== undefined) throw new Error(`${stayed.name} runs beside the copy that has taken its place`);
   }
 
+  #replaceMachines() {
+    const context = this.#context;
+    const { time } = this.#world;
+    const { electionTimeoutMs } = context.swarm;
+    const injector = new FaultInjector(context);
+    this.#replacements = new Replacements(context);
+    for (const untilMs = time.nowMs + 2 * faultsLast * electionTimeoutMs; time.nowMs < untilMs;) {
+      this.#runFor(1 + context.random.below(2 * electionTimeoutMs));
+      this.#replacements.strike();
+      if (context.chance(50)) injector.strike();
+    }
+    injector.end();
+    context.supervisor.hurry();
+  }
+
   #failed(machine, error) {
     if (this.#events?.clones.has(machine) === true && error.code === "NODE_COPIED")
       this.#context.struck("copy-exited");
@@ -188,6 +210,7 @@ class MachineHistory {
       this.#context.supervisor.look();
       this.#world.run(Math.min(5, untilMs - time.nowMs + 0.001));
       this.#events.poll();
+      this.#replacements?.poll();
       const events = this.#events;
       const isSuspect = (machine) => events.restored.has(machine) || events.isBeyondMajority;
       const wrong = this.#world.running.find(
@@ -203,16 +226,18 @@ class MachineHistory {
     while (!this.#unwell().every(isSettled) && this.#world.time.nowMs < untilMs) this.#runFor(100);
   }
 
-  /** The machines that are not voters of the one cluster, with its leader's entries and a right time. */
+  /** The machines that are not voters or spares of the one cluster, with its leader's entries and a right time. */
   #unwell() {
     const leader = this.#leader;
+    if (leader !== undefined && this.#replacements?.isComplete(leader.process.node.member) === false)
+      return this.#world.machines;
     const commitIndex = leader?.process.node.member.raft.commitIndex - 3;
     return this.#world.machines.filter((machine) => {
       const member = machine.process?.node.member;
       if (member == null || machine.process.node.clusterId !== this.#clusterId) return true;
-      const isVoter = leader?.process.node.member.memberOf(member.id)?.voting === true;
+      const { isSpare, voting } = leader?.process.node.member.memberOf(member.id) ?? {};
       const follows = member.raft.leaderId === leader?.process.node.nodeId;
-      return !isVoter || !follows || member.raft.appliedIndex < commitIndex || this.#isTimeAhead(machine);
+      return !(voting || isSpare) || !follows || member.raft.appliedIndex < commitIndex || this.#isTimeAhead(machine);
     });
   }
 
@@ -272,7 +297,10 @@ class MachineHistory {
     const load = this.#load;
     const list = world.call(this.#leader.name, ["LRANGE", "list", "0", "-1"]).items.map(textOf);
     if (list.includes("staging")) throw new Error("a write to a clone is in the cluster");
-    const digests = () => new Set(world.machines.map(({ process }) => stateDigest(process.node.keyspace)));
+    const { witnesses = [], nodes } = Object.groupBy(world.machines, ({ isWitness }) => isWitness ? "witnesses" : "nodes");
+    const keeper = witnesses.find(({ process }) => process.node.keyspace.db(0).size > 0);
+    if (keeper !== undefined) throw new Error(`${keeper.name} is a witness and has keys`);
+    const digests = () => new Set(nodes.map(({ process }) => stateDigest(process.node.keyspace)));
     world.runUntil("equal replicas", () => world.run(50) ?? digests().size === 1, 3000);
     if (!this.#events.isBeyondMajority) {
       if (load.earlyExpiry !== undefined) throw new Error(load.earlyExpiry);
@@ -287,6 +315,24 @@ class MachineHistory {
     if (gone !== undefined)
       throw new Error(`${gone.leader.name} has acknowledged ${gone.id}, and not kept it`);
   }
+}
+
+/** Returns the flags of each machine, by its name. */
+function drawMachineSettings(swarm, random, replacesMachines) {
+  const namesUpTo = (length) => Array.from({ length }, (_, at) => `n${at + 1}`);
+  const names = namesUpTo(swarm.machines);
+  const hosts = replacesMachines
+    ? namesUpTo(swarm.machines + replacementsMax)
+    : [...names, ...names.map((name) => `${name}b`)];
+  const join = hosts.map((name) => `${name}:${virtualPort}`).join(",");
+  const hasIds = random.below(3) === 0;
+  return (name) => ({
+    // With `init`, a node uses `join` only after a move.
+    ...{ init: name === "n1" ? "yes" : "no", join },
+    ...(hasIds && names.includes(name) ? { id: name.slice(1) } : {}),
+    ...(name === swarm.witness && { role: "witness" }),
+    "follower-proxy": swarm.proxies.has(name) ? "yes" : "no",
+  });
 }
 
 /** Whether the files that a diverged node has kept have this text. */

@@ -16,6 +16,7 @@ import { pinsAndSearch } from "./pins-and-search.ts";
 import { shardedClusters } from "./sharded-clusters.ts";
 import { takeovers } from "./takeovers.ts";
 import { tiers } from "./tiers.ts";
+import { witnesses } from "./witnesses.ts";
 
 const nothing = "";
 
@@ -585,4 +586,5 @@ export const mutants: readonly Mutant[] = [
   ...gateways,
   ...pinsAndSearch,
   ...tiers,
+  ...witnesses,
 ];

@@ -47,7 +47,7 @@ export class TierTrial {
   strike(context: FaultContext): void {
     const machine = this.#random.below(strikeEvery) === 0 ? this.#anyOf(context.world.machines) : undefined;
     const process = machine?.process;
-    if (machine === undefined || process == null) return;
+    if (machine === undefined || process == null || machine.isWitness) return;
     machine.disk.isCached = () => this.#random.below(3) === 0;
     const kind = this.#random.below(4);
     if (kind === 3) return void runProcedure(context.world, catchUp(context), () => undefined);
@@ -88,7 +88,7 @@ export class TierTrial {
     const { member, nodeId, state } = machine.process!.node;
     const files = member?.tiering.directory.filesOf(member.snapshots.newest?.manifest ?? 0) ?? null;
     if (files === null || state !== "up") return;
-    if (budget.isDamaged(machine) || operator.isBusyWith(machine) || !budget.hasRoom) return;
+    if (budget.isDamaged(machine) || operator.isBusyWith(machine) || !budget.allowsLoss(machine)) return;
     const path = member!.tiering.directory.pathOf(this.#anyOf([...files])!);
     const kind = this.#random.below(3);
     budget.lose(machine, nodeId);

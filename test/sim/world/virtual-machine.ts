@@ -93,6 +93,10 @@ export class VirtualMachine {
     return this.#process !== null;
   }
 
+  get isWitness(): boolean {
+    return this.#options.settings["role"] === "witness";
+  }
+
   get wallOffsetMs(): number {
     return this.clocks.wallOffsetMs;
   }

@@ -112,7 +112,7 @@ function foreignNode(context: FaultContext): boolean {
   const id = context.chance(50) ? String(supervisor.nodeIdOf(place)) : "0";
   const foreign = world.newMachine({
     name: place.name,
-    settings: { init: "yes", id, "cluster-name": "foreign" },
+    settings: { init: "yes", id, role: "node", "cluster-name": "foreign" },
     isForPeersOnly: true,
   });
   foreign.start();

@@ -3,16 +3,16 @@
 // then has to pass its entries on. If it has dropped some, the cluster has to wait for a node that has them.
 
 import { SeededRandom } from "../../../src/base/random.ts";
-import { awaitedNodes } from "../../../src/node/witness/copies.ts";
+import { awaitedNodes } from "../../../src/node/membership/copies.ts";
 import { type Procedure, runProcedure } from "../procedure.ts";
 import type { VirtualMachine } from "../world/virtual-machine.ts";
 import type { FaultContext } from "./fault-context.ts";
 import { ask } from "./left-behind.ts";
 
 /** One call of `strike` in so many begins. */
-const strikeEvery = 60;
+const strikeEvery = 40;
 const valueBytes = 8 * 1024;
-const writeCounts = [1, 3, 6, 16, 16];
+const writeCounts = [1, 6, 16, 16];
 /** Narrower connections would be busy for longer than any fault lasts. */
 const pipeBytesMin = 4096;
 /** In election timeouts. */

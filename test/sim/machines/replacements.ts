@@ -6,7 +6,7 @@
 //   split-at-replacement   just as the leader appends that voter's removal, the network splits: the voter is with a majority of the old
 //                          voters, none of which has that entry, and the leader is with the new machine
 
-import { isCurrent } from "../../../src/node/witness/copies.ts";
+import { isCurrent } from "../../../src/node/membership/copies.ts";
 
 export const replacementsMax = 3;
 /** In election timeouts. */
@@ -18,6 +18,8 @@ export class Replacements {
   #world;
   #destroyedIds = [];
   #count = 0;
+  /** By index, the `term` of an entry and the `name` of a machine that has committed it. */
+  #committed = new Map();
   /** The voter that is cut off now: its `machine` and `id`, and the function to `reconnect` it, and whether the network `splits` at its removal. */
   #partitioned = null;
 
@@ -59,6 +61,7 @@ export class Replacements {
 
   /** To be called every few milliseconds. */
   poll() {
+    for (const machine of this.#world.running) this.#checkCommitted(machine);
     for (const machine of this.#world.machines.filter(({ hasLeft }) => hasLeft)) {
       this.#context.struck("removed-node-exited");
       machine.start();
@@ -69,6 +72,23 @@ export class Replacements {
   isComplete({ members }) {
     const voters = members.filter(({ voting }) => voting);
     return voters.length === this.#context.swarm.machines && members.length === this.#world.machines.length;
+  }
+
+  /** Throws if this node and another one have committed different entries at one index. */
+  #checkCommitted({ name, process }) {
+    const raft = process.node.member?.raft;
+    if (raft === undefined) return;
+    const { commitIndex, firstIndex } = raft;
+    for (let index = commitIndex; index >= firstIndex; index--) {
+      const term = raft.termAt(index);
+      const known = this.#committed.get(index);
+      if (known?.term === term) return;
+      if (known !== undefined)
+        throw new Error(
+          `two majorities: ${known.name} has committed entry ${index} of term ${known.term}, and ${name} one of term ${term}`,
+        );
+      this.#committed.set(index, { name, term });
+    }
   }
 
   #areVotersCurrent() {

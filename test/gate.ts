@@ -32,6 +32,8 @@ const simulations = sized<Readonly<Record<string, readonly string[]>>>({
   long: {
     simulator: ["--seeds", "24"],
     machines: ["--machines", "--seeds", "20"],
+    witnesses: ["--witnesses", "--seeds", "10"],
+    replacements: ["--replacements", "--seeds", "4"],
     shards: ["--shards", "--seeds", "10"],
     "cross-shard": ["--cross-shard", "--seeds", "30"],
     gateways: ["--gateways", "--seeds", "12"],

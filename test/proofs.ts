@@ -10,6 +10,9 @@ import { runStages } from "./stages.ts";
 const runs = {
   simulator: ["--seeds", "60"],
   machines: ["--machines", "--seeds", "30"],
+  witnesses: ["--witnesses", "--seeds", "20"],
+  "witness-machines": ["--witnesses", "--machines", "--seeds", "5"],
+  replacements: ["--replacements", "--seeds", "6"],
   shards: ["--shards", "--seeds", "30"],
   "cross-shard": ["--cross-shard", "--seeds", "30"],
   corruption: ["--corruption", "--seeds", "18"],
@@ -74,6 +77,9 @@ const plantedBugs = [
   "gateway-resends-unasked",
   "gateway-skips-messages",
   "gateway-serves-revoked-user",
+  "witness-acknowledges-unstored",
+  "witness-drops-early",
+  "replacement-in-one-entry",
 ];
 const seedsPerBugMax = 200;
 

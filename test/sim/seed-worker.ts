@@ -16,7 +16,17 @@ import { runCorruptionSeed } from "./corruption-history.ts";
  * together (random-merges.ts there).
  */
 export type HistoryKind =
-  "cluster" | "machines" | "witnesses" | "witnessMachines" | "replacements" | "shards" | "crossShard" | "corruption" | "gateways" | "logs" | "shardedClusters";
+  | "cluster"
+  | "machines"
+  | "witnesses"
+  | "witnessMachines"
+  | "replacements"
+  | "shards"
+  | "crossShard"
+  | "corruption"
+  | "gateways"
+  | "logs"
+  | "shardedClusters";
 
 const runs: Readonly<
   Record<HistoryKind, (...args: Parameters<typeof runSeed>) => SeedResult | Promise<SeedResult>>

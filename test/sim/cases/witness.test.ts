@@ -80,7 +80,6 @@ test("the witness of a shard redirects to the shard that has the slot", () => {
 });
 
 test("a command at which both data nodes halt can be skipped", () => {
-
   const commands = commandsWithPlantedSet((key) => {
     if (key === "fatal") throw new PlantedFailure("planted");
   });
@@ -90,7 +89,9 @@ test("a command at which both data nodes halt can be skipped", () => {
   new Talk(world, "n1").send("SET fatal x");
   world.runUntil("both halt, and one leads", () => {
     for (const machine of nodes) if (!machine.isRunning) machine.start();
-    return nodes.every(({ process }) => process?.node.raftStatus().halt != null) && nodes.includes(world.leader);
+    return (
+      nodes.every(({ process }) => process?.node.raftStatus().halt != null) && nodes.includes(world.leader)
+    );
   });
   const { index, position } = world.leader.process.node.raftStatus().halt;
   world.run(200);

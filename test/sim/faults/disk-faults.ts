@@ -90,7 +90,7 @@ export function diskFaults(context: FaultContext): Readonly<Record<DiskFaultKind
       context.lasting(end);
       return machines.length > 0;
     },
-    "wiped-disk": () => wipe(context),
+    "wiped-disk": () => wipeDisk(context, candidate(context)),
   };
 }
 
@@ -105,8 +105,8 @@ function lose(context: FaultContext, damage: (machine: VirtualMachine) => boolea
   return true;
 }
 
-function wipe(context: FaultContext): boolean {
-  const machine = candidate(context);
+/** False if the budget does not allow it. */
+export function wipeDisk(context: FaultContext, machine: VirtualMachine | undefined): boolean {
   if (machine === undefined || !context.budget.allowsLoss(machine)) return false;
   context.budget.lose(machine, nodeIdOf(machine));
   machine.cutPower();

@@ -39,7 +39,8 @@ export class FaultBudget {
     const committedIndex = this.#world.leader!.process!.node.member!.raft.commitIndex;
     return this.#world.running.some((machine) => {
       const raft = machine.process!.node.member?.raft;
-      if (machine === loser || machine.isWitness || this.#lost.has(machine) || raft === undefined) return false;
+      if (machine === loser || machine.isWitness || this.#lost.has(machine) || raft === undefined)
+        return false;
       if (!raft.membership.members.some(({ id, voting }) => id === raft.id && voting)) return false;
       if (witness === loser) return true;
       const index = Math.min(raft.commitIndex, raft.stableIndex);

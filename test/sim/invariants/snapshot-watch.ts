@@ -94,7 +94,9 @@ export class SnapshotWatch {
 /** The state in the snapshot or checkpoint at `path`. Throws StorageError, or DiskError. */
 export function loadedFrom(disk: Disk, path: string): LoadedState {
   const reader = new SnapshotReader(disk, path, true);
-  const loader = new StateLoader(reader.head.kind === "witness" ? reader : storedSnapshot(disk, reader, false));
+  const loader = new StateLoader(
+    reader.head.kind === "witness" ? reader : storedSnapshot(disk, reader, false),
+  );
   while (loader.step());
   return loader.result;
 }

@@ -23,7 +23,8 @@ export class WitnessWatch {
   /** To be called at each look. */
   look(): void {
     const { clockMs, disk, member, name } = this.#node;
-    if (disk.freeBytes < 2 ** 40 || disk.capacityBytes < Infinity) this.#shortUntilMs = clockMs + shortageLastsMs;
+    if (disk.freeBytes < 2 ** 40 || disk.capacityBytes < Infinity)
+      this.#shortUntilMs = clockMs + shortageLastsMs;
     if (member.replica.stateMachine.keyspace.databases.some(({ size }) => size > 0))
       throw new Violation(21, `${name} is a witness and has keys`);
   }

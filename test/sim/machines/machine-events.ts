@@ -92,7 +92,10 @@ export class MachineEvents {
       .join(",");
     return originals.map((original, at) => {
       const role = original.isWitness ? "witness" : "node";
-      const clone = this.#world.newMachine({ name: names[at], settings: { init: "no", join, role, ...settings } });
+      const clone = this.#world.newMachine({
+        name: names[at],
+        settings: { init: "no", join, role, ...settings },
+      });
       clone.putBack(original.disk);
       this.clones.add(clone);
       // Then only the other members can tell it that the original runs.

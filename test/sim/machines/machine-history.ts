@@ -237,7 +237,12 @@ class MachineHistory {
       if (member == null || machine.process.node.clusterId !== this.#clusterId) return true;
       const { isSpare, voting } = leader?.process.node.member.memberOf(member.id) ?? {};
       const follows = member.raft.leaderId === leader?.process.node.nodeId;
-      return !(voting || isSpare) || !follows || member.raft.appliedIndex < commitIndex || this.#isTimeAhead(machine);
+      return (
+        !(voting || isSpare) ||
+        !follows ||
+        member.raft.appliedIndex < commitIndex ||
+        this.#isTimeAhead(machine)
+      );
     });
   }
 
@@ -297,7 +302,9 @@ class MachineHistory {
     const load = this.#load;
     const list = world.call(this.#leader.name, ["LRANGE", "list", "0", "-1"]).items.map(textOf);
     if (list.includes("staging")) throw new Error("a write to a clone is in the cluster");
-    const { witnesses = [], nodes } = Object.groupBy(world.machines, ({ isWitness }) => isWitness ? "witnesses" : "nodes");
+    const { witnesses = [], nodes } = Object.groupBy(world.machines, ({ isWitness }) =>
+      isWitness ? "witnesses" : "nodes",
+    );
     const keeper = witnesses.find(({ process }) => process.node.keyspace.db(0).size > 0);
     if (keeper !== undefined) throw new Error(`${keeper.name} is a witness and has keys`);
     const digests = () => new Set(nodes.map(({ process }) => stateDigest(process.node.keyspace)));

@@ -111,10 +111,13 @@ export class Replacements {
     const mend = this.#cutOff([machine]);
     const partitioned = { machine, id, splits: context.chance(70), reconnect: mend };
     this.#partitioned = partitioned;
-    context.lastingFor((4 + context.random.below(partitionLastsMax)) * context.swarm.electionTimeoutMs, () => {
-      mend();
-      if (this.#partitioned === partitioned) this.#partitioned = null;
-    });
+    context.lastingFor(
+      (4 + context.random.below(partitionLastsMax)) * context.swarm.electionTimeoutMs,
+      () => {
+        mend();
+        if (this.#partitioned === partitioned) this.#partitioned = null;
+      },
+    );
   }
 
   #stepped(stepping) {

@@ -26,12 +26,17 @@ export const witnesses: readonly Mutant[] = [
     summary: "a witness drops entries as soon as one data voter has them",
     histories: "witnesses",
     edits: [
-      { file: "node/witness/witness.ts", find: "Math.min(...voters.map(", replace: "Math.max(...voters.map(" },
+      {
+        file: "node/witness/witness.ts",
+        find: "Math.min(...voters.map(",
+        replace: "Math.max(...voters.map(",
+      },
     ],
   },
   {
     name: "replacement-in-one-entry",
-    summary: "a silent voter and its successor are swapped in one entry, so a partitioned voter can form a second majority",
+    summary:
+      "a silent voter and its successor are swapped in one entry, so a partitioned voter can form a second majority",
     histories: "replacements",
     edits: [
       {

@@ -10,9 +10,9 @@ import { runStages } from "./stages.ts";
 const runs = {
   simulator: ["--seeds", "60"],
   machines: ["--machines", "--seeds", "30"],
-  witnesses: ["--witnesses", "--seeds", "20"],
-  "witness-machines": ["--witnesses", "--machines", "--seeds", "5"],
-  replacements: ["--replacements", "--seeds", "6"],
+  witnesses: ["--witnesses", "--seeds", "12"],
+  "witness-machines": ["--witnesses", "--machines", "--seeds", "4"],
+  replacements: ["--replacements", "--seeds", "4"],
   shards: ["--shards", "--seeds", "30"],
   "cross-shard": ["--cross-shard", "--seeds", "30"],
   corruption: ["--corruption", "--seeds", "18"],

@@ -3,6 +3,8 @@
 import { expect, test } from "bun:test";
 import { keySlot } from "../../../src/base/key-slot.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
+import { runWitnessSeed } from "../history.ts";
+import { runReplacementSeed, runWitnessMachineSeed } from "../machines/machine-history.ts";
 import { MoveMaker } from "../shards/move-maker.ts";
 import { commandsWithPlantedSet, PlantedFailure } from "../world/planted-command.ts";
 import { VirtualWorld } from "../world/virtual-world.ts";
@@ -13,12 +15,23 @@ import { Talk } from "./talk.ts";
 const ask = (world, name, ...lines) => new Talk(world, name).ask(...lines);
 
 /** The third machine is the witness. */
+const settingsOf = (name) => ({ role: name.endsWith("n3") ? "witness" : "node" });
+
 function witnessWorld(options = {}) {
-  const settingsOf = (name) => ({ role: name.endsWith("n3") ? "witness" : "node" });
   const world = new VirtualWorld({ seed: 1, machines: 3, settingsOf, ...options });
   world.formCluster();
   return world;
 }
+
+test.each([
+  ["a leader that loses its disk", runWitnessSeed, 37, "witness-backlog-wipe"],
+  ["a restored disk", runWitnessMachineSeed, 5, "restored-disk"],
+  ["a partitioned voter that is replaced", runReplacementSeed, 2, "replace-partitioned"],
+])("a history with a witness and %s holds", async (_, run, seed, fault) => {
+  const { failure, faults } = await run(seed);
+  expect(failure).toBeNull();
+  expect(faults[fault], `${fault} strikes; if not, choose another seed`).toBeGreaterThan(0);
+});
 
 /** Writes `count` values of 8 kB while n2 is off. Then n2 returns, and the leader n1 fails. */
 function failWithBacklog(count) {

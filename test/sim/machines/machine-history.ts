@@ -326,7 +326,6 @@ class MachineHistory {
 
 /** Returns the flags of each machine, by its name. */
 function drawMachineSettings(swarm, random, replacesMachines) {
-  const namesUpTo = (length) => Array.from({ length }, (_, at) => `n${at + 1}`);
   const names = namesUpTo(swarm.machines);
   const hosts = replacesMachines
     ? namesUpTo(swarm.machines + replacementsMax)
@@ -340,6 +339,10 @@ function drawMachineSettings(swarm, random, replacesMachines) {
     ...(name === swarm.witness && { role: "witness" }),
     "follower-proxy": swarm.proxies.has(name) ? "yes" : "no",
   });
+}
+
+function namesUpTo(length) {
+  return Array.from({ length }, (_, at) => `n${at + 1}`);
 }
 
 /** Whether the files that a diverged node has kept have this text. */

@@ -12,6 +12,7 @@ export const replacementsMax = 3;
 /** In election timeouts. */
 const partitionLastsMax = 20;
 const splitLasts = 6;
+const ignore = () => undefined;
 
 export class Replacements {
   #context;
@@ -26,7 +27,6 @@ export class Replacements {
   constructor(context) {
     this.#context = context;
     this.#world = context.world;
-    const ignore = () => undefined;
     const stepped = (machine) => this.#stepped(machine);
     this.#world.observers.push({ started: ignore, stepped, stopped: ignore, diskChanged: ignore });
     for (const machine of this.#world.machines) machine.reconfigure({ init: "no", id: "0" });

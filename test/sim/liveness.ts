@@ -209,8 +209,9 @@ export class Liveness {
     for (const machine of world.machines) {
       if (supervisor.isHeld(machine) || machine.process?.isTerminating === true) return false;
       if (!hosts.has(machine.name)) {
-        // Removed, and told so; or it was removed while it was away and will be told.
-        if (machine.process !== null && machine.process.node.nodeId !== noNode) return false;
+        // Removed, and told so; or it was removed while it was away and will be told. A node that opens its files has no id yet.
+        const node = machine.process?.node;
+        if (node !== undefined && (node.nodeId !== noNode || node.life.opening !== null)) return false;
         continue;
       }
       const status = machine.process?.node.raftStatus();

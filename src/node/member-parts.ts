@@ -106,6 +106,7 @@ export function newCompactor(member: ClusterMember, options: ClusterMemberOption
     isReceiving: () => member.transport.snapshotReceiver.status !== null,
     neededIndex: () => member.exchange.neededIndex,
     backlogIndex: () => member.witness?.neededIndex ?? member.archiver?.unarchivedIndex ?? Infinity,
+    keepsLog: () => member.witness !== null && member.leader === undefined,
     backlogBytesMax: () =>
       options.config.get(member.witness === null ? "archive-backlog-size" : "witness-log-size"),
     failed: (error) => options.events.failed(error),

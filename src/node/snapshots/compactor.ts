@@ -52,6 +52,8 @@ export interface CompactorOptions {
   /** The first entry of the backlog, Infinity without one, and how much of it is kept. */
   readonly backlogIndex: () => LogIndex;
   readonly backlogBytesMax: () => number;
+  /** The log may have the only copy of some entries, so none is dropped, even for disk space. */
+  readonly keepsLog: () => boolean;
   /** A snapshot of another node is arriving or being loaded. */
   readonly isReceiving: () => boolean;
   /** The disk failed in a way that no node may survive. */
@@ -413,13 +415,15 @@ export class Compactor {
 
   /** The first entry that the log keeps; see the file's header. */
   #firstKept(coveredIndex: LogIndex, bytesMax: number): LogIndex {
-    const { clock, neededIndex, replica, space } = this.#options;
+    const { clock, keepsLog, neededIndex, replica, space } = this.#options;
+    const afterDeleted = Math.min(coveredIndex, this.#deletedIndex ?? 0) + 1;
+    if (keepsLog()) return afterDeleted;
     const forFollowers = clock.monotonicMs() < this.#followersDueMs ? neededIndex() : Infinity;
     const usualBytes = space.isTight ? 0 : Math.min(this.triggers.enoughBytes, bytesMax) / keptBehindFraction;
     return Math.max(
       this.#firstWanted(coveredIndex, usualBytes),
       Math.min(forFollowers, replica.log.firstIndexWithin(coveredIndex, bytesMax)),
-      Math.min(coveredIndex, this.#deletedIndex ?? 0) + 1,
+      afterDeleted,
     );
   }
 

@@ -2,7 +2,7 @@
 // is on a majority of the disks, and at least one of those has the data (raft/membership.ts). What differs from a data node:
 //
 //   applying     it only moves its applied index (replica/applier.ts), and its snapshots have no keys
-//   compaction   it keeps the entries that some data voter lacks, up to `witness-log-size`
+//   compaction   it keeps the entries that some data voter lacks, up to `witness-log-size`; and all of them while no data node leads
 //   leading      it is elected only for entries that the others lack, replicates them, and hands over (raft/transfer.ts)
 //   clients      it redirects them. For that and for logins it fetches a small part of the leader's state (witness-state.ts)
 

@@ -29,7 +29,7 @@ export class RecordOffsets {
     if (
       count === 0 ||
       this.#sizes[count - 1] === 0 ||
-      count - this.#runs[2 * this.#runCount - 2]! === runLengthMax
+      count >= this.#runs[2 * this.#runCount - 2]! + runLengthMax
     )
       this.#beginRun(offset);
     if (count === this.#sizes.length) {

@@ -24,10 +24,11 @@ function join(world, machine = world.addMachine()) {
   return machine;
 }
 
+const standingOf = ({ isSpare, staysLearner, voting }) =>
+  voting ? "" : isSpare ? ":spare" : staysLearner ? ":replica" : ":learner";
+
 /** The leader's members, as one text. */
 function membersOf(world) {
-  const standingOf = ({ isSpare, staysLearner, voting }) =>
-    voting ? "" : isSpare ? ":spare" : staysLearner ? ":replica" : ":learner";
   return world.leader?.process.node.member.members.map((each) => each.host + standingOf(each)).join(" ");
 }
 

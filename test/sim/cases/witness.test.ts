@@ -34,12 +34,13 @@ test.each([
 });
 
 /** Writes `count` values of 8 kB while n2 is off. Then n2 returns, and the leader n1 fails. */
-function failWithBacklog(count) {
+function failWithBacklog(count, meanwhile = () => undefined) {
   const world = witnessWorld({ settings: { "witness-log-size": "64kb" } });
   world.machine("n2").cutPower();
   for (let left = count; left > 0; left--) ask(world, "n1", `APPEND k ${"x".repeat(8000)}`);
   world.run(200);
   world.machine("n1").cutPower();
+  meanwhile(world);
   world.machine("n2").start();
   world.run(3000);
   return world;
@@ -47,6 +48,17 @@ function failWithBacklog(count) {
 
 test("the witness passes on the writes that only it and the lost leader have", () => {
   expect(ask(failWithBacklog(6), "n2", "STRLEN k")).toEqual(["48000"]);
+});
+
+test("a witness whose disk fills up while no data node leads keeps those writes", () => {
+  const world = failWithBacklog(6, (failed) => {
+    const { disk } = failed.machine("n3");
+    failed.run(1500);
+    disk.capacityBytes = disk.usedBytes / 2;
+    failed.run(10_000);
+    disk.capacityBytes = Infinity;
+  });
+  expect(ask(world, "n2", "STRLEN k")).toEqual(["48000"]);
 });
 
 test("beyond witness-log-size, the cluster waits for the node that has the writes", () => {

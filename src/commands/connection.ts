@@ -103,7 +103,7 @@ function writeHello(context: LocalContext): void {
     proto: client.protocol,
     id: client.id,
     mode: context.config.get("cluster-enabled") && !isStandalone ? "cluster" : "standalone",
-    role: context.cluster.leading || isStandalone ? "master" : "replica",
+    role: context.cluster.leading || (isStandalone && !context.cluster.isWitness) ? "master" : "replica",
   });
   reply.bulk("modules");
   writeModules(reply);

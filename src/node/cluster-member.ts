@@ -320,9 +320,13 @@ export class ClusterMember {
     if (this.replica.isThrottled) return errors.throttled;
     if (this.disposition === "refuse")
       return witnessErrors.noData(this.whereToGo === undefined ? null : formatAddress(this.whereToGo));
+    return this.awaitedError ?? this.haltError ?? (this.isReplaying ? errors.loading : errors.clusterDown);
+  }
+
+  /** The error reply while the cluster waits for a data node; otherwise null. */
+  get awaitedError(): string | null {
     const awaited = awaitedNodes(this, this.#options);
-    if (awaited.length > 0) return witnessErrors.awaitsNodes(awaited);
-    return this.haltError ?? (this.isReplaying ? errors.loading : errors.clusterDown);
+    return awaited.length === 0 ? null : witnessErrors.awaitsNodes(awaited);
   }
 
   /** The error reply to what needs this node's data while it has halted at a command; null while it has not. */

@@ -316,7 +316,7 @@ export class ClusterNode implements ClusterPort, StatusSource {
   leaderError(isEncrypted = false): string | null {
     const member = this.#member;
     const leader = member?.leader;
-    if (member === null || leader === undefined) return errors.clusterDown;
+    if (member === null || leader === undefined) return member?.awaitedError ?? errors.clusterDown;
     if (leader.id !== member.id)
       return errorFor.moved(0, leader.host, this.#seenFrom(leader, { isEncrypted }).port);
     return member.raft.canServe ? null : errors.clusterDown;
@@ -410,6 +410,8 @@ export class ClusterNode implements ClusterPort, StatusSource {
       isWitness: this.isWitness,
       currentCopies: member === null ? null : currentCopies(member, this.#options),
       awaitedIds: member === null ? [] : awaitedNodes(member, this.#options).map(({ id }) => id),
+      droppedForIds: member?.witness?.droppedForIds ?? [],
+      joinStatus: this.life.joinStatus,
       loading: this.life.opening?.status ?? status.loading,
     };
   }

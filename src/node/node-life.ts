@@ -148,6 +148,17 @@ export class NodeLife implements LifePort {
     return this.#replacement?.leader ?? null;
   }
 
+  /** As `RaftStatus.joinStatus`. */
+  get joinStatus(): string {
+    if (this.#member !== null || this.#bootstrap?.isActive !== true) return "";
+    return (
+      this.#joiner?.reason ||
+      this.#lastJoinFailure ||
+      this.#bootstrap.waitReason ||
+      "looking for the other nodes"
+    );
+  }
+
   /** Null unless the node has diverged. */
   get lostWrites(): Replacement["lostWrites"] {
     return this.#replacement?.lostWrites ?? null;
@@ -224,6 +235,7 @@ export class NodeLife implements LifePort {
     else if (joinsOthers) this.#startBootstrap(addresses);
     else if (misplaced !== null)
       logger.warning(`No cluster yet, and this node will not create one: ${misplaced.message}`);
+    else if (isWitness(config)) logger.notice("No cluster yet: join one with RAFT.CLUSTER JOIN host:port");
     else
       logger.notice(
         "No cluster yet: start one with RAFT.CLUSTER INIT, or join one with RAFT.CLUSTER JOIN host:port",

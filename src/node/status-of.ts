@@ -75,6 +75,8 @@ export function raftStatusOf(
     witnessCount: witnessCountOf(members),
     currentCopies: null,
     awaitedIds: [],
+    droppedForIds: [],
+    joinStatus: "",
     peers: member === null ? [] : peersOf(member, nowMs),
     loading: member?.loadingStatus ?? null,
     halt: replica?.guard.halt ?? null,

@@ -116,9 +116,13 @@ export interface RaftStatus {
   readonly votingNodeCount: number;
   /** Among the voters. */
   readonly witnessCount: number;
-  /** As in witness/copies.ts. */
+  /** As in membership/copies.ts. */
   readonly currentCopies: number | null;
   readonly awaitedIds: readonly NodeId[];
+  /** As `Witness.droppedForIds`; empty on a data node. */
+  readonly droppedForIds: readonly NodeId[];
+  /** Why a node that is looking for its cluster has none yet; "" on any other. */
+  readonly joinStatus: string;
   /** Every member but this node. */
   readonly peers: readonly PeerStatus[];
   /** Null when this node has its data, or is to have none. */

@@ -357,7 +357,7 @@ function statusOf(cluster: FakeCluster): RaftStatus {
     isSpare: false,
     witnessCount: 0,
     currentCopies: null,
-    awaitedIds: [],
+    awaitedIds: [], droppedForIds: [], joinStatus: "",
     peers: [
       {
         position: 1,

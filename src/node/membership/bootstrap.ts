@@ -61,6 +61,15 @@ export class Bootstrap {
     this.#timer = options.clock.after(0, () => this.#round());
   }
 
+  get isActive(): boolean {
+    return !this.#stopped;
+  }
+
+  /** Why no cluster has been formed in the last round. */
+  get waitReason(): string {
+    return this.#lastNotice;
+  }
+
   /** This node has become a member, or goes down. */
   stop(): void {
     this.#stopped = true;

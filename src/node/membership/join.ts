@@ -95,6 +95,11 @@ export class Joiner {
     this.#askNext();
   }
 
+  /** What the nodes have answered in the last whole pass; "" before. */
+  get reason(): string {
+    return this.#lastReason;
+  }
+
   cancel(): void {
     this.#cancelled = true;
   }

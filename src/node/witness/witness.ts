@@ -7,9 +7,10 @@
 //   clients      it redirects them. For that and for logins it fetches a small part of the leader's state (witness-state.ts)
 
 import type { Logger } from "../../base/logger.ts";
+import { formatAddress } from "../../config/parse-value.ts";
 import { Definitions } from "../../keyspace/definitions.ts";
 import { isDataVoter } from "../membership/copies.ts";
-import type { LogIndex } from "../../raft/types.ts";
+import { type LogIndex, type NodeId } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
 import type { ReplyValue } from "../../resp/reply-parser.ts";
 import type { NodeFiles } from "../../storage/data-directory.ts";
@@ -33,6 +34,8 @@ export interface WitnessOptions extends CallingNode {
 
 /** Between two fetches while the log grows. A login does not wait for it. */
 const fetchIntervalMs = 500;
+/** Members report what they have once a second, so a node that keeps up can seem behind for that long after a snapshot. */
+const reportDelayMs = 2500;
 const residentLogBytesMax = 4 * 1024 * 1024;
 
 /** One for each member that is a witness. */
@@ -40,6 +43,8 @@ export class Witness {
   /** The users after the entry at `appliedIndex`, which is 0 until the first fetch since the start. */
   readonly definitions = new Definitions();
   appliedIndex: LogIndex = 0;
+  /** The data voters that are known to lack entries which this witness does not have either. */
+  droppedForIds: readonly NodeId[] = [];
 
   readonly #options: WitnessOptions;
   readonly #settings: SharedSettings;
@@ -51,6 +56,7 @@ export class Witness {
   #wantedIndex: LogIndex = 0;
   #askedId = 0;
   #nextFetchMs = 0;
+  #behindSinceMs = Infinity;
   #isFetching = false;
   #isStopped = false;
 
@@ -70,6 +76,7 @@ export class Witness {
   /** To be called periodically. */
   poll(): void {
     const { clock, member } = this.#options;
+    this.#noticeDrops();
     if (member.leader === undefined || this.appliedIndex >= member.raft.commitIndex) return;
     member.wake();
     if (clock.monotonicMs() >= this.#nextFetchMs) this.#fetch();
@@ -89,6 +96,22 @@ export class Witness {
   stop(): void {
     this.#isStopped = true;
     this.#pool.close();
+  }
+
+  #noticeDrops(): void {
+    const { clock, files, logger, member } = this.#options;
+    const behind = member.members.filter((each) => {
+      const index = member.reports.history.securedIndexOf(each.id);
+      return isDataVoter(each) && index > 0 && index + 1 < files.log.firstIndex;
+    });
+    this.#behindSinceMs = behind.length === 0 ? Infinity : Math.min(this.#behindSinceMs, clock.monotonicMs());
+    const known = clock.monotonicMs() - this.#behindSinceMs >= reportDelayMs ? behind : [];
+    for (const node of known.filter(({ id }) => !this.droppedForIds.includes(id)))
+      logger.warning(
+        `This witness no longer has all entries that node ${node.id} at ${formatAddress(node)} lacks, because of witness-log-size or its disk space. ` +
+          "Until that node has caught up, the older of those writes are only on the other data nodes",
+      );
+    this.droppedForIds = known.map(({ id }) => id);
   }
 
   #fetch(): void {

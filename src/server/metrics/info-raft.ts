@@ -66,6 +66,10 @@ function general(status: RaftStatus): readonly Field[] {
     ...(typeof status.outdatedShards === "number"
       ? [["raft_outdated_shards", status.outdatedShards] satisfies Field]
       : []),
+    // It may quote another node's reply.
+    ...(status.joinStatus === ""
+      ? []
+      : [["raft_join_status", status.joinStatus.replace(/[^ -~]/g, "?")] satisfies Field]),
     ...haltFields(status),
     ...agreementFields(status),
     ["raft_num_nodes", status.nodeCount],
@@ -75,10 +79,16 @@ function general(status: RaftStatus): readonly Field[] {
   ];
 }
 
-function copyFields({ awaitedIds, currentCopies, witnessCount }: RaftStatus): readonly Field[] {
+function copyFields({
+  awaitedIds,
+  currentCopies,
+  droppedForIds,
+  witnessCount,
+}: RaftStatus): readonly Field[] {
   const fields: Field[] = [["raft_num_witnesses", witnessCount]];
   if (currentCopies !== null) fields.push(["raft_current_copies", currentCopies]);
   if (awaitedIds.length > 0) fields.push(["raft_awaited_nodes", awaitedIds.join(",")]);
+  if (droppedForIds.length > 0) fields.push(["raft_dropped_for_nodes", droppedForIds.join(",")]);
   return fields;
 }
 

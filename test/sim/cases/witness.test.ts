@@ -69,6 +69,22 @@ test("beyond witness-log-size, the cluster waits for the node that has the write
   expect(ask(world, world.leader.name, "STRLEN k")).toEqual(["160000"]);
 });
 
+test("the witness reports the data node for which it has dropped entries, until that has caught up", () => {
+  const world = witnessWorld({ settings: { "witness-log-size": "64kb" } });
+  const { nodeId } = world.machine("n2").process.node;
+  const droppedAfter = (count) => {
+    for (let left = count; left > 0; left--) ask(world, "n1", `APPEND k ${"x".repeat(8000)}`);
+    world.run(12_000);
+    return world.machine("n3").process.node.raftStatus().droppedForIds;
+  };
+  expect(droppedAfter(20)).toEqual([]);
+  world.machine("n2").cutPower();
+  expect(droppedAfter(4)).toEqual([]);
+  expect(droppedAfter(20)).toEqual([nodeId]);
+  world.settle();
+  expect(droppedAfter(0)).toEqual([]);
+});
+
 test("WAIT does not count the witness", () => {
   const world = witnessWorld({ settings: { "follower-proxy": "yes" } });
   for (const name of ["n1", "n2"]) expect(ask(world, name, "SET k v", "WAIT 2 100")).toEqual(["OK", "1"]);

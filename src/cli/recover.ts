@@ -168,7 +168,7 @@ function warningsOf(node: CheckedNode, toIndex: number | null): string[] {
       : []),
     ...(others.some(({ isWitness }) => isWitness === true)
       ? [
-          "The witness may have such writes. If it can be started, try that first: it passes them on to this node.",
+          "The witness may have such writes. Recover only if starting this node and the witness has not brought the cluster back.",
         ]
       : []),
     openCount > 0

@@ -357,7 +357,9 @@ function statusOf(cluster: FakeCluster): RaftStatus {
     isSpare: false,
     witnessCount: 0,
     currentCopies: null,
-    awaitedIds: [], droppedForIds: [], joinStatus: "",
+    awaitedIds: [],
+    droppedForIds: [],
+    joinStatus: "",
     peers: [
       {
         position: 1,

@@ -9,6 +9,7 @@ const facts = { group: "server" } as const;
 const save = localCommand({
   ...facts,
   name: "save",
+  needsData: true,
   summary: "Writes a snapshot on this node, and replies when it is on disk.",
   since: "1.0.0",
   complexity: "O(N) with N bytes of data; the node serves other clients meanwhile",
@@ -29,6 +30,7 @@ const save = localCommand({
 const backgroundSave = localCommand({
   ...facts,
   name: "bgsave",
+  needsData: true,
   summary: "Starts a snapshot on this node.",
   since: "1.0.0",
   history: [["3.2.2", "Takes `SCHEDULE`."]],
@@ -52,6 +54,7 @@ const backgroundSave = localCommand({
 const rewriteLog = localCommand({
   ...facts,
   name: "bgrewriteaof",
+  needsData: true,
   summary: "Starts a snapshot on this node, which compacts the Raft log.",
   since: "1.0.0",
   flags: ["admin", "noscript", "no_async_loading"],

@@ -118,7 +118,11 @@ function sectionsOver(sources: InfoSources): readonly Section[] {
     section("Persistence", "default", () => persistence(raft(), figures())),
     section("Stats", "default", () => stats(statistics, keys(), figures())),
     section("Replication", "default", () =>
-      replicationFields(figures().isStandalone ? asOnlyNode(raft()) : raft(), sources.nodes(), figures()),
+      replicationFields(
+        figures().isStandalone && !raft().isWitness ? asOnlyNode(raft()) : raft(),
+        sources.nodes(),
+        figures(),
+      ),
     ),
     section("CPU", "default", cpu),
     ...moduleSections(() => keys().search),

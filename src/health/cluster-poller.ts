@@ -5,6 +5,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Address } from "../config/option.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { ReplyValue } from "../resp/reply-parser.ts";
+import { emptyNodeText } from "./empty-nodes.ts";
 import type { Finding } from "./finding.ts";
 import { findingsIn } from "./findings.ts";
 import { notNodeProblem } from "./gateway-view.ts";
@@ -158,7 +159,9 @@ function ofMember(answer: NodeAnswer, members: readonly NamedMember[], lister: N
   const who = answer.problem === null ? strangerIn(field, lister.info.get("raft_dbid"), ids) : null;
   if (there.length === 0 || who === null) return answer;
   const problem = `${who} is at this address instead of node ${there[0]?.id}`;
-  return { ...answer, problem, isRefusal: false, info: new InfoSections(""), peers: [], settings: null };
+  // Nothing else that it reports is about the member.
+  const info = new InfoSections(`# raft_general\r\nraft_join_status:${field("raft_join_status")}\r\n`);
+  return { ...answer, problem, isRefusal: false, info, peers: [], settings: null };
 }
 
 /**
@@ -171,8 +174,7 @@ export function strangerIn(
   ids: readonly number[],
 ): string | null {
   const id = Number(field("raft_node_id"));
-  if (!(id > 0))
-    return ["uninitialized", "joining"].includes(field("raft_state")) ? "a node without a cluster" : null;
+  if (!(id > 0)) return ["uninitialized", "joining"].includes(field("raft_state")) ? emptyNodeText : null;
   if (field("raft_dbid") !== clusterId) return `node ${id} of another cluster`;
   return ids.includes(id) ? null : `node ${id}`;
 }

@@ -1,6 +1,7 @@
 // Findings about the copies of a shard's data. A witness votes but has no copy, so a majority can run with one copy, or with none.
 
 import { formatAddress } from "../config/parse-value.ts";
+import { emptyNodesText, isEmptyNode, oldDirectoryAdvice, restoreAdvice } from "./empty-nodes.ts";
 import type { Finding } from "./finding.ts";
 import type { MemberKind, NamedMember } from "./member-roles.ts";
 import { addressesOf } from "./phrases.ts";
@@ -13,6 +14,8 @@ export interface CopiesView {
   readonly isLeadingWitness: boolean;
   /** While a witness leads and no data voter can catch up from it: the data nodes of which one must return. */
   readonly awaitedNodes: readonly AwaitedNode[];
+  /** On a witness: the ids of the data voters that lack log entries which it has dropped. */
+  readonly droppedForIds: readonly number[];
 }
 
 interface AwaitedNode {
@@ -23,17 +26,20 @@ interface AwaitedNode {
 
 interface Member extends CopiesView, MemberKind {
   readonly address: string;
+  readonly id: number | null;
   readonly role: string;
+  readonly problem: string | null;
 }
 
 /** `field` returns "" for a missing field of INFO. `peers` are the members that the same node lists. */
 export function copiesIn(field: (name: string) => string, peers: readonly NamedMember[]): CopiesView {
   const copies = field("raft_current_copies");
-  const awaitedIds = field("raft_awaited_nodes").split(",").filter(Boolean).map(Number);
+  const idsIn = (name: string): readonly number[] => field(name).split(",").filter(Boolean).map(Number);
   return {
     currentCopies: copies === "" ? null : Number(copies),
     isLeadingWitness: field("raft_is_witness") === "yes" && field("raft_role") === "leader",
-    awaitedNodes: awaitedIds.map((id) => {
+    droppedForIds: idsIn("raft_dropped_for_nodes"),
+    awaitedNodes: idsIn("raft_awaited_nodes").map((id) => {
       const peer = peers.find((each) => each.id === id);
       return { id, address: peer === undefined ? null : formatAddress(peer.address) };
     }),
@@ -45,7 +51,7 @@ export function copyProblems(nodes: readonly Member[]): readonly Finding[] {
   const leader = nodes.find(({ role }) => role === "leader");
   if (leader !== undefined) return onlyCopy(leader, nodes);
   const awaited = awaitedAmong(nodes);
-  if (awaited.length > 0) return [dataNodeAwaited(awaited)];
+  if (awaited.length > 0) return [dataNodeAwaited(awaited, nodes)];
   const witness = nodes.find(({ isLeadingWitness }) => isLeadingWitness);
   return witness === undefined ? [] : [handoverPending(witness)];
 }
@@ -73,28 +79,56 @@ function onlyCopy(leader: Member, nodes: readonly Member[]): readonly Finding[] 
         command: "",
       },
     ];
+  const droppedForIds = voters.flatMap((node) => node.droppedForIds);
+  // `vlot status` has no id for a node that does not answer.
+  const isDropped =
+    droppedForIds.length > 0 && outdated.every(({ id }) => id === null || droppedForIds.includes(id));
+  const outlook = isDropped
+    ? `The witness no longer has all writes that ${addressesOf(outdated)} ${outdated.length === 1 ? "lacks" : "lack"}, so those writes depend on one disk. If ${leader.address} fails, reads and writes stop until it returns; if its disk is lost, those writes are lost.`
+    : "If that node fails, reads and writes stop until it returns or another data node has caught up.";
   const kept =
-    outdated.length < voters.length
+    !isDropped && outdated.length < voters.length
       ? " A witness keeps the missing log entries only up to witness-log-size. Beyond that, the newer writes depend on this one disk."
       : "";
   return [
     {
       severity: "risk",
-      text: `${fact} If that node fails, reads and writes stop until it returns or another data node has caught up.`,
+      text: `${fact} ${outlook}`,
       advice: `Start or reconnect ${addressesOf(outdated)}, or wait until ${outdated.length === 1 ? "it has" : "one of them has"} caught up. Do not stop ${leader.address} before that.${kept}`,
       command: "",
     },
   ];
 }
 
-function dataNodeAwaited(awaited: readonly AwaitedNode[]): Finding {
-  const names = awaited.map(({ id, address }) => `node ${id}${address === null ? "" : ` (${address})`}`);
+function dataNodeAwaited(awaited: readonly AwaitedNode[], nodes: readonly Member[]): Finding {
+  const text = `Reads and writes fail: the cluster waits for ${namesOf(awaited)}. No reachable data node has the current data, and the witness no longer has the log entries that they lack.`;
+  const empty = nodes
+    .filter((node) => isEmptyNode(node) && awaited.some(({ address }) => address === node.address))
+    .map(({ address }) => address);
+  if (empty.length === 0)
+    return {
+      severity: "down",
+      text,
+      advice: `Start ${awaited.length === 1 ? "that node" : "one of those nodes"} with its data directory, or restore network connectivity; the cluster then continues without losing data. Do not remove or replace the node. If its disk is gone for good, see vlot recover --help: a recovery from another data node loses the writes that it lacks.`,
+      command: "systemctl start vlot",
+    };
+  const stopped = awaited.filter(({ address }) => address === null || !empty.includes(address));
+  const start = stopped.length === 0 ? "" : `Start ${namesOf(stopped)} with its data directory. `;
+  const lastResort = nodes.some((node) => !node.isWitness && !isEmptyNode(node))
+    ? "Otherwise the newest writes are on no data node: restore the archive or a backup (see vlot restore --help), or recover from another data node and lose the writes that it lacks (see vlot recover --help)."
+    : restoreAdvice;
   return {
     severity: "down",
-    text: `Reads and writes fail: the cluster waits for ${names.join(" or ")}. No reachable data node has the current data, and the witness no longer has the log entries that they lack.`,
-    advice: `Start ${awaited.length === 1 ? "that node" : "one of those nodes"} with its data directory, or restore network connectivity; the cluster then continues without losing data. Do not remove or replace the node. If its disk is gone for good, see vlot recover --help: a recovery from another data node loses the writes that it lacks.`,
-    command: "systemctl start vlot",
+    text: `${text} ${emptyNodesText(empty)}`,
+    advice: `${start}${oldDirectoryAdvice} ${lastResort}`,
+    command: stopped.length === 0 ? "" : "systemctl start vlot",
   };
+}
+
+function namesOf(awaited: readonly AwaitedNode[]): string {
+  return awaited
+    .map(({ id, address }) => `node ${id}${address === null ? "" : ` (${address})`}`)
+    .join(" or ");
 }
 
 function handoverPending({ address }: Member): Finding {

@@ -3,6 +3,14 @@
 
 import { archiveProblems } from "./archive-rules.ts";
 import { awaitedAmong, copyProblems } from "./copy-rules.ts";
+import {
+  emptyNodesText,
+  isEmptyNode,
+  oldDirectoryAdvice,
+  recoverAdvice,
+  restoreAdvice,
+  withoutCluster,
+} from "./empty-nodes.ts";
 import { type Finding, worstFirst } from "./finding.ts";
 import {
   evenVoters,
@@ -55,9 +63,6 @@ const clusterRules: readonly ClusterRule[] = [
   unresolvedTransactions,
 ];
 
-/** For a cluster of one shard. `vlot recover` would separate a shard from the others. */
-export const recoverAdvice = "If their disks are gone for good, see vlot recover --help.";
-
 /** Without a leader nothing is written, and nothing read. */
 function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   if (nodes.some(({ role }) => role === "leader")) return [];
@@ -66,28 +71,51 @@ function leaderMissing(nodes: readonly NodeView[]): readonly Finding[] {
   // Such a node knows no members, and has a finding of its own.
   if (nodes.length === 1 && nodes[0]!.role === "diverged") return [];
   const members = nodes.filter(({ role, isNonVoting }) => role !== "uninitialized" && !isNonVoting);
-  if (members.length === 0 && !nodes.some(({ isNonVoting }) => isNonVoting))
-    return [
-      {
-        severity: "down",
-        text: "This node belongs to no cluster yet.",
-        advice:
-          "If it was started with --join or --bootstrap-expect, do not bootstrap it: its log says which nodes it is waiting for, and why. If it belonged to a shard that has lost its data, do not bootstrap it: use vlot restore with --rejoin. Otherwise bootstrap a cluster on one node only, and join the other nodes to it.",
-        command: `redis-cli ${nodes[0] === undefined ? "" : cliAddress(nodes[0])} RAFT.CLUSTER INIT`,
-      },
-    ];
+  const isJoining = nodes.every(({ joinStatus, problem }) => problem === null && joinStatus !== "");
+  if (isJoining || (members.length === 0 && !nodes.some(({ isNonVoting }) => isNonVoting)))
+    return [withoutCluster(nodes[0])];
   const away = members.filter(({ isAway }) => isAway);
   const majority = Math.floor(members.length / 2) + 1;
   if (members.length - away.length >= majority) return [electionPending(members)];
   const counted = nodes.some(({ isNonVoting }) => isNonVoting) ? "voters" : "nodes";
+  const text = `There is no majority: ${members.length - away.length} of ${members.length} ${counted} answer, and ${majority} are needed. Reads and writes fail.`;
+  if (away.some(isEmptyNode)) return [majorityEmptied(text, away, nodes)];
+  const isWitnessLeft =
+    nodes.some(({ isWitness }) => isWitness) && nodes.every(({ isAway, isWitness }) => isAway || isWitness);
   return [
     {
       severity: "down",
-      text: `There is no majority: ${members.length - away.length} of ${members.length} ${counted} answer, and ${majority} are needed. Reads and writes fail.`,
-      advice: `Start ${addressesOf(away)}, or restore network connectivity. No data is lost. ${recoverAdvice}${busyHint(away)}`,
+      text,
+      advice: `Start ${addressesOf(away)}, or restore network connectivity. No data is lost. ${isWitnessLeft ? restoreAdvice : recoverAdvice}${busyHint(away)}`,
       command: "systemctl start vlot",
     },
   ];
+}
+
+/** There is no majority, as `text` says, and empty nodes run at the addresses of some of the voters that are `away`. */
+function majorityEmptied(text: string, away: readonly NodeView[], nodes: readonly NodeView[]): Finding {
+  const empty = away.filter(isEmptyNode);
+  const stopped = away.filter((node) => !isEmptyNode(node));
+  const withFiles = nodes.filter((node) => !node.isWitness && !isEmptyNode(node));
+  const waiting = empty.find(({ joinStatus }) => joinStatus !== "");
+  const facts = [
+    text,
+    emptyNodesText(empty.map(({ address }) => address)),
+    ...(withFiles.length === 0 ? ["No data node has its files."] : []),
+    ...(waiting === undefined ? [] : [`${waiting.address} waits to join: ${waiting.joinStatus}`]),
+  ];
+  const steps = [
+    ...(stopped.length === 0 ? [] : [`Start ${addressesOf(stopped)}, or restore network connectivity.`]),
+    oldDirectoryAdvice,
+    "An empty node can join only when a majority of the members runs.",
+    withFiles.some(({ isAway }) => !isAway) ? recoverAdvice : restoreAdvice,
+  ];
+  return {
+    severity: "down",
+    text: facts.join(" "),
+    advice: steps.join(" ") + busyHint(stopped),
+    command: stopped.length === 0 ? "" : "systemctl start vlot",
+  };
 }
 
 /** A node that applies a long command accepts connections and answers nothing. */
@@ -207,7 +235,7 @@ function writesWaiting(nodes: readonly NodeView[]): readonly Finding[] {
   const leader = nodes.find(({ role }) => role === "leader");
   const wait = leader?.longWait ?? null;
   const culprit = nodes.find(({ id }) => id === wait?.nodeId);
-  if (leader === undefined || wait === null || culprit === undefined) return [];
+  if (leader === undefined || wait === null || culprit === undefined || culprit.isNonVoting) return [];
   const { totalMs, diskMs, networkMs, processorMs } = wait;
   const whom = culprit === leader ? "the leader itself" : culprit.address;
   return [

@@ -1,6 +1,7 @@
 // What is wrong with the members of one shard: their number, and their addresses.
 
 import { formatAddress } from "../config/parse-value.ts";
+import { isEmptyNode, oldDirectoryAdvice } from "./empty-nodes.ts";
 import type { Finding } from "./finding.ts";
 import type { NodeAnswer, NodeView } from "./node-view.ts";
 import { addressesOf, cliAddress } from "./phrases.ts";
@@ -23,7 +24,9 @@ export function nodesAway(
       severity: "risk",
       text: `${node.isWitness ? "The witness " : ""}${node.address} does not answer (${node.problem}). ${outlook}`,
       advice:
-        `Restart the node; it catches up automatically. If its disk is lost, replace it with a new node.${busyHint(node)}` +
+        (isEmptyNode(node)
+          ? `${oldDirectoryAdvice} Otherwise let it join as a new node, with --join ${leader.address}.`
+          : `Restart the node; it catches up automatically. If its disk is lost, replace it with a new node.${busyHint(node)}`) +
         (node.problem === "connection closed"
           ? " With TLS, check its clock and its log first: a node whose clock is wrong refuses all certificates."
           : "") +

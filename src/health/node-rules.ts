@@ -144,6 +144,8 @@ const stalledSyncMs = 1000;
 
 function slowSyncs({ node }: Subject): Finding | null {
   const { slowSyncs: latest, address } = node;
+  // Writes do not wait for it. membership-rules.ts reports one that falls behind.
+  if (node.isNonVoting) return null;
   // The average hides a disk that has just become slow, and has nothing to show while no write gets through.
   const isSlowNow = latest !== null && (latest.count > 1 || latest.tookMs >= stalledSyncMs);
   const syncMs = isSlowNow ? latest.tookMs : node.syncMs;

@@ -58,6 +58,8 @@ export interface NodeView extends MemberKind, CopiesView {
   readonly id: number | null;
   /** `leader`, `follower`, `candidate`, `pre-candidate`, `witness`, `learner`, `non-voting`, `spare`, a state such as `loading`, or `unreachable`. */
   readonly role: string;
+  /** Why a node without a cluster has not joined one yet; "" if it is not looking for one. */
+  readonly joinStatus: string;
   /** Its `leader-priority`. */
   readonly priority: number;
   /** Its option `processes`; null when its options are not known. */
@@ -130,6 +132,7 @@ export function nodeView(
     role: state === "up" ? role : state,
     ...kindIn((field) => info.get(field)),
     ...copiesIn((field) => info.get(field), answer.peers),
+    joinStatus: info.get("raft_join_status"),
     priority: number("raft_leader_priority") ?? 0,
     processes: numberOf(answer.settings?.get("processes") ?? ""),
     version: info.get("vlot_version"),

@@ -12,8 +12,8 @@ import {
 } from "../shard-state/slots.ts";
 import { differentArchives } from "./archive-rules.ts";
 import { type ClusterView, ClusterPoller, type ClusterPollerOptions } from "./cluster-poller.ts";
+import { recoverAdvice, restoreAdvice } from "./empty-nodes.ts";
 import { type Finding, worstFirst } from "./finding.ts";
-import { recoverAdvice } from "./findings.ts";
 import { gatewayFindings } from "./gateway-view.ts";
 import type { NodeView } from "./node-view.ts";
 import { differentPasswordNeeds, differentShardOptions } from "./option-rules.ts";
@@ -257,8 +257,9 @@ function withRejoinAdvice(
   const rejoinAdvice = `If the shard's disks are gone for good, replace it from an archive, a backup or the directory of one of its nodes: ${command}`;
   const isAway = nodes.every((node) => node.isAway);
   return findings.map((finding) => {
-    if (finding.advice.includes(recoverAdvice))
-      return { ...finding, advice: `${finding.advice.replace(` ${recoverAdvice}`, "")} ${rejoinAdvice}` };
+    const forOneShard = [recoverAdvice, restoreAdvice].find((advice) => finding.advice.includes(advice));
+    if (forOneShard !== undefined)
+      return { ...finding, advice: `${finding.advice.replace(` ${forOneShard}`, "")} ${rejoinAdvice}` };
     return isAway && finding.severity === "down"
       ? { ...finding, advice: `${finding.advice} ${rejoinAdvice}` }
       : finding;

@@ -10,7 +10,7 @@ export function spareProblems(nodes: readonly NodeView[]): readonly Finding[] {
   if (leader === undefined) return [];
   const replacesVoters = sharedNumber(leader, "dead-member-timeout") > 0;
   if (sharedNumber(leader, "voter-count") === 0) return replacesVoters ? [timeoutIgnored(leader, nodes)] : [];
-  return votersWithoutSpare(nodes).map(({ address, isWitness }) => ({
+  const unreplaced = votersWithoutSpare(nodes).map(({ address, isWitness }): Finding => ({
     severity: "risk",
     text: `No spare can replace the ${isWitness ? "witness" : "data node"} ${address}, which does not answer. It remains a voter.`,
     advice:
@@ -20,6 +20,48 @@ export function spareProblems(nodes: readonly NodeView[]): readonly Finding[] {
         : "The leader replaces voters automatically only if dead-member-timeout is set."),
     command: "",
   }));
+  return [...unreplaced, ...voterCountProblems(leader, nodes), ...timeoutTooShort(leader)];
+}
+
+function voterCountProblems(leader: NodeView, nodes: readonly NodeView[]): readonly Finding[] {
+  const wanted = sharedNumber(leader, "voter-count");
+  if (wanted === 1 && nodes.length > 1)
+    return [
+      {
+        severity: "risk",
+        text: `voter-count is 1, although there are ${nodes.length} members: writes are acknowledged from one disk, and no other node takes over if ${leader.address} fails.`,
+        advice: "Set voter-count to 3 or more, and run at least that many nodes.",
+        command: `redis-cli ${cliAddress(leader)} CONFIG SET voter-count 3`,
+      },
+    ];
+  // A learner is about to become a voter.
+  const count = nodes.filter(({ isNonVoting }) => !isNonVoting).length;
+  if (count >= wanted) return [];
+  return [
+    {
+      severity: "hint",
+      text: `voter-count is ${wanted}, but the cluster has only ${count} ${count === 1 ? "voter" : "voters"}.`,
+      advice: `Start more nodes with --join ${leader.address}, or lower voter-count. The leader promotes a spare when it has caught up; a witness only as the first one beside two data nodes.`,
+      command: "",
+    },
+  ];
+}
+
+/** Few nodes restart in less time than this. */
+const deadMemberTimeoutMsMin = 10_000;
+
+function timeoutTooShort(leader: NodeView): readonly Finding[] {
+  const timeoutMs = sharedNumber(leader, "dead-member-timeout");
+  if (timeoutMs === 0 || timeoutMs >= deadMemberTimeoutMsMin) return [];
+  return [
+    {
+      severity: "hint",
+      text: `dead-member-timeout is only ${timeoutMs} milliseconds: a restart takes longer, so a node that restarts can be removed from the cluster.`,
+      advice:
+        "The unit is milliseconds. Set more than a machine takes to reboot and open its log, such as five minutes:",
+      command: `redis-cli ${cliAddress(leader)} CONFIG SET dead-member-timeout 300000`,
+    },
+  ];
 }
 
 /** A cluster-wide option as this node has it; 0 if it is off or unknown. */

@@ -91,3 +91,15 @@ test("a command can be skipped although the witness's applied index is beyond it
   const { nodes } = await seen([halted, halted, reporting(witness, { raft_last_applied_index: 9 })]);
   expect(commandToSkip(nodes)).toMatchObject({ index: 7 });
 });
+
+test("writes that the witness has dropped depend on one disk", async () => {
+  const [finding] = await findingsOf([
+    leaderWith(1),
+    well,
+    reporting(witness, { raft_dropped_for_nodes: 2 }),
+  ]);
+  expect(finding).toContain(
+    "no longer has all writes that 10.0.0.1:2 lacks, so those writes depend on one disk",
+  );
+  expect(finding).not.toContain("witness-log-size");
+});

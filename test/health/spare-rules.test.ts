@@ -51,3 +51,25 @@ test("a third voter needs a higher voter-count", async () => {
     expect.stringMatching(/There are two voters.*Set voter-count to 3/),
   ]);
 });
+
+test("a dead-member-timeout under ten seconds is a hint", async () => {
+  const withTimeout = (ms: string) =>
+    findingsOf([{ settings: { "voter-count": "3", "dead-member-timeout": ms } }, well, well]);
+  expect(await withTimeout("300")).toEqual([expect.stringMatching(/^hint .* only 300 milliseconds/)]);
+  expect([...(await withTimeout("0")), ...(await withTimeout("10000"))]).toEqual([]);
+});
+
+test("voter-count 1 is a risk with several members, and missing voters are a hint", async () => {
+  const single = { settings: { "voter-count": "1" } };
+  expect(await findingsOf([single, spare, spare])).toEqual([expect.stringMatching(/^risk .*from one disk/)]);
+  expect(await findingsOf([single])).toEqual([]);
+  expect(await findingsOf([{ settings: { "voter-count": "5" } }, well, well])).toEqual([
+    expect.stringMatching(/^hint \| voter-count is 5, but the cluster has only 3 voters/),
+  ]);
+});
+
+test("writes do not wait for the disk of a spare", async () => {
+  const slow = { raft_slow_fsyncs: "ms=2000,count=3" };
+  expect(await findingsOf([leader, well, reporting(well, slow)])).toHaveLength(1);
+  expect(await findingsOf([leader, well, well, reporting(spare, slow)])).toEqual([]);
+});

@@ -12,7 +12,11 @@ const rows: readonly Row[] = [
     "1 on the leader, unless it is a witness.",
     ({ role, isWitness }) => flag(role === "leader" && !isWitness),
   ],
-  ["has_leader", "1 while the node knows a leader.", ({ leaderId }) => flag(leaderId !== 0)],
+  [
+    "has_leader",
+    "1 while the node knows a leader that is not a witness.",
+    (status) => flag(hasLeader(status)),
+  ],
   ["voting", "1 on a voter, 0 on a learner.", ({ voting }) => flag(voting === true)],
   ["witness", "1 on a witness, which stores the log and has no data.", ({ isWitness }) => flag(isWitness)],
   ["spare", "1 on a spare, which waits to replace a voter.", ({ isSpare }) => flag(isSpare)],
@@ -25,6 +29,11 @@ const rows: readonly Row[] = [
     "awaited_nodes",
     "Data nodes of which one must return before the shard serves again.",
     ({ awaitedIds }) => awaitedIds.length,
+  ],
+  [
+    "dropped_for_nodes",
+    "On a witness: data voters that lack log entries which it has dropped.",
+    ({ droppedForIds }) => droppedForIds.length,
   ],
   ["last_index", "Index of the last entry in the node's log.", ({ log }) => log.currentIndex],
   ["commit_index", "Index of the last entry known to be committed.", ({ log }) => log.commitIndex],
@@ -119,6 +128,11 @@ function addPeers(text: MetricText, { peers, role, log }: RaftStatus): void {
   text.each(members, `${prefix}peer_disk_full`, "1 while that member's disk is full.", ({ isFull }) =>
     flag(isFull),
   );
+}
+
+function hasLeader({ leaderId, role, isWitness, peers }: RaftStatus): boolean {
+  if (leaderId === 0) return false;
+  return role === "leader" ? !isWitness : !peers.some((peer) => peer.id === leaderId && peer.isWitness);
 }
 
 function applyLag({ log }: RaftStatus): number {

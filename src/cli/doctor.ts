@@ -6,7 +6,7 @@ import type { Finding, Severity } from "../health/finding.ts";
 import { gatewayLines, gatewayViews } from "../health/gateway-view.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 import { isEncrypting } from "./encryption.ts";
-import { polledCluster } from "./polled-cluster.ts";
+import { reachedCluster } from "./polled-cluster.ts";
 import { tierLines } from "../health/tier-view.ts";
 import { pause } from "./retries.ts";
 import { printable } from "./terminal.ts";
@@ -21,7 +21,7 @@ export async function doctor(args: readonly string[], env: Environment): Promise
   const about =
     "Lists the cluster's problems, each with a remedy. Exits with status 1 if writes fail or are at risk.";
   const command = { name: "doctor", flags: { json: "--json" }, about, readsSettings: true };
-  const watched = polledCluster(command, args, env);
+  const watched = await reachedCluster(command, args, env);
   if (watched === null) return 0;
   const { watch, flags } = watched;
   await watch.poll();

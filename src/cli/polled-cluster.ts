@@ -5,10 +5,11 @@ import { systemClock } from "../platform/system-clock.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
 import { ShardsPoller } from "../health/shards-poller.ts";
-import { askNode } from "./ask-node.ts";
+import { askNode, reportOf } from "./ask-node.ts";
 import { connectionFlags, connectionUsage, nodeTarget } from "./connection-flags.ts";
-import { isEncrypting } from "./encryption.ts";
+import { commandNetwork, isEncrypting } from "./encryption.ts";
 import { subcommandFlags } from "./flags.ts";
+import { bestAddress } from "./member-address.ts";
 
 export interface PollingCommand {
   readonly name: string;
@@ -45,6 +46,23 @@ export function polledCluster(
   }
   const { address, login } = nodeTarget(words[0] ?? "", flags, env);
   return { watch: clusterPoller(address, login, readsSettings), address, login, flags };
+}
+
+/** As `polledCluster`, but of a name with several addresses, the poller starts at one that answers: `start`. */
+export async function reachedCluster(
+  command: PollingCommand,
+  args: readonly string[],
+  env: Environment,
+): Promise<(PolledCluster & { readonly start: Address }) | null> {
+  const polled = polledCluster(command, args, env);
+  if (polled === null) return null;
+  const start = await startAddress(polled.address, polled.login);
+  return { ...polled, start, watch: clusterPoller(start, polled.login, command.readsSettings) };
+}
+
+/** `bestAddress` on the real network. */
+export function startAddress(given: Address, login: Credentials | null): Promise<Address> {
+  return bestAddress(given, commandNetwork, (address) => reportOf(address, login));
 }
 
 /** A poller that discovers the cluster from the node at `start`, and logs in with `login`. */

@@ -20,9 +20,10 @@ import type { MigrationView, WholeView } from "../health/shards-poller.ts";
 import { shardSummaries, type ShardSummary } from "../health/summaries.ts";
 import { countOfSlots, parseSlots } from "../shard-state/slots.ts";
 import { type NodeReport, otherAddresses, reportOf } from "./ask-node.ts";
-import { isEncrypting } from "./encryption.ts";
+import { commandNetwork, isEncrypting } from "./encryption.ts";
 import { addressArgument } from "./flags.ts";
-import { polledCluster } from "./polled-cluster.ts";
+import { shownAddress } from "./member-address.ts";
+import { reachedCluster } from "./polled-cluster.ts";
 import { formatAddress } from "../config/parse-value.ts";
 import type { Address } from "../config/option.ts";
 import type { Credentials } from "../peer/hello.ts";
@@ -59,16 +60,19 @@ export interface NodeStatus extends Pick<NodeView, SharedField>, MemberKind, Cop
 export async function status(args: readonly string[], env: Environment): Promise<number> {
   const about =
     "Lists the role and log position of each node, and the connected gateways. Exits with status 1 if there is no leader, or a node does not answer or has a problem.";
-  const watched = polledCluster(
+  const watched = await reachedCluster(
     { name: "status", flags: { json: "--json" }, about, readsSettings: false },
     args,
     env,
   );
   if (watched === null) return 0;
-  const { address: start, flags, login, watch } = watched;
-  const nodes = await statusOf(start, login);
+  const { address: given, start, flags, login, watch } = watched;
+  const nodes = await statusOf(start, login, given);
   const isAnswering = (nodes[0]?.id ?? null) !== null || nodes[0]?.problem === null;
-  watch.bypassWitness(nodes);
+  // The poller knows the first node by the address at which it is reached.
+  watch.bypassWitness(
+    nodes.map((node, at) => (at === 0 ? { ...node, address: formatAddress(start) } : node)),
+  );
   const whole = isAnswering ? await watch.pollIfSeveral() : null;
   if (whole !== null) return statusOfShards(whole, login, flags.has("json"));
   const archive = archiveSummary([{ nodes }]);
@@ -113,11 +117,16 @@ export function isHealthy(nodes: readonly NodeStatus[]): boolean {
   return nodes.some(({ role }) => role === "leader") && nodes.every(({ problem }) => problem === null);
 }
 
-/** Asks the node at `start`, and all that it names. */
-export async function statusOf(start: Address, login: Credentials | null): Promise<readonly NodeStatus[]> {
+/** Asks the node at `start`, and all that it names. `given` is the address that has led to `start`. */
+export async function statusOf(
+  start: Address,
+  login: Credentials | null,
+  given: Address = start,
+): Promise<readonly NodeStatus[]> {
   const first = await reportOf(start, login);
   const others = await Promise.all(otherAddresses(first).map((address) => reportOf(address, login)));
-  return nodeStatuses([first, ...others]);
+  const address = await shownAddress(given, first, others, commandNetwork);
+  return nodeStatuses([{ ...first, address }, ...others]);
 }
 
 /** Of the nodes of one shard. */
@@ -180,6 +189,8 @@ function nodeStatus(
 }
 
 function ownProblemsIn(fields: NodeReport["fields"]): string | null {
+  const joinStatus = fields.get("raft_join_status");
+  if (joinStatus !== undefined) return `waits to join a cluster: ${printable(joinStatus)}`;
   const texts = (fields.get("raft_problems") ?? "").split(",").filter(Boolean).map(problemText);
   if (fields.get("raft_disk_full") === "yes") texts.push("has a full disk");
   else if (fields.get("raft_disk_refuses_growth") === "yes")

@@ -8,7 +8,7 @@ import { bytesText, durationText } from "../health/phrases.ts";
 import type { WholeView } from "../health/shards-poller.ts";
 import { numberFlag } from "./flags.ts";
 import { pause } from "./retries.ts";
-import { polledCluster } from "./polled-cluster.ts";
+import { reachedCluster } from "./polled-cluster.ts";
 import { shardLines } from "./status.ts";
 import { cellOf, printable, tableOf } from "./terminal.ts";
 
@@ -24,7 +24,7 @@ export async function top(args: readonly string[], env: Environment): Promise<nu
   const own = { interval: "--interval 1", count: "--count n" };
   const about =
     "Shows the status and load of all nodes, every --interval seconds, until Ctrl-C or --count updates.";
-  const watched = polledCluster({ name: "top", flags: own, about, readsSettings: false }, args, env);
+  const watched = await reachedCluster({ name: "top", flags: own, about, readsSettings: false }, args, env);
   if (watched === null) return 0;
   const { watch, flags } = watched;
   const seconds = numberFlag("interval", flags.get("interval") ?? "1", 1, 3600);

@@ -11,9 +11,10 @@ import type { ReplyValue } from "../resp/reply-parser.ts";
 import { formatSlots, countOfSlots, slotCount } from "../shard-state/slots.ts";
 import { askNode, type NodeReport, reportOf, type Unanswered } from "./ask-node.ts";
 import { numberFlag } from "./flags.ts";
-import { polledCluster } from "./polled-cluster.ts";
+import { polledCluster, startAddress } from "./polled-cluster.ts";
 import { Retries } from "./retries.ts";
 import { nameOfShard, ShardError, ShardSession } from "./shard/shard-session.ts";
+import { printable } from "./terminal.ts";
 
 const about = `Waits until the node's shard has a leader that accepts commands. Exits with status 1 when the timeout, in seconds, has passed.
 
@@ -31,11 +32,13 @@ export async function wait(args: readonly string[], env: Environment): Promise<n
   const own = { leader: "--leader", slots: "--slots", shards: "--shards N", timeout: "--timeout 30" };
   const watched = polledCluster({ name: "wait", flags: own, about, readsSettings: false }, args, env);
   if (watched === null) return 0;
-  const { address, flags, login } = watched;
+  const { address: given, flags, login } = watched;
   const seconds = numberFlag("timeout", (flags.get("timeout") ?? "30").replace(/s$/, ""), 0, 86_400);
   const shardsMin = numberFlag("shards", flags.get("shards") ?? "1", 1, slotCount);
-  const session = flags.has("slots") || flags.has("shards") ? new ShardSession(address, login, 0) : null;
+  const needsSlots = flags.has("slots") || flags.has("shards");
   for (const retries = new Retries(seconds * 1000, pauseMs); ;) {
+    const address = await startAddress(given, login);
+    const session = needsSlots ? new ShardSession(address, login, 0) : null;
     const ofLeader = await problemOf(await reportOf(address, login), login);
     const problem = ofLeader ?? (session === null ? null : await problemOfSlots(session, address, shardsMin));
     if (problem === null) return 0;
@@ -51,6 +54,8 @@ export async function wait(args: readonly string[], env: Environment): Promise<n
 async function problemOf(report: NodeReport, login: Credentials | null): Promise<string | null> {
   const { address, fields, problem } = report;
   if (problem !== null) return problem;
+  const joinStatus = fields.get("raft_join_status");
+  if (joinStatus !== undefined) return `the node waits to join a cluster: ${printable(joinStatus)}`;
   const awaited = fields.get("raft_awaited_nodes");
   if (awaited !== undefined)
     return `the cluster waits for the data node ${awaited.replaceAll(",", " or ")}: see vlot doctor`;

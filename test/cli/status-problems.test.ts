@@ -58,3 +58,12 @@ test("the status fails while a witness leads, and names the awaited node", () =>
   const nodes = shardOf(null, {}, { raft_role: "leader", raft_awaited_nodes: "1" });
   expect(textOf([nodes], null)).toContain("waits for node 1 (10.0.0.1:1)");
 });
+
+test("the status shows why a node has not joined a cluster", () => {
+  const [node] = statusWith({
+    raft_state: "uninitialized",
+    raft_role: "(none)",
+    raft_join_status: "m1 is down",
+  });
+  expect(node.problem).toBe("waits to join a cluster: m1 is down");
+});

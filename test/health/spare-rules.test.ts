@@ -52,9 +52,10 @@ test("a third voter needs a higher voter-count", async () => {
   ]);
 });
 
+const withTimeout = (ms: string) =>
+  findingsOf([{ settings: { "voter-count": "3", "dead-member-timeout": ms } }, well, well]);
+
 test("a dead-member-timeout under ten seconds is a hint", async () => {
-  const withTimeout = (ms: string) =>
-    findingsOf([{ settings: { "voter-count": "3", "dead-member-timeout": ms } }, well, well]);
   expect(await withTimeout("300")).toEqual([expect.stringMatching(/^hint .* only 300 milliseconds/)]);
   expect([...(await withTimeout("0")), ...(await withTimeout("10000"))]).toEqual([]);
 });

@@ -58,8 +58,9 @@ test("addRaftMetrics() shows the current copies, and does not count a witness as
   expect(raftSamples({ role: "follower", isSpare: true })).toContain("vlot_raft_spare 1");
 });
 
+const following = (isWitness) => ({ role: "follower", leaderId: 7, peers: [{ id: 7, isWitness }] });
+
 test("addRaftMetrics() shows no leader while a witness leads, and the nodes for which a witness has dropped entries", () => {
-  const following = (isWitness) => ({ role: "follower", leaderId: 7, peers: [{ id: 7, isWitness }] });
   expect(raftSamples(following(false))).toContain("vlot_raft_has_leader 1");
   expect(raftSamples(following(true))).toContain("vlot_raft_has_leader 0");
   expect(raftSamples({ leaderId: 1 })).toContain("vlot_raft_has_leader 1");

@@ -30,19 +30,22 @@ export function raftSections(status: () => RaftStatus): readonly Section[] {
 
 /** The text of RAFT.INFO. */
 export function raftInfoText(status: RaftStatus): string {
-  const section = (title: string, fields: readonly Field[]): Section => ({
+  return renderSections([
+    unprefixedSection("Raft", general(status)),
+    unprefixedSection("Log", log(status)),
+    unprefixedSection("Snapshot", snapshot(status)),
+    unprefixedSection("Clients", clients(status)),
+    unprefixedSection("Stats", stats(status)),
+  ]);
+}
+
+function unprefixedSection(title: string, fields: readonly Field[]): Section {
+  return {
     name: title,
     title,
     level: "all",
     fields: () => fields.map(([name, value]) => [name.slice("raft_".length), value]),
-  });
-  return renderSections([
-    section("Raft", general(status)),
-    section("Log", log(status)),
-    section("Snapshot", snapshot(status)),
-    section("Clients", clients(status)),
-    section("Stats", stats(status)),
-  ]);
+  };
 }
 
 function general(status: RaftStatus): readonly Field[] {

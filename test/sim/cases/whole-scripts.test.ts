@@ -169,12 +169,14 @@ test("a script waits for the feature level of a shard that has just been added",
   const world = newWorld();
   const { settings, shard } = world.keyspaceOf("an1");
   const name = levelSettingOf([...shard.remoteShards.keys()][1]);
-  const level = settings.get(name);
+  const before = [...settings];
   settings.delete(name);
   const talk = world.connect("an1");
   talk.send(script("redis.call('INCR', KEYS[1]) return redis.call('INCR', '{c}n')", "{a}n", "{b}n"));
   world.whole.run(50);
-  settings.set(name, level);
+  // The order of the settings is part of the state's digest.
+  settings.clear();
+  for (const [key, text] of before) settings.set(key, text);
   expect(talk.ask("GET {a}n")).toEqual(["1", "1"]);
 });
 

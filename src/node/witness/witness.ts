@@ -36,7 +36,7 @@ export interface WitnessOptions extends CallingNode {
 const fetchIntervalMs = 500;
 /** Members report what they have once a second, so a node that keeps up can seem behind for that long after a snapshot. */
 const reportDelayMs = 2500;
-const residentLogBytesMax = 4 * 1024 * 1024;
+const residentLogBytesMax = 1024 * 1024;
 
 /** One for each member that is a witness. */
 export class Witness {

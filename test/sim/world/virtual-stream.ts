@@ -154,7 +154,14 @@ export class VirtualEnd {
     this.#over = true;
     this.abandoned = true;
     this.#network.forget(this);
-    if (!silently) this.#network.afterDelay(this.host, this.other.host, () => this.other.reset());
+    if (silently) return;
+    const { other } = this;
+    this.#network.afterDelay(this.host, other.host, () => {
+      // The kernel still sends what was written before an orderly close, unless input makes it reset the connection.
+      if (other.#isClient && this.#endSent && this.inboxBytes === 0 && !other.#paused)
+        for (const { bytes } of [...other.#inbox]) other.deliverPart(bytes.length);
+      other.reset();
+    });
   }
 
   /** Nothing comes to this end any more. */

@@ -14,7 +14,7 @@ export interface SharedName {
 
 const lookupTimeoutMs = 1000;
 
-/** Resolves the names among `addresses` anew. `done` is called once, and before this returns if there are none. */
+/** Resolves the names among `addresses`, without a cache. `done` is called once, and before this returns if there are none. */
 export function findSharedNames(
   network: Network,
   addresses: readonly Address[],

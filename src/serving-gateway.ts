@@ -7,9 +7,8 @@ import { allCommands } from "./commands/all-commands.ts";
 import { rewriteConfigFile } from "./config/rewrite.ts";
 import { CommandTable } from "./engine/table.ts";
 import { type CommandHost, gatewayCommandsOf } from "./gateway/commands.ts";
-import { gatewayFieldsOf, readinessOf } from "./gateway/gateway-status.ts";
+import { gatewayFieldsOf, readinessOf, statusSourceOf } from "./gateway/gateway-status.ts";
 import { Gateway, type GatewayOptions } from "./gateway/gateway.ts";
-import { asNode } from "./gateway/node-view.ts";
 import { keepingOwnMessagesInOrder } from "./gateway/own-messages.ts";
 import { StreamedChanges } from "./gateway/streamed-changes.ts";
 import type { Definitions } from "./keyspace/definitions.ts";
@@ -75,9 +74,9 @@ export class ServingGateway {
         usersChanged: (definitions, revoked) => this.#usersChanged(definitions, revoked),
       },
     });
-    const { links, logins, proxy } = this.gateway;
-    const node = asNode(this.gateway);
-    const router = new Router({ commands, node, config, clock });
+    const { gateway } = this;
+    const { links, logins, proxy } = gateway;
+    const router = new Router({ commands, node: gateway, local: null, config, clock });
     this.#router = router;
     const dispatch = keepingOwnMessagesInOrder(router, commands);
     this.#early = new HeldClients(clock, config);
@@ -88,8 +87,8 @@ export class ServingGateway {
       ...(memory && { memory }),
       ...(machine && { machine }),
       commands,
-      cluster: node,
-      status: node,
+      cluster: gateway,
+      status: statusSourceOf(gateway),
       node: null,
       dispatcher: {
         dispatch: (client, sent) =>
@@ -109,7 +108,7 @@ export class ServingGateway {
       forget: (client) => {
         this.#early.release(client);
         router.forget(client);
-        node.forget(client);
+        gateway.forget(client);
       },
       unblock: (client, how, done) => router.unblock(client, how, done),
       pause: router.pause,

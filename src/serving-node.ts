@@ -12,7 +12,7 @@ import type { ClusterMember } from "./node/cluster-member.ts";
 import { ClusterNode } from "./node/cluster-node.ts";
 import type { ClusterNodeOptions } from "./node/node-options.ts";
 import { usersBeforeCluster, usersOverruled } from "./node/membership/first-state.ts";
-import { pendingCount } from "./node/requests/pending-work.ts";
+import { pendingCount } from "./engine/requests/pending-work.ts";
 import { PastEntries } from "./node/replica/past-entries.ts";
 import { leaveIfAsked } from "./server/leave-on-shutdown.ts";
 import { AppliedChanges } from "./server/messaging/applied-changes.ts";
@@ -104,7 +104,7 @@ export class ServingNode {
         failed: (error) => events.failed(error),
       },
     });
-    const router = new Router({ commands, node: this.node, config, clock });
+    const router = new Router({ commands, node: this.node, local: this.node, config, clock });
     this.shutdown = this.#makeShutdown(options, router);
     const runId = randomHex(random, 40);
     this.server = new Server({
@@ -164,6 +164,7 @@ export class ServingNode {
 
   #services(): NodeServices {
     return {
+      cluster: this.node,
       acceptPeer: (connection, hello) =>
         hello.channel === "gateway"
           ? this.#gateways.accept(connection, hello)

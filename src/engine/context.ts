@@ -18,7 +18,7 @@ import type { Keyspace } from "../keyspace/keyspace.ts";
 import type { Caller, Claim, Wait } from "../keyspace/waiters.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { DeniedCall } from "./call-report.ts";
-import type { ClusterPort } from "./ports/cluster-port.ts";
+import type { ClusterPort, CommonClusterPort } from "./ports/cluster-port.ts";
 import type { DataCommand } from "./command.ts";
 import type { ScriptStops } from "./execution-events.ts";
 import type { EffectRecorder } from "./effects/recorder.ts";
@@ -123,11 +123,11 @@ export interface DataContext {
   // No configuration: nodes may be configured differently, and must not do different things with the same entry.
 }
 
-export interface LocalContext {
+export interface LocalContext<Cluster extends CommonClusterPort = ClusterPort> {
   readonly reply: Reply;
   readonly client: ClientPort;
   readonly server: ServerPort;
-  readonly cluster: ClusterPort;
+  readonly cluster: Cluster;
   readonly config: Config;
   readonly commands: CommandTable;
 }

@@ -8,7 +8,8 @@ import type { Logger } from "../base/logger.ts";
 import type { Config } from "../config/config.ts";
 import { type Address } from "../config/option.ts";
 import { textsIn } from "../engine/slots/encoded-replies.ts";
-import type { ChosenLinks } from "../node/coordination/remote-shard-proxy.ts";
+import type { LinkCalls } from "../forwarding/link-calls.ts";
+import type { ChosenLinks } from "../forwarding/remote-shard-proxy.ts";
 import { addressesOf, findSharedNames } from "../node/membership/join-addresses.ts";
 import { type Network } from "../peer/connection.ts";
 import type { ProxyResponse } from "../peer/proxy-codec.ts";
@@ -16,8 +17,7 @@ import { type RemoteShardLinks, unneeded } from "../peer/remote-shard-links.ts";
 import { noNode } from "../raft/types.ts";
 import type { ShardNode } from "../shard-state/remote-shard.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
-import { OwnRequests } from "./own-requests.ts";
-import { type MemberView, ownIdsMax, viewId } from "./protocol.ts";
+import { type MemberView, viewId } from "./protocol.ts";
 import { ShardWatch } from "./shard-watch.ts";
 
 export interface ClusterLinksOptions {
@@ -26,6 +26,7 @@ export interface ClusterLinksOptions {
   readonly logger: Logger;
   readonly network: Network;
   readonly links: () => RemoteShardLinks;
+  readonly calls: () => LinkCalls;
   /** A member has sent its first view on the link. */
   readonly opened: (link: number) => void;
   /** The leader of that shard has sent a new view. */
@@ -40,7 +41,6 @@ const resolveIntervalMs = 1000;
 
 /** One for each gateway. */
 export class ClusterLinks implements ChosenLinks {
-  readonly requests: OwnRequests;
   readonly watches = new Map<ShardId, ShardWatch>();
   /** Null until a node has answered. */
   home: ShardWatch | null = null;
@@ -57,7 +57,10 @@ export class ClusterLinks implements ChosenLinks {
 
   constructor(options: ClusterLinksOptions) {
     this.#options = options;
-    this.requests = new OwnRequests(options.links, options.clock);
+  }
+
+  get requests(): LinkCalls {
+    return this.#options.calls();
   }
 
   /** The link to the home's leader; 0 while there is none. */
@@ -96,10 +99,8 @@ export class ClusterLinks implements ChosenLinks {
   }
 
   takes(link: number, response: ProxyResponse): boolean {
-    const { requestId } = response;
-    if (requestId < viewId || requestId >= ownIdsMax) return false;
-    if (requestId > viewId) this.requests.receive(link, response);
-    else if (response.kind === "reply")
+    if (response.requestId !== viewId) return false;
+    if (response.kind === "reply")
       this.#takeView(link, JSON.parse(textsIn(byteStringOf(asBytes(response.bytes)))[0]!) as MemberView);
     return true;
   }
@@ -108,7 +109,6 @@ export class ClusterLinks implements ChosenLinks {
     const watch = this.#watchOfLink.get(link);
     watch?.linkDown(link);
     if (watch !== undefined && this.watches.has(watch.id)) watch.update();
-    this.requests.linkDown(link);
     this.#options.changed();
   }
 

@@ -1,5 +1,7 @@
 // What a gateway tells operators of itself.
 
+import { keyspaceStatusOf, raftStatusOf } from "../node/status-of.ts";
+import type { AgreementStatus, StatusSource } from "../node/status.ts";
 import type { Field } from "../server/metrics/info-section.ts";
 import { memoryUsage } from "../server/metrics/memory-usage.ts";
 import type { Gateway } from "./gateway.ts";
@@ -24,6 +26,29 @@ export function readinessOf({ isReady, links, missingShard: missing }: Gateway):
     text: `not ready: it has no link to ${nodes}${failure === "" ? "" : ` (${failure})`}`,
   };
 }
+
+/** The figures of a process without a log and without data. */
+export function statusSourceOf(gateway: Gateway): StatusSource {
+  const leaders = { changes: [], count: 0 };
+  return {
+    raftStatus: () =>
+      raftStatusOf({ agreement, state: "up", clusterId: gateway.clusterId, leaders }, null, 0),
+    keyspaceStatus: () => keyspaceStatusOf(null, 0),
+    resetKeyspaceCounters: () => undefined,
+    takeLongestSyncMs: () => 0,
+  };
+}
+
+const agreement: AgreementStatus = {
+  problems: [],
+  stalledMs: 0,
+  missingIndex: 0,
+  clockSkewMs: 0,
+  timeAheadMs: 0,
+  takenAddress: null,
+  lostWrites: null,
+  foreignCall: null,
+};
 
 /** The fields of INFO gateway. */
 export function gatewayFieldsOf({ isReady, links, proxy }: Gateway): readonly Field[] {

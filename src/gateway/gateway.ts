@@ -7,17 +7,18 @@ import { type Random, randomHex } from "../base/random.ts";
 import { gatewaysLevel, vlotVersion } from "../base/version.ts";
 import type { Config } from "../config/config.ts";
 import type { ClientPort } from "../engine/ports/client-port.ts";
+import type { CommonClusterPort } from "../engine/ports/cluster-port.ts";
 import type { SlottedCall } from "../engine/slots/ownership.ts";
 import type { CommandTable } from "../engine/table.ts";
+import type { Forwarder } from "../forwarding/forwarder.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
-import type { Disposition } from "../node/cluster-node.ts";
 import { transportOptionsOf } from "../node/configured.ts";
 import { Coordinator } from "../node/coordination/cross-shard/coordinator.ts";
-import { ForwardedCalls, type OwnShard } from "../node/coordination/forwarded-calls.ts";
-import { RemoteShardProxy, type ShardRoute } from "../node/coordination/remote-shard-proxy.ts";
+import { ForwardedCalls } from "../forwarding/forwarded-calls.ts";
+import { RemoteShardProxy, type ShardRoute } from "../forwarding/remote-shard-proxy.ts";
 import { isForOwnSlot } from "../node/coordination/slot-admission.ts";
-import type { Request, Requester } from "../node/requests/request.ts";
-import { UnheardAnswers } from "../node/requests/unheard-answers.ts";
+import type { Disposition, Request, Requester } from "../engine/requests/request.ts";
+import { UnheardAnswers } from "../forwarding/unheard-answers.ts";
 import type { Network } from "../peer/connection.ts";
 import type { Hello } from "../peer/hello.ts";
 import type { TransportOptions } from "../peer/transport-options.ts";
@@ -26,6 +27,7 @@ import { errors } from "../resp/errors.ts";
 import type { Server } from "../server/server.ts";
 import type { Pins } from "../shard-state/pins.ts";
 import { hasRemoteShards } from "../shard-state/sharded-cluster.ts";
+import type { ClusterNodeView } from "../shard-state/views/node-view.ts";
 import { ClusterLinks } from "./cluster-links.ts";
 import { ClusterMap } from "./cluster-map.ts";
 import { HomeCalls } from "./home-calls.ts";
@@ -55,8 +57,8 @@ const requestIdsMax = 2 ** 48;
 const tickMs = { busy: 50, calm: 250 } as const;
 const statusEveryMs = 1000;
 
-/** One for each process. `asNode` (node-view.ts) completes it to what the server expects. */
-export class Gateway {
+/** One for each process. */
+export class Gateway implements Forwarder, CommonClusterPort {
   readonly links: ClusterLinks;
   readonly logins: Logins;
   readonly proxy: RemoteShardProxy;
@@ -64,6 +66,9 @@ export class Gateway {
   readonly keyspace: Keyspace;
   /** The gateway is about to exit, and holds new data commands. */
   isClosing = false;
+  readonly leading = false;
+  readonly isWitness = false;
+  readonly isLoading = false;
   readonly #options: GatewayOptions;
   readonly #map = new ClusterMap();
   readonly #linkOptions: TransportOptions;
@@ -89,6 +94,7 @@ export class Gateway {
     this.links = new ClusterLinks({
       ...options,
       links: () => this.proxy.links,
+      calls: () => this.proxy.calls,
       opened: (link) => {
         this.links.requests.tell(link, this.#statusArgs);
         this.logins.presentAll(link);
@@ -105,10 +111,10 @@ export class Gateway {
       forget: (requester) => this.proxy.forget(requester),
     });
     this.proxy = this.#newProxy(randomHex(random, 32));
-    this.#forwarded = new ForwardedCalls({ ...options, proxy: this.proxy, own: this.#ownShard() });
+    this.#forwarded = new ForwardedCalls({ ...options, proxy: this.proxy, own: null });
     this.coordinator = new Coordinator({
       ...options,
-      calls: { ask: (call, done) => this.#forwarded.ask(call, done) },
+      calls: this.#forwarded,
       proxy: this.proxy,
       keyspace: () => this.keyspace,
       hasScripts: false,
@@ -148,20 +154,6 @@ export class Gateway {
       changed: () => this.#changeSoon(),
       repliesWritten: () => events.repliesWritten(),
     });
-  }
-
-  #ownShard(): OwnShard {
-    const { keyspace } = this;
-    return {
-      get id() {
-        return keyspace.shard?.id;
-      },
-      isHolding: false,
-      wake: () => undefined,
-      submit: (request) => (this.submitProxied(request) ? "taken" : "later"),
-      executed: () => undefined,
-      forget: () => undefined,
-    };
   }
 
   /** Begins to connect. */
@@ -294,6 +286,25 @@ export class Gateway {
 
   get clusterId(): string {
     return this.links.home?.id ?? "";
+  }
+
+  get hasShards(): boolean {
+    return this.crossShard !== null;
+  }
+
+  /** Clients of a gateway are shown no nodes. */
+  slots(): readonly ClusterNodeView[] {
+    return [];
+  }
+
+  /** Commands wait for a leader instead. */
+  stateError(): null {
+    return null;
+  }
+
+  /** The leader waits for evictions before it answers `catchUp`. */
+  afterEviction(): boolean {
+    return false;
   }
 
   catchUp(done: (hasCaughtUp: boolean) => void): boolean {

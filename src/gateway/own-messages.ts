@@ -3,7 +3,7 @@
 
 import type { GivenArguments } from "../base/argument-views.ts";
 import type { CommandTable } from "../engine/table.ts";
-import { pendingCount } from "../node/requests/pending-work.ts";
+import { pendingCount } from "../engine/requests/pending-work.ts";
 import type { Client } from "../server/client/client.ts";
 import type { Router } from "../server/router.ts";
 

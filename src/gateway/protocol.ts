@@ -13,7 +13,7 @@
 //   call command argument …         the reply of a local command that the node runs as the request's user
 //   cancel request-id               no reply; ends such a call
 //   push-users name …               1 once the other shards have these users
-//   raft.outcomes { request-id term index waiter-id }     as between shards (node/requests/kept-replies.ts)
+//   raft.outcomes { request-id term index waiter-id }     as between shards (forwarding/kept-replies.ts)
 //
 // Replies are arrays of texts. A request that only a leader can answer is returned by any other node. The node also sends a `MemberView` as
 // JSON, with the request id `viewId`: at first, and whenever it changes.
@@ -21,15 +21,15 @@
 
 import { bytesOf } from "../base/byte-strings.ts";
 import { arrayReply, bulkReply } from "../engine/slots/encoded-replies.ts";
+import { callIdsFrom } from "../forwarding/link-calls.ts";
 import type { Limits } from "../keyspace/limits.ts";
 import type { LogIndex, NodeId, Term } from "../raft/types.ts";
 import type { Pins } from "../shard-state/pins.ts";
 import type { ShardNode } from "../shard-state/remote-shard.ts";
 import type { ShardId, SlotRun } from "../shard-state/slot-table.ts";
 
-/** Above the ids of forwarded commands, and below those of `LostWrites`. The gateway's own requests have the ids after it. */
-export const viewId = 2 ** 51;
-export const ownIdsMax = 2 ** 52;
+/** No request has this id. */
+export const viewId = callIdsFrom;
 
 /** `all` on the gateway's home shard. The other shards get every PUBLISH too, so `local` leaves those out. */
 export type FollowedKinds = "all" | "local";

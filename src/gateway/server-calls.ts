@@ -3,7 +3,7 @@
 import type { LocalContext } from "../engine/context.ts";
 import type { ShardId } from "../shard-state/slot-table.ts";
 import type { ClusterLinks } from "./cluster-links.ts";
-import type { LeaderRequest } from "./own-requests.ts";
+import type { LeaderRequest } from "../forwarding/link-calls.ts";
 
 /** A local command, and where and how it is to run. */
 export interface ServerCall extends Pick<LeaderRequest, "args" | "isAtMostOnce"> {

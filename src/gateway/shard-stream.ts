@@ -4,18 +4,19 @@
 import type { Clock } from "../base/clock.ts";
 import type { Config } from "../config/config.ts";
 import type { SubscriptionKind } from "../engine/ports/client-port.ts";
+import type { LinkCalls } from "../forwarding/link-calls.ts";
 import { subscriptionKinds } from "../keyspace/subscriber-counts.ts";
 import type { LogIndex, Term } from "../raft/types.ts";
 import type { Messaging } from "../server/messaging/messaging.ts";
 import { mayMatchEvents } from "../server/messaging/shard-changes.ts";
-import type { OwnRequests } from "./own-requests.ts";
+
 import type { FollowedKinds } from "./protocol.ts";
 import type { ShardWatch } from "./shard-watch.ts";
 
 export interface ShardStreamOptions {
   readonly clock: Clock;
   readonly config: Config;
-  readonly requests: OwnRequests;
+  readonly requests: LinkCalls;
   readonly messaging: Pick<Messaging, "send" | "subscriptions" | "tracking">;
   /** Disconnects the clients with a subscription that `isAffected` names. */
   readonly disconnect: (isAffected: (kind: SubscriptionKind, name: string) => boolean) => void;

@@ -34,7 +34,7 @@ import { FollowerReads } from "./followers/follower-reads.ts";
 import { IdleCheckpoint } from "./replica/idle-checkpoint.ts";
 import type { Indexing } from "./search/indexing.ts";
 import { LogRoom } from "./replica/log-room.ts";
-import type { ClusterMemberOptions, MemberDisposition } from "./member-options.ts";
+import type { ClusterMemberOptions } from "./member-options.ts";
 import {
   newArchiver,
   newCompactor,
@@ -50,12 +50,12 @@ import { allowedLevel } from "./membership/feature-level.ts";
 import { MemberReactions } from "./member-reactions.ts";
 import { RoleAnnouncer } from "./role-announcer.ts";
 import { OwnSettings } from "./own-settings.ts";
-import type { ProxyOrigin } from "./followers/proxy-origin.ts";
-import type { ProxyTarget } from "./followers/proxy-target.ts";
+import type { ProxyOrigin } from "../forwarding/proxy-origin.ts";
+import type { ProxyTarget } from "../forwarding/proxy-target.ts";
 import { ReadIndexService } from "./followers/read-index-service.ts";
 import { Relocation } from "./membership/relocation.ts";
 import { Replica } from "./replica/replica.ts";
-import type { Request, Requester } from "./requests/request.ts";
+import type { Disposition, Request, Requester } from "../engine/requests/request.ts";
 import type { SnapshotExchange } from "./snapshots/snapshot-exchange.ts";
 import { SnapshotLending } from "./snapshots/snapshot-lending.ts";
 import { Sharding } from "./coordination/sharding.ts";
@@ -67,7 +67,7 @@ import { startRaft } from "./replica/start-raft.ts";
 import { StateMachine } from "./replica/state-machine.ts";
 import { StoppedScripts } from "./stopped-scripts.ts";
 import { Ticks } from "./ticks.ts";
-import type { UnheardAnswers } from "./requests/unheard-answers.ts";
+import type { UnheardAnswers } from "../forwarding/unheard-answers.ts";
 import { WriteTrace } from "./requests/write-trace.ts";
 import { queryDefaultsOf } from "../engine/query-defaults.ts";
 import { FollowerQueries } from "./search/follower-queries.ts";
@@ -117,7 +117,7 @@ export class ClusterMember {
   readonly progress: ProgressWatch;
   /** Null on a data node. */
   readonly witness: Witness | null;
-  disposition: MemberDisposition = "wait";
+  disposition: Disposition = "wait";
   closing: Closing = "no";
   readonly checkpoint: IdleCheckpoint;
   /** The leader of now, or the last one known. */
@@ -497,7 +497,7 @@ export class ClusterMember {
     this.#options.events.changed();
   }
 
-  #currentDisposition(): MemberDisposition {
+  #currentDisposition(): Disposition {
     if (this.raft.role === "leader") return this.#canServe ? "serve" : "wait";
     // Whoever was removed hears of no other leader: its clients have nothing to wait for.
     if (this.leader === undefined && !this.raft.isRemoved) return "wait";

@@ -8,6 +8,7 @@ import type { PeerHello } from "../engine/ports/client-port.ts";
 import { type ClusterPort, type WitnessState } from "../engine/ports/cluster-port.ts";
 import type { Address } from "../config/option.ts";
 import type { HaltPort } from "../engine/ports/halt-port.ts";
+import type { Forwarder } from "../forwarding/forwarder.ts";
 import { awaitedNodes, currentCopies } from "./membership/copies.ts";
 import { witnessStateOf } from "./witness/witness-state.ts";
 import { witnessErrors } from "../resp/witness-errors.ts";
@@ -22,13 +23,12 @@ import { clusterNodeViews } from "./membership/cluster-view.ts";
 import type { Coordinator } from "./coordination/cross-shard/coordinator.ts";
 import type { Closing, ClusterMember } from "./cluster-member.ts";
 import type { SlottedCall } from "../engine/slots/ownership.ts";
-import type { MemberDisposition } from "./member-options.ts";
 import type { ClusterNodeOptions } from "./node-options.ts";
 import { gossipOfMember } from "./coordination/shard-gossip.ts";
-import type { RemoteShardProxy } from "./coordination/remote-shard-proxy.ts";
+import type { RemoteShardProxy } from "../forwarding/remote-shard-proxy.ts";
 import { isForOwnSlot, slotRefusal } from "./coordination/slot-admission.ts";
 import { redirection } from "./requests/redirection.ts";
-import type { Request, Requester } from "./requests/request.ts";
+import type { Disposition, Request, Requester } from "../engine/requests/request.ts";
 import type { AgreementStatus, KeyspaceStatus, NodeState, RaftStatus, StatusSource } from "./status.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { keyspaceStatusOf, raftStatusOf } from "./status-of.ts";
@@ -42,10 +42,7 @@ import type { Problem } from "../base/problems.ts";
 import { refusals } from "../peer/hello.ts";
 import { agreementOf } from "./agreement/agreement-status.ts";
 
-/** What becomes of a data command that comes in now; `refuse` also while the node is no member. */
-export type Disposition = MemberDisposition;
-
-export class ClusterNode implements ClusterPort, StatusSource {
+export class ClusterNode implements ClusterPort, Forwarder, StatusSource {
   readonly life: NodeLife;
   readonly membership: NodeMembership;
   readonly snapshots: NodeSnapshots;
@@ -229,6 +226,10 @@ export class ClusterNode implements ClusterPort, StatusSource {
     return this.remoteShards === null || !this.keyspace!.rules.spansSlots
       ? null
       : this.#member!.sharding.coordinator;
+  }
+
+  get hasShards(): boolean {
+    return this.crossShard !== null;
   }
 
   get shards(): ClusterPort["shards"] {

@@ -11,6 +11,7 @@
 // Neither does the coordinator of a command on several shards, which also ends each write with such a read (cross-shard/eviction-waits.ts).
 
 import { evictCommand, evictionOf } from "../commands/server/eviction.ts";
+import { ownWrite } from "../engine/requests/own-call.ts";
 import { AccessFrequency } from "../keyspace/access-frequency.ts";
 import { chooseVictims, type EvictionPolicy, type Victims } from "../keyspace/eviction.ts";
 import type { Limits } from "../keyspace/limits.ts";
@@ -18,8 +19,7 @@ import { excessBytes, hasEvictableKeys, mayEvict } from "../keyspace/memory-limi
 import type { LogIndex } from "../raft/types.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
-import { OwnCall } from "./requests/own-call.ts";
-import { Request, type Requester } from "./requests/request.ts";
+import { Request, type Requester } from "../engine/requests/request.ts";
 
 export interface EvictionOptions extends Pick<ClusterMemberOptions, "clock" | "config" | "random"> {
   readonly member: Pick<ClusterMember, "disposition" | "level" | "replica" | "rules">;
@@ -149,11 +149,8 @@ export class Eviction {
   }
 
   #remove({ dbIndex, keys }: Victims, revision: number): void {
-    const call = new OwnCall(() => {
-      this.#openCount--;
-    });
     this.#openCount++;
-    const request = new Request(call, evictCommand, evictionOf(revision, keys), dbIndex, true);
+    const request = ownWrite(evictCommand, evictionOf(revision, keys), () => this.#openCount--, dbIndex);
     if (!this.#options.member.replica.submitWrite(request)) this.#openCount--;
   }
 

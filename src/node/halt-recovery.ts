@@ -20,7 +20,7 @@ import { errors } from "../resp/errors.ts";
 import { haltErrors } from "../resp/halt-errors.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { askLeader, callNode, replyOf } from "./requests/node-call.ts";
-import type { Done } from "./requests/request.ts";
+import type { Done } from "../engine/requests/request.ts";
 
 export interface HaltRecoveryOptions {
   readonly config: Config;

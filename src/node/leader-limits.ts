@@ -7,7 +7,7 @@ import { isOutOfMemory, usedMemory } from "../keyspace/memory-limit.ts";
 import { Eviction, type EvictionOptions } from "./eviction.ts";
 import { LeaderOptions, limitOptions, seriesOptions, streamOptions } from "./leader-options.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
-import type { Request } from "./requests/request.ts";
+import type { Request } from "../engine/requests/request.ts";
 import { admitWrite, refusalWhenFull, refusalWithoutDiskSpace } from "./requests/write-admission.ts";
 import { GrowthLimit, type GrowthLimitOptions } from "./space/growth-limit.ts";
 

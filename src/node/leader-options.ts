@@ -9,6 +9,7 @@ import type { Config } from "../config/config.ts";
 import type { OptionName } from "../config/options.ts";
 import { timeSeriesOptions } from "../config/time-series-options.ts";
 import type { DataCommand } from "../engine/command.ts";
+import { ownWrite } from "../engine/requests/own-call.ts";
 import { leaderSettingOf } from "../engine/series-options.ts";
 import type { Keyspace } from "../keyspace/keyspace.ts";
 import { areSameLimits, type Limits } from "../keyspace/limits.ts";
@@ -18,8 +19,6 @@ import {
   type StreamSettings,
 } from "../values/stream/stream-settings.ts";
 import type { EvictionOptions } from "./eviction.ts";
-import { OwnCall } from "./requests/own-call.ts";
-import { Request } from "./requests/request.ts";
 
 /** Options that one command writes to the log together. */
 interface OptionGroup<Values> {
@@ -110,10 +109,9 @@ export class LeaderOptions<Values> {
   }
 
   #propose(values: Values): void {
-    const call = new OwnCall(() => {
+    const request = ownWrite(this.#group.command, this.#group.argsOf(values), () => {
       if (this.#proposed === values) this.#proposed = null;
     });
-    const request = new Request(call, this.#group.command, this.#group.argsOf(values), 0, true);
     if (this.#member.replica.submitWrite(request)) this.#proposed = values;
   }
 }

@@ -2,10 +2,9 @@
 // only cut off reports its counts again when it applies that entry (server/messaging/subscriber-reports.ts).
 
 import { subscribersCommand } from "../commands/pubsub/reporting.ts";
+import { ownWrite } from "../engine/requests/own-call.ts";
 import { gatewayIdMin } from "../keyspace/subscriber-counts.ts";
 import type { ClusterMember } from "./cluster-member.ts";
-import { OwnCall } from "./requests/own-call.ts";
-import { Request } from "./requests/request.ts";
 
 type ClearingMember = Pick<ClusterMember, "disposition" | "id" | "replica" | "transport">;
 
@@ -24,9 +23,10 @@ export class LostSubscribers {
     for (const nodeId of replica.stateMachine.keyspace.subscribers.nodeIds) {
       if (nodeId === id || nodeId >= gatewayIdMin || transport.statistics(nodeId)?.state === "connected")
         continue;
-      const call = new OwnCall(() => (this.#isClearing = false));
       const args = [subscribersCommand.name, String(nodeId)];
-      this.#isClearing = replica.submitWrite(new Request(call, subscribersCommand, args, 0, true));
+      this.#isClearing = replica.submitWrite(
+        ownWrite(subscribersCommand, args, () => (this.#isClearing = false)),
+      );
       return;
     }
   }

@@ -64,9 +64,3 @@ export interface MemberEvents {
   /** The disk failed in a way that no node may survive, or a command could not be applied. */
   failed(error: Error): void;
 }
-
-/**
- * What a member can do with a data command now. In place of `proxy`, a client may be redirected (server/client-routing.ts). With
- * `refuse`, not even a command without keys is forwarded.
- */
-export type MemberDisposition = "serve" | "proxy" | "redirect" | "wait" | "refuse";

@@ -1,7 +1,7 @@
 // Builds the parts of a cluster member that need many of its other parts. They reach those through `member` when they are called, so the
 // order of construction does not matter.
 
-import { leaderlessMark } from "./requests/kept-replies.ts";
+import { leaderlessMark } from "../forwarding/kept-replies.ts";
 import { usersOf } from "../engine/permissions/users.ts";
 import type { TransportOptions } from "../peer/transport-options.ts";
 import { Transport } from "../peer/transport.ts";
@@ -10,9 +10,9 @@ import { Archiver } from "./archiving/archiver.ts";
 import { Indexing } from "./search/indexing.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { membershipStateOf, peerListenerOf } from "./peer-listener.ts";
-import { ProxyOrigin } from "./followers/proxy-origin.ts";
-import { ProxyTarget } from "./followers/proxy-target.ts";
-import { UnheardAnswers } from "./requests/unheard-answers.ts";
+import { ProxyOrigin } from "../forwarding/proxy-origin.ts";
+import { ProxyTarget } from "../forwarding/proxy-target.ts";
+import { UnheardAnswers } from "../forwarding/unheard-answers.ts";
 import { allowedLevel } from "./membership/feature-level.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { IndexFiles } from "./search/index-files.ts";

@@ -46,7 +46,7 @@ import { bootstrapLevel } from "./membership/feature-level.ts";
 import { firstState } from "./membership/first-state.ts";
 import { newNodeId, placeProblem, placeRequest } from "./membership/new-node.ts";
 import type { ClusterNodeOptions } from "./node-options.ts";
-import type { Done } from "./requests/request.ts";
+import type { Done } from "../engine/requests/request.ts";
 import { noteDamageAtWork, Replacement } from "./membership/replacement.ts";
 import type { NodeState } from "./status.ts";
 

@@ -10,7 +10,7 @@ import type { ClusterMember } from "./cluster-member.ts";
 import { announcedOf, announcingOptions } from "./configured.ts";
 import type { ClusterMemberOptions } from "./member-options.ts";
 import { buildingSettingOf, prioritySettingOf } from "./membership/leader-priority.ts";
-import { type LeadingMember, ownClientOf, writeAs } from "./requests/own-call.ts";
+import { type LeadingMember, ownClientOf, writeAs } from "../engine/requests/own-call.ts";
 
 type PublishingMember = Pick<
   ClusterMember,

@@ -1,6 +1,7 @@
 // The numbers of a node that INFO shows: a picture of the moment, made on demand. The node fills it; who prints it knows
 // only these records.
 
+import type { LongWait } from "../engine/requests/request.ts";
 import type { PrefixCounts } from "../keyspace/prefix-use.ts";
 import type { ArchiveStatus } from "./archiving/archive-progress.ts";
 import type { CrossShardStatus } from "./coordination/cross-shard/status.ts";
@@ -8,7 +9,6 @@ import type { LeaderHistory } from "./leader-history.ts";
 import type { NamedCommand } from "./replica/command-failure.ts";
 import type { LoadingStatus } from "./replica/data-loading.ts";
 import type { ScriptStatus } from "../commands/scripting/status.ts";
-import type { LongWait } from "./requests/long-waits.ts";
 import type { SlowSyncs } from "./replica/sync-statistics.ts";
 import type { LinkState } from "../peer/outgoing-link.ts";
 import type { LogIndex, NodeId, Role, Term } from "../raft/types.ts";

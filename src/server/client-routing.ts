@@ -3,11 +3,11 @@
 
 import { type GivenArguments, stringsOf } from "../base/argument-views.ts";
 import type { LocalCommand } from "../engine/command.ts";
+import type { Disposition } from "../engine/requests/request.ts";
 import type { SlottedCall } from "../engine/slots/ownership.ts";
 import { usesAllShards } from "../engine/shard-facts.ts";
 import type { FoundCommand, LookupError } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
-import type { Disposition } from "../node/cluster-node.ts";
 import { standaloneErrors } from "../resp/standalone-errors.ts";
 import type { Client } from "./client/client.ts";
 import type { RoutedNode } from "./routed-node.ts";

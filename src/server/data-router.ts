@@ -9,10 +9,9 @@ import type { Config } from "../config/config.ts";
 import type { RunnableCommand } from "../engine/command.ts";
 import { slotOfCall } from "../engine/slots/ownership.ts";
 import type { CommandTable } from "../engine/table.ts";
-import { obstacleTo, mustWait } from "../node/requests/leader-admission.ts";
-import { pendingCount, pendingHere } from "../node/requests/pending-work.ts";
-import { Request } from "../node/requests/request.ts";
-import { callerOf } from "../node/requests/write-admission.ts";
+import { obstacleTo, mustWait } from "../engine/requests/leader-admission.ts";
+import { pendingCount, pendingHere } from "../engine/requests/pending-work.ts";
+import { callerOf, Request } from "../engine/requests/request.ts";
 import { crossShardErrors } from "../resp/cross-shard-errors.ts";
 import { searchErrors } from "../resp/search-errors.ts";
 import { shardErrors } from "../resp/shard-errors.ts";
@@ -24,7 +23,7 @@ import { LeftBehind } from "./client/left-behind.ts";
 import { execArgs } from "./client/pipelined-transactions.ts";
 import { ShardQueues } from "./client/shard-queues.ts";
 import { HeldClients } from "./held-clients.ts";
-import type { RoutedNode } from "./routed-node.ts";
+import type { LocalNode, RoutedNode } from "./routed-node.ts";
 import type { RouterOptions } from "./router.ts";
 
 /** Requests that one client may have under way through the proxy: their answers pile up on both nodes if the client does not read them. */
@@ -33,6 +32,7 @@ const proxiedPerClientMax = 256;
 export class DataRouter {
   readonly #commands: CommandTable;
   readonly #node: RoutedNode;
+  readonly #local: LocalNode | null;
   readonly #config: Config;
   readonly #clock: Clock;
   readonly #routing: ClientRouting;
@@ -41,7 +41,8 @@ export class DataRouter {
   /** Clients that have asked for keys of other shards. */
   readonly #queues = new Map<Client, ShardQueues>();
 
-  constructor({ clock, commands, config, node }: RouterOptions, routing: ClientRouting) {
+  constructor({ clock, commands, config, local, node }: RouterOptions, routing: ClientRouting) {
+    this.#local = local;
     this.#commands = commands;
     this.#node = node;
     this.#config = config;
@@ -54,6 +55,7 @@ export class DataRouter {
   /** `requester` is the client, or what stands for it. */
   route(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
     const node = this.#node;
+    const local = this.#local;
     if (node.isClosing) return false;
     if (request.command.timeoutOf !== undefined && this.#held.resumeBlocking(client, request)) return true;
     const { command, isWrite } = request;
@@ -67,7 +69,12 @@ export class DataRouter {
         this.refuse(client, sentArgs(requester, request), crossShardErrors.earlierCommandFailed)
       );
     const isOwn = node.isForOwnSlot(request);
-    if (!isOwn && requester === client && node.awaitsOwners(request) && this.#needsSlots(client, request))
+    if (
+      !isOwn &&
+      requester === client &&
+      local?.awaitsOwners(request) === true &&
+      this.#needsSlots(client, request)
+    )
       return this.#held.hold(client, sentArgs(requester, request), shardErrors.slotNotServed, request);
     const mayUseQueues = (!isOwn || this.#queues.size > 0) && node.remoteShards !== null;
     const isTaken = mayUseQueues ? this.#takeIntoQueues(client, requester, request) : null;
@@ -81,14 +88,14 @@ export class DataRouter {
     if (disposition === "proxy" || (disposition === "redirect" && this.#isForAnyNode(client, request)))
       return this.#forward(client, requester, request);
     if (pendingCount(client) > 0) return false;
-    if (disposition === "wait") return this.#holdForLeader(client, requester, request);
-    if (disposition === "refuse" && command.withoutCluster === "has-none" && node.prospect !== null) {
+    if (disposition === "wait" || local === null) return this.#holdForLeader(client, requester, request);
+    if (disposition === "refuse" && command.withoutCluster === "has-none" && local.prospect !== null) {
       client.reply.array(0);
       return this.#answered(client, requester, request);
     }
-    if (disposition === "refuse" && command.withoutCluster === "founds" && node.bootstrapWithoutSlots())
+    if (disposition === "refuse" && command.withoutCluster === "founds" && local.bootstrapWithoutSlots())
       return this.route(client, requester, request);
-    return this.#sendAway(client, sentArgs(requester, request), node.refusal(request, client.link));
+    return this.#sendAway(client, sentArgs(requester, request), local.refusal(request, client.link));
   }
 
   /** For a command between MULTI and EXEC: null if it can be queued; else whether it was refused now. */
@@ -97,18 +104,20 @@ export class DataRouter {
     const isIdle = pendingCount(client) === 0;
     if (command.group === "search" && this.#node.crossShard !== null)
       return isIdle && this.refuse(client, request.args, searchErrors.inShardedTransaction);
+    const local = this.#local;
+    if (local === null) return null;
     const disposition = this.#routing.dispositionFor(client);
     const isRefused =
       disposition === "refuse" || (disposition === "redirect" && !this.#isForAnyNode(client, request));
     if (isRefused && !takesOldData(client, command))
-      return isIdle && this.#sendAway(client, request.args, this.#node.refusal(request, client.link));
+      return isIdle && this.#sendAway(client, request.args, local.refusal(request, client.link));
     const isElsewhere = this.#node.remoteShards !== null && this.#isForOtherShards(client, request);
     if (disposition !== "serve" || isElsewhere) return null;
     // EXEC waits for the end of a slot's handover, and then goes to the new owner.
     const foreign = this.#routing.spansShards(client) ? null : this.#shardRefusal(client, request);
-    if (foreign === shardErrors.slotNotServed && this.#node.awaitsOwners(request))
+    if (foreign === shardErrors.slotNotServed && local.awaitsOwners(request))
       return this.#held.hold(client, request.args, foreign);
-    const refusal = foreign ?? (isWrite ? this.#node.limitRefusal(request) : null);
+    const refusal = foreign ?? (isWrite ? local.limitRefusal(request) : null);
     return refusal === null ? null : isIdle && this.refuse(client, request.args, refusal);
   }
 
@@ -139,8 +148,8 @@ export class DataRouter {
 
   /** This node leads. `isOwn`: the keys are in one of its slots. */
   #serve(client: Client, requester: Client | ForwardedCall, request: Request, isOwn: boolean): boolean {
-    const node = this.#node;
-    if (client.pendingProxied > 0) return false;
+    const node = this.#local;
+    if (node === null || client.pendingProxied > 0) return false;
     const obstacle = (isOwn ? null : this.#shardRefusal(client, request)) ?? obstacleTo(node, request);
     if (obstacle === mustWait)
       return this.#held.hold(client, sentArgs(requester, request), node.holdRefusal(), request);
@@ -197,7 +206,7 @@ export class DataRouter {
   }
 
   #shardRefusal(client: Client, request: Request): string | null {
-    const refusal = this.#node.shardRefusal(request, client.link);
+    const refusal = this.#local?.shardRefusal(request, client.link) ?? null;
     return refusal === shardErrors.crossSlot && this.#routing.spansShards(client) ? null : refusal;
   }
 
@@ -213,7 +222,7 @@ export class DataRouter {
     const { command, isWrite } = request;
     if (command.isForAnyNode === true || slotOfCall(this.#commands, request, this.#node.pins) === "none")
       return true;
-    if (!client.readOnly || this.#node.shardRefusal(request, client.link) !== null) return false;
+    if (!client.readOnly || this.#local?.shardRefusal(request, client.link) !== null) return false;
     // Redirected, its transaction would run on a connection that watches nothing.
     if (tokenCommands.includes(command) || client.transaction.isWatching) return true;
     return !isWrite && command.waits?.(request.args) === true;
@@ -259,6 +268,7 @@ export class DataRouter {
   #newQueues(client: Client): ShardQueues {
     const queues = new ShardQueues(client, {
       node: this.#node,
+      local: this.#local,
       clock: this.#clock,
       timeoutMs: () => this.#config.get("leader-wait-timeout"),
       electionTimeoutMs: () => this.#config.get("election-timeout"),
@@ -275,7 +285,7 @@ export class DataRouter {
   /** Answers a read from this follower's own data. */
   #readHere(client: Client, requester: Client | ForwardedCall, request: Request): boolean {
     const startMs = this.#clock.monotonicMs();
-    const outcome = this.#node.answerStale(request);
+    const outcome = this.#local?.answerStale(request) ?? false;
     if (outcome === false) return false;
     request.tookMs = this.#clock.monotonicMs() - startMs;
     if (outcome === true) return this.#answered(client, requester, request);

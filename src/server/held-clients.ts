@@ -3,11 +3,11 @@
 
 import type { Clock } from "../base/clock.ts";
 import type { Config } from "../config/config.ts";
-import { pendingCount } from "../node/requests/pending-work.ts";
+import { pendingCount } from "../engine/requests/pending-work.ts";
 import { errors } from "../resp/errors.ts";
 import type { Client } from "./client/client.ts";
 import { argsWithRest, beginBlocking, blockingOf, verdictOnHeld } from "./client/held-blocking.ts";
-import type { Request } from "../node/requests/request.ts";
+import type { Request } from "../engine/requests/request.ts";
 import type { ShardQueues } from "./client/shard-queues.ts";
 
 interface Hold {

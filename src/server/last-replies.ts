@@ -8,7 +8,7 @@
 import type { Clock, Timer } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { Closing } from "../node/cluster-member.ts";
-import { pendingCount } from "../node/requests/pending-work.ts";
+import { pendingCount } from "../engine/requests/pending-work.ts";
 import type { Client } from "./client/client.ts";
 
 export interface LastRepliesOptions {

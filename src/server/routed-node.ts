@@ -1,39 +1,28 @@
-// What the router needs of the process that it runs in: a node, or a gateway.
+// What the router needs of the process that it runs in.
 
+import type { AdmittingLeader } from "../engine/requests/leader-admission.ts";
+import type { Forwarder } from "../forwarding/forwarder.ts";
 import type { ClusterNode } from "../node/cluster-node.ts";
 
-/** A gateway is routed like a follower: its `disposition` is never `serve`, so it is never asked what only a leader is. */
-export type RoutedNode = Pick<
-  ClusterNode,
-  | "answerAtOnce"
-  | "answerStale"
-  | "awaitsOwners"
-  | "bootstrapWithoutSlots"
-  | "catchUp"
-  | "clusterId"
-  | "crossShard"
-  | "disposition"
-  | "forget"
-  | "holdRefusal"
-  | "holds"
-  | "isAwaitingCall"
-  | "isClosing"
-  | "isForOwnSlot"
-  | "isWitness"
-  | "keyspace"
-  | "leading"
-  | "limitRefusal"
-  | "pauseExpiry"
-  | "pins"
-  | "prospect"
-  | "refusal"
-  | "remoteShards"
-  | "shardRefusal"
-  | "submitProxied"
-  | "submitRead"
-  | "submitWrite"
-  | "unblock"
-  | "waitRefusal"
-  | "witnessRefusal"
-  | "writeRefusal"
->;
+/** A node or a gateway. */
+export type RoutedNode = Forwarder & Pick<ClusterNode, "crossShard">;
+
+/** How a node serves, redirects or refuses a command itself. A gateway does none of that. */
+export type LocalNode = AdmittingLeader &
+  Pick<
+    ClusterNode,
+    | "answerAtOnce"
+    | "answerStale"
+    | "awaitsOwners"
+    | "bootstrapWithoutSlots"
+    | "holdRefusal"
+    | "isAwaitingCall"
+    | "isWitness"
+    | "leading"
+    | "limitRefusal"
+    | "pauseExpiry"
+    | "prospect"
+    | "refusal"
+    | "shardRefusal"
+    | "witnessRefusal"
+  >;

@@ -15,21 +15,23 @@ import type { Forwarded, LocalCommand } from "../engine/command.ts";
 import type { CommandTable, FoundCommand, LookupError } from "../engine/table.ts";
 import { exec, multi, namesExec } from "../commands/transactions/session.ts";
 import type { Config } from "../config/config.ts";
-import { Request } from "../node/requests/request.ts";
+import { Request } from "../engine/requests/request.ts";
 import { errorFor, errors } from "../resp/errors.ts";
 import { ClientRouting, isSentinelCommand } from "./client-routing.ts";
 import { CatchUpWaits } from "./client/catch-up-waits.ts";
 import type { Client } from "./client/client.ts";
 import { ForwardedCall, type SentCommand } from "./client/forwarded-call.ts";
 import { Pause } from "./client/pause.ts";
-import { pendingCount } from "../node/requests/pending-work.ts";
+import { pendingCount } from "../engine/requests/pending-work.ts";
 import { answerQueued } from "./client/pipelined-transactions.ts";
 import { DataRouter } from "./data-router.ts";
-import type { RoutedNode } from "./routed-node.ts";
+import type { LocalNode, RoutedNode } from "./routed-node.ts";
 
 export interface RouterOptions {
   readonly commands: CommandTable;
   readonly node: RoutedNode;
+  /** Null on a gateway. */
+  readonly local: LocalNode | null;
   readonly config: Config;
   readonly clock: Clock;
 }
@@ -37,6 +39,7 @@ export interface RouterOptions {
 export class Router {
   readonly #commands: CommandTable;
   readonly #node: RoutedNode;
+  readonly #local: LocalNode | null;
   readonly pause: Pause;
   readonly #catchUp: CatchUpWaits;
   readonly #routing: ClientRouting;
@@ -45,7 +48,8 @@ export class Router {
   constructor(options: RouterOptions) {
     this.#commands = options.commands;
     this.#node = options.node;
-    this.pause = new Pause(options.clock, (untilMs) => options.node.pauseExpiry(untilMs));
+    this.#local = options.local;
+    this.pause = new Pause(options.clock, (untilMs) => options.local?.pauseExpiry(untilMs));
     this.#catchUp = new CatchUpWaits(options.node);
     this.#routing = new ClientRouting(options.node, options.config);
     this.#data = new DataRouter(options, this.#routing);
@@ -106,9 +110,10 @@ export class Router {
   }
 
   #refusalOfWitness(client: Client, { command }: FoundCommand, sent: GivenArguments): string | null {
-    if (command.scope !== "local" || command.needsData === undefined || !this.#node.isWitness) return null;
+    if (command.scope !== "local" || command.needsData === undefined || this.#local?.isWitness !== true)
+      return null;
     const needsData = command.needsData === true || command.needsData(stringsOf(sent));
-    return needsData ? this.#node.witnessRefusal(client.link) : null;
+    return needsData ? this.#local.witnessRefusal(client.link) : null;
   }
 
   /** Keeps a command for EXEC, unless it is clear already that it cannot be done. */
@@ -142,7 +147,7 @@ export class Router {
     if (pendingCount(client) > 0) return command === multi && openBehindRequests(client, args);
     // Nodes are heard at once. A script that configures a new cluster finds it there, as it does a moment later.
     const isForLinks = command.internal === true || command.flags.includes("no_auth");
-    if (this.#node.isAwaitingCall && !isForLinks) return this.#data.holdForStart(client, args);
+    if (this.#local?.isAwaitingCall === true && !isForLinks) return this.#data.holdForStart(client, args);
     if (this.#catchUp.holds(client, command, args)) return false;
     if (command.group === "cluster") this.#routing.recordClusterCommand(client, command);
     const forwarded = command.forward?.(client.context, args) ?? null;

@@ -4,7 +4,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/logger.ts";
 import type { ChangesPort } from "../engine/ports/changes-port.ts";
 import type { PeerHello } from "../engine/ports/client-port.ts";
-import type { ClusterPort } from "../engine/ports/cluster-port.ts";
+import type { ClusterPort, CommonClusterPort } from "../engine/ports/cluster-port.ts";
 import type { CommandTable } from "../engine/table.ts";
 import type { Config } from "../config/config.ts";
 import type { StatusSource } from "../node/status.ts";
@@ -26,7 +26,7 @@ export interface ServerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly commands: CommandTable;
-  readonly cluster: ClusterPort;
+  readonly cluster: CommonClusterPort;
   readonly status: StatusSource;
   readonly dispatcher: Dispatcher;
   readonly messageSource: MessagingOptions["messageSource"];
@@ -68,6 +68,7 @@ export interface ServerOptions {
 
 /** What only the server of a node has. */
 export interface NodeServices {
+  readonly cluster: ClusterPort;
   /** Takes a connection over as the link of a node or a gateway; null when it must be closed. */
   acceptPeer(connection: PeerConnection, hello: PeerHello): ConnectionHandlers | null;
   /** Sends all data over the connection as an RDB file, and closes it. */

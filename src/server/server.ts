@@ -21,7 +21,7 @@ import type {
 import type { DatabaseFigures } from "../engine/ports/shards-port.ts";
 import { bytesLeftBehind } from "../keyspace/left-behind.ts";
 import { usedMemory } from "../keyspace/memory-limit.ts";
-import type { Request } from "../node/requests/request.ts";
+import type { Request } from "../engine/requests/request.ts";
 import type { ConnectionHandlers } from "../peer/connection.ts";
 import type { ClientLink } from "../shard-state/client-address.ts";
 import type { RequestLimits } from "../resp/request-parser.ts";
@@ -89,7 +89,8 @@ export class Server implements ServerPort, ClientHost {
   readonly garbageLimit: GarbageLimit;
   readonly #acceptor: Acceptor;
   readonly #housekeeping: Housekeeping;
-  readonly #replicas: RedisReplicas;
+  /** Null on a gateway. */
+  readonly #replicas: RedisReplicas | null;
   #nextClientId = 1;
   #peerConnections = 0;
 
@@ -101,11 +102,8 @@ export class Server implements ServerPort, ClientHost {
     this.clock = options.clock;
     this.logger = options.logger;
     this.dispatcher = options.dispatcher;
-    const slowCommands = new SlowCommands(
-      config,
-      () => options.clock.wallMs(),
-      (node) => this.#addressOf(node),
-    );
+    const wallMs = (): number => options.clock.wallMs();
+    const slowCommands = new SlowCommands(config, wallMs, (node) => this.#addressOf(node));
     this.traffic = new Traffic(
       config,
       options.commands,
@@ -151,7 +149,9 @@ export class Server implements ServerPort, ClientHost {
       isVerified: options.isVerified,
       changed: () => this.#accessChanged(),
     });
-    this.#replicas = new RedisReplicas({ ...options, statistics: this.statistics });
+    this.#replicas =
+      options.node &&
+      new RedisReplicas({ ...options, cluster: options.node.cluster, statistics: this.statistics });
     this.#context = new ReusedContext(this, options);
     this.#housekeeping = new Housekeeping(this, { ...options, memory: this.#memory, history: this.#history });
     this.#acceptor = new Acceptor(this, { ...options, housekeeping: this.#housekeeping });
@@ -219,7 +219,7 @@ export class Server implements ServerPort, ClientHost {
   }
 
   get redisReplicas(): readonly RedisReplicaPort[] {
-    return this.#replicas.links;
+    return this.#replicas?.links ?? [];
   }
 
   masterAskedFor(name: string): void {
@@ -395,7 +395,7 @@ export class Server implements ServerPort, ClientHost {
     this.#clients.delete(client.id);
     this.#clientMemory.forget(client);
     if (client.connection.isGuest) this.#acceptor.guestCount--;
-    if (client.replica !== null) this.#replicas.remove(client.replica);
+    if (client.replica !== null) this.#replicas?.remove(client.replica);
     client.inbox.close();
     this.#options.forget(client);
   }
@@ -423,7 +423,7 @@ export class Server implements ServerPort, ClientHost {
   }
 
   addReplica(client: Client, request: SyncRequest): void {
-    this.#replicas.add(client, request);
+    this.#replicas?.add(client, request);
   }
 
   /** `request` came from a client of another node: if it was slow, that node stands for the client. */

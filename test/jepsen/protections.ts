@@ -154,12 +154,12 @@ export const protections: readonly Protection[] = [
     title: "redisraft #26",
     edits: [
       {
-        file: "node/followers/leader-responses.ts",
+        file: "forwarding/leader-responses.ts",
         find: "const client = this.#clients.byRequest.get(response.requestId);",
         replace: "const client = this.#clients.byRequest.values().next().value;",
       },
       {
-        file: "node/followers/leader-responses.ts",
+        file: "forwarding/leader-responses.ts",
         find: "if (oldest.requestId !== response.requestId) {",
         replace: "if (response.requestId < 0) {",
       },
@@ -382,9 +382,7 @@ export const protections: readonly Protection[] = [
     summary: "any member may answer what was asked of the leader",
     testFile: "node/followers/proxy-origin.test.ts",
     title: "takes an answer only from the node that was asked",
-    edits: [
-      { file: "node/followers/leader-responses.ts", find: " || client.leader !== from", replace: nothing },
-    ],
+    edits: [{ file: "forwarding/leader-responses.ts", find: " || client.leader !== from", replace: nothing }],
   },
   {
     name: "any-membership",

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { BlockedRequests } from "../../src/node/requests/blocked-requests.ts";
-import { Request } from "../../src/node/requests/request.ts";
-import { AdoptedWait } from "../../src/node/requests/waiting-call.ts";
+import { Request } from "../../src/engine/requests/request.ts";
+import { AdoptedWait } from "../../src/forwarding/waiting-call.ts";
 import { table } from "../commands/costs/loops.ts";
 
 test("a former leader hands back the waiters of its own state, and keeps those of a later leader", () => {

@@ -3,7 +3,7 @@
 import { asBytes, type ByteRange } from "../../src/base/byte-range.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
-import { Request, type Requester } from "../../src/node/requests/request.ts";
+import { Request, type Requester } from "../../src/engine/requests/request.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
 
 export const commands = new CommandTable(allCommands);

@@ -4,8 +4,8 @@ import { expect, test } from "bun:test";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import type { DataCommand } from "../../src/engine/command.ts";
 import { CommandTable } from "../../src/engine/table.ts";
-import { OwnCall } from "../../src/node/requests/own-call.ts";
-import { Request } from "../../src/node/requests/request.ts";
+import { OwnCall } from "../../src/engine/requests/own-call.ts";
+import { Request } from "../../src/engine/requests/request.ts";
 import { ClientWait } from "../../src/server/client/client-wait.ts";
 
 const blpop = new CommandTable(allCommands).find("blpop") as DataCommand;

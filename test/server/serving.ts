@@ -83,6 +83,7 @@ export class Serving {
       unblock: (_client, _how, done) => done(false),
       pause: new Pause(systemClock),
       node: {
+        cluster,
         acceptPeer: options.acceptPeer ?? (() => null),
         sendRdb: (connection) => {
           connection.write(Buffer.from("$5\r\nREDIS"));

@@ -5,7 +5,7 @@ import type { DataCommand } from "../../src/engine/command.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import type { ClusterNode } from "../../src/node/cluster-node.ts";
-import { Request } from "../../src/node/requests/request.ts";
+import { Request } from "../../src/engine/requests/request.ts";
 import type { Client } from "../../src/server/client/client.ts";
 import { noPins } from "../../src/shard-state/pins.ts";
 import { ShardQueues } from "../../src/server/client/shard-queues.ts";

@@ -6,7 +6,7 @@ import type { Clock } from "../../src/base/clock.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import { CommandTable } from "../../src/engine/table.ts";
 import type { Definitions } from "../../src/keyspace/definitions.ts";
-import { Request } from "../../src/node/requests/request.ts";
+import { Request } from "../../src/engine/requests/request.ts";
 import { StateMachine } from "../../src/node/replica/state-machine.ts";
 import type { Client } from "../../src/server/client/client.ts";
 import type { Dispatcher } from "../../src/server/client/client-host.ts";

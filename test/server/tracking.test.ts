@@ -3,7 +3,7 @@ import type { DataCommand } from "../../src/engine/command.ts";
 import { allCommands } from "../../src/commands/all-commands.ts";
 import type { TrackingOptions } from "../../src/engine/ports/client-port.ts";
 import { CommandTable } from "../../src/engine/table.ts";
-import { Request, type Requester } from "../../src/node/requests/request.ts";
+import { Request, type Requester } from "../../src/engine/requests/request.ts";
 import { noReply } from "../../src/resp/no-reply.ts";
 import { ReplyBuffer } from "../../src/resp/reply-buffer.ts";
 import { ClientTracking } from "../../src/server/messaging/client-tracking.ts";

@@ -38,6 +38,7 @@ const all = [
   "engine",
   "shard-entries",
   "commands",
+  "forwarding",
   "node",
   "server",
   "gateway",
@@ -97,10 +98,15 @@ export const rooms: Readonly<Record<string, Room>> = {
   engine: { rooms: belowEngine, modules: [] },
   "shard-entries": { rooms: [...belowEngine, "engine"], modules: [] },
   commands: { rooms: [...belowEngine, "engine", "shard-entries", "search"], modules: [] },
+  // What nodes and gateways share to pass commands to a leader, and the leader's side of that.
+  forwarding: {
+    rooms: [...belowEngine, "engine", "shard-entries", "commands", "raft/types.ts", "peer"],
+    modules: [],
+  },
   "node/coordination": {
     rooms: [
       ...belowEngine,
-      ...["engine", "shard-entries", "search", "commands", "raft", "peer"],
+      ...["engine", "shard-entries", "search", "commands", "raft", "peer", "forwarding"],
       ...["node/requests", "node/replica", "node/followers", "node/configured.ts"],
     ],
     modules: [],
@@ -123,6 +129,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "engine",
       "shard-entries",
       "commands",
+      "forwarding",
       "node/coordination",
       "resp",
       "archive",
@@ -143,6 +150,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       "values",
       "engine",
       "commands",
+      "forwarding",
       "node",
       "shard-entries",
       "peer/connection.ts",
@@ -159,7 +167,17 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   // The gateway, and in `service` what a node does for gateways.
   gateway: {
-    rooms: [...belowEngine, "raft/types.ts", "peer", "engine", "shard-entries", "commands", "node", "server"],
+    rooms: [
+      ...belowEngine,
+      "raft/types.ts",
+      "peer",
+      "engine",
+      "shard-entries",
+      "commands",
+      "forwarding",
+      "node",
+      "server",
+    ],
     modules: [],
   },
   // It asks nodes as any client could; how is handed to it.

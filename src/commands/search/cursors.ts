@@ -4,6 +4,7 @@ import { Budget } from "../../base/budget.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
 import type { Sliced } from "../../base/slices.ts";
 import { documentsLevel } from "../../base/version.ts";
+import type { CommonClusterPort } from "../../engine/ports/cluster-port.ts";
 import { defaultLimits } from "../../keyspace/limits.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -101,7 +102,7 @@ export function openCursor(
 
 /** The cursor is deleted after its last page, and after a failure. */
 function answerWithPage(
-  { client, cluster, reply, server }: LocalContext,
+  { client, cluster, reply, server }: LocalContext<CommonClusterPort>,
   rows: CursorRows,
   count: number,
   id: number,

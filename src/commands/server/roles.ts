@@ -2,6 +2,7 @@
 // master; it changes by elections, and on request by a transfer of leadership.
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
+import type { CommonClusterPort } from "../../engine/ports/cluster-port.ts";
 import { errors } from "../../resp/errors.ts";
 import { type Command, type Declaration, localCommand, type LocalCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
@@ -18,7 +19,7 @@ const role = localCommand({
   since: "2.8.12",
   flags: ["noscript", "loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
-  run({ client, reply, cluster, server }) {
+  run({ client, reply, cluster, server }: LocalContext<CommonClusterPort>) {
     const isStandalone = client.followerMode === "standalone";
     const nodes = cluster.slots(client.link);
     const ownIndex = nodes.find(({ myself }) => myself)?.matchIndex ?? 0;

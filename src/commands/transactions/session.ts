@@ -4,6 +4,7 @@
 
 import { asString } from "../../base/byte-range.ts";
 import { byteStringOf } from "../../base/byte-strings.ts";
+import type { CommonClusterPort } from "../../engine/ports/cluster-port.ts";
 import { errors } from "../../resp/errors.ts";
 import {
   type Command,
@@ -106,7 +107,7 @@ const watch = localCommand({
   keys: ["RO"],
   syntax: "key...",
   controlsTransaction: true,
-  forward({ client, cluster }, args): Forwarded | null {
+  forward({ client, cluster }: LocalContext<CommonClusterPort>, args): Forwarded | null {
     if (client.transaction.isOpen) return null;
     const keys = args.slice(1);
     return {

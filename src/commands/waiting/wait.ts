@@ -2,6 +2,7 @@
 // already; these wait for more.
 
 import { parseInteger } from "../../base/numbers/parse-integer.ts";
+import type { CommonClusterPort } from "../../engine/ports/cluster-port.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { type Command, type Declaration, type LocalCommand, localCommand } from "../../engine/command.ts";
 import type { LocalContext } from "../../engine/context.ts";
@@ -55,7 +56,7 @@ const waitAof = localCommand({
 export const waitCommands: readonly Command[] = [wait, waitAof];
 
 function waitFor(
-  { reply, client, cluster }: LocalContext,
+  { reply, client, cluster }: LocalContext<CommonClusterPort>,
   wanted: number,
   timeoutText: string,
   write: (answer: typeof reply, count: number) => void,

@@ -19,6 +19,24 @@ export interface WitnessState {
   readonly text: string;
 }
 
+/** What both a node and a gateway know of the cluster. The commands that run on a gateway may use only this. */
+export type CommonClusterPort = Pick<
+  ClusterPort,
+  | "afterEviction"
+  | "afterRelay"
+  | "catchUp"
+  | "clusterId"
+  | "isLoading"
+  | "isWitness"
+  | "keyspace"
+  | "leading"
+  | "pushUsers"
+  | "slots"
+  | "stateError"
+  | "waitForCopies"
+  | "hasShards"
+>;
+
 /** The cluster as a command may see and steer it; implemented by the node. Error texts come without a dash. */
 export interface ClusterPort {
   readonly life: LifePort;
@@ -77,6 +95,7 @@ export interface ClusterPort {
   readonly sharesSettings: boolean;
   /** Null while the cluster is the only shard, or below the feature level of cross-shard commands. */
   readonly shards: ShardsPort | null;
+  readonly hasShards: boolean;
   /** This shard's gossip about itself, also while it is the only shard; null before INIT and JOIN. */
   readonly shardGossip: ShardGossip | null;
   /** The state that this node has applied, for diagnosis only; null before INIT and JOIN. */

@@ -1,6 +1,6 @@
 // Tells a gateway what became of the writes that it had sent on a lost link.
 //
-// A write of an earlier term that is not in the log will never be there (node/requests/kept-replies.ts). But a link can also be lost while
+// A write of an earlier term that is not in the log will never be there (forwarding/kept-replies.ts). But a link can also be lost while
 // its leader stays. The leader then closes the gateway's other links, so that no more can arrive, and commits an entry. A write that it has
 // not applied by then was not executed either.
 
@@ -8,7 +8,7 @@ import { unblockCommand } from "../../commands/waiting/unblock.ts";
 import { defaultUserName } from "../../engine/permissions/user.ts";
 import type { ClusterMember } from "../../node/cluster-member.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
-import { leaderlessMark, outcomeMarks, type SentWrite } from "../../node/requests/kept-replies.ts";
+import { leaderlessMark, outcomeMarks, type SentWrite } from "../../forwarding/kept-replies.ts";
 import type { Term } from "../../raft/types.ts";
 import type { ProvenUsers } from "./proven-users.ts";
 

@@ -10,7 +10,7 @@ import type { Keyspace } from "../../keyspace/keyspace.ts";
 import { errors } from "../../resp/errors.ts";
 import { changesAfter, defineCommand, definitionWords } from "../../shard-entries/definition-entries.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
-import { askAs, type LeadingMember, ownClientOf } from "../requests/own-call.ts";
+import { askAs, type LeadingMember, ownClientOf } from "../../engine/requests/own-call.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import type { ShardCalls } from "./shard-calls.ts";
 

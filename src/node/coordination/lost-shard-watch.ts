@@ -9,7 +9,7 @@ import { unknownNode } from "../../shard-state/remote-shard.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
 import { isReplaced } from "../../shard-state/takeover.ts";
-import { askAs, type LeadingMember, ownClientOf } from "../requests/own-call.ts";
+import { askAs, type LeadingMember, ownClientOf } from "../../engine/requests/own-call.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import type { ShardCalls } from "./shard-calls.ts";
 

@@ -4,8 +4,8 @@
 //   relay   RAFT.RELAY on a client connection: migrations, gossip and messages, which also pass between shards that have no such links
 
 import { callback, startTask, type Task } from "../../base/task.ts";
-import type { ReportedCall } from "../../engine/call-report.ts";
 import { type CallOutcome, noReply, outcomeOfError, unsent } from "../../engine/slots/call-outcome.ts";
+import type { ShardCall } from "../../forwarding/forwarded-calls.ts";
 import type { ConnectionPool } from "../requests/connection-pool.ts";
 import { type CallingNode, callNode, type NodeCall, replyOf } from "../requests/node-call.ts";
 import type { RemoteAnswer } from "../requests/resp-client.ts";
@@ -26,24 +26,6 @@ export interface ShardCalls {
   relay(call: RelayCall, done: RelayDone): void;
   /** Sends a command to one particular node, whose shard need not be known. */
   callNode(call: NodeCall, done: (answer: RemoteAnswer) => void): void;
-}
-
-export interface ShardCall {
-  readonly shardId: ShardId;
-  readonly args: readonly string[];
-  /** It is sent again until then, on the monotonic clock. Default: for `leader-wait-timeout`. */
-  readonly untilMs?: number;
-  /** From then on the reply is not waited for, and is an unknown outcome. */
-  readonly abortAtMs?: number | undefined;
-  readonly dbIndex?: number;
-  /** Whose permissions count; the node's own without one. */
-  readonly user?: string;
-  readonly protocol?: 2 | 3;
-  readonly noTouch?: boolean;
-  /** It may be executed twice, so it is also sent again when its outcome is unknown. */
-  readonly isRepeatable?: boolean;
-  /** The client's command, whose report gets the messages that this call publishes. */
-  readonly reported?: ReportedCall;
 }
 
 export interface RelayCall {

@@ -6,7 +6,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { messagesCommand, spreadCommand } from "../../shard-entries/spreading.ts";
 import { levelOfAllShards } from "../../shard-state/remote-levels.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";
-import type { Request } from "../requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import { ConnectionPool } from "../requests/connection-pool.ts";
 import type { CoordinationOptions } from "./member.ts";
 

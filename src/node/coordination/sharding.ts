@@ -2,7 +2,7 @@
 
 import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { outcomeOfError } from "../../engine/slots/call-outcome.ts";
-import { submit } from "../requests/leader-admission.ts";
+import { submit } from "../../engine/requests/leader-admission.ts";
 import type { NodeId } from "../../raft/types.ts";
 import { prepareCommand } from "../../shard-entries/cross-shard/prepare.ts";
 import { pauseMsOf, quiesceCommand } from "../../shard-entries/cross-shard/quiesce.ts";
@@ -21,23 +21,23 @@ import {
 } from "../../engine/slots/ownership.ts";
 import { relayedCommand } from "../../shard-entries/spreading.ts";
 import { requeueCommand } from "../../commands/waiting/requeue.ts";
-import type { Requeued } from "../requests/unheard-answers.ts";
+import type { Requeued } from "../../forwarding/unheard-answers.ts";
 import { DefinitionGossip, pushUsers } from "./definition-gossip.ts";
 import type { ShardEnvironment, ShardMember } from "./member.ts";
 import { formatAddress } from "../../config/parse-value.ts";
 import type { TransportOptions } from "../../peer/transport-options.ts";
 import { shardErrors } from "../../resp/shard-errors.ts";
-import type { Request } from "../requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import { AllShards } from "./all-shards.ts";
 import { LostShardWatch } from "./lost-shard-watch.ts";
-import { RemoteShardProxy } from "./remote-shard-proxy.ts";
+import { RemoteShardProxy } from "../../forwarding/remote-shard-proxy.ts";
 import { OutgoingMigrations } from "./outgoing-migrations.ts";
 import { ShardMessages } from "./shard-messages.ts";
 import { SiblingShards } from "./sibling-shards.ts";
 import { AbandonedMigrations } from "./abandoned-migrations.ts";
 import { ShardGossiper } from "./shard-gossip.ts";
 import { newShardCalls, type ShardCalls } from "./shard-calls.ts";
-import { ForwardedCalls, type OwnShard } from "./forwarded-calls.ts";
+import { ForwardedCalls, type OwnShard } from "../../forwarding/forwarded-calls.ts";
 import { hasRemoteShards } from "../../shard-state/sharded-cluster.ts";
 import type { Shard } from "../../shard-state/shard.ts";
 import { isForOwnSlot } from "./slot-admission.ts";

@@ -6,7 +6,7 @@ import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
 import { type RemoteCount, remoteKinds } from "../../keyspace/remote-subscribers.ts";
 import type { SubscriberCounts } from "../../keyspace/subscriber-counts.ts";
 import { ConnectionPool } from "../requests/connection-pool.ts";
-import type { Request } from "../requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import { listenersArgs } from "../../shard-entries/subscriber-entries.ts";
 import { levelOfShard } from "../../shard-state/remote-levels.ts";
 import type { ShardId } from "../../shard-state/slot-table.ts";

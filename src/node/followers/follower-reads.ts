@@ -16,9 +16,9 @@ import { type LogIndex, type NodeId, noNode } from "../../raft/types.ts";
 import type { Transport } from "../../peer/transport.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { ProxyOrigin } from "./proxy-origin.ts";
-import { type Request, type Requester, takeReadsOf } from "../requests/request.ts";
-import { readBegan, readEnded, readsLeft } from "../requests/pending-work.ts";
+import type { ProxyOrigin } from "../../forwarding/proxy-origin.ts";
+import { type Request, type Requester, takeReadsOf } from "../../engine/requests/request.ts";
+import { readBegan, readEnded, readsLeft } from "../../engine/requests/pending-work.ts";
 
 /** How long reads wait for entries that the leader has and this node has not applied; beyond that it counts as lagging. */
 const lagMsMax = 50;

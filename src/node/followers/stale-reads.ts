@@ -12,10 +12,10 @@ import type { Clock } from "../../base/clock.ts";
 import { hasHiddenKeys, keysOf } from "../../engine/keys-of.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex, Message } from "../../raft/types.ts";
-import type { Request } from "../requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import type { StateMachine } from "../replica/state-machine.ts";
 import type { OpenQueries } from "../replica/open-queries.ts";
-import { readBegan } from "../requests/pending-work.ts";
+import { readBegan } from "../../engine/requests/pending-work.ts";
 
 export interface StaleReadsOptions {
   readonly raft: Pick<Raft, "role" | "currentTerm" | "termAt">;

@@ -26,7 +26,7 @@ import { witnessErrors } from "../../resp/witness-errors.ts";
 import type { Log } from "../../storage/log/log.ts";
 import { ConfirmedAnswers } from "./confirmed-answers.ts";
 import { needOf, type Onlooker, vacancyCount } from "./majority.ts";
-import type { Done } from "../requests/request.ts";
+import type { Done } from "../../engine/requests/request.ts";
 import { preferredSuccessor, type ReplicaState } from "./leader-priority.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";
 import { PendingChanges } from "./pending-changes.ts";

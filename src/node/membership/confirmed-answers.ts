@@ -5,7 +5,7 @@
 import type { Raft } from "../../raft/raft.ts";
 import type { Term } from "../../raft/types.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Done } from "../requests/request.ts";
+import type { Done } from "../../engine/requests/request.ts";
 
 type ConfirmingRaft = Pick<Raft, "canServe" | "confirmedRound" | "currentTerm" | "requestRead">;
 

@@ -9,7 +9,7 @@ import type { Logger } from "../../base/logger.ts";
 import type { Config } from "../../config/config.ts";
 import type { Hello } from "../../peer/hello.ts";
 import { errors } from "../../resp/errors.ts";
-import type { Done } from "../requests/request.ts";
+import type { Done } from "../../engine/requests/request.ts";
 import { callWaitMs, type ForeignCall, ForeignCalls } from "./foreign-calls.ts";
 import type { JoinFailure } from "./join.ts";
 

@@ -8,7 +8,7 @@ import { errorFor, errors } from "../../resp/errors.ts";
 import { noMajority } from "../membership/majority.ts";
 import type { NodeLife } from "../node-life.ts";
 import { askLeader, type CallingNode } from "../requests/node-call.ts";
-import type { Done } from "../requests/request.ts";
+import type { Done } from "../../engine/requests/request.ts";
 import type { MemberSource } from "./member-source.ts";
 
 type Source = MemberSource<"administration" | "id" | "leader" | "level" | "members" | "raft" | "transport"> &

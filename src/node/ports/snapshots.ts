@@ -3,7 +3,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { ExportedSnapshot, SnapshotFormat, SnapshotsPort } from "../../engine/ports/snapshots-port.ts";
 import type { Connection, ConnectionHandlers } from "../../peer/connection.ts";
-import type { Done } from "../requests/request.ts";
+import type { Done } from "../../engine/requests/request.ts";
 import { RdbTransfer } from "../snapshots/rdb-transfer.ts";
 import type { MemberSource } from "./member-source.ts";
 

@@ -10,10 +10,10 @@ import { bodyStart } from "../requests/batch-reader.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { BlockedRequests } from "../requests/blocked-requests.ts";
 import { openQueryId, type Reads } from "./reads.ts";
-import type { Request, Requester } from "../requests/request.ts";
+import type { Request, Requester } from "../../engine/requests/request.ts";
 import { prefetch } from "./key-prefetch.ts";
 import type { StateMachine } from "./state-machine.ts";
-import { becameRead, writeEnded } from "../requests/pending-work.ts";
+import { becameRead, writeEnded } from "../../engine/requests/pending-work.ts";
 import type { WriteTrace } from "../requests/write-trace.ts";
 
 export interface EntryRunnerOptions {

@@ -5,10 +5,10 @@ import type { Logger } from "../../base/logger.ts";
 import { humanBytes } from "../../base/numbers/human-bytes.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { errorFor } from "../../resp/errors.ts";
-import type { Request } from "../requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import type { LogRoom } from "./log-room.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
-import { writeBegan } from "../requests/pending-work.ts";
+import { writeBegan } from "../../engine/requests/pending-work.ts";
 
 export class Fullness {
   readonly #raft: Raft;

@@ -9,7 +9,7 @@ import type { GroupCommit } from "../requests/group-commit.ts";
 import type { Batch, Intake } from "../requests/intake.ts";
 import { Proposal, ProposalQueue } from "../requests/proposal-queue.ts";
 import { answerUnknown, answerWithError, takeBackWrites } from "../requests/refusals.ts";
-import type { Request } from "../requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import type { Fullness } from "./fullness.ts";
 import type { LogTime } from "./log-time.ts";
 import type { Reads } from "./reads.ts";

@@ -4,8 +4,8 @@
 import { assert } from "../../base/assert.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { Replica } from "./replica.ts";
-import { OwnCall } from "../requests/own-call.ts";
-import { Request } from "../requests/request.ts";
+import { OwnCall } from "../../engine/requests/own-call.ts";
+import { Request } from "../../engine/requests/request.ts";
 
 /**
  * On a leader that can serve: tells `done` once that the state here covers everything acknowledged before this call; false

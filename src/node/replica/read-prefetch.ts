@@ -4,7 +4,7 @@ import { argumentsOf, givenIn } from "../../base/argument-views.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { Keyspace } from "../../keyspace/keyspace.ts";
 import type { FetchWait } from "../../keyspace/tier/tier-store.ts";
-import type { Request, Requester } from "../requests/request.ts";
+import type { Request, Requester } from "../../engine/requests/request.ts";
 import { prefetchCall } from "./call-prefetch.ts";
 
 export interface ReadPrefetchOptions {

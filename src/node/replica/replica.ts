@@ -36,7 +36,7 @@ import { Proposer } from "./proposer.ts";
 import { Reads } from "./reads.ts";
 import type { ReplicaOptions, ReceivedSnapshot, ReplicaEvents } from "./replica-options.ts";
 import { answerUnknown } from "../requests/refusals.ts";
-import type { Request, Requester } from "../requests/request.ts";
+import type { Request, Requester } from "../../engine/requests/request.ts";
 import { RoundWatch } from "../requests/round-watch.ts";
 import type { LoadedState } from "./state-loader.ts";
 import type { StateMachine } from "./state-machine.ts";

@@ -10,6 +10,7 @@ import { awaitsLocks, footprintOf, type FoundCall } from "../../engine/slots/foo
 import type { CommandTable } from "../../engine/table.ts";
 import { type Unblocking, unblockedAnswers } from "../../commands/waiting/unblock.ts";
 import { isFutureWaiter } from "../../engine/waiting/waiter-ids.ts";
+import type { LoggedOutcomes } from "../../forwarding/logged-outcomes.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Definitions } from "../../keyspace/definitions.ts";
 import { lookAheadMax } from "../../keyspace/table/key-table.ts";
@@ -23,7 +24,6 @@ import {
   levelOf,
   type Loss,
   type LogIndex,
-  type NodeId,
   type Term,
 } from "../../raft/types.ts";
 import { haltErrors } from "../../resp/halt-errors.ts";
@@ -31,7 +31,7 @@ import { noReply } from "../../resp/no-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { stateDiverged } from "../../storage/errors.ts";
 import { batchProblem, bodyStart } from "../requests/batch-reader.ts";
-import { isOfOtherShard, type KeptReplies } from "../requests/kept-replies.ts";
+import { isOfOtherShard, type KeptReplies } from "../../forwarding/kept-replies.ts";
 import { CallInEntry } from "./call-in-entry.ts";
 import { CommandFailure, type NamedCommand, namedCommand } from "./command-failure.ts";
 import { prefetch } from "./key-prefetch.ts";
@@ -43,15 +43,6 @@ import { takeBackReply } from "../../engine/interrupted-reply.ts";
 
 /** What the state machine asks of an entry before its commands. */
 export type EntryHead = Pick<Entry, "index" | "stampMs" | "term"> & Partial<Pick<Entry, "membership">>;
-
-/** The writes that this node has forwarded to a leader, whose outcomes it finds in the log. */
-export interface PassedWrites {
-  readonly node: NodeId;
-  /** The write is about to run here: where its reply goes. */
-  replyTo(requestId: number): Reply;
-  /** It has run, with the result of `StateMachine.run`. */
-  hasRun(requestId: number, waiterId: number): void;
-}
 
 /** How to apply an entry that is not applied as usual. */
 export interface EntryPlan {
@@ -79,7 +70,7 @@ export class StateMachine {
   /** The keyspace's revision at the last snapshot. Later changes are only in the log. */
   savedRevision = 0;
   /** Null on a state machine that forwards no writes. */
-  passed: PassedWrites | null = null;
+  passed: Pick<LoggedOutcomes, "hasRun" | "node" | "replyTo"> | null = null;
   /** The same for writes from other shards. */
   kept: KeptReplies | null = null;
   /** How much of the replication stream is kept. */

@@ -4,6 +4,7 @@ import { ArgumentViews } from "../../base/argument-views.ts";
 import { assert } from "../../base/assert.ts";
 import { asString, ByteRange, commonBytes, uint32At } from "../../base/byte-range.ts";
 import { nobody, type Returnable } from "../../engine/call.ts";
+import type { PassedFrom } from "../../engine/requests/request.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { databaseCount } from "../../keyspace/database-count.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
@@ -18,7 +19,6 @@ import {
   type LoggedCall,
   mightRunLong,
   originBytes,
-  type PassedFrom,
   returnableBits,
   sawOneServer,
   wasNode,

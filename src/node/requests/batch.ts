@@ -17,8 +17,8 @@ import { assert } from "../../base/assert.ts";
 import { writeBytes } from "../../base/byte-range.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
 import { type Call, nobody } from "../../engine/call.ts";
+import type { PassedFrom } from "../../engine/requests/request.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
-import type { NodeId } from "../../raft/types.ts";
 
 export const formatVersion = 1;
 export const commandItem = 1;
@@ -33,12 +33,6 @@ export const hadNoDiskSpace = 16;
 export const itemHeaderBytes = 6;
 export const callerHeaderBytes = 3;
 export const originBytes = 12;
-
-/** The follower that has forwarded a command, and its request id, by which that follower finds the outcome in its log. */
-export interface PassedFrom {
-  readonly node: NodeId;
-  readonly requestId: number;
-}
 
 /** A command as it goes into an entry. */
 export interface LoggedCall extends Pick<Call, "args" | "dbIndex" | "caller" | "returnable" | "views"> {

@@ -2,6 +2,7 @@
 // the state machine decides, alike on all nodes; here the answer finds its way to the client.
 
 import { byteStringOf } from "../../base/byte-strings.ts";
+import { ownWrite } from "../../engine/requests/own-call.ts";
 import { integerReply } from "../../engine/slots/encoded-replies.ts";
 import { timeoutMsOf } from "./call-timeout.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -12,12 +13,11 @@ import { errors } from "../../resp/errors.ts";
 import { noReply } from "../../resp/no-reply.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { isOfOtherShard, KeptReplies } from "./kept-replies.ts";
-import { OwnCall } from "./own-call.ts";
-import { Request, type Requester } from "./request.ts";
-import type { UnheardAnswers } from "./unheard-answers.ts";
-import { AdoptedWait } from "./waiting-call.ts";
-import { becameRead, readEnded, writeEnded } from "./pending-work.ts";
+import { isOfOtherShard, KeptReplies } from "../../forwarding/kept-replies.ts";
+import { Request, type Requester } from "../../engine/requests/request.ts";
+import type { UnheardAnswers } from "../../forwarding/unheard-answers.ts";
+import { AdoptedWait } from "../../forwarding/waiting-call.ts";
+import { becameRead, readEnded, writeEnded } from "../../engine/requests/pending-work.ts";
 
 /** How waiting ends: a read of this node at once, else by an entry of the log. */
 export interface Enders {
@@ -90,12 +90,11 @@ export class BlockedRequests implements WaitingAnswers {
   ): void {
     const waiterId = this.waiterIdOf(requester);
     if (waiterId <= 0) return done(waiterId < 0 && endRead(waiterId));
-    const call = new OwnCall((answer) => {
+    const request = ownWrite(unblockCommand, [unblockCommand.name, String(waiterId), how], (answer) => {
       if (how === "drop" && this.#requests.has(waiterId)) this.#gone.push(requester);
       done(answer !== null && byteStringOf(answer) === integerReply(1));
     });
-    const args = [unblockCommand.name, String(waiterId), how];
-    submitWrite(new Request(call, unblockCommand, args, 0, true));
+    submitWrite(request);
   }
 
   /** Takes out those who have gone and still wait: to be unblocked once more, by a leader now and then. */

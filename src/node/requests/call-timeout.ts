@@ -1,7 +1,7 @@
 // The timeout in the arguments of a blocking command, for a node that has to end the wait without executing the command.
 
 import { parseDouble } from "../../base/numbers/parse-double.ts";
-import type { Request } from "./request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 
 /** Infinity for no timeout. Null if the call does not block, or has an invalid timeout. */
 export function timeoutMsOf({ args, command }: Pick<Request, "args" | "command">): number | null {

@@ -13,7 +13,7 @@
 import type { Clock, Timer } from "../../base/clock.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { LogIndex } from "../../raft/types.ts";
-import type { Requester } from "./request.ts";
+import type { Requester } from "../../engine/requests/request.ts";
 import type { WriteTrace } from "./write-trace.ts";
 
 /** Bytes of a batch that are proposed at once, whatever is under way. */

@@ -9,8 +9,8 @@
 import { recordHeaderBytes } from "../../storage/log/record.ts";
 import { commandsPerEntryMax } from "../../engine/waiting/waiter-ids.ts";
 import { BatchBuilder } from "./batch.ts";
-import { type Request, type Requester, takeReadsOf } from "./request.ts";
-import { readBegan, readsBecameWrites, writeBegan } from "./pending-work.ts";
+import { type Request, type Requester, takeReadsOf } from "../../engine/requests/request.ts";
+import { readBegan, readsBecameWrites, writeBegan } from "../../engine/requests/pending-work.ts";
 
 /** A batch on its way into the log. */
 export interface Batch {

@@ -10,17 +10,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Config } from "../../config/config.ts";
 import type { LogIndex, Message, NodeId } from "../../raft/types.ts";
-import type { Request } from "./request.ts";
-
-/** Why a write took long to be committed; the three add up to `totalMs`. */
-export interface LongWait {
-  readonly totalMs: number;
-  readonly diskMs: number;
-  readonly networkMs: number;
-  readonly processorMs: number;
-  /** The node that was waited for. */
-  readonly nodeId: NodeId;
-}
+import type { LongWait, Request } from "../../engine/requests/request.ts";
 
 export interface PastWait {
   readonly wait: LongWait;

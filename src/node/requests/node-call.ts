@@ -9,7 +9,7 @@ import type { ReplyValue } from "../../resp/reply-parser.ts";
 import { credentialsOf } from "../configured.ts";
 import type { ConnectionPool } from "./connection-pool.ts";
 import { callRemote } from "./remote-call.ts";
-import type { Done } from "./request.ts";
+import type { Done } from "../../engine/requests/request.ts";
 import type { RemoteAnswer } from "./resp-client.ts";
 
 /** The services of the calling node. */

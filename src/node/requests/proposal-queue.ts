@@ -3,7 +3,7 @@
 // entries show that it never will be.
 
 import type { LogIndex, Term } from "../../raft/types.ts";
-import type { Request } from "./request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 
 /** One proposed entry and who waits for it; reads stand at their place between the writes. */
 export class Proposal {

@@ -3,7 +3,7 @@
 // that was committed then. Rounds are confirmed in order, so the queue is a plain list.
 
 import type { LogIndex } from "../../raft/types.ts";
-import type { Request } from "./request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 
 /** The reads of one turn: answerable when `round` is confirmed and `index` applied. */
 export class ReadBatch {

@@ -2,8 +2,8 @@
 
 import { errors } from "../../resp/errors.ts";
 import type { Proposal } from "./proposal-queue.ts";
-import { writeEnded } from "./pending-work.ts";
-import type { Request } from "./request.ts";
+import { writeEnded } from "../../engine/requests/pending-work.ts";
+import type { Request } from "../../engine/requests/request.ts";
 
 /** Hands requests that were surely not executed back to those who sent them. */
 export function takeBackWrites(requests: readonly Request[]): void {

@@ -17,15 +17,7 @@ import { coldBytesMax } from "../../keyspace/tier/tiered-keys.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
 import { errorFor, errors } from "../../resp/errors.ts";
 import { StreamValue } from "../../values/stream/stream-value.ts";
-import type { Request } from "./request.ts";
-
-/**
- * The caller of a command that runs others, before it is admitted. A read is not logged, so it gets this build's limits at any feature
- * level.
- */
-export function callerOf(user: string, { isWrite }: Request, seesOneServer: boolean): Caller {
-  return { user, noMemory: false, mayRunLong: !isWrite, seesOneServer };
-}
+import type { Request } from "../../engine/requests/request.ts";
 
 /** Reused while one user's writes follow each other. */
 let lastNamedCaller = nobody;

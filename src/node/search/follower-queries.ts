@@ -5,14 +5,13 @@ import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
 import type { DelegatedQuery } from "../../engine/ports/calls-port.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import { queryArgs } from "../../commands/search/delegation.ts";
-import { OwnCall } from "../requests/own-call.ts";
+import { OwnCall } from "../../engine/requests/own-call.ts";
 import { type NodeId, noNode } from "../../raft/types.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import { ConnectionPool } from "../requests/connection-pool.ts";
 import { type CallingNode, callNode, replyOf } from "../requests/node-call.ts";
-import { readBegan } from "../requests/pending-work.ts";
-import { Request } from "../requests/request.ts";
-import { callerOf } from "../requests/write-admission.ts";
+import { readBegan } from "../../engine/requests/pending-work.ts";
+import { callerOf, Request } from "../../engine/requests/request.ts";
 
 export interface FollowerQueriesOptions extends CallingNode {
   readonly commands: CommandTable;

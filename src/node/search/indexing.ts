@@ -18,7 +18,7 @@ import { type Indexes, indexesOf } from "../../search/indexes.ts";
 import { indexingBacklogMsMax } from "../../search/limits.ts";
 import type { SearchIndex } from "../../search/search-index.ts";
 import { IndexMemory, type IndexMemoryOptions, isBeingBuilt } from "./index-memory.ts";
-import type { Request, Requester } from "../requests/request.ts";
+import type { Request, Requester } from "../../engine/requests/request.ts";
 import { needsMemory } from "../../engine/limits/memory-guard.ts";
 import type { IndexFiles } from "./index-files.ts";
 import type { TemporaryIndexes } from "./temporary-indexes.ts";

@@ -7,7 +7,7 @@ import type { Config } from "../../config/config.ts";
 import { type LogIndex, noNode } from "../../raft/types.ts";
 import type { ClusterMember } from "../cluster-member.ts";
 import { itemBytesOf } from "../requests/batch.ts";
-import type { Request } from "../requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 
 export interface GrowthLimitOptions {
   readonly clock: Pick<Clock, "monotonicMs">;

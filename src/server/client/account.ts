@@ -1,7 +1,7 @@
 // Records one client's commands in the statistics of this node, and shows them to MONITOR.
 
 import { exec, multi } from "../../commands/transactions/session.ts";
-import type { Request } from "../../node/requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import { noPins } from "../../shard-state/pins.ts";
 import type { CountedCall } from "../metrics/statistics.ts";
 import { requestBytesOf } from "../metrics/traffic.ts";

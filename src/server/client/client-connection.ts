@@ -24,7 +24,7 @@ import { InputHold } from "./input-hold.ts";
 import { Pace } from "./pace.ts";
 import type { ClientSocket } from "./peer-connection.ts";
 import { type Successor, Takeover } from "./takeover.ts";
-import { pendingCount } from "../../node/requests/pending-work.ts";
+import { pendingCount } from "../../engine/requests/pending-work.ts";
 import type { Client } from "./client.ts";
 
 /** The most commands of one client in one turn, before other clients get theirs. */

@@ -2,7 +2,7 @@
 
 import type { Client } from "./client.ts";
 import { keyAccesses } from "../../engine/key-access.ts";
-import type { Request } from "../../node/requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 
 export interface ClientFigures {
   readonly blockedClients: number;

@@ -2,7 +2,7 @@
 // or a request that may block on a key. Whether a request blocks is known only when it has run.
 
 import type { ByteRange } from "../../base/byte-range.ts";
-import type { Request } from "../../node/requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import type { BlockingCall } from "./blocking-call.ts";
 
 /**

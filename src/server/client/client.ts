@@ -21,7 +21,7 @@ import type {
 } from "../../engine/ports/client-port.ts";
 import { newHandshake, type SyncRequest } from "../../engine/ports/redis-replicas.ts";
 import { Transaction } from "../../engine/transactions/transaction.ts";
-import type { Request, Requester } from "../../node/requests/request.ts";
+import type { Request, Requester } from "../../engine/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { encodeRequests } from "../../resp/request-encoder.ts";
 import type { ReplicaLink } from "../replicas/replica-link.ts";

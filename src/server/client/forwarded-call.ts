@@ -4,7 +4,7 @@
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
 import type { Forwarded, RunnableCommand } from "../../engine/command.ts";
 import type { LaterReply } from "../../engine/ports/client-port.ts";
-import type { Request, Requester } from "../../node/requests/request.ts";
+import type { Request, Requester } from "../../engine/requests/request.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { Client } from "./client.ts";
 import type { Remainder } from "../../engine/ports/continuation.ts";

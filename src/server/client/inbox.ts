@@ -7,7 +7,7 @@ import type { InboxPort, TrackingOptions } from "../../engine/ports/client-port.
 import { keysTouched } from "../../engine/slots/ownership.ts";
 import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
 import type { ClientClass } from "../../config/option.ts";
-import type { Request } from "../../node/requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Client } from "./client.ts";
 import type { ClientOutput } from "./client-output.ts";
@@ -16,7 +16,6 @@ import type { Messaging } from "../messaging/messaging.ts";
 import type { PushMessage } from "../messaging/push-message.ts";
 import { Subscriber } from "../messaging/subscriber.ts";
 import type { TrackingClient } from "../messaging/tracking.ts";
-import { shardsFor } from "../../commands/server/other-shards.ts";
 import { expectsEviction } from "../../node/configured.ts";
 
 /** The kinds of subscriptions. */
@@ -183,7 +182,7 @@ export class Inbox implements InboxPort, TrackingClient {
   #invalidateOwnWrite({ command, args }: Request): void {
     const { cluster, commands } = this.#client.context;
     // Changes on other shards are polled for, and nothing tells when they have all arrived.
-    if (cluster.shards !== null) this.tracking!.wrote(keysTouched(commands, command, args));
+    if (cluster.hasShards) this.tracking!.wrote(keysTouched(commands, command, args));
     this.#awaitOthers((done) => {
       const end = (hasCaughtUp: boolean): void => {
         if (!hasCaughtUp) this.tracking?.wroteUnknownKeys();
@@ -202,7 +201,7 @@ export class Inbox implements InboxPort, TrackingClient {
     this.#client.access.recordReported(report.denials);
     const { context } = this.#client;
     for (const [shardId, index] of report.published)
-      if (shardsFor(context) !== null)
+      if (context.cluster.hasShards && this.#client.followerMode === "standalone" && !this.followsRedirects)
         this.#awaitOthers((done) => context.cluster.afterRelay(shardId, index, done));
   }
 

@@ -1,6 +1,6 @@
 // What local commands see of the client that has sent them, and of the server around it.
 
-import type { ClusterPort } from "../../engine/ports/cluster-port.ts";
+import type { ClusterPort, CommonClusterPort } from "../../engine/ports/cluster-port.ts";
 import type { LocalContext } from "../../engine/context.ts";
 import type { ServerPort } from "../../engine/ports/server-port.ts";
 import type { CommandTable } from "../../engine/table.ts";
@@ -8,7 +8,7 @@ import type { Config } from "../../config/config.ts";
 import type { Client } from "./client.ts";
 
 export interface Surroundings {
-  readonly cluster: ClusterPort;
+  readonly cluster: CommonClusterPort;
   readonly config: Config;
   readonly commands: CommandTable;
 }
@@ -23,7 +23,8 @@ export class ReusedContext implements LocalContext {
 
   constructor(server: ServerPort, { cluster, config, commands }: Surroundings) {
     this.server = server;
-    this.cluster = cluster;
+    // The command table of a gateway has only commands that take a `CommonClusterPort` (gateway/commands.ts).
+    this.cluster = cluster as ClusterPort;
     this.config = config;
     this.commands = commands;
   }

@@ -10,7 +10,7 @@
 
 import { type GivenArguments, releaseArguments, stringsOf } from "../../base/argument-views.ts";
 import type { Transaction } from "../../engine/transactions/transaction.ts";
-import type { Request } from "../../node/requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import type { Reply } from "../../resp/reply.ts";
 
 type Args = readonly string[];

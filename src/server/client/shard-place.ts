@@ -2,7 +2,7 @@
 
 import { argumentsOf, givenIn } from "../../base/argument-views.ts";
 import { CallReport } from "../../engine/call-report.ts";
-import type { Request } from "../../node/requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import type { Client } from "./client.ts";
 import type { ForwardedCall } from "./forwarded-call.ts";
 

@@ -1,7 +1,7 @@
 // The requester of one client's commands in one shard. It passes every event on to the client's queues (shard-queues.ts).
 
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
-import type { Request, Requester } from "../../node/requests/request.ts";
+import type { Request, Requester } from "../../engine/requests/request.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import type { ShardQueues } from "./shard-queues.ts";
 

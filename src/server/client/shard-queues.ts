@@ -16,14 +16,20 @@
 
 import { type CallOutcome, outcomeOf } from "../../engine/slots/call-outcome.ts";
 import { nilArrayReply } from "../../engine/slots/encoded-replies.ts";
+import type { Forwarder } from "../../forwarding/forwarder.ts";
 import { argsWithRest, blockingOf, verdictOnHeld } from "./held-blocking.ts";
 import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { shaOf } from "../../node/coordination/cross-shard/scripts.ts";
-import { type AdmittingLeader, mustWait, obstacleTo, submit } from "../../node/requests/leader-admission.ts";
-import { proxiedBegan, proxiedEnded } from "../../node/requests/pending-work.ts";
-import { Request, type Requester } from "../../node/requests/request.ts";
+import {
+  type AdmittingLeader,
+  mustWait,
+  obstacleTo,
+  submit,
+} from "../../engine/requests/leader-admission.ts";
+import { proxiedBegan, proxiedEnded } from "../../engine/requests/pending-work.ts";
+import { Request, type Requester } from "../../engine/requests/request.ts";
 import { slotsOfCall, type SlottedCall } from "../../engine/slots/ownership.ts";
 import { crossShardErrors } from "../../resp/cross-shard-errors.ts";
 import { errors } from "../../resp/errors.ts";
@@ -36,21 +42,9 @@ import { type Asker, Place } from "./shard-place.ts";
 import { ShardQueue } from "./shard-queue.ts";
 
 export interface ShardQueuesOptions {
-  readonly node: AdmittingLeader &
-    Pick<
-      ClusterNode,
-      | "clusterId"
-      | "disposition"
-      | "catchUp"
-      | "crossShard"
-      | "forget"
-      | "holdRefusal"
-      | "keyspace"
-      | "pins"
-      | "remoteShards"
-      | "submitProxied"
-      | "unblock"
-    >;
+  readonly node: Forwarder & Pick<ClusterNode, "crossShard">;
+  /** Null on a gateway, which executes nothing itself. */
+  readonly local: (AdmittingLeader & Pick<ClusterNode, "holdRefusal">) | null;
   readonly clock: Pick<Clock, "endOfTurn" | "monotonicMs">;
   /** How long a command may wait for a shard that takes it: leader-wait-timeout. */
   readonly timeoutMs: () => number;
@@ -215,7 +209,7 @@ export class ShardQueues {
     const verdict = verdictOnHeld(this.client, this.#restOf(place), this.#hasWaitedTooLong(place));
     if (verdict === "wait") return null;
     if (verdict === "time out") return bytesOf(nilArrayReply(this.client.protocol));
-    const refusal = this.#isHeldHere ? this.#options.node.holdRefusal() : null;
+    const refusal = this.#isHeldHere ? (this.#options.local?.holdRefusal() ?? null) : null;
     return refusal === null ? notServed : Buffer.from(`-${refusal}\r\n`, "latin1");
   }
 
@@ -228,8 +222,8 @@ export class ShardQueues {
 
   /** The time in which the shard holds a command back for a reason that will pass does not count. */
   #hasWaitedTooLong(place: Place): boolean {
-    const { clock, node, timeoutMs } = this.#options;
-    if (!this.#isHeldHere || node.holdRefusal() !== null)
+    const { clock, local, timeoutMs } = this.#options;
+    if (!this.#isHeldHere || local?.holdRefusal() !== null)
       return clock.monotonicMs() - place.returnedMs >= timeoutMs();
     place.returnedMs = clock.monotonicMs();
     return false;
@@ -488,11 +482,11 @@ export class ShardQueues {
   }
 
   #sendHere(sent: Request): boolean {
-    const { node } = this.#options;
+    const { local, node } = this.#options;
     const { disposition } = node;
-    if (disposition !== "serve") return disposition === "proxy" && node.submitProxied(sent);
-    const obstacle = this.client.access.refusalAfterWait(sent) ?? obstacleTo(node, sent);
-    if (obstacle === null) return submit(node, sent);
+    if (disposition !== "serve" || local === null) return disposition === "proxy" && node.submitProxied(sent);
+    const obstacle = this.client.access.refusalAfterWait(sent) ?? obstacleTo(local, sent);
+    if (obstacle === null) return submit(local, sent);
     this.#isHeldHere = obstacle === mustWait;
     if (obstacle === mustWait) return false;
     this.answered(sent, Buffer.from(`-${obstacle}\r\n`, "latin1"));

@@ -10,7 +10,7 @@ import { readsIndirectly, type ReportedReads } from "../../engine/call-report.ts
 import type { DataCommand } from "../../engine/command.ts";
 import { keysOf } from "../../engine/keys-of.ts";
 import type { TrackingPort, TrackingOptions } from "../../engine/ports/client-port.ts";
-import type { Request } from "../../node/requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import type { Tracking, TrackingClient } from "./tracking.ts";
 
 /** Exists while tracking is on for the client. */

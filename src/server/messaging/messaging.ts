@@ -41,7 +41,8 @@ export type MessagingClients = ReadonlyMap<number, ClientPort & { readonly inbox
 export interface MessagingOptions {
   readonly config: Config;
   readonly clock: Clock;
-  readonly cluster: ClusterPort;
+  /** Null on a gateway, which is no Sentinel. */
+  readonly node: { readonly cluster: ClusterPort } | null;
   readonly clients: MessagingClients;
   readonly messageSource: (messaging: Messaging, clients: MessagingClients) => MessageSource;
 }
@@ -54,7 +55,7 @@ export class Messaging {
   readonly tracking: Tracking;
   readonly monitors: Monitors;
   readonly source: MessageSource;
-  readonly #sentinelEvents: SentinelEvents;
+  readonly #sentinelEvents: SentinelEvents | null;
 
   constructor(options: MessagingOptions) {
     const { config, clock, clients } = options;
@@ -65,11 +66,14 @@ export class Messaging {
       keysMax: config.watch("tracking-table-max-keys"),
       isForeign: (key) => this.source.isForeign(key),
     });
-    this.#sentinelEvents = new SentinelEvents({
-      ...options,
-      // Sentinel events do not go through the log, unlike clients' messages.
-      publish: (channel, messageFor) => this.subscriptions.publishToEach(channel, messageFor),
-    });
+    this.#sentinelEvents =
+      options.node &&
+      new SentinelEvents({
+        config,
+        cluster: options.node.cluster,
+        // Sentinel events do not go through the log, unlike clients' messages.
+        publish: (channel, messageFor) => this.subscriptions.publishToEach(channel, messageFor),
+      });
     this.source = options.messageSource(this, clients);
   }
 
@@ -95,12 +99,12 @@ export class Messaging {
 
   /** A client has asked for the master by this name. */
   masterAskedFor(name: string): void {
-    this.#sentinelEvents.addName(name);
+    this.#sentinelEvents?.addName(name);
   }
 
   /** Sends Sentinel events about changes of the nodes; to be called between replies. */
   publishNodeChanges(): void {
-    this.#sentinelEvents.poll();
+    this.#sentinelEvents?.poll();
     this.#outbox.send();
   }
 }

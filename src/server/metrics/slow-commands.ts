@@ -4,7 +4,7 @@
 import { isBetweenNodes, type RunnableCommand } from "../../engine/command.ts";
 import type { Invocation } from "../../engine/call-refusal.ts";
 import type { Config } from "../../config/config.ts";
-import type { LongWait } from "../../node/requests/long-waits.ts";
+import type { LongWait } from "../../engine/requests/request.ts";
 import { LatencyMonitor } from "./latency-monitor.ts";
 import { type Sender, SlowLog } from "./slow-log.ts";
 

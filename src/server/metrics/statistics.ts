@@ -5,7 +5,7 @@ import type { DenialKind } from "../../engine/permissions/denial-log.ts";
 import type { Invocation } from "../../engine/call-refusal.ts";
 import type { CommandTable } from "../../engine/table.ts";
 import type { RunnableCommand } from "../../engine/command.ts";
-import type { Request } from "../../node/requests/request.ts";
+import type { Request } from "../../engine/requests/request.ts";
 import { CommandLedger } from "./command-statistics.ts";
 import type { SlowCommands } from "./slow-commands.ts";
 import type { Sender } from "./slow-log.ts";

@@ -4,7 +4,7 @@ import { CommandTable } from "../../../src/engine/table.ts";
 import { SeededRandom } from "../../../src/base/random.ts";
 import { forEachCommand } from "../../../src/node/requests/batch-reader.ts";
 import { type Batch, batchBytesMax, Intake } from "../../../src/node/requests/intake.ts";
-import { Request, type Requester } from "../../../src/node/requests/request.ts";
+import { Request, type Requester } from "../../../src/engine/requests/request.ts";
 import { noReply } from "../../../src/resp/no-reply.ts";
 import { recordHeaderBytes } from "../../../src/storage/log/record.ts";
 

@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { byteStringOf } from "../../../src/base/byte-strings.ts";
-import { OwnCall } from "../../../src/node/requests/own-call.ts";
-import { Request } from "../../../src/node/requests/request.ts";
+import { OwnCall } from "../../../src/engine/requests/own-call.ts";
+import { Request } from "../../../src/engine/requests/request.ts";
 import { GatewayWorld } from "../gateways/gateway-world.ts";
 
 function secured() {

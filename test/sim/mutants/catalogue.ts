@@ -286,7 +286,7 @@ const answers: readonly Mutant[] = [
     summary: "a follower sends a write again when its link to the leader broke",
     edits: [
       {
-        file: "node/followers/logged-outcomes.ts",
+        file: "forwarding/logged-outcomes.ts",
         find: "      this.#clients.lost.add(client);\n      this.#resolve(client);\n",
         replace:
           "      for (const { requestId } of [...client.outstanding]) this.#responses.receive(leader, [{ kind: 'notExecuted', requestId }]);",

@@ -11,7 +11,7 @@ export const gateways: readonly Mutant[] = [
     "gateway-resends-unasked",
     "a gateway sends a write again after a lost link, without asking for its outcome",
     {
-      file: "node/coordination/lost-writes.ts",
+      file: "forwarding/lost-writes.ts",
       find: "const lost = origin.outcomes.openWrites();",
       replace: `if (this.#options.namesWaiters) {
         for (const writes of origin.outcomes.openWrites().values())

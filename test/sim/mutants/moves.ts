@@ -145,7 +145,7 @@ export const moves: readonly Mutant[] = [
     histories: "shards",
     edits: [
       {
-        file: "node/followers/logged-outcomes.ts",
+        file: "forwarding/logged-outcomes.ts",
         find: "this.#clients.conclude(client, ({ term }) => term === 0)",
         replace: "this.#clients.conclude(client, () => false)",
       },

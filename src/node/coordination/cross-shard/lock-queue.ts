@@ -15,7 +15,7 @@ import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { renewCommand } from "../../../shard-entries/cross-shard/decisions.ts";
 import { prepareCommand } from "../../../shard-entries/cross-shard/prepare.ts";
 import { type Footprint, LockSet } from "../../../shard-state/lock-set.ts";
-import type { Request } from "../../requests/request.ts";
+import type { Request } from "../../../engine/requests/request.ts";
 import { roundOf, type Transactions } from "../../../shard-state/transactions.ts";
 import type { ShardEnvironment } from "../member.ts";
 import type { LockWaits } from "./status.ts";

@@ -15,7 +15,7 @@ import { transactionOf } from "../../../engine/transactions/codec.ts";
 import type { Keyspace } from "../../../keyspace/keyspace.ts";
 import { expectsEviction } from "../../configured.ts";
 import type { Replica } from "../../replica/replica.ts";
-import type { Request } from "../../requests/request.ts";
+import type { Request } from "../../../engine/requests/request.ts";
 import { reserveName } from "../../../shard-entries/cross-shard/messages.ts";
 import type { ShardEnvironment } from "../member.ts";
 

@@ -16,6 +16,7 @@ import type { Verdict } from "../../../engine/slots/conditions.ts";
 import { nilArrayReply } from "../../../engine/slots/encoded-replies.ts";
 import { foundCalls, idOfKey } from "../../../engine/slots/footprint.ts";
 import { prefixToPin } from "../../../engine/slots/missing-keys.ts";
+import type { ShardCall } from "../../../forwarding/forwarded-calls.ts";
 import { fitsListing, listingLimits } from "../../../shard-entries/cross-shard/listing.ts";
 import {
   type AllKeys,
@@ -43,7 +44,7 @@ import {
 import { needsMemory } from "../../../engine/limits/memory-guard.ts";
 import { crossShardErrors } from "../../../resp/cross-shard-errors.ts";
 import type { ShardId } from "../../../shard-state/slot-table.ts";
-import { askEach, type ShardCall } from "../shard-calls.ts";
+import { askEach } from "../shard-calls.ts";
 import { afterRefusal, type Attempt, type AttemptResult, openingOf, repliesOf, stepsOf } from "./attempt.ts";
 import { awaitEvictions, type WrittenShard } from "./eviction-waits.ts";
 import { LockRenewal, RenewalPace } from "./lock-renewal.ts";

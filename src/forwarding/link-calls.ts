@@ -1,17 +1,18 @@
-// The requests that a gateway makes itself (protocol.ts), and their replies.
+// Requests on a forwarding link that are not commands of clients: questions for outcomes, CLIENT UNBLOCK, and a gateway's own requests.
 
 import { asBytes } from "../base/byte-range.ts";
 import { byteStringOf } from "../base/byte-strings.ts";
-import type { Clock, Timer } from "../base/clock.ts";
-import type { ClientPort } from "../engine/ports/client-port.ts";
+import type { Timer } from "../base/clock.ts";
 import { type CallOutcome, noReply, outcomeOf, unsent } from "../engine/slots/call-outcome.ts";
 import { isErrorReply, textsIn } from "../engine/slots/encoded-replies.ts";
-import type { ProxyResponse } from "../peer/proxy-codec.ts";
-import type { RemoteShardLinks } from "../peer/remote-shard-links.ts";
-import { viewId } from "./protocol.ts";
+import type { ProxyResponse, SentRequest } from "../peer/proxy-codec.ts";
+import type { ProxyOriginOptions } from "./proxy-origin.ts";
 
-/** The texts of a reply are decoded only by those who need them. */
-type Replied = (encoded: string) => void;
+/** The ids of forwarded commands are below this, and those of link calls above. */
+export const callIdsFrom = 2 ** 51;
+
+/** Whose request it is. Without a client id, it belongs to the link itself. */
+type Sender = Partial<Pick<SentRequest, "clientId" | "dbIndex" | "protocol" | "user">>;
 
 /** A request for the leader of a shard. */
 export interface LeaderRequest {
@@ -19,7 +20,7 @@ export interface LeaderRequest {
   readonly link: () => number;
   readonly args: readonly string[];
   /** For `call`. */
-  readonly client?: Pick<ClientPort, "dbIndex" | "protocol" | "user">;
+  readonly client?: Sender;
   /** How long it may wait for a leader. */
   readonly waitMs: number;
   /** The time limit covers the reply too. */
@@ -30,29 +31,40 @@ export interface LeaderRequest {
 
 interface Open {
   readonly link: number;
-  readonly replied: Replied;
+  readonly replied: (encoded: string) => void;
   /** `isReturned`: it was certainly not executed. */
   readonly failed: (isReturned: boolean) => void;
 }
 
 const retryMs = 10;
-const nobodyClient = { dbIndex: 0, protocol: 2, user: "" } as const;
+const head = { kind: "request", term: 0, noTouch: false } as const;
 
-/** One for each gateway. */
-export class OwnRequests {
-  readonly #links: () => RemoteShardLinks;
-  readonly #clock: Clock;
+/** One for each `ProxyOrigin`. */
+export class LinkCalls {
+  readonly #options: Pick<ProxyOriginOptions, "clock" | "send">;
   readonly #open = new Map<number, Open>();
-  #nextId = viewId + 1;
+  #nextId = callIdsFrom + 1;
 
-  constructor(links: () => RemoteShardLinks, clock: Clock) {
-    this.#links = links;
-    this.#clock = clock;
+  constructor(options: Pick<ProxyOriginOptions, "clock" | "send">) {
+    this.#options = options;
   }
 
   /** Sends a request that has no reply, or whose reply is ignored. */
   tell(link: number, args: readonly string[]): void {
-    this.#send(link, args, nobodyClient);
+    this.#send(link, args);
+  }
+
+  /** `done` gets the encoded reply, or null if none comes. False, without a call, if the request cannot be sent. */
+  ask(
+    link: number,
+    args: readonly string[],
+    done: (encoded: string | null) => void,
+    sender?: Sender,
+  ): boolean {
+    const id = this.#send(link, args, sender);
+    const replied = (encoded: string): void => void (this.#open.delete(id) && done(encoded));
+    if (id > 0) this.#open.set(id, { link, replied, failed: () => done(null) });
+    return id > 0;
   }
 
   /** `heard` gets the texts of each reply until the returned function is called, and null if the link ends before. */
@@ -61,20 +73,20 @@ export class OwnRequests {
     args: readonly string[],
     heard: (texts: readonly string[] | null) => void,
   ): () => void {
-    const id = this.#send(link, args, nobodyClient);
+    const id = this.#send(link, args);
     const failed = (): void => heard(null);
     this.#open.set(id, {
       link,
       replied: (encoded) => heard(isErrorReply(encoded) ? [] : textsIn(encoded)),
       failed,
     });
-    if (id < 0) this.#clock.endOfTurn(() => this.#open.delete(id) && failed());
+    if (id < 0) this.#options.clock.endOfTurn(() => this.#open.delete(id) && failed());
     return () => void this.#open.delete(id);
   }
 
   /** `done` is called once, after this has returned, unless the returned function is called before. */
   askLeader(request: LeaderRequest, done: (outcome: CallOutcome) => void): () => void {
-    const clock = this.#clock;
+    const { clock } = this.#options;
     let untilMs = clock.monotonicMs() + request.waitMs;
     let id = -1;
     let retry: Timer | null = null;
@@ -100,7 +112,7 @@ export class OwnRequests {
     };
     const attempt = (): void => {
       const link = request.link();
-      id = this.#send(link, request.args, request.client ?? nobodyClient);
+      id = this.#send(link, request.args, request.client);
       if (id < 0) failed(true);
       else this.#open.set(id, { link, replied, failed });
     };
@@ -109,7 +121,7 @@ export class OwnRequests {
     return cancel;
   }
 
-  /** A response whose id is above `viewId`. */
+  /** Ignores the response to any other request. */
   receive(link: number, response: ProxyResponse): void {
     const open = this.#open.get(response.requestId);
     if (open?.link !== link) return;
@@ -124,20 +136,10 @@ export class OwnRequests {
   }
 
   /** Returns the request's id, negated if it was not sent. */
-  #send(link: number, args: readonly string[], client: NonNullable<LeaderRequest["client"]>): number {
+  #send(link: number, args: readonly string[], sender: Sender = {}): number {
     const requestId = this.#nextId++;
-    const { dbIndex, protocol, user } = client;
-    const request = {
-      kind: "request",
-      requestId,
-      clientId: 0,
-      term: 0,
-      noTouch: false,
-      dbIndex,
-      protocol,
-      user,
-      args,
-    } as const;
-    return this.#links().send(link, request) ? requestId : -requestId;
+    const { clientId = 0, dbIndex = 0, protocol = 2, user = "" } = sender;
+    const request = { ...head, requestId, clientId, dbIndex, protocol, user, args };
+    return this.#options.send(link, request) ? requestId : -requestId;
   }
 }

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "bun:test";
-import { asBytes } from "../../../src/base/byte-range.ts";
-import { databaseCount } from "../../../src/keyspace/database-count.ts";
-import { Definitions } from "../../../src/keyspace/definitions.ts";
-import { Users } from "../../../src/engine/permissions/users.ts";
-import { ProxyTarget } from "../../../src/node/followers/proxy-target.ts";
-import type { Request } from "../../../src/node/requests/request.ts";
-import type { ProxySession } from "../../../src/peer/incoming-link.ts";
-import type { ProxyRequestItem, ProxyResponse } from "../../../src/peer/proxy-codec.ts";
-import { commands } from "../recording-requester.ts";
+import { asBytes } from "../../src/base/byte-range.ts";
+import { databaseCount } from "../../src/keyspace/database-count.ts";
+import { Definitions } from "../../src/keyspace/definitions.ts";
+import { Users } from "../../src/engine/permissions/users.ts";
+import { ProxyTarget } from "../../src/forwarding/proxy-target.ts";
+import type { Request } from "../../src/engine/requests/request.ts";
+import type { ProxySession } from "../../src/peer/incoming-link.ts";
+import type { ProxyRequestItem, ProxyResponse } from "../../src/peer/proxy-codec.ts";
+import { commands } from "../node/recording-requester.ts";
 
 /** A leader that notes what it is asked to do, and answers when told to. */
 class Target {

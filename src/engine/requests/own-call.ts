@@ -2,10 +2,11 @@
 
 import { assert } from "../../base/assert.ts";
 import { asBytes, type ByteRange } from "../../base/byte-range.ts";
-import type { CommandTable } from "../../engine/table.ts";
+import type { DataCommand } from "../command.ts";
+import type { CommandTable } from "../table.ts";
 import { ReplyBuffer } from "../../resp/reply-buffer.ts";
 import { ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";
-import { type Done, Request, type Requester } from "./request.ts";
+import { type Disposition, type Done, Request, type Requester } from "./request.ts";
 
 /** `encoded` is valid during the call, and null if the request was returned unexecuted. `isFromHere`: this node has executed it. */
 type Replied = (encoded: Uint8Array | null, request: Request, isFromHere: boolean) => void;
@@ -39,9 +40,19 @@ export class OwnCall implements Requester {
   }
 }
 
+/** The write of a command that no rule of admission applies to. `done` gets its encoded reply, or null if it was not executed. */
+export function ownWrite(
+  command: DataCommand,
+  args: readonly string[],
+  done: (encoded: Uint8Array | null) => void,
+  dbIndex = 0,
+): Request {
+  return new Request(new OwnCall(done), command, args, dbIndex, true);
+}
+
 /** What these commands need of the node. */
 export interface CommandTaker {
-  readonly disposition: "serve" | "proxy" | "redirect" | "wait" | "refuse";
+  readonly disposition: Disposition;
   waitRefusal(): string;
   writeRefusal(request: Request): string | null;
   submitRead(request: Request): void;
@@ -52,7 +63,7 @@ export interface CommandTaker {
 
 /** What these commands need of a member. */
 export interface LeadingMember {
-  readonly disposition: "serve" | "proxy" | "redirect" | "wait" | "refuse";
+  readonly disposition: Disposition;
   readonly waitRefusal: string;
   readonly replica: Pick<CommandTaker, "submitRead" | "submitWrite">;
   writeRefusal(request: Request): string | null;

@@ -1,33 +1,34 @@
 // Forwards commands of this node's clients to the leaders of other shards, and accepts the commands that their nodes forward. It is a
-// follower's proxy (node/followers/proxy-origin.ts, proxy-target.ts) with one difference: this node's log cannot show the outcome of a write
+// follower's proxy (forwarding/proxy-origin.ts, proxy-target.ts) with one difference: this node's log cannot show the outcome of a write
 // whose reply is lost, so it asks the nodes of that shard (lost-writes.ts).
 //
 // The owners of slots come from this node's log, which may be outdated. A MOVED reply is kept as a hint until the log has newer information.
 
-import { slotOfCall, slotsOfCall, type SlottedCall } from "../../engine/slots/ownership.ts";
-import { callWithBody } from "../../commands/scripting/evaluation.ts";
-import type { Unblocking } from "../../commands/waiting/unblock.ts";
-import type { Definitions } from "../../keyspace/definitions.ts";
-import { LoggedReads } from "../followers/logged-reads.ts";
-import type { ProxyResponse } from "../../peer/proxy-codec.ts";
+import { slotOfCall, slotsOfCall, type SlottedCall } from "../engine/slots/ownership.ts";
+import { callWithBody } from "../commands/scripting/evaluation.ts";
+import type { Unblocking } from "../commands/waiting/unblock.ts";
+import type { Definitions } from "../keyspace/definitions.ts";
+import type { ForwardingEnvironment } from "./forwarder.ts";
+import type { LinkCalls } from "./link-calls.ts";
+import { LoggedReads } from "./logged-reads.ts";
+import type { ProxyResponse } from "../peer/proxy-codec.ts";
 import {
   type RemoteLinkEnvironment,
   RemoteShardLinks,
   type RemoteShardListener,
-} from "../../peer/remote-shard-links.ts";
-import type { LogIndex } from "../../raft/types.ts";
-import type { Pins } from "../../shard-state/pins.ts";
-import { addressParts, type ShardNode } from "../../shard-state/remote-shard.ts";
-import type { Shard } from "../../shard-state/shard.ts";
-import type { ShardId } from "../../shard-state/slot-table.ts";
-import { ProxyOrigin, type ProxyOriginOptions } from "../followers/proxy-origin.ts";
-import type { Request, Requester } from "../requests/request.ts";
-import type { UnheardAnswers } from "../requests/unheard-answers.ts";
-import { certainCopies, witnessesOfShard } from "../../shard-state/witnesses.ts";
+} from "../peer/remote-shard-links.ts";
+import type { LogIndex } from "../raft/types.ts";
+import type { Pins } from "../shard-state/pins.ts";
+import { addressParts, type ShardNode } from "../shard-state/remote-shard.ts";
+import type { Shard } from "../shard-state/shard.ts";
+import type { ShardId } from "../shard-state/slot-table.ts";
+import { ProxyOrigin, type ProxyOriginOptions } from "./proxy-origin.ts";
+import type { Request, Requester } from "../engine/requests/request.ts";
+import type { UnheardAnswers } from "./unheard-answers.ts";
+import { certainCopies, witnessesOfShard } from "../shard-state/witnesses.ts";
 import { LostWrites } from "./lost-writes.ts";
-import type { ShardEnvironment } from "./member.ts";
 
-export interface RemoteShardProxyOptions extends Pick<ShardEnvironment, "clock" | "commands" | "config"> {
+export interface RemoteShardProxyOptions extends ForwardingEnvironment {
   readonly links: RemoteLinkEnvironment;
   /** Set on a gateway. */
   readonly chosenLinks?: ChosenLinks;
@@ -154,6 +155,10 @@ export class RemoteShardProxy {
   stop(): void {
     this.#lost.stop();
     this.links.stop();
+  }
+
+  get calls(): LinkCalls {
+    return this.#origin.calls;
   }
 
   /** Counts of outstanding and failed requests, for INFO. */

@@ -2,13 +2,13 @@
 // that yet. A separate entry puts the element back. Only the node that the client was connected to does this, because only that node knows
 // whether the reply was sent. A reply that was sent is never requeued, whether it arrives or not, so no element is delivered twice.
 
-import { byteStringOf } from "../../base/byte-strings.ts";
-import { formatDouble } from "../../base/numbers/format-double.ts";
-import { popArgsWith } from "../../engine/slots/pops.ts";
-import { requeueArgs, requeueCommand } from "../../commands/waiting/requeue.ts";
-import { ReplyParser, type ReplyValue } from "../../resp/reply-parser.ts";
-import { OwnCall } from "./own-call.ts";
-import { Request, type Requester } from "./request.ts";
+import { byteStringOf } from "../base/byte-strings.ts";
+import { formatDouble } from "../base/numbers/format-double.ts";
+import { popArgsWith } from "../engine/slots/pops.ts";
+import { requeueArgs, requeueCommand } from "../commands/waiting/requeue.ts";
+import { ReplyParser, type ReplyValue } from "../resp/reply-parser.ts";
+import { OwnCall } from "../engine/requests/own-call.ts";
+import { Request, type Requester } from "../engine/requests/request.ts";
 
 export interface UnheardAnswersOptions {
   /** All nodes support the requeue command. Until then the element is lost, as it is when a client dies just after the reply. */

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "bun:test";
-import { BlockedRequests } from "../../../src/node/requests/blocked-requests.ts";
-import { ProxyOrigin } from "../../../src/node/followers/proxy-origin.ts";
-import type { Call } from "../../../src/engine/call.ts";
-import type { Reply } from "../../../src/resp/reply.ts";
-import type { Request } from "../../../src/node/requests/request.ts";
-import type { ProxyRequest, ProxyResponse } from "../../../src/peer/proxy-codec.ts";
-import { RecordingRequester } from "../recording-requester.ts";
-import { featureLevel } from "../../../src/base/version.ts";
+import { BlockedRequests } from "../../src/node/requests/blocked-requests.ts";
+import { ProxyOrigin } from "../../src/forwarding/proxy-origin.ts";
+import type { Call } from "../../src/engine/call.ts";
+import type { Reply } from "../../src/resp/reply.ts";
+import type { Request } from "../../src/engine/requests/request.ts";
+import type { ProxyRequest, ProxyResponse } from "../../src/peer/proxy-codec.ts";
+import { RecordingRequester } from "../node/recording-requester.ts";
+import { featureLevel } from "../../src/base/version.ts";
 
 const leader = 7;
 

@@ -1,15 +1,15 @@
 // The replies to the latest writes that gateways and nodes of other shards have forwarded to this shard. Every replica keeps them as it applies the log,
-// so that the forwarding node can ask any of them when the leader is lost (node/coordination/lost-writes.ts). They are no replicated state:
+// so that the forwarding node can ask any of them when the leader is lost (forwarding/lost-writes.ts). They are no replicated state:
 // a replica that has not kept them all says so.
 
-import { asBytes, type ByteRange } from "../../base/byte-range.ts";
-import { bytesOf, byteStringOf } from "../../base/byte-strings.ts";
-import { returnedId } from "../../engine/call.ts";
-import type { Waiter } from "../../keyspace/waiters.ts";
-import type { LogIndex, NodeId } from "../../raft/types.ts";
-import { ReplyBuffer } from "../../resp/reply-buffer.ts";
-import type { Reply } from "../../resp/reply.ts";
-import type { PassedFrom } from "./batch.ts";
+import { asBytes, type ByteRange } from "../base/byte-range.ts";
+import { bytesOf, byteStringOf } from "../base/byte-strings.ts";
+import { returnedId } from "../engine/call.ts";
+import type { PassedFrom } from "../engine/requests/request.ts";
+import type { Waiter } from "../keyspace/waiters.ts";
+import type { LogIndex, NodeId } from "../raft/types.ts";
+import { ReplyBuffer } from "../resp/reply-buffer.ts";
+import type { Reply } from "../resp/reply.ts";
 import { waitingCallBytes } from "./waiting-call.ts";
 
 /** The question on a link between shards: `raft.outcomes { request-id term index } …`. It is no command of clients. */

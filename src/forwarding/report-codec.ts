@@ -5,10 +5,10 @@
 // where `denials`, `current` and `rewritten` are counts, and the last two are missing when the reads are unknown. Builds before 0.15
 // take a report with the first part for none.
 
-import { parseSafeInteger } from "../../base/numbers/parse-integer.ts";
-import { CallReport } from "../../engine/call-report.ts";
-import { ReplyParser } from "../../resp/reply-parser.ts";
-import { encodeRequest } from "../../resp/request-encoder.ts";
+import { parseSafeInteger } from "../base/numbers/parse-integer.ts";
+import { CallReport } from "../engine/call-report.ts";
+import { ReplyParser } from "../resp/reply-parser.ts";
+import { encodeRequest } from "../resp/request-encoder.ts";
 
 const kinds = ["command", "key", "channel"] as const;
 const contexts = ["toplevel", "multi", "lua"] as const;

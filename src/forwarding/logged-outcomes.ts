@@ -1,40 +1,39 @@
 // Finds the outcomes of forwarded writes in this node's log. Applying a write gives its reply. After a leader is lost, a write that is not
 // in the log was never executed. The rules are in proxy-origin.ts.
 
-import { asBytes, ByteRange, startsWith } from "../../base/byte-range.ts";
-import { returnedId } from "../../engine/call.ts";
-import { specifiesAllKeys } from "../../engine/slots/ownership.ts";
+import { asBytes, ByteRange, startsWith } from "../base/byte-range.ts";
+import { returnedId } from "../engine/call.ts";
+import { specifiesAllKeys } from "../engine/slots/ownership.ts";
+import type { LinkCalls } from "./link-calls.ts";
 import { replyOfLoggedRead } from "./logged-reads.ts";
-import type { NodeId } from "../../raft/types.ts";
-import { noReply } from "../../resp/no-reply.ts";
-import { ReplyBuffer } from "../../resp/reply-buffer.ts";
-import type { Reply } from "../../resp/reply.ts";
-import type { SentWrite } from "../requests/kept-replies.ts";
-import type { Request } from "../requests/request.ts";
-import type { PassedWrites } from "../replica/state-machine.ts";
+import type { NodeId } from "../raft/types.ts";
+import { noReply } from "../resp/no-reply.ts";
+import { ReplyBuffer } from "../resp/reply-buffer.ts";
+import type { Reply } from "../resp/reply.ts";
+import type { SentWrite } from "./kept-replies.ts";
+import type { Request } from "../engine/requests/request.ts";
 import type { AbandonedPops } from "./abandoned-pops.ts";
-import type { ForwardedUnblocks } from "./forwarded-unblocks.ts";
 import type { LeaderResponses } from "./leader-responses.ts";
 import type { OriginClient, OriginClients, Outstanding } from "./origin-clients.ts";
 import type { ForwardedWork, ProxyOriginOptions } from "./proxy-origin.ts";
 
 type Options = Pick<ProxyOriginOptions, "clock" | "hasLog" | "node" | "state">;
 
-export class LoggedOutcomes implements PassedWrites {
+export class LoggedOutcomes {
   readonly node: NodeId;
   readonly #options: Options;
   readonly #clients: OriginClients;
-  readonly #unblocks: ForwardedUnblocks;
+  readonly #calls: LinkCalls;
   readonly #abandoned: AbandonedPops;
   readonly #responses: LeaderResponses;
   readonly #ownReply = new ReplyBuffer();
   readonly #received = new ByteRange();
 
-  constructor(options: Options, { abandoned, clients, unblocks }: ForwardedWork, responses: LeaderResponses) {
+  constructor(options: Options, { abandoned, calls, clients }: ForwardedWork, responses: LeaderResponses) {
     this.node = options.node;
     this.#options = options;
     this.#clients = clients;
-    this.#unblocks = unblocks;
+    this.#calls = calls;
     this.#abandoned = abandoned;
     this.#responses = responses;
     // The leader counts, shows and logs the calls within a command.
@@ -43,7 +42,7 @@ export class LoggedOutcomes implements PassedWrites {
 
   /** The link to `leader` is lost, and so are the requests and responses in transit. */
   linkLost(leader: NodeId): void {
-    this.#unblocks.linkLost(leader);
+    this.#calls.linkDown(leader);
     for (const client of [...this.#clients.byRequester.values()]) {
       if (client.leader !== leader || client.outstanding.length === 0) continue;
       client.broken = true;
@@ -53,6 +52,7 @@ export class LoggedOutcomes implements PassedWrites {
     }
   }
 
+  /** A forwarded write is about to run on this node: where its reply goes. */
   replyTo(requestId: number): Reply {
     const client = this.#clients.byRequest.get(requestId);
     // The leader's reply has arrived first, which is the usual case.
@@ -81,6 +81,7 @@ export class LoggedOutcomes implements PassedWrites {
     }
   }
 
+  /** The write has run, with the result of `StateMachine.run`. */
   hasRun(requestId: number, waiterId: number): void {
     if (waiterId === returnedId) return this.wasNotExecuted(requestId, null);
     const client = this.#clients.byRequest.get(requestId);

@@ -1,13 +1,13 @@
 // The leader's responses to forwarded commands: replies, refusals, reports, and notices that a command is blocked. The rules are in
 // proxy-origin.ts.
 
-import { assert } from "../../base/assert.ts";
-import { asBytes, type ByteRange } from "../../base/byte-range.ts";
-import type { FrameItems, ProxyResponse } from "../../peer/proxy-codec.ts";
-import type { NodeId } from "../../raft/types.ts";
-import { Request } from "../requests/request.ts";
-import { AdoptedWait, readWaitingCall, type WaitingCall } from "../requests/waiting-call.ts";
-import type { ForwardedUnblocks } from "./forwarded-unblocks.ts";
+import { assert } from "../base/assert.ts";
+import { asBytes, type ByteRange } from "../base/byte-range.ts";
+import type { FrameItems, ProxyResponse } from "../peer/proxy-codec.ts";
+import type { NodeId } from "../raft/types.ts";
+import { Request } from "../engine/requests/request.ts";
+import type { LinkCalls } from "./link-calls.ts";
+import { AdoptedWait, readWaitingCall, type WaitingCall } from "./waiting-call.ts";
 import type { OriginClient, OriginClients, Outstanding } from "./origin-clients.ts";
 import { decodeReport } from "./report-codec.ts";
 import type { ForwardedWork, ProxyOriginOptions } from "./proxy-origin.ts";
@@ -19,12 +19,12 @@ export class LeaderResponses {
   returnedCount = 0;
   readonly #options: Options;
   readonly #clients: OriginClients;
-  readonly #unblocks: ForwardedUnblocks;
+  readonly #calls: LinkCalls;
 
-  constructor(options: Options, { clients, unblocks }: ForwardedWork) {
+  constructor(options: Options, { calls, clients }: ForwardedWork) {
     this.#options = options;
     this.#clients = clients;
-    this.#unblocks = unblocks;
+    this.#calls = calls;
   }
 
   /** Answers from node `from`; replies' bytes are used during the call only. */
@@ -34,7 +34,7 @@ export class LeaderResponses {
 
   receiveOne(from: NodeId, response: ProxyResponse): void {
     const client = this.#clients.byRequest.get(response.requestId);
-    if (client === undefined) this.#unblocks.receive(response);
+    if (client === undefined) this.#calls.receive(from, response);
     // The request has been answered or has timed out already, or it was not sent to that node.
     if (client === undefined || client.leader !== from) return;
     if (response.kind === "notExecuted") this.#returned(client, response.requestId);

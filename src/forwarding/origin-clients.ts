@@ -1,13 +1,13 @@
 // The requests that a node's clients have under way at another node, in the order of sending, and the order in which they are answered or
 // handed back. proxy-origin.ts has the rules.
 
-import { assert } from "../../base/assert.ts";
-import type { ByteRange } from "../../base/byte-range.ts";
-import { Spares } from "../../base/spares.ts";
-import { type NodeId, noNode, type Term } from "../../raft/types.ts";
-import { errors } from "../../resp/errors.ts";
-import { proxiedBegan, proxiedEnded } from "../requests/pending-work.ts";
-import type { Request, Requester } from "../requests/request.ts";
+import { assert } from "../base/assert.ts";
+import type { ByteRange } from "../base/byte-range.ts";
+import { Spares } from "../base/spares.ts";
+import { type NodeId, noNode, type Term } from "../raft/types.ts";
+import { errors } from "../resp/errors.ts";
+import { proxiedBegan, proxiedEnded } from "../engine/requests/pending-work.ts";
+import type { Request, Requester } from "../engine/requests/request.ts";
 import type { ProxyOriginOptions } from "./proxy-origin.ts";
 
 /** A request that has been sent. */

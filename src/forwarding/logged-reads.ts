@@ -4,13 +4,13 @@
 //
 // Only cheap reads of clients that mix reads and writes in one pipeline are logged. Each would otherwise cost such a client a round trip.
 
-import { byteStringOf } from "../../base/byte-strings.ts";
-import type { DataCommand } from "../../engine/command.ts";
-import type { FoundCall } from "../../engine/slots/named-keys.ts";
-import { usesNamedKeysOnly } from "../../engine/slots/ownership.ts";
-import type { CommandTable } from "../../engine/table.ts";
-import { transactionArgs } from "../../engine/transactions/codec.ts";
-import { Request, type Requester } from "../requests/request.ts";
+import { byteStringOf } from "../base/byte-strings.ts";
+import type { DataCommand } from "../engine/command.ts";
+import type { FoundCall } from "../engine/slots/named-keys.ts";
+import { usesNamedKeysOnly } from "../engine/slots/ownership.ts";
+import type { CommandTable } from "../engine/table.ts";
+import { transactionArgs } from "../engine/transactions/codec.ts";
+import { Request, type Requester } from "../engine/requests/request.ts";
 
 /** After so many reads in a row, a client's reads are no longer logged. */
 const readsPerWriteMax = 64;

@@ -1,11 +1,11 @@
 // Takes the place of a client that has disconnected while its pop was at a leader whose log this process does not have. It ends the
 // waiting of the pop, and has the element requeued if the reply brings one.
 
-import { asBytes, type ByteRange } from "../../base/byte-range.ts";
-import type { Unblocking } from "../../commands/waiting/unblock.ts";
-import { ReplyBuffer } from "../../resp/reply-buffer.ts";
-import type { Request, Requester } from "../requests/request.ts";
-import type { UnheardAnswers } from "../requests/unheard-answers.ts";
+import { asBytes, type ByteRange } from "../base/byte-range.ts";
+import type { Unblocking } from "../commands/waiting/unblock.ts";
+import { ReplyBuffer } from "../resp/reply-buffer.ts";
+import type { Request, Requester } from "../engine/requests/request.ts";
+import type { UnheardAnswers } from "./unheard-answers.ts";
 
 /** The part of `ProxyOrigin` that it uses. */
 interface Origin {

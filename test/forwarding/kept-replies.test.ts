@@ -1,7 +1,7 @@
 // What a replica can say of the writes that other shards have forwarded.
 
 import { expect, test } from "bun:test";
-import { KeptReplies, originInOtherShard } from "../../../src/node/requests/kept-replies.ts";
+import { KeptReplies, originInOtherShard } from "../../src/forwarding/kept-replies.ts";
 
 const sender = 7;
 const originOf = (requestId: number) => ({ node: originInOtherShard(sender, 2), requestId });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import type { Request } from "../../../src/node/requests/request.ts";
-import { UnheardAnswers } from "../../../src/node/requests/unheard-answers.ts";
-import { RecordingRequester } from "../recording-requester.ts";
+import type { Request } from "../../src/engine/requests/request.ts";
+import { UnheardAnswers } from "../../src/forwarding/unheard-answers.ts";
+import { RecordingRequester } from "../node/recording-requester.ts";
 
 /** A node that notes what it is to hand to the leader. */
 class Node {

@@ -1,22 +1,21 @@
 // Finds out what became of writes that this node has forwarded to another shard, or a gateway to any shard, when the link to that shard's leader is lost.
 //
 // Each write carries the term of that leader, which logs it in that term or not at all. Every replica of the shard keeps the replies
-// (node/requests/kept-replies.ts), so any replica can return the reply. A replica that has applied an entry of a later term without having
+// (forwarding/kept-replies.ts), so any replica can return the reply. A replica that has applied an entry of a later term without having
 // seen the write knows that the write will never be executed. Only then is the write resent.
 
-import { asBytes } from "../../base/byte-range.ts";
-import { byteStringOf, bytesOf } from "../../base/byte-strings.ts";
-import type { Clock, Timer } from "../../base/clock.ts";
-import { rulesAt } from "../../base/level-rules.ts";
-import { textsIn } from "../../engine/slots/encoded-replies.ts";
-import type { ProxyResponse } from "../../peer/proxy-codec.ts";
-import type { RemoteShardLinks } from "../../peer/remote-shard-links.ts";
-import type { LogPosition, ProxyOrigin } from "../followers/proxy-origin.ts";
-import { outcomeMarks, outcomesWord, type SentWrite } from "../requests/kept-replies.ts";
-import type { Request } from "../requests/request.ts";
-import { readWaitingCall } from "../requests/waiting-call.ts";
-import type { LogIndex } from "../../raft/types.ts";
-import { blockingReplyInResp2 } from "../../resp/blocking-replies.ts";
+import { bytesOf } from "../base/byte-strings.ts";
+import type { Clock, Timer } from "../base/clock.ts";
+import { rulesAt } from "../base/level-rules.ts";
+import { textsIn } from "../engine/slots/encoded-replies.ts";
+import type { ProxyResponse } from "../peer/proxy-codec.ts";
+import type { RemoteShardLinks } from "../peer/remote-shard-links.ts";
+import type { LogPosition, ProxyOrigin } from "./proxy-origin.ts";
+import { outcomeMarks, outcomesWord, type SentWrite } from "./kept-replies.ts";
+import type { Request } from "../engine/requests/request.ts";
+import { readWaitingCall } from "./waiting-call.ts";
+import type { LogIndex } from "../raft/types.ts";
+import { blockingReplyInResp2 } from "../resp/blocking-replies.ts";
 
 export interface LostWritesOptions {
   readonly clock: Clock;
@@ -32,16 +31,9 @@ export interface LostWritesOptions {
   readonly changed: () => void;
 }
 
-interface Question {
-  readonly requestId: number;
-  readonly writes: readonly SentWrite[];
-}
-
 const askEveryMs = 20;
 /** A replica that was restored from a snapshot since a position cannot tell that a write was not executed, so positions are kept recent. */
 const positionAgeMsMax = 1000;
-/** Above the ids of forwarded commands. */
-const firstQuestionId = 2 ** 52;
 const writesPerQuestionMax = 10_000;
 
 /** One for each member. */
@@ -49,11 +41,10 @@ export class LostWrites {
   readonly #options: LostWritesOptions;
   /** By link: the last known log position of the remote node. */
   readonly #positions = new Map<number, LogPosition & { readonly atMs: number }>();
-  /** By link; one at a time. */
-  readonly #questions = new Map<number, Question>();
+  /** The links with an open question. */
+  readonly #asked = new Set<number>();
   /** By link: when its node last answered a question about writes while it had a leader. */
   readonly #ledAtMs = new Map<number, number>();
-  #nextId = firstQuestionId;
   #timer: Timer | null = null;
 
   constructor(options: LostWritesOptions) {
@@ -101,16 +92,11 @@ export class LostWrites {
   receive(link: number, response: ProxyResponse): void {
     // The request may have been rejected because of its term.
     if (response.kind === "notExecuted") this.#positions.delete(link);
-    const question = response.requestId < firstQuestionId ? undefined : this.#questions.get(link);
-    if (question?.requestId !== response.requestId) return;
-    this.#questions.delete(link);
-    if (response.kind === "reply") this.#answered(link, question, byteStringOf(asBytes(response.bytes)));
   }
 
   /** To be called after the origin's `linkLost`. */
   linkDown(link: number): void {
     this.#positions.delete(link);
-    this.#questions.delete(link);
     this.#ledAtMs.delete(link);
     this.#askLater();
   }
@@ -127,30 +113,19 @@ export class LostWrites {
   }
 
   #ask(link: number, writes: readonly SentWrite[]): void {
-    const { links, namesWaiters } = this.#options;
-    if (this.#questions.has(link) || !rulesAt(links.levelOf(link)).tracesForwardedWrites) return;
-    const requestId = this.#nextId++;
-    const args = [
-      outcomesWord,
-      ...writes.flatMap((write) =>
-        [write.requestId, write.term, write.index, ...(namesWaiters ? [write.waiterId ?? 0] : [])].map(
-          String,
-        ),
-      ),
-    ];
-    const head = {
-      kind: "request",
-      clientId: 0,
-      term: 0,
-      dbIndex: 0,
-      protocol: 2,
-      noTouch: false,
-      user: "",
-    } as const;
-    if (links.send(link, { ...head, requestId, args })) this.#questions.set(link, { requestId, writes });
+    const { links, namesWaiters, origin } = this.#options;
+    if (this.#asked.has(link) || !rulesAt(links.levelOf(link)).tracesForwardedWrites) return;
+    const numbers = writes.flatMap(({ index, requestId, term, waiterId = 0 }) =>
+      namesWaiters ? [requestId, term, index, waiterId] : [requestId, term, index],
+    );
+    const isSent = origin.calls.ask(link, [outcomesWord, ...numbers.map(String)], (reply) => {
+      this.#asked.delete(link);
+      if (reply !== null) this.#answered(link, writes, reply);
+    });
+    if (isSent) this.#asked.add(link);
   }
 
-  #answered(link: number, { writes }: Question, reply: string): void {
+  #answered(link: number, writes: readonly SentWrite[], reply: string): void {
     const { changed, clock, origin } = this.#options;
     const [term = "0", index = "0", ...outcomes] = reply.startsWith("*") ? textsIn(reply) : [];
     const wasKnown = this.#positions.has(link);

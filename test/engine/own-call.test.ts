@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { writeAs } from "../../../src/node/requests/own-call.ts";
-import { commands } from "../recording-requester.ts";
+import { writeAs } from "../../src/engine/requests/own-call.ts";
+import { commands } from "../node/recording-requester.ts";
 
 const endings = {
   "is answered": (request) => request.requester.answeredByLeader(request, Buffer.from("+OK\r\n")),

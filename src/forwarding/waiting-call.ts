@@ -1,11 +1,11 @@
 // What a leader tells a follower of a proxied command that waits for a key: its number in the state that both have, and the command
 // as it is to be asked again. So the follower can answer its client from its own state when the leader is gone.
 
-import { asBytes, type ByteRange } from "../../base/byte-range.ts";
-import { ReplyParser } from "../../resp/reply-parser.ts";
-import { encodeRequest } from "../../resp/request-encoder.ts";
-import { ReplyBuffer } from "../../resp/reply-buffer.ts";
-import type { Request, Requester } from "./request.ts";
+import { asBytes, type ByteRange } from "../base/byte-range.ts";
+import { ReplyParser } from "../resp/reply-parser.ts";
+import { encodeRequest } from "../resp/request-encoder.ts";
+import { ReplyBuffer } from "../resp/reply-buffer.ts";
+import type { Request, Requester } from "../engine/requests/request.ts";
 
 export interface WaitingCall {
   /** Above 0; below for a read, of which no other node knows. */

@@ -1,25 +1,35 @@
 // Sends a data command to the leader of any shard, this node's own included, on the links that forward clients' commands. A command that
 // surely was not executed is sent again until its time is up.
 
-import { byteStringOf } from "../../base/byte-strings.ts";
-import type { Timer } from "../../base/clock.ts";
-import { assert } from "../../base/assert.ts";
-import { CallReport, type ReportedCall, reportMessage } from "../../engine/call-report.ts";
-import {
-  type CallOutcome,
-  isTransient,
-  noReply,
-  outcomeOf,
-  unsent,
-} from "../../engine/slots/call-outcome.ts";
-import { slotsOfCall } from "../../engine/slots/ownership.ts";
-import type { ShardId } from "../../shard-state/slot-table.ts";
-import { Request, type Requester } from "../requests/request.ts";
-import { callerOf } from "../requests/write-admission.ts";
-import type { ShardEnvironment } from "./member.ts";
+import { byteStringOf } from "../base/byte-strings.ts";
+import type { Timer } from "../base/clock.ts";
+import { assert } from "../base/assert.ts";
+import { CallReport, type ReportedCall, reportMessage } from "../engine/call-report.ts";
+import { type CallOutcome, isTransient, noReply, outcomeOf, unsent } from "../engine/slots/call-outcome.ts";
+import { slotsOfCall } from "../engine/slots/ownership.ts";
+import type { ShardId } from "../shard-state/slot-table.ts";
+import { callerOf, Request, type Requester } from "../engine/requests/request.ts";
+import type { ForwardingEnvironment } from "./forwarder.ts";
 import type { RemoteShardProxy } from "./remote-shard-proxy.ts";
-import type { ShardCall } from "./shard-calls.ts";
-import { OwnCall } from "../requests/own-call.ts";
+import { OwnCall } from "../engine/requests/own-call.ts";
+
+export interface ShardCall {
+  readonly shardId: ShardId;
+  readonly args: readonly string[];
+  /** It is sent again until then, on the monotonic clock. Default: for `leader-wait-timeout`. */
+  readonly untilMs?: number;
+  /** From then on the reply is not waited for, and is an unknown outcome. */
+  readonly abortAtMs?: number | undefined;
+  readonly dbIndex?: number;
+  /** Whose permissions count; the node's own without one. */
+  readonly user?: string;
+  readonly protocol?: 2 | 3;
+  readonly noTouch?: boolean;
+  /** It may be executed twice, so it is also sent again when its outcome is unknown. */
+  readonly isRepeatable?: boolean;
+  /** The client's command, whose report gets the messages that this call publishes. */
+  readonly reported?: ReportedCall;
+}
 
 /** How calls reach the shard that this process belongs to. */
 export interface OwnShard {
@@ -36,9 +46,10 @@ export interface OwnShard {
   forget(requester: Requester): void;
 }
 
-export interface ForwardedCallsOptions extends Pick<ShardEnvironment, "clock" | "commands" | "config"> {
+export interface ForwardedCallsOptions extends ForwardingEnvironment {
   readonly proxy: RemoteShardProxy;
-  readonly own: OwnShard;
+  /** Null on a gateway, which reaches all shards through `proxy`. */
+  readonly own: OwnShard | null;
 }
 
 const retryMs = 10;
@@ -108,7 +119,7 @@ export class ForwardedCalls {
     const nowMs = clock.monotonicMs();
     if (this.#isHeldForNow(open)) open.untilMs += nowMs - open.triedMs;
     open.triedMs = nowMs;
-    own.wake();
+    own?.wake();
     const found = commands.lookup(args);
     assert(found.kind === "command" && found.command.scope === "data", "a data command");
     const request = new Request(open.client, found.command, args, dbIndex, found.isWrite);
@@ -126,12 +137,13 @@ export class ForwardedCalls {
 
   /** This node holds the call back for a reason that will pass. */
   #isHeldForNow({ isHeld }: OpenCall): boolean {
-    return isHeld && this.#options.own.isHolding;
+    return isHeld && this.#options.own?.isHolding === true;
   }
 
   #submit(open: OpenCall, request: Request): boolean {
     const { own, proxy } = this.#options;
     open.isHeld = false;
+    if (own === null) return proxy.submit(request, { shardId: open.call.shardId, link: 0 });
     if (open.call.shardId !== own.id) {
       const route = proxy.routeToShard(open.call.shardId, open.skipped);
       return route !== null && proxy.submit(request, route);
@@ -146,7 +158,7 @@ export class ForwardedCalls {
   /** `executed` is the request if it has run on this node. */
   #replied(open: OpenCall, executed: Request | null, outcome: CallOutcome): void {
     const { clock, config, own, proxy } = this.#options;
-    if (executed !== null) own.executed(executed);
+    if (executed !== null) own?.executed(executed);
     if (open.isClosed) return;
     // Another node's result is handled in the turn in which it arrives. This node's own comes while its command is still running.
     if (executed === null && outcome.kind === "done") return this.#finish(open, outcome);
@@ -208,7 +220,7 @@ export class ForwardedCalls {
   #forget({ client }: OpenCall): void {
     if (this.#isStopped) return;
     this.#options.proxy.forget(client);
-    this.#options.own.forget(client);
+    this.#options.own?.forget(client);
   }
 }
 

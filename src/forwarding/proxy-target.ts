@@ -3,35 +3,28 @@
 // later ones of its client, and the other node sends them again. While this node leads but cannot serve yet, commands are held here like
 // those of its own clients: if they were returned, they would be resent at once.
 
-import { argumentsOf, stringsOf } from "../../base/argument-views.ts";
-import { asBytes, ByteRange, equalsString, startsWith } from "../../base/byte-range.ts";
-import { byteStringOf } from "../../base/byte-strings.ts";
+import { argumentsOf, stringsOf } from "../base/argument-views.ts";
+import { asBytes, ByteRange, equalsString, startsWith } from "../base/byte-range.ts";
+import { byteStringOf } from "../base/byte-strings.ts";
 import { loggedFormOf, replyOfLoggedRead } from "./logged-reads.ts";
-import { errorOfSingleRedis } from "../../resp/unavailability.ts";
-import { answerTexts } from "../../shard-entries/cross-shard/parts.ts";
-import { denialFor } from "../../engine/permissions/permission.ts";
-import { restrictedUser, type Users } from "../../engine/permissions/users.ts";
-import { CallReport, reportDenial } from "../../engine/call-report.ts";
-import { isUnblocking, type Unblocking, unblockCommand } from "../../commands/waiting/unblock.ts";
-import { databaseCount } from "../../keyspace/database-count.ts";
-import type { CommandTable, FoundCommand } from "../../engine/table.ts";
-import type { FrameItems, ProxyRequest, ProxyRequestItem, ProxyResponse } from "../../peer/proxy-codec.ts";
-import type { ProxySession } from "../../peer/incoming-link.ts";
-import type { NodeId, Term } from "../../raft/types.ts";
-import { errorFor, errors } from "../../resp/errors.ts";
-import { ReplyBuffer } from "../../resp/reply-buffer.ts";
-import { type AdmittingLeader, obstacleTo, mustWait, submit } from "../requests/leader-admission.ts";
-import {
-  isOfOtherShard,
-  originInOtherShard,
-  outcomesWord,
-  type SentWrite,
-} from "../requests/kept-replies.ts";
-import { Request, type Requester } from "../requests/request.ts";
-import { type WaitingCall, waitingCallBytes } from "../requests/waiting-call.ts";
-import type { PassedFrom } from "../requests/batch.ts";
-import { callerOf } from "../requests/write-admission.ts";
-import { pendingHere } from "../requests/pending-work.ts";
+import { errorOfSingleRedis } from "../resp/unavailability.ts";
+import { answerTexts } from "../shard-entries/cross-shard/parts.ts";
+import { denialFor } from "../engine/permissions/permission.ts";
+import { restrictedUser, type Users } from "../engine/permissions/users.ts";
+import { CallReport, reportDenial } from "../engine/call-report.ts";
+import { isUnblocking, type Unblocking, unblockCommand } from "../commands/waiting/unblock.ts";
+import { databaseCount } from "../keyspace/database-count.ts";
+import type { CommandTable, FoundCommand } from "../engine/table.ts";
+import type { FrameItems, ProxyRequest, ProxyRequestItem, ProxyResponse } from "../peer/proxy-codec.ts";
+import type { ProxySession } from "../peer/incoming-link.ts";
+import type { NodeId, Term } from "../raft/types.ts";
+import { errorFor, errors } from "../resp/errors.ts";
+import { ReplyBuffer } from "../resp/reply-buffer.ts";
+import { type AdmittingLeader, obstacleTo, mustWait, submit } from "../engine/requests/leader-admission.ts";
+import { isOfOtherShard, originInOtherShard, outcomesWord, type SentWrite } from "./kept-replies.ts";
+import { callerOf, type PassedFrom, Request, type Requester } from "../engine/requests/request.ts";
+import { type WaitingCall, waitingCallBytes } from "./waiting-call.ts";
+import { pendingHere } from "../engine/requests/pending-work.ts";
 import { encodeReport } from "./report-codec.ts";
 
 /** What the stand-ins need of the node. */

@@ -1,8 +1,8 @@
 // Pops that were forwarded for a client which has gone since. The leader may take an element for it before it hears of that. This node finds
 // the reply in its log, and has the element requeued.
 
-import type { ReplyBuffer } from "../../resp/reply-buffer.ts";
-import type { Request } from "../requests/request.ts";
+import type { ReplyBuffer } from "../resp/reply-buffer.ts";
+import type { Request } from "../engine/requests/request.ts";
 import type { Outstanding } from "./origin-clients.ts";
 import type { ProxyOriginOptions } from "./proxy-origin.ts";
 

@@ -9,21 +9,20 @@
 //
 // This file sends requests. leader-responses.ts handles the responses, and logged-outcomes.ts the outcomes in the log.
 
-import { argumentsOf, givenIn } from "../../base/argument-views.ts";
-import { assert } from "../../base/assert.ts";
-import type { Clock } from "../../base/clock.ts";
-import { rulesAt } from "../../base/level-rules.ts";
-import type { Unblocking } from "../../commands/waiting/unblock.ts";
+import { argumentsOf, givenIn } from "../base/argument-views.ts";
+import { assert } from "../base/assert.ts";
+import type { Clock } from "../base/clock.ts";
+import { rulesAt } from "../base/level-rules.ts";
+import { unblockCommand, type Unblocking } from "../commands/waiting/unblock.ts";
+import type { Reply } from "../resp/reply.ts";
 import { GoneClient } from "./gone-client.ts";
-import type { SentRequest } from "../../peer/proxy-codec.ts";
-import { noNode, type NodeId, type Term } from "../../raft/types.ts";
-import type { BlockedRequests } from "../requests/blocked-requests.ts";
-import type { SentWrite } from "../requests/kept-replies.ts";
-import type { Request, Requester } from "../requests/request.ts";
-import type { StateMachine } from "../replica/state-machine.ts";
-import type { UnheardAnswers } from "../requests/unheard-answers.ts";
+import type { SentRequest } from "../peer/proxy-codec.ts";
+import { noNode, type NodeId, type Term } from "../raft/types.ts";
+import type { SentWrite } from "./kept-replies.ts";
+import type { Request, Requester } from "../engine/requests/request.ts";
+import { LinkCalls } from "./link-calls.ts";
+import type { UnheardAnswers } from "./unheard-answers.ts";
 import { AbandonedPops } from "./abandoned-pops.ts";
-import { ForwardedUnblocks } from "./forwarded-unblocks.ts";
 import { LeaderResponses } from "./leader-responses.ts";
 import { LoggedOutcomes } from "./logged-outcomes.ts";
 import { type OriginClient, OriginClients } from "./origin-clients.ts";
@@ -49,11 +48,21 @@ export interface ProxyOriginOptions {
   readonly levelOf: (to: NodeId) => number;
   /** Tells the leader that a client number is used no more. */
   readonly closeClient: (to: NodeId, clientId: number) => void;
-  readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
+  readonly clock: Clock;
   /** What this node has applied of the log. */
-  readonly state: Pick<StateMachine, "appliedTerm" | "argsOfWaiter" | "isLocked" | "isWaiting" | "read">;
+  readonly state: {
+    readonly appliedTerm: Term;
+    argsOfWaiter(waiterId: number): readonly string[];
+    isLocked(request: Request): boolean;
+    isWaiting(waiterId: number): boolean;
+    read(request: Request, reply: Reply, options: { nowMs: number; noTouch: boolean }): number;
+  };
   /** Receives the blocked commands that this node follows in its own state. */
-  readonly waiting: Pick<BlockedRequests, "add" | "release" | "watch">;
+  readonly waiting: {
+    add(waiterId: number, request: Request): void;
+    release(waiterId: number): void;
+    watch(waiterId: number, request: Request): void;
+  };
   /** Receives the replies for clients that have disconnected. */
   readonly unheard: Pick<UnheardAnswers, "add" | "isUnheard">;
 }
@@ -61,7 +70,7 @@ export interface ProxyOriginOptions {
 /** What has been sent and is not answered yet. */
 export interface ForwardedWork {
   readonly clients: OriginClients;
-  readonly unblocks: ForwardedUnblocks;
+  readonly calls: LinkCalls;
   readonly abandoned: AbandonedPops;
 }
 
@@ -86,10 +95,10 @@ const sent: { -readonly [Name in keyof SentRequest]: SentRequest[Name] } = {
 export class ProxyOrigin {
   readonly responses: LeaderResponses;
   readonly outcomes: LoggedOutcomes;
+  readonly calls: LinkCalls;
   readonly #options: ProxyOriginOptions;
   readonly #clients: OriginClients;
   readonly #abandoned: AbandonedPops;
-  readonly #unblocks: ForwardedUnblocks;
   #nextRequestId: number;
   /** For INFO raft. */
   requests = 0;
@@ -99,8 +108,8 @@ export class ProxyOrigin {
     this.#options = options;
     this.#clients = new OriginClients(options);
     this.#abandoned = new AbandonedPops(options);
-    this.#unblocks = new ForwardedUnblocks(options.send);
-    const work = { clients: this.#clients, unblocks: this.#unblocks, abandoned: this.#abandoned };
+    this.calls = new LinkCalls(options);
+    const work = { clients: this.#clients, calls: this.calls, abandoned: this.#abandoned };
     this.responses = new LeaderResponses(options, work);
     this.outcomes = new LoggedOutcomes(options, work, this.responses);
     this.#nextRequestId = options.firstId;
@@ -198,8 +207,10 @@ export class ProxyOrigin {
   /** Ends the waiting of the requester's command at the leader; `done` is told whether it has waited. */
   unblock(requester: Requester, how: Unblocking, done: (hasWaited: boolean) => void): void {
     const client = this.#clients.byRequester.get(requester);
-    if (client === undefined || client.outstanding.length === 0) done(false);
-    else this.#unblocks.send(client, this.#newRequestId(), how, done);
+    if (client === undefined || client.outstanding.length === 0) return done(false);
+    // The leader knows the id of the blocked command.
+    const args = [unblockCommand.name, "0", how];
+    if (!this.calls.ask(client.leader, args, (reply) => done(reply === ":1\r\n"), client)) done(false);
   }
 
   /** The protocol of the client that has sent an open request. */

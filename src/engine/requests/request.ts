@@ -3,20 +3,20 @@
 import { ArgumentViews, type GivenArguments } from "../../base/argument-views.ts";
 import type { ByteRange } from "../../base/byte-range.ts";
 import { Spares } from "../../base/spares.ts";
-import type { CallReport } from "../../engine/call-report.ts";
-import type { DataCommand } from "../../engine/command.ts";
-import { type Call, nobody, type Returnable } from "../../engine/call.ts";
-import type { CallSlot } from "../../engine/slots/ownership.ts";
-import type { FoundCommand } from "../../engine/table.ts";
-import type { QueuedCommand } from "../../engine/transactions/transaction.ts";
+import type { CallReport } from "../call-report.ts";
+import type { DataCommand } from "../command.ts";
+import { type Call, nobody, type Returnable } from "../call.ts";
+import type { CallSlot } from "../slots/ownership.ts";
+import type { FoundCommand } from "../table.ts";
+import type { QueuedCommand } from "../transactions/transaction.ts";
 import type { FetchWait } from "../../keyspace/tier/tier-store.ts";
 import type { Caller } from "../../keyspace/waiters.ts";
-import type { NodeId } from "../../raft/types.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { noPins, type Pins } from "../../shard-state/pins.ts";
-import type { PassedFrom } from "./batch.ts";
-import type { LongWait } from "./long-waits.ts";
-import type { Remainder } from "../../engine/ports/continuation.ts";
+import type { Remainder } from "../ports/continuation.ts";
+
+/** What becomes of a data command that comes in now. A gateway has only `proxy` and `wait`. */
+export type Disposition = "serve" | "proxy" | "redirect" | "wait" | "refuse";
 
 /** Called once, with an error reply or null. */
 export type Done = (error: string | null) => void;
@@ -60,6 +60,22 @@ export interface Requester {
   answeredByLeader(request: Request, encodedReply: Uint8Array | ByteRange): void;
 }
 
+/** The follower that has forwarded a command, and its request id, by which that follower finds the outcome in its log. */
+export interface PassedFrom {
+  readonly node: number;
+  readonly requestId: number;
+}
+
+/** Why a write took long to be committed; the three add up to `totalMs`. */
+export interface LongWait {
+  readonly totalMs: number;
+  readonly diskMs: number;
+  readonly networkMs: number;
+  readonly processorMs: number;
+  /** The node that was waited for. */
+  readonly nodeId: number;
+}
+
 const spares = new Spares<Request>(240);
 
 /** A data command from its admission to its reply. It waits to be executed at its place in the log, or at a confirmed point of it. */
@@ -98,7 +114,7 @@ export class Request implements Call {
   deferred: GivenArguments[] | null = null;
   #args: readonly string[] | null = null;
   /** Reused for `origin`. */
-  #origin: { node: NodeId; requestId: number } | null = null;
+  #origin: { node: number; requestId: number } | null = null;
 
   constructor(
     requester: Requester,
@@ -147,7 +163,7 @@ export class Request implements Call {
   }
 
   /** Sets `origin` to `node` and `forwardedId`. */
-  setOrigin(node: NodeId): void {
+  setOrigin(node: number): void {
     const origin = (this.#origin ??= { node, requestId: 0 });
     origin.node = node;
     origin.requestId = this.forwardedId;
@@ -192,4 +208,12 @@ export function takeReadsOf(reads: Request[], requester: Requester): Request[] |
   const own: Request[] = [];
   for (const read of reads.splice(from)) (read.requester === requester ? own : reads).push(read);
   return own;
+}
+
+/**
+ * The caller of a command that runs others, before it is admitted. A read is not logged, so it gets this build's limits at any feature
+ * level.
+ */
+export function callerOf(user: string, { isWrite }: Request, seesOneServer: boolean): Caller {
+  return { user, noMemory: false, mayRunLong: !isWrite, seesOneServer };
 }

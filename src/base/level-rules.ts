@@ -227,6 +227,9 @@ export const ruleLevels = {
   dropsWaitersOfDeletedUsers: 17,
   /** A member can be a witness or a spare, and a shard tells the others how many witnesses it has. */
   hasWitnesses: 17,
+
+  /** Forwarding links carry large requests and replies in parts, and limit the bytes in transit. */
+  controlsFlow: 18,
 } as const;
 
 export type LevelRules = Readonly<Record<keyof typeof ruleLevels, boolean>>;

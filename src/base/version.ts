@@ -4,7 +4,7 @@
 declare const VLOT_COMMIT: string | undefined;
 
 /** vlot's own version, the same as in package.json. Its second number is `featureLevel`; docs/upgrades.md has a row for each. */
-export const vlotVersion = "0.17.0";
+export const vlotVersion = "0.18.0";
 
 /** The git commit that this executable was built from: 12 hex digits, with `-dirty` when files had changed. */
 export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unknown";
@@ -40,11 +40,12 @@ export const vlotCommit = typeof VLOT_COMMIT === "string" ? VLOT_COMMIT : "unkno
  *        followers that catch up by a difference, cuckoo filters, count-min sketches, Top-K sketches, t-digests, time series
  *   17   members that compare their identities, histories and clocks, the entry that sets the time back, followers that report their disk space,
  *        gateways, witnesses, spares
+ *   18   flow control for each client on forwarding links
  *
  * The next level is this number plus one and a line above. A new command that writes names it as its `level`. Any other change to
  * entries, their results or frames gets a rule in level-rules.ts.
  */
-export const featureLevel = 17;
+export const featureLevel = 18;
 
 /** The level of the first release. No cluster runs at a lower one. */
 export const oldestLevel = 4;

@@ -12,6 +12,7 @@ export const releasedCommits = {
   level14: "b293d9d",
   level15: "3d20673f",
   level16: "97651443",
+  level17: "8bfe94b8",
 };
 
 export function hasCommit(commit) {

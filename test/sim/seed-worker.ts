@@ -8,6 +8,7 @@ import { runRandomMerges } from "../shard-state/random-merges.ts";
 import { resultWithout, runSeed, runWitnessSeed, type SeedResult } from "./history.ts";
 import { runMachineSeed, runReplacementSeed, runWitnessMachineSeed } from "./machines/machine-history.ts";
 import { runCrossShardSeed, runShardedSeed } from "./shards/sharded-history.ts";
+import { runLivenessSeed } from "./lasting/liveness-history.ts";
 import { runGatewaySeed } from "./gateways/gateway-history.ts";
 import { runCorruptionSeed } from "./corruption-history.ts";
 
@@ -25,6 +26,7 @@ export type HistoryKind =
   | "crossShard"
   | "corruption"
   | "gateways"
+  | "liveness"
   | "logs"
   | "shardedClusters";
 
@@ -40,6 +42,7 @@ const runs: Readonly<
   crossShard: runCrossShardSeed,
   corruption: runCorruptionSeed,
   gateways: runGatewaySeed,
+  liveness: runLivenessSeed,
   logs: (seed) => runBare(seed, runRandomMoves),
   shardedClusters: (seed) => runBare(seed, runRandomMerges),
 };

@@ -13,6 +13,7 @@
 // `--replacements` runs histories in which `voter-count` replaces machines that are destroyed or partitioned.
 // `--corruption` runs clusters of one or two nodes with corrupt values.
 // `--gateways` runs histories whose clients connect to gateways, and must not notice the faults of servers.
+// `--liveness` never repairs its faults, and requires progress from a majority whose members reach each other.
 // `--beyond` adds faults that are beyond what is promised (fault-kinds.ts). `--jobs` is the number of processes, by default one a core; `--lines` how much text of a failing history to print.
 // Exit status 1 when a seed failed, or when there were faults that never struck.
 
@@ -20,6 +21,7 @@ import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { agedCounters } from "./aged-cluster.ts";
 import { faultKinds, kindsBeyondThePromise } from "./faults/fault-kinds.ts";
+import { runLivenessSeed } from "./lasting/liveness-history.ts";
 import { runGatewaySeed } from "./gateways/gateway-history.ts";
 import { runSeed, runWitnessSeed } from "./history.ts";
 import { runMachineSeed, runReplacementSeed, runWitnessMachineSeed } from "./machines/machine-history.ts";
@@ -53,6 +55,7 @@ const { values } = parseArgs({
     "cross-shard": { type: "boolean", default: false },
     corruption: { type: "boolean", default: false },
     gateways: { type: "boolean", default: false },
+    liveness: { type: "boolean", default: false },
     mutants: { type: "boolean", default: false },
     only: { type: "string", multiple: true },
   },
@@ -61,7 +64,7 @@ const withWitness = values.machines ? "witnessMachines" : "witnesses";
 const withoutWitness = values.machines ? "machines" : values.corruption ? "corruption" : "cluster";
 const oneCluster = values.replacements ? "replacements" : values.witnesses ? withWitness : withoutWitness;
 const withoutGateways = values["cross-shard"] ? "crossShard" : values.shards ? "shards" : oneCluster;
-const histories = values.gateways ? "gateways" : withoutGateways;
+const histories = values.liveness ? "liveness" : values.gateways ? "gateways" : withoutGateways;
 const flags = {
   cluster: "",
   machines: " --machines",
@@ -70,6 +73,7 @@ const flags = {
   replacements: " --replacements",
   corruption: " --corruption",
   gateways: " --gateways",
+  liveness: " --liveness",
   shards: " --shards",
   crossShard: " --cross-shard",
 }[histories];
@@ -95,6 +99,7 @@ async function simulateOne(only: number): Promise<number> {
     replacements: runReplacementSeed,
     corruption: runCorruptionSeed,
     gateways: runGatewaySeed,
+    liveness: runLivenessSeed,
     shards: runShardedSeed,
     crossShard: runCrossShardSeed,
   }[histories];

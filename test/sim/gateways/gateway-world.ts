@@ -1,4 +1,4 @@
-// Shards of three nodes and their gateways in one virtual world. The machines of shard 0 are an1, an2, an3, those of shard 1 bn1, …;
+// Shards and their gateways in one virtual world. The machines of shard 0 are an1, an2, an3, those of shard 1 bn1, …;
 // the gateways are g1, g2, …. Shard 0 has all slots at first.
 
 import { keySlot } from "../../../src/base/key-slot.ts";
@@ -15,6 +15,10 @@ import { VirtualGateway } from "./virtual-gateway.ts";
 export interface GatewayWorldOptions {
   readonly seed?: number;
   readonly shards?: number;
+  /** Of each shard; three by default. */
+  readonly machines?: number;
+  /** The last machine of each shard is a witness. */
+  readonly hasWitness?: boolean;
   /** Of the servers. */
   readonly settings?: Settings;
   readonly traceLinesMax?: number;
@@ -39,16 +43,25 @@ export class GatewayWorld {
   readonly #mover: MoveMaker;
 
   /** Nothing runs before `form`. */
-  constructor({ seed = 1, shards = 1, settings = {}, traceLinesMax = 0 }: GatewayWorldOptions = {}) {
+  constructor(options: GatewayWorldOptions = {}) {
+    const {
+      seed = 1,
+      shards = 1,
+      machines = 3,
+      hasWitness = false,
+      settings = {},
+      traceLinesMax = 0,
+    } = options;
     const whole = new VirtualWorld({ seed, machines: 0, traceLinesMax });
     this.whole = whole;
     this.shards = ["a", "b", "c"].slice(0, shards).map(
       (prefix) =>
         new VirtualWorld({
           seed: whole.random.uint32(),
-          machines: 3,
+          machines,
           within: { world: whole, prefix },
           settings,
+          settingsOf: (name) => (hasWitness && name === `${prefix}n${machines}` ? { role: "witness" } : {}),
         }),
     );
     this.#mover = new MoveMaker(this.shards, new SeededRandom(seed), []);

@@ -13,7 +13,8 @@ const unrelated = /voters|leaders within an hour|to sync the log|Writes wait for
 
 function ask(world, { host }, args) {
   const name = world.network.machineAt(host);
-  return (name === "" ? null : world.tryCall(name, args)) ?? { kind: "unreachable", reason: "no answer" };
+  const isAway = name === "" || world.machines.find((each) => each.name === name)?.process?.isStandingStill;
+  return (isAway === true ? null : world.tryCall(name, args)) ?? { kind: "unreachable", reason: "no answer" };
 }
 
 function addressOf(world, machine) {

@@ -127,6 +127,8 @@ export class VirtualNetwork {
   readonly #up = new Set<string>();
   /** Directions that let nothing through, as `from>to`, and how often each is cut. */
   readonly #cuts = new Map<string, number>();
+  /** Directions with a limited rate, which all connections share, as `from>to`. */
+  readonly #lines = new Map<string, { readonly bytesPerMs: number; freeAtMs: number }>();
   readonly #ends = new Set<VirtualEnd>();
   #parked: VirtualEnd[] = [];
 
@@ -153,8 +155,14 @@ export class VirtualNetwork {
     };
   }
 
-  /** Every direction is open again. */
+  /** The connections from `from` to `to` share this rate equally from now on. */
+  throttle(from: string, to: string, megabitsPerSecond: number): void {
+    this.#lines.set(`${from}>${to}`, { bytesPerMs: 125 * megabitsPerSecond, freeAtMs: 0 });
+  }
+
+  /** Every direction is open again, at full speed. */
   heal(): void {
+    this.#lines.clear();
     this.#cuts.clear();
     this.#resume();
   }
@@ -300,6 +308,14 @@ export class VirtualNetwork {
 
   isCut(from: string, to: string): boolean {
     return this.#cuts.size > 0 && this.#cuts.has(`${from}>${to}`);
+  }
+
+  /** Reserves the line for a segment, and returns the time until it has passed; 0 unless the direction is throttled. */
+  transmit(from: string, to: string, bytes: number): number {
+    const line = this.#lines.size === 0 ? undefined : this.#lines.get(`${from}>${to}`);
+    if (line === undefined) return 0;
+    line.freeAtMs = Math.max(line.freeAtMs, this.time.nowMs) + bytes / line.bytesPerMs;
+    return line.freeAtMs - this.time.nowMs;
   }
 
   /** `end` can be delivered nothing before the cuts are healed. */

@@ -24,6 +24,7 @@ interface Parcel {
 
 /** How long a machine that gets no answer waits before it tries again. */
 const retransmitMs = 200;
+const segmentBytesMax = 8192;
 
 export class VirtualEnd {
   handlers: EndHandlers | null = null;
@@ -49,6 +50,8 @@ export class VirtualEnd {
   #endInInbox = false;
   #deliveryScheduled = false;
   #writerWaits = false;
+  /** On a throttled line: the bytes that have passed it, and arrive next. */
+  #segmentBytes = 0;
   /** A frame that shall arrive once more. */
   #duplicate: Buffer | null = null;
 
@@ -218,6 +221,12 @@ export class VirtualEnd {
     if (this.#network.isCut(this.other.host, this.host)) return this.#network.park(this);
     const waitMs = (this.#inbox[0]?.readyMs ?? 0) - this.#network.time.nowMs;
     if (waitMs > 0) return this.scheduleDelivery(waitMs);
+    if (this.inboxBytes > 0 && this.#segmentBytes === 0) {
+      const bytes = Math.min(this.inboxBytes, segmentBytesMax);
+      const transmitMs = this.#network.transmit(this.other.host, this.host, bytes);
+      if (transmitMs > 0) this.#segmentBytes = bytes;
+      if (transmitMs > 0) return this.scheduleDelivery(transmitMs);
+    }
     if (this.inboxBytes > 0) {
       const chunk = this.#takeChunk();
       this.#network.trace.delivered(this.other.host, this.host, chunk);
@@ -247,12 +256,17 @@ export class VirtualEnd {
   /** The bytes that arrive together: all that can be there, or up to a place that chance picks. */
   #takeChunk(): Buffer {
     const { nowMs } = this.#network.time;
-    const late = this.#inbox.findIndex(({ readyMs }) => readyMs > nowMs);
+    const segmentBytes = this.#segmentBytes || Infinity;
+    this.#segmentBytes = 0;
+    let takenBytes = 0;
+    const late = this.#inbox.findIndex(
+      ({ bytes, readyMs }, at) => readyMs > nowMs || ((takenBytes += bytes.length) > segmentBytes && at > 0),
+    );
     const ready = this.#inbox.splice(0, late < 0 ? this.#inbox.length : late);
     const [first] = ready as [Parcel];
     this.#network.linkTap?.delivered(this.other.host, this.host, nowMs - first.sentMs);
     let chunk = ready.length === 1 ? first.bytes : Buffer.concat(ready.map(({ bytes }) => bytes));
-    const bytes = this.#network.cutOf(chunk.length);
+    const bytes = segmentBytes === Infinity ? this.#network.cutOf(chunk.length) : segmentBytes;
     if (bytes < chunk.length) {
       this.#inbox.unshift({ bytes: chunk.subarray(bytes), sentMs: first.sentMs, readyMs: 0 });
       // A chunk of its own: whoever gets it may write into it.

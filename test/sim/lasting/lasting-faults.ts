@@ -1,0 +1,102 @@
+// The faults of one shard that are never repaired. A majority of its voters, the core, keeps running, and its members reach each other.
+// Anything may happen to the other nodes and to all other links, and any link may be slow.
+
+import type { Random } from "../../../src/base/random.ts";
+import type { GatewayWorld } from "../gateways/gateway-world.ts";
+import type { VirtualMachine } from "../world/virtual-machine.ts";
+import type { VirtualWorld } from "../world/virtual-world.ts";
+
+/** The range of the rates of slow links. */
+export const megabits = { min: 3, max: 8 } as const;
+
+const nodeFaults = ["kill", "power-cut", "freeze", "isolate", "isolate", "cut-some", "cut-some"] as const;
+
+export class LastingFaults {
+  readonly core: readonly VirtualMachine[];
+  /** Nodes that do not run, or are frozen. */
+  readonly stopped = new Set<VirtualMachine>();
+  readonly #world: GatewayWorld;
+  readonly #shard: VirtualWorld;
+  readonly #random: Random;
+  readonly #counts: Record<string, number>;
+
+  constructor(world: GatewayWorld, shard: VirtualWorld, random: Random, counts: Record<string, number>) {
+    this.#world = world;
+    this.#shard = shard;
+    this.#random = random;
+    this.#counts = counts;
+    const core = [...shard.machines];
+    if (random.below(3) > 0) core.splice(core.indexOf(shard.leader!), 1);
+    while (core.length > (shard.machines.length >> 1) + 1) core.splice(random.below(core.length), 1);
+    this.core = core;
+  }
+
+  /** The faults to strike, one after the other. */
+  draw(): (() => void)[] {
+    const outside = this.#shard.machines.filter((machine) => !this.core.includes(machine));
+    const faults = outside.flatMap((machine) => (this.#random.below(6) === 0 ? [] : this.#faultOf(machine)));
+    for (const gateway of this.#world.gateways) {
+      for (const machine of outside)
+        if (this.#random.below(3) === 0) faults.push(() => this.#cut(gateway, machine));
+      if (this.#random.below(2) === 0) faults.push(() => this.#throttle(gateway, this.#shard.machines));
+    }
+    if (this.#random.below(3) === 0)
+      faults.push(() => this.#throttle(this.#pick(this.#shard.machines), this.#shard.machines));
+    return faults;
+  }
+
+  /** Whether bytes pass between the two in both directions. */
+  areLinked(one: VirtualMachine, other: VirtualMachine): boolean {
+    const { network } = this.#world.whole;
+    const isCut = network.isCut(one.name, other.name) || network.isCut(other.name, one.name);
+    return !isCut && !this.stopped.has(one) && !this.stopped.has(other);
+  }
+
+  #faultOf(victim: VirtualMachine): () => void {
+    const kind = this.#pick(nodeFaults);
+    const peers = this.#shard.machines.filter((other) => other !== victim);
+    return () => {
+      this.#record(victim.name, kind);
+      if (kind === "isolate" || kind === "cut-some") {
+        const cut =
+          kind === "isolate"
+            ? peers
+            : [this.#pick(peers), ...peers.filter(() => this.#random.below(4) === 0)];
+        for (const peer of cut) this.#cut(victim, peer);
+        return;
+      }
+      this.stopped.add(victim);
+      if (kind === "kill") victim.kill();
+      else if (kind === "power-cut") victim.cutPower();
+      else victim.process!.standStill(3_600_000);
+    };
+  }
+
+  /** In one direction, or in both. */
+  #cut(one: { readonly name: string }, other: { readonly name: string }): void {
+    const { network } = this.#world.whole;
+    const way = this.#pick(["to", "from", "both", "both"]);
+    this.#record(one.name, way === "both" ? "cut" : "one-way-cut", ` (${way} ${other.name})`);
+    if (way !== "from") network.cut(one.name, other.name);
+    if (way !== "to") network.cut(other.name, one.name);
+  }
+
+  #throttle({ name }: { readonly name: string }, others: readonly VirtualMachine[]): void {
+    const { network } = this.#world.whole;
+    const rate = megabits.min + this.#random.below(megabits.max - megabits.min + 1);
+    this.#record(name, name.startsWith("g") ? "slow-gateway" : "slow-node", ` (${rate} Mbit/s)`);
+    for (const other of others) {
+      network.throttle(name, other.name, rate);
+      network.throttle(other.name, name, rate);
+    }
+  }
+
+  #record(name: string, kind: string, detail = ""): void {
+    this.#counts[kind] = (this.#counts[kind] ?? 0) + 1;
+    this.#world.whole.trace.event(name, `fault: ${kind}${detail}`);
+  }
+
+  #pick<Item>(items: readonly Item[]): Item {
+    return items[this.#random.below(items.length)]!;
+  }
+}
